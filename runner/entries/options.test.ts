@@ -204,9 +204,9 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
     changes: { consistency: 'snapshot-isolation' },
   },
   'sim.eventually': {
-    observe: (options) => outcomeOf((sim) => sim.eventually('late', () => sim.now() > 100, options)),
+    observe: (options) => outcomeOf((sim) => sim.eventually('late', () => sim.now() > 100, options).then(() => sim.now())),
     base: { withinMs: 500 },
-    changes: { withinMs: 20 },
+    changes: { withinMs: 20, intervalMs: 300 },
   },
   'host.request': {
     observe: (options) =>
@@ -415,12 +415,14 @@ const namesIn = (message: unknown): string[] =>
 const OF_RACES = ['defineRaces', 'checkRaces'];
 /** Their options need a real server, and have their cases in `server.test.ts` of their directories. */
 const REAL_SERVERS = ['mysql', 'mongodb'];
+/** It hands the options of a simulation on, and its own have their cases in `src/simulation/workloads/workload.test.ts`. */
+const WORKLOAD = 'workload';
 
 test('every exported function is covered here', () => {
   const exported = Object.entries({ ...library, ...actorSimulation, ...kelpie, ...real, ...vitest });
   const functions = exported.filter(([name, value]) => typeof value === 'function' && /^[a-z]/.test(name)).map(([name]) => name);
   const covered = [...Object.keys(SUBJECTS), ...DEFINITIONS.map(([name]) => name), ...WITH_NODE_SETTINGS, 'simTest', ...OF_RACES];
-  expect(functions.filter((name) => ![...covered, ...REAL_SERVERS, ...WITHOUT_OPTIONS].includes(name))).toEqual([]);
+  expect(functions.filter((name) => ![...covered, WORKLOAD, ...REAL_SERVERS, ...WITHOUT_OPTIONS].includes(name))).toEqual([]);
 });
 
 test.each(Object.entries(SUBJECTS))(
@@ -492,7 +494,7 @@ describe.each(['name', 'scenario'])('simTest with a %s', (form) => {
     expect(mapped).toBeGreaterThan(0);
     const message = await settled(() => declare('wrong', { seed: 1, strict: true }, pings()));
     expect(message).toContain("has no option 'seed'; did you mean 'seeds'");
-    expect(namesIn(message)).toEqual([...Object.keys(changes), 'invariants', 'specs', 'strict', 'tcpTimeoutMs', 'timeoutMs'].sort());
+    expect(namesIn(message)).toEqual([...Object.keys({ ...changes, ...EFFECTS['check'] }), 'invariants', 'specs', 'timeoutMs'].sort());
   });
 });
 

@@ -276,8 +276,9 @@ export class DatagramSocket extends EventEmitter {
   #groups(syscall: string, group: unknown): Set<string> {
     this.#checkOpen();
     if (!group) throw typeError('ERR_MISSING_ARGS', 'The "multicastAddress" argument must be specified');
-    if (net.isIPv6(String(group))) refuse(this.#process, 'dgram.Socket with multicast of IPv6');
-    if (!net.isIPv4(String(group)) || !isMulticast(String(group))) throw systemError('EINVAL', syscall);
+    if (typeof group !== 'string') throw systemError('EINVAL', syscall);
+    if (net.isIPv6(group)) refuse(this.#process, 'dgram.Socket with multicast of IPv6');
+    if (!net.isIPv4(group) || !isMulticast(group)) throw systemError('EINVAL', syscall);
     if (this.#state === 'new') this.#open(0, this.#wildcard);
     return this.#bound(syscall).groups;
   }

@@ -19,20 +19,19 @@ export type WorkloadEvent =
 
 const OUTCOMES: Readonly<Record<WorkloadOutcome, OperationOutcome>> = { ok: 'succeeded', failed: 'failed', unknown: 'indeterminate' };
 
-const call: EventDescription = {
-  sentence: ({ text, to }) => `calls ${String(text)} at ${String(to)}`,
+const call: EventDescription<Extract<WorkloadEvent, { type: 'workload.call' }>> = {
+  sentence: ({ text, to }) => `calls ${text} at ${to}`,
   importance: 56,
-  operationStep: ({ id, name }) => ({ id: `workload ${String(id)}`, kind: String(name) }),
+  operationStep: ({ id, name }) => ({ id: `workload ${id}`, kind: name }),
 };
 
-const result: EventDescription = {
-  sentence: ({ text, to, outcome, result: shown }) =>
-    `${String(text)} at ${String(to)}: ${String(outcome)}${shown === '' ? '' : `, ${String(shown)}`}`,
+const result: EventDescription<Extract<WorkloadEvent, { type: 'workload.result' }>> = {
+  sentence: ({ text, to, outcome, result: shown }) => `${text} at ${to}: ${outcome}${shown === '' ? '' : `, ${shown}`}`,
   importance: 57,
   // A `subject` would replace the story of requests and faults with one of these events alone.
   links: ({ value }) => (value === 0 ? [] : [String(value)]),
   traits: ['changes-subject'],
-  operationStep: ({ id, outcome }) => ({ id: `workload ${String(id)}`, outcome: OUTCOMES[outcome as WorkloadOutcome] }),
+  operationStep: ({ id, outcome }) => ({ id: `workload ${id}`, outcome: OUTCOMES[outcome] }),
 };
 
-export const workloadEvents: EventDescriptions = { 'workload.call': call, 'workload.result': result };
+export const workloadEvents = { 'workload.call': call, 'workload.result': result } as EventDescriptions;

@@ -272,3 +272,16 @@ test('sim.always is checked while the clients work', async () => {
   });
   expect(await outcomeOf(scenario)).toBe('somebody adds');
 });
+
+test.each([{ clients: 1 }, { operations: 5 }, { durationMs: 100 }, { operationTimeoutMs: 50 }, { settleMs: 0 }, { latencyMs: 77 }])(
+  '%j changes the case or its run',
+  async (options) => {
+    const [[usual], [changed]] = [await runsOf(onStore('queue', ''), 1), await runsOf(onStore('queue', '', options), 1)];
+    expect([changed?.traceHash, changed?.case.network]).not.toEqual([usual?.traceHash, usual?.case.network]);
+  },
+);
+
+test('withinMs limits the final reads', async () => {
+  const [run] = await runsOf(onStore('convergence', 'drops', { withinMs: 1_234 }), 1);
+  expect(run?.violations[0]?.expected).toContain('within 1234 ms');
+});

@@ -52,7 +52,7 @@ const WAITS = 3;
 function guaranteeOf<Name extends GuaranteeName>(owner: string, name: Name): Guarantee<Name> {
   if (Object.hasOwn(GUARANTEES, name)) return GUARANTEES[name];
   const names = Object.keys(GUARANTEES);
-  const near = nearest(String(name), names);
+  const near = typeof name === 'string' ? nearest(name, names) : '';
   throw new UsageError(
     `${owner}: guarantee must be one of ${names.join(', ')}, not ${JSON.stringify(name)}${near === '' ? '' : `; did you mean ${near}?`}`,
   );
