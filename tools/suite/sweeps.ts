@@ -15,7 +15,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'bench/search/consensus.test.ts': { seconds: 6, sample: /raft-vote/ },
   'docs/readme.command.test.ts': {
     seconds: 260,
-    sample: /^(?!sessions .*\/(?:findings|production-trials|assertions|crashes|postgres|mysql|mongodb|redis|foundationdb)\.md)/,
+    sample: /^(?!sessions .*\/(?:findings|production-trials|assertions|crashes|postgres|mysql|mongodb|redis|foundationdb|workloads)\.md)/,
   },
   'docs/reference.command.test.ts': { seconds: 9 },
   'examples/bookings/bookings.test.ts': { seconds: 31, sample: /^(?!200 seeds)/ },
