@@ -294,6 +294,9 @@ test('a weak model lists what was lost and what was duplicated', () => {
   expect(good.code).toBe(0);
   expect(JSON.parse(good.stdout)).toMatchObject({ verdict: 'valid', violations: [], allowed: [{ kind: 'duplicated', value: 1 }] });
   const bad = checkHistory(written('lost.json', ...twice, ...operation('enqueue', 2)), '--model', 'total-queue');
+  const undrained = checkHistory(written('undrained.json', ...operation('enqueue', 2)), '--model', 'total-queue', '--json');
+  expect(undrained.code).toBe(0);
+  expect(JSON.parse(undrained.stdout)).toMatchObject({ verdict: 'linearizable', notes: [expect.stringContaining('never read')] });
   expect(bad.code).toBe(1);
   expect(bad.stdout).toContain('  1 lost:\n    2 was acknowledged, and never delivered (line 7)\n  1 duplicated, which is allowed:');
 });

@@ -19,7 +19,7 @@ import { readHistory } from '../histories/history-file.js';
 import { type HistoryReport, uncheckedReport, whyUnchecked } from '../histories/history-report.js';
 import { sourcesOf } from '../histories/history-sources.js';
 import { orderReport } from '../histories/order-report.js';
-import { weakReport } from '../histories/weak-report.js';
+import { weakOrOrderReport } from '../histories/weak-report.js';
 import { printJson, printText } from '../output/print.js';
 import { pageAssets } from '../pages/failure-file.js';
 import { HTML_FLAG, JSON_FLAG, once, oneOf, pageText, wholeNumber } from './flags.js';
@@ -83,12 +83,13 @@ async function check({ files, model, consistency: asked, initial, steps, html, j
     throw new UsageError(`--consistency is for transactions, and ${title} has none for the model ${name}; leave the flag out`);
   }
   const input = { file: title, invocations, ...first };
+  const checkOrder = async (): Promise<HistoryReport> =>
+    orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, isFromFile: true, ...first }), notes, stepsMax);
   let checked: HistoryReport;
-  if (isWeak(name, input)) checked = weakReport(name, input, notes);
-  else if (areTransactions(name, invocations)) {
+  if (isWeak(name, input)) checked = await weakOrOrderReport(name, input, notes, checkOrder);
+  else if (areTransactions(name, invocations))
     checked = transactionReport(name, title, invocations, notes, { stepsMax, consistency, initial: null, ...first });
-  } else
-    checked = orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, isFromFile: true, ...first }), notes, stepsMax);
+  else checked = await checkOrder();
   const unchecked = checked.verdict === 'yes' ? whyUnchecked(name, invocations) : undefined;
   const report = unchecked === undefined ? checked : uncheckedReport(title, checked, notes, unchecked);
   if (html !== undefined) await writeResult(html, 'page', historyPage(report.page, await pageAssets()));

@@ -276,7 +276,7 @@ describe('histories', () => {
       ':dequeue, :value 2',
       ':dequeue, :value 3',
     ],
-    ['unordered-queue', [call('enqueue', '1', '1'), call('enqueue', '2', '2'), call('drain', 'nil', '[2 1]')], '[2 1]', '[2]'],
+    ['total-queue', [call('enqueue', '1', '1'), call('enqueue', '2', '2'), call('drain', 'nil', '[2 1]')], '[2 1]', '[2]'],
     ['bank', [call('deposit', '{:to 0 :amount 9}', 'nil'), call('read', 'nil', '{0 9, 1 0}')], '{0 9', '{0 -9'],
   ] as const)('knows what Jepsen calls %s', (model, good, from, to) => {
     const text = lines(...good);

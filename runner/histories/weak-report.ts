@@ -1,6 +1,7 @@
 /** Says what a weak checker has found: as text, as JSON and for a page. */
 import { counted, printable } from '../../reports/text.js';
 import type { HistoryEvent, Invocation } from '../../src/checkers/histories/history.js';
+import { passesIfLinearizable } from '../../src/checkers/histories/history-models.js';
 import { documentValue } from '../../src/checkers/linearizability/value-text.js';
 import { checkWeak, type WeakModelName } from '../../src/checkers/weak/check-weak.js';
 import { byValue, evidenceOf, type Finding, hasFailed, hasSucceeded, type WeakInput } from '../../src/checkers/weak/weak-checker.js';
@@ -37,7 +38,7 @@ function outcomesOf(invocations: readonly Invocation[]): Readonly<Record<'ok' | 
 }
 
 /** @param fileNotes sentences about the files. */
-export function weakReport(model: WeakModelName, input: WeakInput, fileNotes: readonly string[]): HistoryReport {
+function weakReport(model: WeakModelName, input: WeakInput, fileNotes: readonly string[]): HistoryReport {
   const { verdict, statement, violations, allowed, whyUndecided } = checkWeak(model, input);
   const outcomes = outcomesOf(input.invocations);
   const notes = [
@@ -73,4 +74,21 @@ export function weakReport(model: WeakModelName, input: WeakInput, fileNotes: re
       ...(worst === undefined ? {} : { evidence: evidenceOf(worst) }),
     },
   };
+}
+
+/** A model that released versions checked for linearizability keeps its verdicts and fields, except for a history that only the weak checker accepts. */
+export async function weakOrOrderReport(
+  model: WeakModelName,
+  input: WeakInput,
+  fileNotes: readonly string[],
+  checkOrder: () => Promise<HistoryReport>,
+): Promise<HistoryReport> {
+  const weak = weakReport(model, input, fileNotes);
+  if (!passesIfLinearizable(model)) return weak;
+  const unread = 'Some values were never read, so a loss of them would not show. End the test with a read or a drain.';
+  const order = await checkOrder();
+  if (order.verdict === 'yes' && weak.verdict === 'yes') return order;
+  if (order.verdict === 'yes')
+    return { ...order, text: `${order.text}  ${unread}\n`, document: { ...order.document, notes: [...fileNotes, unread] } };
+  return order.verdict === 'no' && weak.verdict === 'no' ? { ...weak, document: { ...weak.document, ...order.document } } : weak;
 }

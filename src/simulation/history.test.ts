@@ -23,6 +23,14 @@ test('only OperationFailed says that an operation has had no effect', async () =
   expect(await afterError(new OperationFailed('aborted'))).toMatchObject({ check: 'linearizability' });
 });
 
+test('a queue that is not emptied passes as total-queue if it is linearizable', async () => {
+  const history = new RecordedHistory('total-queue', 'strict-serializable');
+  await history.operation('ann', 'enqueue', 1, async () => {});
+  expect(history.violation()).toBeUndefined();
+  await history.operation('ben', 'dequeue', null, async () => null);
+  expect(history.violation()).toMatchObject({ check: 'total-queue' });
+});
+
 test('a weak model allows a second delivery, and names what was lost', async () => {
   const history = new RecordedHistory('total-queue', 'strict-serializable');
   await history.operation('ann', 'enqueue', 1, async () => {});

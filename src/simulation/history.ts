@@ -1,9 +1,9 @@
 /** Operations that a simulation records while they run, checked when its function returns. */
-import { areTransactions, checkHistory, type HistoryModelName } from '../checkers/histories/history-models.js';
+import { areTransactions, checkHistory, type HistoryModelName, passesIfLinearizable } from '../checkers/histories/history-models.js';
 import { anomalySentences, anomalyTitle, checkTransactionHistory } from '../checkers/histories/transaction-history.js';
 import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
 import { type HistoryEvent, type Invocation, invocationText } from '../checkers/histories/history.js';
-import { checkWeak, findingsText, isWeak, type WeakResult } from '../checkers/weak/check-weak.js';
+import { checkWeak, findingsText, isWeak, type WeakModelName, type WeakResult } from '../checkers/weak/check-weak.js';
 import { evidenceOf, hasSucceeded } from '../checkers/weak/weak-checker.js';
 import type { HistoryEvidence } from '../core/run.js';
 import type { JsonValue, OperationHistory } from './sim.js';
@@ -108,7 +108,11 @@ export class RecordedHistory implements OperationHistory {
   violation(): HistoryViolation | 'unknown' | undefined {
     const name = `the history of a ${this.#model}`;
     const weak = this.#weakResult();
-    if (weak !== undefined) return weakViolation(this.check, weak);
+    if (weak !== undefined) {
+      const mayPass = weak.verdict === 'no' && passesIfLinearizable(this.#model as WeakModelName);
+      const isLinearizable = mayPass && checkHistory(this.#model, name, this.#invocations, STEPS_MAX).result.verdict === 'yes';
+      return isLinearizable ? undefined : weakViolation(this.check, weak);
+    }
     if (areTransactions(this.#model, this.#invocations)) return this.#anomaly(name);
     const checked = checkHistory(this.#model, name, this.#invocations, STEPS_MAX);
     const { result } = checked;

@@ -41,6 +41,7 @@ const JEPSEN_NAMES = {
   bank: 'ledger',
   'set-full': 'set',
   queue: 'unordered-queue',
+  'total-queue': 'unordered-queue',
   'rw-register': 'register',
   'multi-register': 'register',
   'long-fork': 'register',
@@ -89,6 +90,9 @@ export function checkHistory(
 /** Divides the keys of a history into shares with about as many operations each. Throws as `checkHistory`. */
 export const divideHistory = (model: HistoryModelName, file: string, invocations: readonly Invocation[], shares: number): DividedHistory =>
   checks[nameOf(model)].divide(file, invocations, shares);
+
+/** `set-full` and `total-queue` are weak models that released versions checked for linearizability. A history that passed then still does. */
+export const passesIfLinearizable = (model: WeakModelName): boolean => model in JEPSEN_NAMES;
 
 function nameOf(model: HistoryModelName): ModelName {
   if (model in JEPSEN_NAMES) return JEPSEN_NAMES[model as keyof typeof JEPSEN_NAMES];
