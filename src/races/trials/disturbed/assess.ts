@@ -117,6 +117,8 @@ const failsInStore = (result: Result): boolean => hasFailed(result) && result.me
 function problemOfState(trial: Disturbed, { wait, results }: Disturbance, { problem }: Objection): Problem | undefined {
   if (problem.level === 'warning') return undefined;
   if (AS_AFTER_A_KILL.includes(problem)) return problem;
+  // The failure was clean. What its retry then does, kills and lost responses report under a better name.
+  if (problem === INTERRUPTION_PROBLEMS.retry && !results.some(isAccepted)) return undefined;
   // Every round of a poller piles up behind a slow store, and each may count as an attempt.
   if (trial.kind === 'slow' && trial.at.isToStore) return undefined;
   const hasGotReply = trial.kind === 'slow' && wait?.gaveUpMs === undefined && results.every(isAccepted);
