@@ -9,7 +9,7 @@ test.each([
   [2_500, true],
 ])('a hold waits for a message that polling sends, but only as long as for other late work: %i ms', async (sentAfterMs, hasMissed) => {
   vi.useFakeTimers();
-  const tap = { isHit: false, habits: { settleMs: 1_500 }, release: () => undefined };
+  const tap = { isHit: false, habits: { settleMs: 1_500 }, nowMs: () => 0, release: () => undefined };
   const stage = {
     tap,
     service: { stores: [] },
