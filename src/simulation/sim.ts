@@ -185,6 +185,7 @@ export class RequestError extends Error {
 /**
  * Thrown by an operation of a history or a workload that has certainly had no effect, and never will. A timeout is no such case.
  * @example
+ * const response = await fetch('http://bank/transfers', { method: 'POST' });
  * if (response.status === 409) throw new OperationFailed('the transaction was aborted');
  */
 export class OperationFailed extends Error {
