@@ -265,7 +265,7 @@ test('finds bugs at commands that polling sends too, and in values of Date.now()
   const { reproduce } = findings.find(({ id }: { id: string }) => id === 'partial-write/transfer');
   expect(project.shell(reproduce).output).not.toContain('has tried nothing');
   project.write({ 'polls.js': project.read('polls.js').replace('incrby', 'incrbyfloat') });
-  expect(project.shell(reproduce)).toEqual({ code: 1, output: expect.stringContaining('partial write') });
+  expect(project.shell(reproduce)).toEqual({ code: 1, output: expect.stringContaining('drifted: the failure again') });
 });
 
 describe('a small description', () => {
