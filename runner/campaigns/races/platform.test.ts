@@ -16,15 +16,14 @@ test('a signed webhook still meets a job after ten minutes', async () => {
   expect((await search('job', { SERVICE: 'signed' }, { requests })).found).toEqual(['error race-with-a-periodic-job/act']);
 });
 
-test('a trial whose request is rejected before its hold is not counted, and a caveat says so', async () => {
+test('a request that is rejected at the date of a job does not count as tried against it', async () => {
   const more = {
     setUp: () => `${Date.now()}`,
     requests: (signature: string) => ({ act: ['POST', '/', '', { 'x-signature': signature }] }),
   };
-  const { tried, notTried, caveats } = await search('job', { SERVICE: 'signed' }, more);
-  expect(tried.kinds).not.toHaveProperty('job');
-  expect(notTried).toContain('some job trials of act, because it got 400 before it reached its hold');
-  expect(caveats).toContain('races/untested/job');
+  const { participants, notTried } = await search('job', { SERVICE: 'signed' }, more);
+  expect(participants).toContainEqual({ name: 'act', trials: {} });
+  expect(notTried).toContainEqual(expect.stringMatching(/^act against the job .*, because it fails at the date of that job$/));
 });
 
 test.each([
