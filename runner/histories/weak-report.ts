@@ -33,7 +33,8 @@ const findingDocument = ({ kind, value, text, invocations }: Finding): object =>
 });
 
 function outcomesOf(invocations: readonly Invocation[]): Readonly<Record<'ok' | 'failed' | 'unknown', number>> {
-  const [ok, failed] = [invocations.filter(hasSucceeded).length, invocations.filter(hasFailed).length];
+  const ok = invocations.filter(hasSucceeded).length;
+  const failed = invocations.filter(hasFailed).length;
   return { ok, failed, unknown: invocations.length - ok - failed };
 }
 

@@ -5,7 +5,8 @@ import { simulation } from './simulation.js';
 
 /** Waits for a condition that never holds. */
 async function polled(isAsync: boolean, interval: { readonly intervalMs?: number }, slowsPolling = true) {
-  let [attempts, lastMs] = [0, 0];
+  let attempts = 0;
+  let lastMs = 0;
   const scenario = simulation('never', { timeoutMs: 100_000 }, async (sim) => {
     const check = (): boolean => {
       [attempts, lastMs] = [attempts + 1, sim.now()];

@@ -23,7 +23,7 @@ test.each([
   ['timeout', 'stall', 'error', 'repeated-while-still-in-progress'],
   ['lease', 'stall', 'error', 'lease-shorter-than-its-work'],
   ['silent consumer', 'stall', 'error', 'call-without-a-timeout'],
-])('the service %s is told from its fix', async (SERVICE, kind, level, id) => {
+])('the service %s fails with its bug, and passes without it', async (SERVICE, kind, level, id) => {
   expect(await search(kind, { SERVICE, BUG: '1' })).toMatchObject({ findings: [{ id: `${id}/act`, level }], caveats: [] });
   const { findings, tried } = await search(kind, { SERVICE });
   expect(findings).toEqual([]);
@@ -33,7 +33,7 @@ test.each([
 test.each([
   ['daily flag', 'drop', 'no-recovery-from-a-lost-connection/job'],
   ['frequent job', 'stall', 'repeated-while-still-in-progress/job'],
-])('the periodic job %s is told from its fix', async (SERVICE, kind, id) => {
+])('the periodic job %s fails with its bug, and passes without it', async (SERVICE, kind, id) => {
   const withJobs = { skip: ['sigterm', kind === 'drop' ? 'stall' : 'drop'] };
   expect((await search(kind, { SERVICE, BUG: '1' }, withJobs)).findings).toMatchObject([{ id, level: 'error' }]);
   const { findings, tried } = await search(kind, { SERVICE }, withJobs);

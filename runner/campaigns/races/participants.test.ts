@@ -36,7 +36,7 @@ test.each([
   ['patch', 'the app', 'concurrent', 'lost-update/one', 'Write only the fields', updating({ title: 'new' }, SHOWN)],
   ['patch', 'the app', 'concurrent', 'lost-update/one', 'Write only the fields', updating({ title: 'new', note: 'new' })],
   ['columns', 'the app', 'concurrent', 'lost-update/one', 'lock the row', updating({ title: 'new', note: 'new' })],
-])('the story %s in %s is told from its fix: case %#', async (service, where, kind, id, remedy, more) => {
+])('the story %s in %s fails with its bug, and passes without it: case %#', async (service, where, kind, id, remedy, more) => {
   const { findings } = await search(kind, service, '1', where, more);
   expect(findings[0]).toMatchObject({ id, level: 'error', remedy: expect.stringContaining(remedy) });
   const fixed = await search(kind, service, '', where, more);

@@ -107,7 +107,8 @@ describe('against brute force', () => {
       const explains = (applied: readonly Invocation[]): boolean =>
         ok(history, 'enqueue').every((one) => applied.includes(one)) &&
         [0, 1, 2].every((value) => {
-          const [put, taken] = [applied.filter(({ call }) => call.value === value).length, out.filter((one) => one === value).length];
+          const put = applied.filter(({ call }) => call.value === value).length;
+          const taken = out.filter((one) => one === value).length;
           return put === 0 ? taken === 0 : taken >= put;
         });
       expect(check('total-queue', history).verdict === 'yes').toBe(subsets(possible(history, 'enqueue')).some(explains));

@@ -38,7 +38,8 @@ export const counterBounds: WeakChecker = {
       } else if (isCall) atCall.set(one, acknowledged);
       else if (hasSucceeded(one)) {
         const certain = atCall.get(one) ?? acknowledged;
-        const [least, most] = [initial + certain.up + begun.down, initial + certain.down + begun.up];
+        const least = initial + certain.up + begun.down;
+        const most = initial + certain.down + begun.up;
         const value = one.answer.value === null ? 0 : integerOf(file, one.answer);
         const text = `a read returned ${value}, and the adds allow ${least === most ? `only ${least}` : `${least} to ${most}`}`;
         if (value < least || value > most) findings.push({ kind: 'out-of-bounds', value: [least, value, most], text, invocations: [one] });

@@ -79,7 +79,8 @@ export const setFull: WeakChecker = {
   ...SET,
   statement: 'every element that was acknowledged or read stays in the set, and reads have no others',
   findings(input) {
-    const [reads, adds] = [readsOf(input), addsOf(input)];
+    const reads = readsOf(input);
+    const adds = addsOf(input);
     return [...[...adds].flatMap(([name, own]) => fateOf(name, own, reads)), ...surplusIn(reads, adds)];
   },
   whyUndecided: (input, findings) =>

@@ -7,7 +7,9 @@ import { resultOf } from '../fixtures/result-of.js';
 
 testBothWays({
   'a copy reaches the other channels of that name, in order': async () => {
-    const [sender, receiver, other] = [new BroadcastChannel('a'), new BroadcastChannel('a'), new BroadcastChannel('b')];
+    const sender = new BroadcastChannel('a');
+    const receiver = new BroadcastChannel('a');
+    const other = new BroadcastChannel('b');
     const seen: unknown[] = [];
     for (const channel of [sender, receiver, other]) channel.onmessage = ({ data }) => seen.push([channel === receiver, data]);
     const message = new Map([[1, 'one']]);
@@ -34,7 +36,8 @@ testBothWays({
 test('threads share their channels, and an open one keeps its thread running, as in Node', async () => {
   const main = programs({
     'main.mjs': `import { BroadcastChannel, isMainThread, receiveMessageOnPort, Worker } from 'node:worker_threads';
-      const [channel, polled] = [new BroadcastChannel('a'), new BroadcastChannel('a').unref()];
+      const channel = new BroadcastChannel('a');
+      const polled = new BroadcastChannel('a').unref();
       if (isMainThread) {
         channel.postMessage('polled');
         console.log(receiveMessageOnPort(polled).message);

@@ -27,7 +27,9 @@ function bufferOf(part: unknown): Buffer {
 }
 
 function slice(message: unknown, offset: unknown, length: unknown): Buffer {
-  const [buffer, start, count] = [bufferOf(message), Number(offset) >>> 0, Number(length) >>> 0];
+  const buffer = bufferOf(message);
+  const start = Number(offset) >>> 0;
+  const count = Number(length) >>> 0;
   if (start + count <= buffer.length) return buffer.subarray(start, start + count);
   const name = start > buffer.length ? 'offset' : 'length';
   throw Object.assign(new RangeError(`"${name}" is outside of buffer bounds`), { code: 'ERR_BUFFER_OUT_OF_BOUNDS' });

@@ -14,7 +14,8 @@ async function bound(options: Partial<dgram.SocketOptions> = {}, port = 0): Prom
 }
 
 async function withPair<T>(use: (a: dgram.Socket, b: dgram.Socket, portOfB: number) => Promise<T>): Promise<T> {
-  const [a, b] = [await bound(), await bound()];
+  const a = await bound();
+  const b = await bound();
   return use(a, b, b.address().port).finally(() => [a.close(), b.close()]);
 }
 
@@ -28,7 +29,8 @@ const thrown = (action: () => unknown): Promise<unknown> => codeOf(Promise.resol
 testBothWays({
   'every form of send arrives in order, with its sender': () =>
     withPair(async (a, b, port) => {
-      const [texts, first] = [received(b, 4), once(b, 'message')];
+      const texts = received(b, 4);
+      const first = once(b, 'message');
       const sent = new Promise((resolve) => a.send('é', port, HOST, (...outcome) => resolve(outcome)));
       a.send(Buffer.from('abcd'), 1, 2, port, HOST);
       a.send(['x', new Uint8Array([121])], port);
@@ -48,7 +50,8 @@ testBothWays({
       return [await received(a, 1), await texts, b.remoteAddress().address, await thrown(() => b.connect(1))];
     }),
   'a connected socket learns that nothing listens': async () => {
-    const [socket, gone] = [await bound(), await bound()];
+    const socket = await bound();
+    const gone = await bound();
     const { port } = gone.address();
     await once(gone.close(), 'close');
     socket.connect(port, HOST, () => socket.send('anybody?'));
@@ -59,7 +62,8 @@ testBothWays({
   'a port is shared only with reuseAddr': async () => {
     const first = await bound({ reuseAddr: true });
     const { port } = first.address();
-    const [second, third] = [await bound({ reuseAddr: true }, port), dgram.createSocket('udp4')];
+    const second = await bound({ reuseAddr: true }, port);
+    const third = dgram.createSocket('udp4');
     const code = await codeOf(once(third.bind(port, HOST), 'listening'));
     first.send('to the latest', port, HOST);
     const texts = await received(second, 1);
@@ -79,7 +83,8 @@ testBothWays({
     }),
   'wrong calls': () =>
     withPair(async (a, _b, port) => {
-      const [closed, unbound] = [dgram.createSocket('udp4').close(), dgram.createSocket('udp4')];
+      const closed = dgram.createSocket('udp4').close();
+      const unbound = dgram.createSocket('udp4');
       const codes = await Promise.all([
         new Promise((resolve) => a.send(Buffer.alloc(65_508), port, HOST, (error) => resolve(Reflect.get(error ?? {}, 'code')))),
         thrown(() => dgram.createSocket('udp5' as never)),

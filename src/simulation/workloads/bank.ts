@@ -23,7 +23,8 @@ const areBalances = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && Object.values(value).every((one) => typeof one === 'number');
 
 function rangeOf(account: string, transfers: readonly Transfer[]): readonly [least: number, most: number] {
-  let [least, most] = [BALANCE, BALANCE];
+  let least = BALANCE;
+  let most = BALANCE;
   for (const { from, to, amount, outcome } of transfers) {
     if (outcome === 'failed' || (account !== from && account !== to)) continue;
     const change = account === to ? amount : -amount;
@@ -56,7 +57,9 @@ export const bank: Guarantee<'bank', Balances> = {
         aboutNodes(views, (view) => (valueText(view) === valueText(INITIAL) ? undefined : `has ${valueText(view)} after open`)),
       async perform({ kind, key, size }, caller) {
         if (kind === 'read') return read(caller);
-        const [from, to, amount] = [pick(ACCOUNTS, key), pick(ACCOUNTS, key + 1 + (size % 2)), 1 + (size % AMOUNT_MAX)];
+        const from = pick(ACCOUNTS, key);
+        const to = pick(ACCOUNTS, key + 1 + (size % 2));
+        const amount = 1 + (size % AMOUNT_MAX);
         const transfer: Transfer = { from, to, amount, outcome: 'unknown' };
         transfers.push(transfer);
         return caller.call('transfer', { from, to, amount }, async (client) => {

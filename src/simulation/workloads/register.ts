@@ -20,7 +20,8 @@ export const register: Guarantee<'register', true> = {
       perform({ kind, key: number }, caller) {
         const key = pick(KEYS, number);
         if (kind === 'read') return read(key, caller);
-        const [expected, value] = [latest.get(key) ?? 0, next()];
+        const expected = latest.get(key) ?? 0;
+        const value = next();
         const cas = system.cas?.bind(system);
         if (kind === 'write' || cas === undefined) {
           latest.set(key, value);

@@ -172,7 +172,9 @@ export class WorkloadRun<Name extends GuaranteeName> {
   }
 
   #checkWeakHistory(): void {
-    const [{ model }, { weak }, { history }] = [this.#guarantee, this.#session, this.#recorder];
+    const { model } = this.#guarantee;
+    const { weak } = this.#session;
+    const { history } = this.#recorder;
     if (model === undefined || weak === undefined || history === undefined) return;
     const input = { file: `the history of a ${model}`, invocations: history.invocations, initial: weak.initial };
     if (!isWeak(model, input)) throw new RangeError(`${model} is no weak model`);

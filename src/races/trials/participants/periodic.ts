@@ -58,7 +58,8 @@ function jobsIn(watched: Watched, before: readonly string[], { rules, habits, su
     const [once, twice] = ticks.flatMap((one) => one.find(({ signature }) => signature === first.signature)?.atMs ?? []);
     const periodMs =
       once === undefined || twice === undefined ? undefined : Math.max(1, Math.round((twice - once) / PERIOD_UNIT_MS)) * PERIOD_UNIT_MS;
-    const [fromMs = 0, toMs = 0] = [first, steps.at(-1) ?? first].map(({ atMs }) => Math.round(atMs - watched.begunMs));
+    const fromMs = Math.round(first.atMs - watched.begunMs);
+    const toMs = Math.round((steps.at(-1) ?? first).atMs - watched.begunMs);
     const when = { fromMs, toMs, text: write.text, dateMs: Math.ceil(first.atMs), periodMs, first: first.signature };
     return {
       steps,
