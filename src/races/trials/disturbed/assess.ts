@@ -11,7 +11,7 @@ import { isCall } from '../../sources.js';
 import { isToStore } from '../../stores/lookup.js';
 import { assessInterruption, INTERRUPTION_PROBLEMS, neverOnceAndTwice } from '../interrupted/assess.js';
 import { diagnoseInterruption } from '../interrupted/diagnose.js';
-import type { KnownProblem } from '../known-problem.js';
+import { type KnownProblem, NO_BASELINES } from '../known-problem.js';
 import type { Assessment, Diagnosis, Objection, PlannedTrial, Problem } from '../planned-trial.js';
 import { FOR_REPEATED_CALL } from '../remedies.js';
 import type { Baselines } from '../trial-kind.js';
@@ -92,7 +92,7 @@ const AS_AFTER_A_KILL: readonly Problem[] = [INTERRUPTION_PROBLEMS.retryBlocked,
 /** Most outcomes equal that of a run that does not wait. The others wait as long as the trial, so that the same jobs run. */
 export function undisturbed(trial: Disturbed): Baselines {
   const { delayMs, recoveryMs = 0, times } = trial;
-  if (times !== undefined) return { usual: [], others: [] };
+  if (times !== undefined) return NO_BASELINES;
   const { usual, others } = neverOnceAndTwice(trial);
   const waiting = delayMs === undefined ? [] : neverOnceAndTwice({ ...trial, recoveryMs: recoveryMs + delayMs }).usual;
   return { usual, others: [...others, ...waiting] };

@@ -9,9 +9,7 @@ import { assessRace, RACE_PROBLEMS, serialOrders } from '../concurrent/assess.js
 import { type PlannedTrial, quoted } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
 import { withoutExpiring } from './assess.js';
-import { delaying, type Disturbed, participantOf, POINT, reach, waitFor } from './play.js';
-
-const MARGIN_MS = 50;
+import { delaying, type Disturbed, MARGIN_MS, participantOf, POINT, reach, shownDelay, waitFor } from './play.js';
 
 const LEASE = z.strictObject({
   kind: z.literal('lease'),
@@ -81,5 +79,5 @@ export const leaseKind: TrialKind<Lease> = {
   }),
 
   describe: ({ trial: { sent, at, againMs } }) =>
-    `${sent[0]?.name} had waited ${Math.round(againMs / 100) / 10} s for the reply to ${quoted(at.text)} when another ${sent[0]?.name} ran`,
+    `${sent[0]?.name} had waited ${shownDelay(againMs)} for the reply to ${quoted(at.text)} when another ${sent[0]?.name} ran`,
 };

@@ -16,8 +16,8 @@ import { type Periodic, periodicJobs, profileOfJob } from '../participants/perio
 import { type PlannedTrial, type Planning, quoted } from '../planned-trial.js';
 import type { Round, TrialKind } from '../trial-kind.js';
 import { EXIT, PROBLEMS, STOPPED } from './assess.js';
-import { type Exits, exitsIn } from './play.js';
-import { DELAY_MS_MAX, MARGIN_MS } from './slow.js';
+import { type Exits, exitsIn, MARGIN_MS, shownDelay } from './play.js';
+import { DELAY_MS_MAX } from './slow.js';
 import { doneTwiceIn } from './twice.js';
 
 const DISTURBED_JOB = z.strictObject({
@@ -160,5 +160,5 @@ export const slowJobKind: TrialKind<DisturbedJob> = {
   },
 
   describe: ({ trial: { tick, at, delayMs = 0 } }) =>
-    `${whenOf(tick)}, a periodic job had to wait ${Math.round(delayMs / 100) / 10} s for the reply to ${quoted(at)}`,
+    `${whenOf(tick)}, a periodic job had to wait ${shownDelay(delayMs)} for the reply to ${quoted(at)}`,
 };

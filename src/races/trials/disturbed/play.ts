@@ -15,6 +15,8 @@ import { sending } from '../known-problem.js';
 import { quoted } from '../planned-trial.js';
 import { onEachUse, type Use, type Work } from './uses.js';
 
+/** Just before or just after a moment. */
+export const MARGIN_MS = 50;
 const LOOK_EVERY_MS = 1_000;
 /** What comes sooner after a message runs beside it, and follows no timer. */
 const REACTION_MS_MIN = 100;
@@ -89,6 +91,8 @@ export const participantOf = (at: Point | undefined, [sent]: readonly Sent[]): s
 /** Names the participant at the beginning of a sentence. */
 export const workerOf = ({ isBackground }: Point, [sent]: readonly Sent[]): string =>
   isBackground ? `The background work of ${sent?.name}` : (sent?.name ?? '');
+
+export const shownDelay = (ms: number): string => `${Math.round(ms / 100) / 10} s`;
 
 export const hasFailed = ({ status }: Pick<Result, 'status'>): boolean => status === 0 || status >= 500;
 

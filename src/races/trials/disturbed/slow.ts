@@ -8,12 +8,11 @@ import type { TrialKind } from '../trial-kind.js';
 import { EXIT } from './assess.js';
 import { afterWaiting, DISTURBANCE } from './kind.js';
 import { leaseOf } from './lease.js';
-import { type Disturbance, type Disturbed, disturbing, participantOf, workerOf } from './play.js';
+import { type Disturbance, type Disturbed, disturbing, MARGIN_MS, participantOf, shownDelay, workerOf } from './play.js';
 import { type Use, workOfHandlers } from './uses.js';
 
 /** Outlasts a lease of two minutes, and a job that looks for such leases every minute. */
 export const DELAY_MS_MAX = 200_000;
-export const MARGIN_MS = 50;
 /** Of one handler. */
 const CALLS_MAX = 3;
 
@@ -82,6 +81,6 @@ export const slowKind: TrialKind<Disturbed> = {
   }),
   describe({ trial: { at, sent, delayMs = 0, instances } }) {
     const where = instances === 2 ? ', with two instances running' : '';
-    return `${workerOf(at, sent)} had to wait ${Math.round(delayMs / 100) / 10} s for the reply to ${quoted(at.text)}${where}`;
+    return `${workerOf(at, sent)} had to wait ${shownDelay(delayMs)} for the reply to ${quoted(at.text)}${where}`;
   },
 };
