@@ -1,14 +1,17 @@
 /**
  * A request that `races` has derived from one of the description has its change in its name. `update {"summary":"changed"}` has this body instead
- * of its own, and `update + {"title":"changed"}` has these fields replaced. So reports show what was derived, and a saved case needs nothing else.
+ * of its own, and `update + {"title":"changed"}` has these fields replaced. `join .../a2` has another last segment in its path. So reports
+ * show what was derived, and a saved case needs nothing else.
  */
 import { isObject } from '../core/values.js';
 import type { RaceRequest } from './definition.js';
 
-const DERIVED = /^(.+?) (\+ )?(\{".*\})$/s;
+const DERIVED = /^(.+?) (?:(\+ )?(\{".*\})|\.\.\.\/([^/]+))$/s;
 
 export const derivedName = (name: string, body: object, keepsOthers: boolean): string =>
   `${name} ${keepsOthers ? '+ ' : ''}${JSON.stringify(body)}`;
+
+export const nameForItem = (name: string, segment: string): string => `${name} .../${segment}`;
 
 /** The name in the description. */
 export const describedName = (name: string): string => DERIVED.exec(name)?.[1] ?? name;
@@ -22,10 +25,11 @@ function merged(own: unknown, change: unknown): unknown {
 /** Undefined if the description has no such request. */
 export function requestNamed(name: string, described: (name: string) => RaceRequest | undefined): RaceRequest | undefined {
   const own = described(name);
-  const [, base, keepsOthers, json = ''] = DERIVED.exec(name) ?? [];
+  const [, base, keepsOthers, json = '', segment] = DERIVED.exec(name) ?? [];
   const request = own === undefined && base !== undefined ? described(base) : undefined;
   if (request === undefined) return own;
   const [method, path, body, headers = {}] = request;
+  if (segment !== undefined) return [method, path.replace(/[^/?]*(?=\?|$)/, () => segment), body, headers];
   const change: unknown = JSON.parse(json);
   return [method, path, keepsOthers === undefined ? change : merged(body, change), headers];
 }

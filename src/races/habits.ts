@@ -27,6 +27,8 @@ export const HABITS = z.strictObject({
   usesSnapshot: z.boolean(),
   /** Whether the app then starts on that data, as after a restart, and so finds its migrations done. */
   startsOnData: z.literal(true).optional(),
+  /** The data is also saved before this request of the setup, counted from 1. */
+  setupPoint: z.int().min(1).optional(),
   /** The requests whose responses are state. */
   reads: NAMES,
   /** The counters that give out ids. */

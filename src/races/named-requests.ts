@@ -85,6 +85,7 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
     facts.push({
       name,
       method: method.toUpperCase(),
+      path,
       route: field === undefined ? route : `${route} ${field}`,
       operation: operationOf([method, path, body, all]),
       isQuery: isReadMethod(method) || isGraphQlQuery(body),

@@ -68,6 +68,7 @@ export interface Baseline {
 export interface RequestFacts {
   readonly name: string;
   readonly method: string;
+  readonly path: string;
   /** Method and path without ids. Requests with the same route run the same code. */
   readonly route: string;
   /** What selects one of several handlers of a route, such as `grant_type=refresh_token`. Empty for most requests. */
@@ -92,6 +93,8 @@ export interface Survey {
   readonly unusable: readonly string[];
   /** Requests of the setup with a status from 400, which may be intended. */
   readonly rejectedInSetup: readonly string[];
+  /** The steps that the app has sent for each request of the setup. */
+  readonly setupSteps: readonly (readonly Message[])[];
   readonly portAdvice: readonly string[];
   /** The sources that exist even without items, such as tables. */
   readonly collections: readonly string[];

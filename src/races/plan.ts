@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { type Habits, HABITS } from './habits.js';
 import { type Rules, RULES } from './judge/rules.js';
+import { setupPointIn } from './setup-points.js';
 import type { Trial } from './trial.js';
 import { playerOf, PLAYERS } from './trials/lookup.js';
 
@@ -24,6 +25,8 @@ export const PLAN: z.ZodType<Plan> = z.strictObject({
 export function planFor(trial: Trial, habits: Habits): Plan {
   const reachesLimit = trial.before.length > 0 || 'endsAtChange' in trial;
   const needsSetup = (reachesLimit && habits.hasSetup === true) || playerOf(trial).needsSetup === true;
+  const setupPoint = setupPointIn(trial.before);
+  if (setupPoint !== undefined) return { trial, habits: { ...habits, usesSnapshot: false, setupPoint } };
   return { trial, habits: needsSetup ? { ...habits, usesSnapshot: false } : habits };
 }
 

@@ -40,6 +40,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/campaigns/guided/guided.command.test.ts': { seconds: 35, sample: /^(?!a guided storm does not depend)/ },
   'runner/campaigns/races/aftermath.command.test.ts': { seconds: 115, sample: /a temporary key that blocks nothing/ },
   'runner/campaigns/races/background.command.test.ts': { seconds: 75, sample: /a rare job|random delays|a stale field|every few minutes/ },
+  'runner/campaigns/races/creations.test.ts': { seconds: 25, sample: /cart|clock/ },
   'runner/campaigns/races/dependencies.test.ts': { seconds: 70, sample: /leak|retried write|timeout|lease|clients repeat/ },
   'runner/campaigns/races/mongodb.command.test.ts': { seconds: 130, sample: /a saved case/ },
   'runner/campaigns/races/kinds.test.ts': { seconds: 45, sample: /case [03-57]$|case 1[01]$|standstill/ },

@@ -16,6 +16,8 @@ test.each([
   ['exit', 'drop', 'warning', 'exit-on-a-lost-connection'],
   ['listener', 'drop', 'error', 'no-recovery-from-a-lost-connection'],
   ['flag', 'drop', 'error', 'no-recovery-from-a-lost-connection'],
+  ['unhandled', 'drop', 'warning', 'exit-on-a-lost-connection'],
+  ['breaker', 'drop', 'error', 'no-recovery-from-a-lost-connection'],
   ['leak', 'drop', 'error', 'slot-lost-with-each-failure'],
   ['permit', 'drop', 'error', 'slot-lost-with-each-failure'],
   ['retried write', 'drop', 'error', 'repeated-after-a-lost-connection'],

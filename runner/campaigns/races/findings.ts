@@ -11,6 +11,7 @@ import type { Comparer } from '../../../src/races/judge/comparer.js';
 import type { Sides } from '../../../src/races/judge/comparing.js';
 import { Judge } from '../../../src/races/judge/judge.js';
 import type { Profile } from '../../../src/races/profile.js';
+import { setupPointIn } from '../../../src/races/setup-points.js';
 import { isRead, patternOf } from '../../../src/races/sources.js';
 import type { Trial } from '../../../src/races/trial.js';
 import { trialKindOf } from '../../../src/races/trials/lookup.js';
@@ -153,6 +154,8 @@ export function explains(known: Likeness, cause: Likeness): boolean {
 
 function startOf({ before, sent, kind }: Trial): string {
   if (before.length === 0) return '';
+  const setupPoint = setupPointIn(before);
+  if (setupPoint !== undefined) return `On the data from before request ${setupPoint} of setUp, `;
   if (kind === 'job') return `${before.join(', ')} was sent first. `;
   const areRepetitions = sent.every(({ name }) => before.includes(name));
   return `After ${areRepetitions ? `${before.length} earlier ${before.length === 1 ? 'one' : 'ones'}` : before.join(', ')}, `;

@@ -4,6 +4,7 @@ import { isServerError } from '../../../src/core/real-servers.js';
 import type { Run } from '../../../src/core/run.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { describedName } from '../../../src/races/derived-requests.js';
+import { requestsAmong } from '../../../src/races/setup-points.js';
 import { hasMissedItsHold, planOf } from '../../../src/races/scenario.js';
 import type { Trial } from '../../../src/races/trial.js';
 import { trialKindOf } from '../../../src/races/trials/lookup.js';
@@ -78,7 +79,7 @@ export async function searchSameTrials(file: CaseFile, passed: Run, project: Pro
     found.finding.level === 'error' && withAcceptance(found, explorer.findings.all, accepted).accepted === undefined;
   const explorer: Explorer = new Explorer(runs, {
     seed,
-    only: [...new Set([...names.map(describedName), ...trial.before])],
+    only: [...new Set([...names.map(describedName), ...requestsAmong(trial.before)])],
     triples: trial.sent.length > 2 ? TRIPLES : 0,
     workers: 1,
     isCold: false,

@@ -9,7 +9,7 @@ import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition
 import { type Excuse, type Fact, type Period, sourcesOf } from '../facts.js';
 import { requestNamed } from '../derived-requests.js';
 import { type NamedRequests, requestsOf } from '../named-requests.js';
-import { consultedBy } from '../observation.js';
+import { consultedBy, type Message } from '../observation.js';
 import { readSource } from '../sources.js';
 import { callFacts } from '../stores/calls/call-facts.js';
 import type { Call } from '../stores/calls/calls.js';
@@ -53,6 +53,8 @@ export class Service {
   readonly hosts: ServiceHosts;
   readonly tap: Tap;
   readonly rejectedInSetup: string[] = [];
+  /** Of each request of the setup. */
+  readonly setupMessages: (readonly Message[])[] = [];
   named: NamedRequests = { requests: new Map(), facts: [], unusable: [] };
   /** What the states of this trial leave out. */
   readonly excuses: Excuse[] = [];
@@ -66,6 +68,8 @@ export class Service {
   hasMigrated = false;
   writesAtStart = false;
   #saved: Snapshot['stores'] | undefined;
+  /** The data at `habits.setupPoint`. */
+  #earlier: Snapshot['stores'] | undefined;
   #setup: unknown;
   #requests: SignedRequests | undefined;
   readonly #files: AppFiles;
@@ -110,12 +114,17 @@ export class Service {
   /** Saves the data after the setup, for the next trials of this run. Returns it as a snapshot for other runs, unless it cannot replace the setup. */
   save(): Snapshot | undefined {
     const hosts = [...this.hosts.stores];
-    const stores = new Map(hosts.map(([name, store]) => [name, store.save()]));
-    if ([...stores.values()].includes(undefined)) return undefined;
+    const stores = this.#data();
+    if (stores === undefined) return undefined;
     this.#saved = stores;
     if (this.againstSnapshot !== undefined) return undefined;
     const images = new Map(this.hasMigrated ? hosts.map(([name, store]) => [name, store.image?.()]) : []);
     return { setup: this.#setup, stores, images, atMs: Date.now() - this.#runBeganMs };
+  }
+
+  /** Undoes the end of the setup, from `habits.setupPoint` on. */
+  rewind(): Promise<void> {
+    return this.#restore(this.#earlier);
   }
 
   send({ name, isSecond, isSpoiled, ...manner }: Sent): Exchange {
@@ -244,9 +253,15 @@ export class Service {
     if (warmUpMs !== undefined) await sleep(warmUpMs);
   }
 
-  async #restore(): Promise<void> {
+  /** Undefined if a store cannot save it. */
+  #data(): Snapshot['stores'] | undefined {
+    const stores = new Map([...this.hosts.stores].map(([name, store]) => [name, store.save()]));
+    return [...stores.values()].includes(undefined) ? undefined : stores;
+  }
+
+  async #restore(data = this.#saved): Promise<void> {
     await this.untilUnused();
-    for (const [name, saved] of this.#saved ?? []) this.hosts.stores.get(name)?.restore(saved);
+    for (const [name, saved] of data ?? []) this.hosts.stores.get(name)?.restore(saved);
   }
 
   async #setUp(): Promise<unknown> {
@@ -255,6 +270,7 @@ export class Service {
     const firstFailure = typeof setUp === 'function' ? 500 : 400;
     let last = '';
     const sendOne = async (request: RaceRequest): Promise<RaceResponse> => {
+      if (this.setupMessages.push(this.tap.begin()) === this.tap.habits.setupPoint) this.#earlier = this.#data();
       const response = await send(this.hosts.urlOf(0), checkRequest('a request of setUp', request)).response;
       last = `${request[0]} ${request[1]} -> ${response.status} ${JSON.stringify(response.body)}`.slice(0, RESPONSE_LENGTH_MAX);
       if (response.status === 0 || response.status >= firstFailure) throw new Error('a request has failed');

@@ -1,10 +1,11 @@
 /** What a trial plays on: the running service, and the steps that all kinds of trial share. */
-import type { Platform, ProgramEvent, Random, Tracer } from '../../core/ports.js';
+import type { Clock, Platform, ProgramEvent, Random, Tracer } from '../../core/ports.js';
 import type { Caveat } from '../../core/run.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import { FIRST_RANGE } from '../id-ranges.js';
 import { isSuccess } from '../judge/statuses.js';
 import type { Outcome, Result } from '../observation.js';
+import { requestsAmong, setupPointIn } from '../setup-points.js';
 import { routeOf } from '../sources.js';
 import { callFacts } from '../stores/calls/call-facts.js';
 import type { Sent, Trial } from '../trial.js';
@@ -54,13 +55,15 @@ export class TrialStage {
   /** When the trial found the data of the setup in place. */
   openedMs = 0;
   readonly #tracer: Tracer;
+  readonly #clock: Clock;
   readonly #random: Random;
   readonly #ids: Random;
 
-  constructor(service: Service, { tracer, random }: Platform) {
+  constructor(service: Service, { tracer, clock, random }: Platform) {
     this.service = service;
     this.tap = service.tap;
     this.#tracer = tracer;
+    this.#clock = clock;
     this.#random = random.fork('races');
     this.#ids = this.#random.fork('ids');
   }
@@ -82,19 +85,25 @@ export class TrialStage {
     const { service } = this;
     this.hasMissed = false;
     await this.begin(instances);
+    if (setupPointIn(before) !== undefined) await service.rewind();
     this.openedMs = performance.now();
     this.tap.strayWrites.clear();
 
     await service.untilUnused();
     const firstId = FIRST_RANGE + this.#ids.int(ID_SHIFT_MAX);
     for (const store of service.stores) store.prepare?.(this.tap.habits, firstId);
-    for (const name of before) {
+    for (const name of requestsAmong(before)) {
       await service.send({ name }).response;
       await service.settle();
     }
     await sleep(this.#random.int(SHIFT_MS_MAX));
     this.tap.reset();
     this.isRacing = true;
+  }
+
+  /** Waits until so long after the beginning of the next millisecond. */
+  untilPhase(micros: number): Promise<void> {
+    return this.#clock.sleep(1_000 - (this.#clock.wallMicros() % 1_000) + micros);
   }
 
   start(sent: Sent, aim?: Aim): Started {

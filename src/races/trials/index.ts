@@ -2,6 +2,7 @@
 import { abortKind } from './abort.js';
 import { burstKind } from './burst.js';
 import { concurrentKind } from './concurrent/concurrent.js';
+import { downtimeKind } from './disturbed/downtime.js';
 import { dropKind } from './disturbed/drop.js';
 import { leaseKind } from './disturbed/lease.js';
 import { outageKind } from './disturbed/outage.js';
@@ -34,6 +35,7 @@ export const TRIAL_KINDS: readonly TrialKind[] = [
   leaseKind,
   outageKind,
   dropKind,
+  downtimeKind,
   slowJobKind,
   droppedJobKind,
   tokenKind,

@@ -55,6 +55,7 @@ export const surveyPlayer: Player<typeof SURVEY> = {
       requests: service.named.facts,
       unusable: service.named.unusable,
       rejectedInSetup: service.rejectedInSetup,
+      setupSteps: service.setupMessages.map((messages) => messages.filter(({ isStep }) => isStep)),
       portAdvice: service.hosts.portAdvice,
       collections: service.stores.flatMap(({ collections = [] }) => collections),
       snapshot: { isUseful, obstacle: service.againstSnapshot },

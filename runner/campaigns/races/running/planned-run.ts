@@ -3,6 +3,7 @@ import type { FaultDraw, Run } from '../../../../src/core/run.js';
 import { describedName } from '../../../../src/races/derived-requests.js';
 import type { Plan } from '../../../../src/races/plan.js';
 import type { Played } from '../../../../src/races/service/playing.js';
+import { requestsAmong } from '../../../../src/races/setup-points.js';
 import type { Trial } from '../../../../src/races/trial.js';
 
 export interface PlannedRun {
@@ -20,6 +21,6 @@ export interface RunResult extends Played {
 }
 
 export const requestsIn = ({ before, sent }: Trial): readonly string[] => [
-  ...before,
+  ...requestsAmong(before),
   ...sent.flatMap(({ name }) => [...new Set([name, describedName(name)])]),
 ];

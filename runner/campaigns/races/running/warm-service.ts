@@ -17,9 +17,10 @@ export class WarmService {
     this.#runs = runs;
   }
 
-  /** Whether it runs, with the setup that these habits need. A service that has made the whole setup serves every plan. */
+  /** Whether it runs, with the setup that these habits need. A service that has made the whole setup serves every plan that begins after it. */
   serves(habits: Habits): boolean {
     const own = this.#started?.habits;
+    if (habits.setupPoint !== undefined && habits.setupPoint !== own?.setupPoint) return false;
     return own !== undefined && setupKeyOf(own) === setupKeyOf(habits) && (habits.usesSnapshot || !own.usesSnapshot);
   }
 

@@ -24,8 +24,9 @@ const firstStepOf = (result: Result | undefined): string | undefined => result?.
  * A second instance sends the same messages, unless the first has kept a request from sending them: by a lock in memory, a shared connection,
  * or a rejection. One request twice at the same moment is always tried on two.
  */
-function needsSecondInstance({ planned: { trial, profiles, isCold }, observation }: TrialResult): boolean {
+function needsSecondInstance({ planned: { trial, profiles, isCold }, observation }: TrialResult<Concurrent>): boolean {
   const [first, second, third] = trial.sent;
+  if (trial.phaseMicros !== undefined) return false;
   if (trial.instances === 2 || third !== undefined || second?.holdAt !== undefined) return false;
   if (first?.holdAt === undefined) return isCold !== true && first?.name === second?.name && second?.afterMs === undefined;
 

@@ -2,7 +2,6 @@
  * An update that meets only a copy of itself writes the same values twice, and so loses nothing. It therefore meets a second body: one for another
  * field of the resource, two for single fields of its own, or its own with other values.
  */
-import { isObject } from '../../../core/values.js';
 import type { JsonValue } from '../../../simulation/sim.js';
 import { derivedName } from '../../derived-requests.js';
 import type { Fact } from '../../facts.js';
@@ -12,21 +11,18 @@ import { nodesIn } from '../../judge/paths.js';
 import { isAccepted } from '../../judge/statuses.js';
 import { type Outcome, responseFacts } from '../../observation.js';
 import { effectsBetween, type Profile } from '../../profile.js';
-import { isKept, isRead, structured } from '../../sources.js';
+import { isKept, isRead } from '../../sources.js';
 import { serialOf } from '../../trial.js';
 import { oneOfEachHandler } from '../known-problem.js';
 import { hasEffect, withResult } from '../participants/work.js';
 import type { Planning } from '../planned-trial.js';
+import { bodyOf, type Fields, isFields } from './json-body.js';
 import { holdPoints, holds, type Race, raceOf } from './pairs.js';
 
 /** Each takes a serial run, since the service may reject or ignore the field. */
 const TRIES_MAX = 3;
 /** Fields that select, guard or authorize an update, and are not its data. */
 const NO_DATA = /^_|^(?:id|uuid)$|_id$|Id$|[vV]ersion|[rR]evision|[pP]ass|[sS]ecret|[tT]oken|[kK]ey$/;
-
-type Fields = Readonly<Record<string, JsonValue>>;
-
-const isFields = (value: unknown): value is Fields => isObject(value) && !Array.isArray(value);
 
 /** The same in every run. Undefined for ids, times and structures. */
 function otherValue(value: JsonValue): JsonValue | undefined {
@@ -42,16 +38,6 @@ function changedFields(fields: Fields): readonly (readonly [string, JsonValue])[
   const data = Object.entries(fields).filter(([name, value]) => !NO_DATA.test(name) && otherValue(value) !== undefined);
   const sorted = data.toSorted(([, a], [, b]) => Number(typeof b === 'string') - Number(typeof a === 'string'));
   return sorted.map(([name, value]) => [name, otherValue(value) as JsonValue]);
-}
-
-/** The fields of a JSON body. Some APIs want them in an envelope, such as `data`. */
-function bodyOf({ content }: Profile): { readonly fields: Fields; wrap(fields: object): object } | undefined {
-  const parsed = structured(content);
-  const body: unknown = Array.isArray(parsed) ? parsed[0] : undefined;
-  if (!isFields(body)) return undefined;
-  const [[key, inner] = [], another] = Object.entries(body);
-  if (key !== undefined && another === undefined && isFields(inner)) return { fields: inner, wrap: (fields) => ({ [key]: fields }) };
-  return { fields: body, wrap: (fields) => fields };
 }
 
 /** The resource is an object in a response that has the values of the body. */

@@ -19,6 +19,8 @@ export const CONCURRENT = z.strictObject({
   kind: z.literal('concurrent'),
   ...TRIAL_FIELDS,
   holdMs: z.number().min(0),
+  /** The requests are sent so long after the beginning of a millisecond. */
+  phaseMicros: z.int().min(0).optional(),
   /** The hold divides a pipeline that the server usually reads at once. */
   isRare: z.literal(true).optional(),
   /** The orders in which both requests may come before their jobs. */
@@ -71,6 +73,7 @@ export function watchForTimeout(started: Started): () => boolean {
 
 export async function playConcurrent(trial: Concurrent, stage: TrialStage): Promise<Observation> {
   await stage.open(trial);
+  if (trial.phaseMicros !== undefined) await stage.untilPhase(trial.phaseMicros);
   const { tap, service } = stage;
   const all: Started[] = [];
   const timeouts: (() => boolean)[] = [];

@@ -7,8 +7,10 @@ import { isWriter, type Profile } from '../../profile.js';
 import { REPEATS_MAX, repetitionsOf } from '../../trial.js';
 import type { Planning } from '../planned-trial.js';
 import type { Round } from '../trial-kind.js';
+import { onFirstUse } from './first-use.js';
 import { likeliestOfEachRoute } from './likelihood.js';
 import { withOtherBodies } from './other-bodies.js';
+import { withOtherItems } from './other-items.js';
 import { fromOtherStates } from './other-states.js';
 import { heldAt, holdPoints, interleavings, type Race, raceOf, READ_HOLDS_MAX, skipsReads, type Timing } from './pairs.js';
 import type { Concurrent } from './play.js';
@@ -109,7 +111,9 @@ export const RACE_ROUNDS: readonly Round<Concurrent>[] = [
   { rank: 20, plan: atLimits },
   { rank: 40, plan: withOthers },
   { rank: 48, plan: withOtherBodies },
+  { rank: 48, plan: withOtherItems },
   { rank: 49, plan: fromOtherStates },
   { rank: 50, plan: inThrees },
   { rank: 55, plan: withEmptyCaches },
+  { rank: 56, plan: onFirstUse },
 ];

@@ -133,7 +133,7 @@ export function assessDisturbance(trial: Disturbed, observation: Disturbance, wh
   });
   if (hasExited) return plainly(EXIT);
   // A token that works only once is gone with the reply that replaces it. Kills report that.
-  if (hasStopped && (retry.spent ?? []).length > 0) return { excuses: [] };
+  if (hasStopped && retry.spent?.some((source) => retry.logins?.includes(source)) === true) return { excuses: [] };
   if (trial.times !== undefined) return hasStopped && hits > 1 ? plainly(PROBLEMS.leak) : { excuses: [] };
 
   const { judge, without } = withoutExpiring(whole, trial.delayMs === undefined ? 0 : trial.delayMs + (trial.recoveryMs ?? 0));

@@ -9,16 +9,16 @@ import type { TrialStage } from '../../service/stage.js';
 import { sleep } from '../../service/waiting.js';
 import { isRead } from '../../sources.js';
 import { isToStore } from '../../stores/lookup.js';
-import { BASELINE_FIELDS, type Sent, TRIAL_FIELDS } from '../../trial.js';
+import { BASELINE_FIELDS, type Sent, type Trial, TRIAL_FIELDS } from '../../trial.js';
 import { NO_BASELINES, withoutBaselines } from '../known-problem.js';
-import { levelOf, type PlannedTrial, type Planning } from '../planned-trial.js';
+import type { FollowUp, PlannedTrial, Planning, TrialResult } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
 import { EXIT, STOPPED } from './assess.js';
 import { type Exits, exitsIn, hasExited, hasFailed } from './play.js';
 import { type Work, workOfHandlers } from './uses.js';
 
 /** Most drivers connect again within the first. The second is tried if that was not enough. */
-const WAITS_MS = { usual: 5_000, long: 125_000 };
+export const WAITS_MS = { usual: 5_000, long: 125_000 };
 
 const OUTAGE = z.strictObject({
   kind: z.literal('outage'),
@@ -34,14 +34,28 @@ type Outage = z.infer<typeof OUTAGE>;
 
 type Survived = Observation & Exits;
 
+/** It stays down until `tap.refusing` is cleared. @param howLong ends the sentence of the trace */
+export function goDown(stage: TrialStage, peer: string, howLong: string): void {
+  const { tap } = stage;
+  stage.emit({ type: 'races.disturb', text: `${peer} drops all connections, and refuses new ones ${howLong}` });
+  tap.refusing.add(peer);
+  for (const line of tap.lines) if (line.peer === peer) line.drop();
+}
+
+/** A service that has not recovered gets more time. */
+export async function afterLongWait<T extends Trial & { waitMs: number }>(
+  result: TrialResult<T>,
+  search: FollowUp,
+): Promise<readonly TrialResult[]> {
+  const { planned, objection } = result;
+  if (objection?.problem !== STOPPED) return [result];
+  return [await search.assess({ ...planned, trial: { ...planned.trial, waitMs: WAITS_MS.long } })];
+}
+
 /** It lasts long enough for each poller to fail once. */
 async function interrupt({ peer, waitMs }: Outage, stage: TrialStage): Promise<void> {
   const { tap } = stage;
-  if (peer !== undefined) {
-    stage.emit({ type: 'races.disturb', text: `${peer} drops all connections, and refuses new ones for ${tap.habits.settleMs / 1_000} s` });
-    tap.refusing.add(peer);
-    for (const line of tap.lines) if (line.peer === peer) line.drop();
-  }
+  if (peer !== undefined) goDown(stage, peer, `for ${tap.habits.settleMs / 1_000} s`);
   await sleep(tap.habits.settleMs);
   tap.refusing.clear();
   await sleep(waitMs);
@@ -77,7 +91,7 @@ interface Dependency {
   readonly profiles: readonly Profile[];
 }
 
-function dependenciesOf(all: readonly Work[]): readonly Dependency[] {
+export function dependenciesOf(all: readonly Work[]): readonly Dependency[] {
   const peers = unique(all.flatMap(({ uses, connected }) => [...uses.filter(isToStore).map(({ peer }) => peer), ...connected]));
   return peers.map((peer) => {
     // Background work may learn of its task through any connection.
@@ -138,11 +152,7 @@ export const outageKind: TrialKind<Outage> = {
     return match ?? { objection: { problem: STOPPED, outcome, expected: judge.baselines }, excuses: [] };
   },
 
-  async followUp(result, search) {
-    const { planned, objection } = result;
-    if (objection?.problem !== STOPPED || levelOf(result) === undefined) return [result];
-    return [await search.assess({ ...planned, trial: { ...planned.trial, waitMs: WAITS_MS.long } })];
-  },
+  followUp: afterLongWait,
 
   diagnose({ trial, profiles }, { problem, outcome }, sources) {
     const failed = profiles[outcome.results.findIndex(hasFailed)];
