@@ -81,11 +81,15 @@ const ABANDONED: EventDescription<AbandonedEvent> = {
   importance: 48,
 };
 
+export type Readable = Pick<Ended, 'values' | 'rows'>;
+
 /** What a recorded run keeps beside an event. */
 export interface Beside {
   /** The index of the event in which the client sent the statement. */
   readonly sent: number | undefined;
   readonly observed: () => Observed;
+  /** What reports show in place of the binary values of the event. */
+  readonly readable?: () => Readable;
 }
 
 export class SessionEvents {
@@ -99,7 +103,7 @@ export class SessionEvents {
     this.#maker = maker;
   }
 
-  ended(origin: Origin, { body, values, result, ...rest }: Ended, { sent, observed }: Beside): void {
+  ended(origin: Origin, { body, values, result, ...rest }: Ended, { sent, observed, readable }: Beside): void {
     const event: StatementEvent = {
       type: 'handle',
       ...origin,
@@ -109,8 +113,10 @@ export class SessionEvents {
       result: cut(result),
       ...rest,
     };
-    const description = event.sqlstate === undefined ? STATEMENT : FAILED_STATEMENT;
-    this.#emit(event, description, { sent, observed: () => ({ ...observed(), result: outcomeOf(event) }) });
+    const shown = (): StatementEvent => ({ ...event, ...readable?.() });
+    const usual = event.sqlstate === undefined ? STATEMENT : FAILED_STATEMENT;
+    const description = readable === undefined ? usual : { ...usual, sentence: () => sentenceOf(shown()) };
+    this.#emit(event, description, { sent, observed: () => ({ ...observed(), result: outcomeOf(shown()) }) });
   }
 
   waits(origin: Origin, text: string, blockers: readonly Origin[], beside: Beside): void {
