@@ -34,8 +34,8 @@ export interface HostHandle<T> {
   /** Its output: one entry per line of an entry module, or per `console` call of a function. */
   readonly logs: readonly string[];
   /**
-   * Resolves when the program listens on this TCP port, or on any when it is left out. Waits through restarts. Rejects if the program ends
-   * by itself and is not restarted.
+   * Resolves when the program listens on this TCP or UDP port, or on any when it is left out. Waits through restarts. Rejects if the program
+   * ends by itself and is not restarted.
    */
   listening(port?: number): Promise<void>;
   /**

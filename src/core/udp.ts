@@ -18,13 +18,23 @@ export interface UdpOptions extends UdpAddress {
   refused(): void;
 }
 
+/** Which machines a broadcast or a multicast reaches. */
+interface Reach {
+  readonly includesOwn: boolean;
+  readonly includesOthers: boolean;
+}
+
 export type UdpTarget = UdpAddress &
-  ({ readonly kind: 'unicast'; readonly machine: NodeId } | { readonly kind: 'broadcast' | 'multicast'; readonly includesOwn: boolean });
+  (
+    | { readonly kind: 'unicast'; readonly machine: NodeId }
+    | ({ readonly kind: 'broadcast' } & Reach)
+    | ({ readonly kind: 'multicast'; readonly membership: string } & Reach)
+  );
 
 export interface UdpSocket {
   readonly port: number;
-  /** The multicast groups that it has joined. */
-  readonly groups: Set<string>;
+  /** Each names a multicast group that it has joined, and the interface. */
+  readonly memberships: Set<string>;
   /** Once connected, it receives only from there. */
   peer: UdpAddress | undefined;
   /** @param source the address that receivers see */
@@ -36,4 +46,6 @@ export interface UdpSocket {
 export interface UdpStack {
   /** Port 0 selects a free one. Throws PortError `in-use`. */
   bind(options: UdpOptions): UdpSocket;
+  /** Without a port, a socket counts only if the program has chosen its port. A client's socket gets a free one. */
+  isListening(port?: number): boolean;
 }

@@ -227,9 +227,10 @@ export class HostControl implements Hosts {
       throw new UsageError(`listening of host '${node}' takes the number of a port, not ${JSON.stringify(port)}`);
     }
     const caller = kernel.current;
+    const isListening = ({ tcp, udp }: RunningProcess): boolean => tcp.isListening(port) || udp.isListening(port);
     return new Promise((resolve, reject) => {
       const look = (): boolean => {
-        const listens = machine.process?.family().some(({ running }) => running?.tcp.isListening(port) === true) === true;
+        const listens = machine.process?.family().some(({ running }) => running !== undefined && isListening(running)) === true;
         if (!listens && !this.#ended.has(node)) return false;
         const output = machine.logs.slice(-LOG_LINES_SHOWN).map((line) => `\n  ${line}`);
         const message = `host '${node}' has ended, and does not listen${port === undefined ? '' : ` on port ${port}`}${output.join('')}`;

@@ -115,6 +115,7 @@ export class Simulation<Parts> {
     });
     this.#calendar = new SimCalendar(this.#kernel);
     this.#network = new Network(this.#kernel, run.network, scenario.topicOf?.bind(scenario));
+    this.#network.udp.onBind = (node) => this.#hosts.changed(node);
     this.#cluster = new SimCluster(this.#kernel, this.#network);
     this.#services = new SimServices(this.#kernel, this.#network, scenario.peers ?? {});
     this.#tcp = new SimTcp({

@@ -12,6 +12,7 @@ type Carry = (sender: Process, machine: NodeId, bytes: Uint8Array, arrived: UdpA
 
 interface Bound extends UdpOptions, UdpSocket {
   readonly owner: Process;
+  readonly hasChosenPort: boolean;
   /** The scheduler may reorder the events of one moment, but not what a socket has received. */
   readonly inbox: { readonly bytes: Uint8Array; readonly from: UdpAddress; readonly cause: number }[];
 }
@@ -20,6 +21,8 @@ interface Bound extends UdpOptions, UdpSocket {
 const INBOX_MAX = 256;
 
 export class SimUdp {
+  /** Called when a process has bound a socket. */
+  onBind: ((node: NodeId) => void) | undefined;
   readonly #kernel: Kernel;
   readonly #carry: Carry;
   /** In the order of their binding. */
@@ -32,7 +35,11 @@ export class SimUdp {
   }
 
   attach(owner: Process, hasPower: (machine: NodeId) => boolean): UdpStack {
-    return { bind: (options) => this.#bind(owner, options, hasPower) };
+    return {
+      bind: (options) => this.#bind(owner, options, hasPower),
+      isListening: (port) =>
+        this.#sockets.some((one) => one.owner === owner && (port === undefined ? one.hasChosenPort : one.port === port)),
+    };
   }
 
   #on(machine: NodeId): readonly Bound[] {
@@ -51,8 +58,9 @@ export class SimUdp {
       ...options,
       port: options.port === 0 ? this.#freePort(owner.machine, others) : options.port,
       owner,
+      hasChosenPort: options.port !== 0,
       inbox: [],
-      groups: new Set(),
+      memberships: new Set(),
       peer: undefined,
       send: (bytes, source, to) => this.#send(socket, bytes, source, to, hasPower),
       close: () => {
@@ -61,6 +69,7 @@ export class SimUdp {
       },
     };
     this.#sockets = [...this.#sockets.filter((other) => other.owner.alive), socket];
+    this.onBind?.(owner.node);
     return socket;
   }
 
@@ -86,7 +95,7 @@ export class SimUdp {
     };
     if (to.kind === 'unicast') return this.#carry(owner, to.machine, bytes, arrived);
     for (const machine of new Set(this.#sockets.map((other) => other.owner.machine))) {
-      if ((to.includesOwn || machine !== owner.machine) && this.#receivers(machine, from, to).length > 0)
+      if ((machine === owner.machine ? to.includesOwn : to.includesOthers) && this.#receivers(machine, from, to).length > 0)
         this.#carry(owner, machine, bytes, arrived);
     }
   }
@@ -94,7 +103,7 @@ export class SimUdp {
   /** As on Linux, a machine is in a group if any of its sockets has joined, and then all sockets at that port get the group's datagrams. */
   #receivers(machine: NodeId, from: UdpAddress, to: UdpTarget): readonly Bound[] {
     const sockets = this.#on(machine);
-    if (to.kind === 'multicast' && !sockets.some(({ groups }) => groups.has(to.address))) return [];
+    if (to.kind === 'multicast' && !sockets.some(({ memberships }) => memberships.has(to.membership))) return [];
     const hears = ({ peer }: Bound): boolean => peer === undefined || (peer.address === from.address && peer.port === from.port);
     const matching = sockets.filter((socket) => socket.port === to.port && covers(socket, to.address) && hears(socket));
     return to.kind === 'unicast' ? matching.slice(-1) : matching;

@@ -6,10 +6,12 @@ import { testBothWays } from '../fixtures/both-ways.js';
 import { codeOf, resultOf } from '../fixtures/result-of.js';
 
 const HOST = '127.0.0.1';
+const GROUP = '239.1.2.3';
+const LOOPBACK_BROADCAST = '127.255.255.255';
 
-async function bound(options: Partial<dgram.SocketOptions> = {}, port = 0): Promise<dgram.Socket> {
+async function bound(options: Partial<dgram.SocketOptions> = {}, port = 0, address = HOST): Promise<dgram.Socket> {
   const socket = dgram.createSocket({ type: 'udp4', ...options });
-  await once(socket.bind(port, HOST), 'listening');
+  await once(socket.bind(port, address), 'listening');
   return socket;
 }
 
@@ -26,7 +28,46 @@ function received(socket: dgram.Socket, count: number): Promise<string[]> {
 
 const thrown = (action: () => unknown): Promise<unknown> => codeOf(Promise.resolve().then(action));
 
+/** Two sockets that share a port at this address, and a sender that cannot leave the loopback interface. */
+async function withAudience<T>(
+  address: string,
+  use: (send: (text: string) => Promise<unknown>, sender: dgram.Socket, audience: readonly [dgram.Socket, dgram.Socket]) => Promise<T>,
+): Promise<T> {
+  const sender = await bound();
+  const first = await bound({ reuseAddr: true }, 0, address);
+  const { port } = first.address();
+  const second = await bound({ reuseAddr: true }, port, address);
+  const send = (text: string): Promise<unknown> =>
+    new Promise((resolve) => sender.send(text, port, address, (error) => resolve(Reflect.get(error ?? {}, 'code'))));
+  return use(send, sender, [first, second]).finally(() => [sender.close(), first.close(), second.close()]);
+}
+
 testBothWays({
+  'a broadcast needs its flag, and reaches every socket at the port': () =>
+    withAudience(LOOPBACK_BROADCAST, async (send, sender, audience) => {
+      const texts = Promise.all(audience.map((socket) => received(socket, 1)));
+      const refused = await send('early');
+      sender.setBroadcast(true);
+      return [refused, await send('all'), await texts];
+    }),
+  'a multicast reaches every socket at the port while one of them is a member': () =>
+    withAudience(GROUP, async (send, sender, [member, other]) => {
+      const texts = Promise.all([received(member, 2), received(other, 2)]);
+      sender.setMulticastInterface(HOST);
+      sender.setMulticastTTL(0);
+      await send('before');
+      member.addMembership(GROUP, HOST);
+      await Promise.all([once(other, 'message'), send('joined')]);
+      const twice = await thrown(() => member.addMembership(GROUP, HOST));
+      member.dropMembership(GROUP, HOST);
+      await send('left');
+      const absent = await thrown(() => member.dropMembership(GROUP, HOST));
+      member.addMembership(GROUP, HOST);
+      // What is sent through the loopback interface comes back anyway.
+      sender.setMulticastLoopback(false);
+      await send('again');
+      return [await texts, twice, absent, await thrown(() => member.addMembership(GROUP, 'no address'))];
+    }),
   'every form of send arrives in order, with its sender': () =>
     withPair(async (a, b, port) => {
       const texts = received(b, 4);
@@ -106,7 +147,6 @@ testBothWays({
     }),
 });
 
-const GROUP = '239.1.2.3';
 const PORT = 7946;
 
 /** What each of three hosts has heard after `a` has run. Only `a` and `b` join the group. */
@@ -139,6 +179,25 @@ test('a broadcast needs its flag, and reaches every machine that is not cut off'
 test('a multicast reaches the members of its group', async () => {
   expect(await heardAfter((socket) => socket.send('hi', PORT, GROUP))).toEqual(['a hi', 'b hi']);
   expect(await heardAfter((socket) => [socket.setMulticastLoopback(false), socket.send('hi', PORT, GROUP)])).toEqual(['b hi']);
+});
+
+test('a TTL of 0 and the loopback interface keep datagrams on their machine', async () => {
+  expect(await heardAfter((socket) => [socket.setMulticastTTL(0), socket.send('hi', PORT, GROUP)])).toEqual(['a hi']);
+  expect(await heardAfter((socket) => [socket.setMulticastInterface(HOST), socket.send('hi', PORT, GROUP)])).toEqual([]);
+  expect(await heardAfter((socket) => [socket.setBroadcast(true), socket.send('hi', PORT, LOOPBACK_BROADCAST)])).toEqual(['a hi']);
+});
+
+test.each([undefined, PORT])('listening(%s) waits for a UDP server, and not for a client', async (port) => {
+  const seconds = await resultOf(async (sim) => {
+    const server = sim.host('a', async (host) => {
+      dgram.createSocket('udp4').send('starting', 8125, HOST);
+      await host.sleep(3_000);
+      dgram.createSocket('udp4').bind(PORT);
+    });
+    await server.listening(port);
+    return Math.floor(sim.now() / 1_000);
+  });
+  expect(seconds).toBe(3);
 });
 
 test.each([

@@ -36,8 +36,10 @@ const BUFFER_BYTES = 212_992;
 const TTL_MAX = 255;
 
 const isMulticast = (address: string): boolean => /^(?:22[4-9]|23\d)\./.test(address);
-/** The second is that of the network in `os.networkInterfaces()`. */
-const isBroadcast = (address: string): boolean => address === '255.255.255.255' || address === '10.0.255.255';
+/** The last two are those of the interfaces in `os.networkInterfaces()`. */
+const BROADCASTS = { any: '255.255.255.255', network: '10.0.255.255', loopback: '127.255.255.255' } as const;
+const isBroadcast = (address: string): boolean => Object.values<string>(BROADCASTS).includes(address);
+const membershipOf = (group: string, onLoopback: boolean): string => `${group} ${onLoopback ? 'loopback' : 'network'}`;
 const blocks = (list: net.BlockList | undefined, address: string): boolean =>
   list?.check(address, net.isIPv6(address) ? 'ipv6' : 'ipv4') === true;
 
@@ -55,6 +57,9 @@ export class DatagramSocket extends EventEmitter {
   #isConnecting = false;
   #mayBroadcast = false;
   #loopsBack = true;
+  #multicastTtl = 1;
+  /** Undefined if the address of the socket decides. */
+  #multicastInterface: string | undefined;
   #isUnreferenced = false;
   #hold: Hold | undefined;
   #stopServing: (() => void) | undefined;
@@ -173,30 +178,36 @@ export class DatagramSocket extends EventEmitter {
     return flag;
   }
 
-  /** All machines are one hop apart, and each has one interface. So these three change nothing. */
+  /** All machines are one hop apart, so only a TTL of 0 changes anything. */
   setTTL(ttl: unknown): number {
     return this.#checkedTtl('setTTL', ttl, 1);
   }
 
   setMulticastTTL(ttl: unknown): number {
-    if (ttl === 0) refuse(this.#process, 'dgram.Socket.setMulticastTTL(0)');
-    return this.#checkedTtl('setMulticastTTL', ttl, 0);
+    this.#multicastTtl = this.#checkedTtl('setMulticastTTL', ttl, 0);
+    return this.#multicastTtl;
   }
 
   setMulticastInterface(address: unknown): void {
     if (typeof address !== 'string') throw wrongType('interfaceAddress', 'of type string', address);
     this.#bound('setMulticastInterface');
     if (net.isIP(address) === 0) throw systemError('EINVAL', 'setMulticastInterface');
+    if (net.isIPv6(address)) return;
+    if (!this.#isOwn(address)) throw systemError('EADDRNOTAVAIL', 'setMulticastInterface');
+    this.#multicastInterface = isWildcard(address) ? undefined : address;
   }
 
-  addMembership(group: unknown): void {
-    const groups = this.#groups('addMembership', group);
-    if (groups.has(String(group))) throw systemError('EADDRINUSE', 'addMembership');
-    groups.add(String(group));
+  addMembership(group: unknown, interfaceAddress?: unknown): void {
+    const membership = this.#membership('addMembership', group, interfaceAddress);
+    const { memberships } = this.#bound('addMembership');
+    if (membership === undefined) throw systemError('ENODEV', 'addMembership');
+    if (memberships.has(membership)) throw systemError('EADDRINUSE', 'addMembership');
+    memberships.add(membership);
   }
 
-  dropMembership(group: unknown): void {
-    if (!this.#groups('dropMembership', group).delete(String(group))) throw systemError('EADDRNOTAVAIL', 'dropMembership');
+  dropMembership(group: unknown, interfaceAddress?: unknown): void {
+    const membership = this.#membership('dropMembership', group, interfaceAddress);
+    if (!this.#bound('dropMembership').memberships.delete(membership ?? '')) throw systemError('EADDRNOTAVAIL', 'dropMembership');
   }
 
   addSourceSpecificMembership(): never {
@@ -273,14 +284,21 @@ export class DatagramSocket extends EventEmitter {
     return ttl;
   }
 
-  #groups(syscall: string, group: unknown): Set<string> {
+  #isOwn(address: string): boolean {
+    return machineAt(this.#process, address) === this.#process.node;
+  }
+
+  /** Undefined if the machine has no such interface. */
+  #membership(syscall: string, group: unknown, interfaceAddress: unknown): string | undefined {
     this.#checkOpen();
     if (!group) throw typeError('ERR_MISSING_ARGS', 'The "multicastAddress" argument must be specified');
     if (typeof group !== 'string') throw systemError('EINVAL', syscall);
     if (net.isIPv6(group)) refuse(this.#process, 'dgram.Socket with multicast of IPv6');
     if (!net.isIPv4(group) || !isMulticast(group)) throw systemError('EINVAL', syscall);
+    const address = interfaceAddress ?? '0.0.0.0';
+    if (typeof address !== 'string' || !net.isIPv4(address)) throw systemError('EINVAL', syscall);
     if (this.#state === 'new') this.#open(0, this.#wildcard);
-    return this.#bound(syscall).groups;
+    return this.#isOwn(address) ? membershipOf(group, isLoopback(address)) : undefined;
   }
 
   #lookup(host: string, found: Found): void {
@@ -312,11 +330,10 @@ export class DatagramSocket extends EventEmitter {
   }
 
   #open(port: number, address: string): Error | undefined {
-    const { node, udp } = this.#process;
+    const { udp } = this.#process;
     const { reuseAddr, reusePort, ipv6Only, recvBufferSize, sendBufferSize } = this.#options;
     if (net.isIPv6(address) && this.type === 'udp4') return errorAt('EINVAL', 'bind', address, port);
-    if (machineAt(this.#process, address) !== node && !isMulticast(address) && !isBroadcast(address))
-      return errorAt('EADDRNOTAVAIL', 'bind', address, port);
+    if (!this.#isOwn(address) && !isMulticast(address) && !isBroadcast(address)) return errorAt('EADDRNOTAVAIL', 'bind', address, port);
     try {
       this.#socket = udp.bind({
         port,
@@ -348,17 +365,27 @@ export class DatagramSocket extends EventEmitter {
     if (this.#state !== 'closed') this.#context.runInAsyncScope(() => this.emit(event, ...args));
   }
 
+  /** Whether a datagram leaves through the loopback interface. For the two kinds without a route, Linux takes that of the socket's address. */
+  #usesLoopback(to: string): boolean {
+    if (isMulticast(to)) return isLoopback(this.#multicastInterface ?? this.#address);
+    return to === BROADCASTS.any ? isLoopback(this.#address) : isLoopback(to) || isWildcard(to);
+  }
+
   #sourceFor(to: string): string {
     const { names, node } = this.#process;
-    if (isLoopback(this.#address)) return this.#address;
-    if (!isLoopback(to) && !isWildcard(to)) return names.addressOf(node);
+    if (!isWildcard(this.#address) && !isMulticast(this.#address) && !isBroadcast(this.#address)) return this.#address;
+    if (!this.#usesLoopback(to)) return names.addressOf(node);
     return net.isIPv6(to) ? '::1' : '127.0.0.1';
   }
 
   /** Undefined if no machine has the address. */
   #targetOf(to: UdpAddress): UdpTarget | undefined {
-    if (isBroadcast(to.address)) return { ...to, kind: 'broadcast', includesOwn: true };
-    if (isMulticast(to.address)) return { ...to, kind: 'multicast', includesOwn: this.#loopsBack };
+    const onLoopback = this.#usesLoopback(to.address);
+    if (isBroadcast(to.address)) return { ...to, kind: 'broadcast', includesOwn: true, includesOthers: !onLoopback };
+    if (isMulticast(to.address)) {
+      const reach = { includesOwn: this.#loopsBack || onLoopback, includesOthers: !onLoopback && this.#multicastTtl > 0 };
+      return { ...to, kind: 'multicast', membership: membershipOf(to.address, onLoopback), ...reach };
+    }
     if (/^ff..:/i.test(to.address)) refuse(this.#process, 'dgram.Socket with multicast of IPv6');
     const machine = machineAt(this.#process, to.address);
     if (machine === undefined) this.#process.names.missed(to.address);
@@ -370,9 +397,9 @@ export class DatagramSocket extends EventEmitter {
   #whyUnsent(bytes: number, { address, port }: UdpAddress, host: string): Error | undefined {
     if (blocks(this.#options.sendBlockList, address)) return stateError('ERR_IP_BLOCKED', `IP(${address}) is blocked by net.BlockList`);
     if (bytes > BYTES_MAX[net.isIPv6(address) ? 'v6' : 'v4']) return errorAt('EMSGSIZE', 'send', host, port);
-    if (isBroadcast(address) && !this.#mayBroadcast) return errorAt('EACCES', 'send', host, port);
-    const leavesLoopback = isLoopback(this.#address) && machineAt(this.#process, address) !== this.#process.node;
-    return leavesLoopback || (this.type === 'udp4' && net.isIPv6(address)) ? errorAt('EINVAL', 'send', host, port) : undefined;
+    const leavesLoopback = isLoopback(this.#address) && !this.#usesLoopback(address) && !this.#isOwn(address);
+    if (leavesLoopback || (this.type === 'udp4' && net.isIPv6(address))) return errorAt('EINVAL', 'send', host, port);
+    return isBroadcast(address) && !this.#mayBroadcast ? errorAt('EACCES', 'send', host, port) : undefined;
   }
 
   /** As in Node, only a callback learns of an error. */
