@@ -36,6 +36,8 @@ export interface TcpHandler {
   ended(): void;
   /** The connection is gone, or could not be opened. Nothing follows. */
   failed(why: TcpFailure): void;
+  /** False if nothing in the program would take a response. */
+  hasReader?(): boolean;
 }
 
 /** As in tcp(7): the first probe follows `idleMicros` of silence, and the connection fails after `probes` without a response. */

@@ -9,11 +9,12 @@ import { draw } from '../../cases/draw.js';
 import { prepareHere, runHere } from '../../testing/run-here.js';
 
 /** A host sends each message over TCP, a second apart, and then one datagram. The run never ends. */
-async function sending(messages: readonly (string | Uint8Array)[], options: SimulationOptions = {}) {
+async function sending(messages: readonly (string | Uint8Array)[], options: SimulationOptions = {}, reads = true) {
   const scenario = simulation('gossip', { timeoutMs: 10_000, ...options }, async (sim) => {
     await sim.host('a', () => void createServer((socket) => socket.resume()).listen(6000)).listening();
     await sim.host('b', async (host) => {
       const socket = connect(6000, 'a');
+      if (reads) socket.on('data', () => undefined);
       for (const message of messages) {
         socket.write(message);
         await host.sleep(1_100);
@@ -43,5 +44,6 @@ test('a simulation can describe its own framing', async () => {
 
 test('a connection that only carries data one way is no stuck request', async () => {
   expect((await sending(['one'])).run).toContain('b has waited');
+  expect((await sending(['one'], {}, false)).run).not.toContain('b has waited');
   expect((await sending(['one', 'two'])).run).not.toContain('b has waited');
 });

@@ -5,6 +5,8 @@ import type { RequestOutcome, SettleRequest, WorkLog } from '../../core/workload
 
 const UPGRADED = Buffer.from('HTTP/1.1 101');
 
+export const isRead = (socket: net.Socket): boolean => socket.listenerCount('data') + socket.listenerCount('readable') > 0;
+
 export class AwaitedReplies {
   readonly #work: WorkLog;
   readonly #socket: net.Socket;
@@ -48,7 +50,7 @@ export class AwaitedReplies {
 
   /** A program that only writes, as to a log collector, needs nothing but the connection. */
   #needsServer(): boolean {
-    return this.#state === 'connecting' || this.#socket.listenerCount('data') + this.#socket.listenerCount('readable') > 0;
+    return this.#state === 'connecting' || isRead(this.#socket);
   }
 
   #isAwaited(): boolean {

@@ -12,7 +12,7 @@ import type { SettleRequest } from '../../core/workload-audit.js';
 import { afterRun } from '../previous-run.js';
 import { systemError } from '../system-error.js';
 import { canonical, isLoopback, isWildcard, MAPPED, machineAt } from './addresses.js';
-import { AwaitedReplies } from './awaited-replies.js';
+import { AwaitedReplies, isRead } from './awaited-replies.js';
 import { errorNumber, inside, keyOf, override, type SocketAddress, socketAddress } from './internals.js';
 import { findSocketFile } from './socket-files.js';
 
@@ -233,6 +233,12 @@ export class SocketHandle implements TcpHandler {
   failed(why: TcpFailure): void {
     if (this.#connecting !== undefined) return this.#opened(errorNumber(CODES[why]));
     this.#context.runInAsyncScope(() => this.#socket?.destroy(systemError(CODES[why], 'read')));
+  }
+
+  hasReader(): boolean {
+    const socket = this.#socket;
+    if (socket === undefined || this.consumer !== undefined || this.greeted !== undefined) return true;
+    return isRead(socket) || inside(socket)[keyOf('buffer')] instanceof Uint8Array;
   }
 
   #opened(status: number): void {

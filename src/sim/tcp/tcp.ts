@@ -43,6 +43,8 @@ interface Ports {
   lastPort: number;
 }
 
+const isOneWay = ({ wait, handler }: End): boolean => wait?.isOneWay === true || handler?.hasReader?.() === false;
+
 /** Keeps nothing of the listener's process. */
 const taking =
   ({ port, address, isV6Only = false }: Listening) =>
@@ -110,7 +112,7 @@ export class SimTcp implements Stacks {
     const now = this.host.now();
     const waits = [...this.#machines.values()]
       .flatMap(({ ends }) => [...ends])
-      .filter(({ wait, silence }) => wait?.isOneWay !== true || silence !== 'it has sent nothing')
+      .filter((end) => !isOneWay(end) || end.silence !== 'it has sent nothing')
       .flatMap((end) => (end.isOpen && end.wait !== undefined && now - end.wait.since >= WAIT_MICROS_MIN ? [{ end, ...end.wait }] : []));
     return waits
       .sort((one, other) => one.since - other.since)
