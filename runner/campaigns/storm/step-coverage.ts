@@ -5,6 +5,7 @@ import type { StepFigures } from '../../../reports/storm-report.js';
 import type { Case } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Step, StepAddress } from '../../../src/core/steps.js';
+import type { TraceListener } from '../../../src/core/trace.js';
 
 const KINDS = ['seen', 'crashed', 'paused', 'isolated'] as const;
 type Kind = (typeof KINDS)[number];
@@ -16,18 +17,34 @@ const KIND_OF = { kill: 'crashed', 'power-loss': 'crashed', pause: 'paused', iso
 
 const nameOf = ({ host, step }: StepAddress): string => `${host.replace(/\d+/g, '#')}: ${step}`;
 
+interface StepObservers {
+  readonly onStep: (step: Step) => void;
+  readonly listener: TraceListener;
+}
+
 /** Watches the runs of one batch. Each result names only what the batch has not named before, so that results stay small. */
 export class StepWatch {
   readonly #named = new Set<string>();
   #steps: Step[] = [];
 
   /** Undefined for a case without faults at steps, which runs faster unobserved. */
-  observerOf({ faults, workload, chaosMicros }: Case, scenario: Scenario): ((step: Step) => void) | undefined {
+  observersOf({ faults, workload, chaosMicros }: Case, scenario: Scenario): StepObservers | undefined {
     this.#steps = [];
     if (!faults.some(({ id, before }) => id === rareSteps.id || before !== undefined)) return undefined;
     const { nodes } = scenario.budget(workload, chaosMicros);
-    return (step) => {
-      if (step.occurrence === 1 && nodes.includes(step.host)) this.#steps.push(step);
+    const seen = new Map(nodes.map((node) => [node, new Set<string>()]));
+    let isOpenToFaults = scenario.leadsPhases !== true;
+    return {
+      onStep: (step) => {
+        const labels = seen.get(step.host);
+        if (!isOpenToFaults || labels === undefined || labels.has(step.step)) return;
+        labels.add(step.step);
+        this.#steps.push(step);
+      },
+      listener: ({ body }) => {
+        // No fault can act in the setup or the final reads of a workload.
+        if (scenario.leadsPhases === true && body.type === 'phase' && 'phase' in body) isOpenToFaults = body.phase === 'chaos';
+      },
     };
   }
 

@@ -66,8 +66,9 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
     const run = order.cases?.get(position) ?? caseAt(order.plan, position, catalogue);
     const scenario = find('scenario', catalogue.scenarios, run.scenario);
     const means = new MeansWatch(scenario);
-    const onStep = stepWatch.observerOf(run, scenario);
-    const observers = { ...(onStep === undefined ? {} : { onStep }), listeners: [means.listener] };
+    const atSteps = stepWatch.observersOf(run, scenario);
+    const observers =
+      atSteps === undefined ? { listeners: [means.listener] } : { onStep: atSteps.onStep, listeners: [means.listener, atSteps.listener] };
     const guide = order.plan.guided === undefined ? undefined : new SignalWatch(scenario, run);
     const simulated = await simulateCase(run, catalogue, {
       ...(guide?.beside(observers) ?? observers),
