@@ -5,9 +5,11 @@ import type { TransactionStep } from './workload-types.js';
 const KEYS = ['x', 'y', 'z'] as const;
 /** Appends and reads, each with the distance of its key from the first. Each has an append, and together they can show every anomaly. */
 const SHAPES = ['a0', 'r0 a0', 'r0 a1', 'r1 a0', 'a0 a1', 'a1 a0', 'r0 r1 a0', 'r0 r1 a2', 'a0 r0 a0', 'r0 a1 r0'] as const;
+/** For `singleSteps`. The append comes first, since a read that succeeds would count as a successful update. */
+const SINGLE_SHAPES = ['a0', 'a0 r0', 'a0 r1'] as const;
 
-const stepsOf = ({ key, size }: Choice, next: () => number): readonly TransactionStep[] =>
-  pick(SHAPES, size)
+const stepsOf = (shapes: readonly [string, ...string[]], { key, size }: Choice, next: () => number): readonly TransactionStep[] =>
+  pick(shapes, size)
     .split(' ')
     .map(([f, distance]) => {
       const name = pick(KEYS, key + Number(distance));
@@ -29,8 +31,8 @@ export const listAppend: Guarantee<'list-append', readonly TransactionStep[]> = 
   functions: { transact: 'txn' },
   kinds: ['transact'],
   model: 'list-append',
-  options: ['consistency'],
-  start(system, { next }) {
+  options: ['consistency', 'singleSteps'],
+  start(system, { options: { singleSteps = false }, next }) {
     const committed: TransactionStep[] = [];
     const transact = (steps: readonly TransactionStep[], caller: Caller) =>
       caller.call('transact', steps, async (client) => {
@@ -41,12 +43,21 @@ export const listAppend: Guarantee<'list-append', readonly TransactionStep[]> = 
         );
         return checked('transact', result, 'its steps, with a list of numbers in each read', () => repeats(steps, result));
       });
+    /** Stops at the first transaction that is not ok. */
+    async function run(steps: readonly TransactionStep[], caller: Caller): Promise<readonly TransactionStep[] | undefined> {
+      const results: TransactionStep[] = [];
+      for (const transaction of singleSteps ? steps.map((step) => [step]) : [steps]) {
+        const result = await transact(transaction, caller);
+        if (result === undefined) return undefined;
+        results.push(...result);
+        committed.push(...result.filter(([f]) => f === 'append'));
+      }
+      return results;
+    }
     return {
-      async perform(choice, caller) {
-        committed.push(...((await transact(stepsOf(choice, next), caller)) ?? []));
-      },
+      perform: (choice, caller) => run(stepsOf(singleSteps ? SINGLE_SHAPES : SHAPES, choice, next), caller),
       read: (caller) =>
-        transact(
+        run(
           KEYS.map((key) => ['r', key, null]),
           caller,
         ),

@@ -111,10 +111,14 @@ export class WorkloadRun<Name extends GuaranteeName> {
   }
 
   #finalReads(host: HostContext, isLast: boolean): Promise<void> {
+    let lacking: string | undefined;
     return this.#until(host, this.#guarantee.statement, async () => {
       for (const at of this.#system.nodes.keys()) await this.#session.probe?.(this.#recorder.caller(host, at));
       const views = await this.#views(host);
-      return views === undefined ? this.#recorder.lastProblem : this.#session.pending(views, isLast);
+      // A read that fails in the last round must not hide what the rounds before have found.
+      if (views === undefined) return `${lacking === undefined ? '' : `${lacking}; then `}${this.#recorder.lastProblem}`;
+      lacking = this.#session.pending(views, isLast);
+      return lacking;
     });
   }
 

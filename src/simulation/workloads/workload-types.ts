@@ -102,6 +102,8 @@ export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> ext
   readonly mayCrash?: boolean;
   /** For `list-append`; `strict-serializable` by default. */
   readonly consistency?: ConsistencyModel;
+  /** For `list-append` on a system without transactions, such as a log: `transact` gets one step at a time. */
+  readonly singleSteps?: boolean;
   /** For `set` and `counter`: a read may miss acknowledged updates, as long as the final reads have them. */
   readonly staleReads?: boolean;
   /** For `broadcast`: messages may be lost, but after healing a new one of each node must reach all others. */

@@ -55,6 +55,8 @@ const STORES: { readonly [Name in GuaranteeName]: (bug: string) => WorkloadOpera
     return {
       transact: (steps, client) =>
         unreliably(client, async () => {
+          if (bug === 'no transactions' && steps.length > 1) throw new OperationFailed('one step only');
+          if (bug === 'read only' && steps.some(([f]) => f === 'append')) throw new OperationFailed('read only');
           const own = { ...lists };
           if (bug === 'snapshot') await client.host.sleep(50);
           if (steps.some(([f, key]) => f === 'append' && own[key] !== lists[key])) throw new OperationFailed('conflict');
@@ -167,6 +169,10 @@ const BUGS: readonly (readonly [GuaranteeName, bug: string, RegExp, Partial<Work
   ['list-append', 'snapshot', /write skew|G2/, { consistency: 'serializable' }],
   ['list-append', 'snapshot', /^pass$/, { consistency: 'snapshot-isolation' }],
   ['list-append', 'drops', /^a lacks 3 in/, { consistency: 'read-uncommitted' }],
+  ['list-append', 'no transactions', /one step only/],
+  ['list-append', 'no transactions', /^pass$/, { singleSteps: true }],
+  ['list-append', 'drops', /^a lacks 3 in/, { singleSteps: true, consistency: 'read-uncommitted' }],
+  ['list-append', 'read only', /^transact has succeeded .*read only/, { singleSteps: true }],
   ['bank', 'torn', /^wrong-total/],
   ['bank', 'overdraws', /^negative/],
   ['bank', 'drops', /^a has 100 in ., and the transfers allow/],

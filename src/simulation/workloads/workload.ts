@@ -65,7 +65,7 @@ function checkValues(owner: string, options: WorkloadOptions): void {
   for (const name of ['durationMs', 'operationTimeoutMs', 'withinMs'] as const)
     checkNumber(owner, name, options[name], 'at least 1', (ms) => ms >= 1);
   checkNumber(owner, 'settleMs', options.settleMs, 'a number from 0', (ms) => ms >= 0);
-  for (const name of ['mayCrash', 'staleReads', 'bestEffort'] as const) {
+  for (const name of ['mayCrash', 'singleSteps', 'staleReads', 'bestEffort'] as const) {
     if (typeof (options[name] ?? false) !== 'boolean')
       throw new UsageError(`${owner}: ${name} must be true or false, not ${JSON.stringify(options[name])}`);
   }
