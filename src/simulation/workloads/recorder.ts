@@ -92,7 +92,7 @@ export class Recorder {
     const result = work({ node, host, signal: controller.signal });
     return new Promise((resolve, reject) => {
       const timer = host.clock.after(micros(timeoutMs), () => {
-        const error = new Error(`no response within ${timeoutMs} ms`);
+        const error = Object.assign(new Error(`no response within ${timeoutMs} ms`), { name: 'TimeoutError' });
         reject(error);
         controller.abort(error);
       });
