@@ -1,4 +1,5 @@
 /** For a run that got stuck: who waits for what and since when, and the last progress. */
+import { isAbandoned } from '../../src/core/observed.js';
 import type { Micros } from '../../src/core/ports.js';
 import { type Run } from '../../src/core/run.js';
 import { roughly } from '../../src/core/trace.js';
@@ -69,6 +70,23 @@ export function lostSubscriptions(all: readonly Happening[]): readonly LostSubsc
   return lostOnes.filter((one) => lostOnes.find(({ subscribed }) => subscribed.peer === one.subscribed.peer) === one);
 }
 
+/** Transactions that block others although their client has died, each with that death. A machine without power closes no connection. */
+function orphansOf(all: readonly Happening[], bars: readonly Transaction[]): readonly (readonly [Transaction, Happening])[] {
+  const numberOf = ({ statements: [first] }: Transaction): unknown => first && fieldOf(first.event, 'transaction');
+  const blocks = (bar: Transaction, { kind, to, database, statements: [wait] }: Transaction): boolean => {
+    if (kind !== 'lock-wait' || to !== -1 || database !== bar.database || wait === undefined) return false;
+    const blockers = fieldOf(wait.event, 'blockers') as readonly { readonly transaction: number }[];
+    return blockers.some(({ transaction }) => transaction === numberOf(bar));
+  };
+  return bars.flatMap((bar) => {
+    if (bar.kind !== 'transaction' || !bars.some((wait) => blocks(bar, wait))) return [];
+    const death = all.find(({ index, host, note }) => index === bar.to && host === bar.host && note === undefined);
+    const ends = ({ index, host, event }: Happening): boolean =>
+      index > bar.to && host === bar.database && fieldOf(event, 'transaction') === numberOf(bar) && isAbandoned(event.body.type);
+    return death === undefined || all.some(ends) ? [] : [[bar, death] as const];
+  });
+}
+
 const place = (source: string | undefined): string => (source === undefined ? '' : `  (${source})`);
 
 export function waitingOf(happenings: Happenings, bars: readonly Transaction[], loops: Loops, run: Run): readonly string[] {
@@ -87,6 +105,10 @@ export function waitingOf(happenings: Happenings, bars: readonly Transaction[], 
           : 'whose response got lost';
     const text = `${request.node} waits for the response to ${requestText(request)} from ${hostIn(request, 'to')}, ${state}, ${since(request.at)}`;
     waits.push({ text, source: request.source });
+  }
+  for (const [{ host, title, database, statements }, death] of orphansOf(all, bars)) {
+    const text = `${database} keeps ${title} and its locks, although that process of ${host} has been dead ${since(death.at)}`;
+    waits.push({ text: `${text}; only the server's keep-alive or a timeout would end it`, source: statements.at(-1)?.source });
   }
   for (const { kind, host, title, statements, database } of bars.filter(({ to }) => to === -1)) {
     const last = statements.at(-1);

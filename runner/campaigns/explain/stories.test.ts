@@ -202,6 +202,33 @@ test('a deadlock of the application shows who waits for whom, with bars for the 
   expect(explanation.story?.bars.map(({ kind, to }) => `${kind} ${to}`)).toEqual(['transaction -1', 'lock-wait -1']);
 });
 
+test.each([
+  ['power-loss', true],
+  ['kill', false],
+] as const)('a transaction whose client has died of a %s is named if it still blocks others', async (action, isNamed) => {
+  const file = programs({
+    'app.js': `const client = new (require('pg').Client)({ host: 'db', user: 'postgres' });
+      setInterval(String, 60_000);
+      client.connect().then(async () => {
+        await client.query('begin');
+        await client.query('update t set v = 1 where k = 1');
+        await new Promise((resolve) => setTimeout(resolve, 1000));
+        await client.query('commit');
+      });`,
+  });
+  const { story } = await report(
+    async (sim) => {
+      await sim.host('db', postgres({ schema: SCHEMA })).ready;
+      sim.host('first', file('app.js'));
+      await sim.sleep(500);
+      await sim.host('second', file('app.js')).finished;
+    },
+    [['first', 'send commit', action]],
+  );
+  expect(story).toContain('At the end:');
+  expect(story.includes('db keeps transaction 1 and its locks, although that process of first has been dead')).toBe(isNamed);
+});
+
 test('a key that expires between two commands of a request', async () => {
   const file = programs({
     'app.js': `const redis = new (require('ioredis'))({ host: 'cache', password: 'hunter22' });
