@@ -1,4 +1,5 @@
 /** Puts a wrong outcome beside the serial ones, with only what differs between them. */
+import { shortName } from './derived-requests.js';
 import { factText } from './fact-text.js';
 import { type Fact, sourcesOf } from './facts.js';
 import type { Comparer } from './judge/comparer.js';
@@ -34,7 +35,7 @@ function labelOf(baseline: Trial, trial: Trial): string {
   const own = (trialKindOf(trial).labelOf ?? trialKindOf(baseline).labelOf)?.(baseline);
   if (own !== undefined) return own;
   if (trialKindOf(trial).isRace && sent.length > 0)
-    return `${sent.length < trial.sent.length ? 'only ' : ''}${sent.map(({ name }) => name).join(', then ')}`;
+    return `${sent.length < trial.sent.length ? 'only ' : ''}${sent.map(({ name }) => shortName(name)).join(', then ')}`;
   return ['not sent', 'sent once', 'sent twice'][sent.length] ?? '';
 }
 

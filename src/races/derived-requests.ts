@@ -7,6 +7,7 @@ import { isObject } from '../core/values.js';
 import type { RaceRequest } from './definition.js';
 
 const DERIVED = /^(.+?) (?:(\+ )?(\{".*\})|\.\.\.\/([^/]+))$/s;
+const JSON_LENGTH_MAX = 24;
 
 export const derivedName = (name: string, body: object, keepsOthers: boolean): string =>
   `${name} ${keepsOthers ? '+ ' : ''}${JSON.stringify(body)}`;
@@ -15,6 +16,12 @@ export const nameForItem = (name: string, segment: string): string => `${name} .
 
 /** The name in the description. */
 export const describedName = (name: string): string => DERIVED.exec(name)?.[1] ?? name;
+
+/** For a column of a report. A long body is cut after the name of its first field, since the finding's first sentence has it whole. */
+export function shortName(name: string): string {
+  const json = DERIVED.exec(name)?.[3] ?? '';
+  return json.length > JSON_LENGTH_MAX ? name.replace(json, () => `${/^(?:\{"[^"]*":)+/.exec(json)?.[0] ?? '{'}...}`) : name;
+}
 
 function merged(own: unknown, change: unknown): unknown {
   if (!isObject(own) || !isObject(change)) return change;

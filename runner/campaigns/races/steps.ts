@@ -3,6 +3,7 @@ import { plainWords, shownText } from '../../../reports/plain-events.js';
 import type { RaceStep } from '../../../reports/races-report.js';
 import { isLockWait } from '../../../src/core/observed.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
+import { shortName } from '../../../src/races/derived-requests.js';
 import type { RacesEvent } from '../../../src/races/service/stage.js';
 import { isCall } from '../../../src/races/sources.js';
 import { storeKindOf } from '../../../src/races/stores/lookup.js';
@@ -72,7 +73,7 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
     const own = body as RacesEvent;
     if (own.type === 'races.send' || own.type === 'races.end') isRacing = own.type === 'races.send';
     if (own.type === 'races.watch' || own.type === 'races.end') watched = own.type === 'races.watch' ? own : undefined;
-    if (own.type === 'races.send') sent.push(own.isRetry ? 'retry' : numbered(own.name));
+    if (own.type === 'races.send') sent.push(own.isRetry ? 'retry' : numbered(shortName(own.name)));
     else if (own.type === 'races.disturb') steps.push({ request: '', text: own.text });
     else if (isRacing && body.type === 'stop') steps.push({ request: '', text: `${event.node} gets SIGTERM` });
     else if ((isRacing || watched !== undefined) && (body.type === 'exit' || body.type === 'crash'))

@@ -1,9 +1,9 @@
 /** A job must leave what it leaves before or after the request, on one instance, and without a kill. */
-import type { Fact } from '../../facts.js';
+import type { Excuse, Fact } from '../../facts.js';
 import type { Habits } from '../../habits.js';
 import type { Judge } from '../../judge/judge.js';
 import type { Observation } from '../../observation.js';
-import { isCall } from '../../sources.js';
+import { isCall, kindOf } from '../../sources.js';
 import { SMTP } from '../../stores/calls/protocol.js';
 import { assessRace, RACE_PROBLEMS, serialOrders } from '../concurrent/assess.js';
 import type { Assessment, Problem } from '../planned-trial.js';
@@ -22,6 +22,8 @@ export const JOB_PROBLEMS = {
   repeatedMail: { ...killed, level: 'warning', says: 'repeated a mail in its next run' },
   lostCall: { ...killed, level: 'warning', says: 'never made its call' },
 } as const satisfies Record<string, Problem>;
+
+const OWN_FILES: Excuse = { what: 'files beside a job on two instances', why: 'each instance has a disk of its own' };
 
 export function baselinesOfJob(trial: Job, habits: Habits): Baselines {
   const first = withJobsWaiting(trial);
@@ -42,7 +44,10 @@ function assessOnTwo({ tick, unread = [], holdsJobAt }: Job, outcome: Observatio
   const { results, state } = outcome;
   const match = judge.findMatch(results, state);
   if (match !== undefined) return match;
-  const isOnlyLogged = judge.findMatch(results, state, { isLeftOut: (source) => unread.includes(source) }) !== undefined;
+  const isFile = (source: string): boolean => kindOf(source) === 'file';
+  const withoutFiles = judge.findMatch(results, state, { isLeftOut: isFile });
+  if (withoutFiles !== undefined) return { excuses: [...withoutFiles.excuses, OWN_FILES] };
+  const isOnlyLogged = judge.findMatch(results, state, { isLeftOut: (source) => isFile(source) || unread.includes(source) }) !== undefined;
   const isInterval = tick !== undefined && !isDueOnce(tick) && holdsJobAt === undefined;
   const problem = isOnlyLogged || isInterval ? JOB_PROBLEMS.twiceAsOften : JOB_PROBLEMS.twice;
   return { objection: { problem, outcome, expected: judge.baselinesOf(results) }, excuses: [] };
