@@ -3,6 +3,9 @@
 /** What a statement touches that goes through a view, a function or a trigger, or names no table. */
 export const ANY = '(any)';
 
+/** The schema of a database. It conflicts only with what may write anything, such as a statement that creates a table. */
+export const CATALOG = '(catalog)';
+
 export interface Access {
   readonly reads: ReadonlySet<string>;
   readonly writes: ReadonlySet<string>;

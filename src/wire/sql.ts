@@ -30,6 +30,10 @@ const READS_WHILE_WRITING = [
   /^(?:update\b.*\bfrom|delete\b.*\busing)\b/i,
   new RegExp(String.raw`^(?!${AGGREGATES})(?:do\b|merge\b|${CALLS_FUNCTION})`, 'i'),
 ];
+const QUALIFIED_RELATION = /\b(?:from|join)\s+([\w."]+)/gi;
+/** Not the views of locks, sessions, sequences and large objects, which change with the data. */
+const OF_CATALOG = /^(?:information_schema\.|(?:pg_catalog\.)?pg_(?!catalog|lock|stat|sequences|largeobject))/i;
+const ASKS_FOR_SCHEMA = /^select\s+(?:pg_catalog\.)?(?:current_schemas?|current_database|version)\s*\([^()]*\)[^(]*$/i;
 const LOCKS = /\bfor (?:no key )?update\b/i;
 const BEGINS = /^(?:begin|start)\b/i;
 const ENDS = /^(?:commit|end|rollback|abort)\b(?!.*\bto\b)/i;
@@ -69,6 +73,14 @@ export function identifiersIn(sql: string): ReadonlySet<string> {
 }
 
 export const readsRelation = (sql: string): boolean => READS_A_RELATION.test(keywordsOf(sql));
+
+/** Whether it only inspects the schema, as an ORM does before its first query. */
+export function readsOnlyCatalog(sql: string): boolean {
+  const keywords = keywordsOf(sql);
+  const relations = [...keywords.matchAll(QUALIFIED_RELATION)].map(([, name = '']) => name.replaceAll('"', ''));
+  if (relations.length === 0) return ASKS_FOR_SCHEMA.test(keywords);
+  return relations.every((name) => OF_CATALOG.test(name)) && !/advisory|nextval|setval/i.test(keywords);
+}
 
 /** Whether drivers send it by themselves, and it says nothing about a race. */
 export const isRoutineSql = (sql: string): boolean => ROUTINE.test(sql) && !RAISES_ISOLATION.test(sql);

@@ -1,6 +1,6 @@
 /** The tables that a statement of SQL uses. */
-import { identifiersIn, readsRelation, writtenTables } from '../../wire/sql.js';
-import { type Access, ANY } from '../access.js';
+import { identifiersIn, readsOnlyCatalog, readsRelation, writtenTables } from '../../wire/sql.js';
+import { type Access, ANY, CATALOG } from '../access.js';
 
 export interface Catalog {
   /** The source of each table. */
@@ -21,6 +21,7 @@ export function accessOfSql(sql: string, isWrite: boolean, { sources, indirect, 
   const named = sources.filter((source) => identifiers.has(bareNameOf(source)));
   const isNamed = (name: string): boolean => identifiers.has(name.toLowerCase());
   const isIndirect = indirect.some(isNamed) || (isWrite && triggering.some(isNamed));
+  if (!isWrite && !isIndirect && readsOnlyCatalog(sql)) return { reads: new Set([CATALOG]), writes: new Set() };
   const readsAny = isIndirect || (named.length === 0 && readsRelation(sql));
 
   const targets = writtenTables(sql).map((name) => name.toLowerCase());

@@ -2,7 +2,7 @@
 import type { Caveat } from '../../../../src/core/run.js';
 import { canonical } from '../../../../src/core/trace.js';
 import { UsageError } from '../../../../src/core/usage-error.js';
-import { joined } from '../../../../src/races/access.js';
+import { CATALOG, joined } from '../../../../src/races/access.js';
 import { type Excuse, type Fact, factsIn, isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import { type Change, changesBetween, exactChanges } from '../../../../src/races/judge/changes.js';
@@ -169,7 +169,7 @@ function profilesOf(
   const fromMemory = reads.filter(({ result, again }) => isServedFromMemory(result, again)).map(({ request }) => readSource(request.name));
   const isWork = (change: Change): boolean => !isRead(change.source) && !records.some(({ path }) => isWithin(change.path, path));
   const stepsOf = (result: Result | undefined): string =>
-    String(result?.messages.filter(({ isStep }) => isStep).map(({ signature }) => signature));
+    String(result?.messages.filter(({ isStep, reads }) => isStep && !reads.has(CATALOG)).map(({ signature }) => signature));
 
   return all.map(({ request, result, again, twice, steps, workerSteps, workerMessages, observation, state, second }) => {
     const effects = effectsOf(state);

@@ -22,6 +22,15 @@ interface Path {
 
 const effectsOf = ({ messages }: Result): readonly string[] => unique(messages.filter(hasEffect).map(({ signature }) => signature));
 
+const kindsOfEffects = ({ result }: Profile): readonly string[] =>
+  result.messages.filter(hasEffect).map(({ verb, writes }) => [verb, ...writes].join());
+
+/** An ORM writes only the columns that differ, so its statements vary with the data on one path. Another path writes in another way, or other cells. */
+function isOtherPath(profile: Profile, usual: Profile): boolean {
+  const isUsualKind = (kind: string): boolean => kindsOfEffects(usual).includes(kind);
+  return !kindsOfEffects(profile).every(isUsualKind) || !profile.cells.every((cell) => usual.cells.includes(cell));
+}
+
 /** The serial runs are those with which the pairs were compared. */
 async function pathsOf(profile: Profile, search: Planning): Promise<readonly Path[]> {
   const earlier = search.profiles.filter(({ isQuery, changed }) => !isQuery && changed.some((source) => profile.reads.has(source)));
@@ -31,7 +40,8 @@ async function pathsOf(profile: Profile, search: Planning): Promise<readonly Pat
     const { results: [, result] = [], state = [] } = (await search.observe(serialOf([name, profile.name]))) ?? {};
     if (result === undefined || !isAccepted(result) || newEffects(result).length === 0) return [];
     const before = (await search.observe(serialOf([name])))?.state ?? [];
-    return [{ after: name, profile: withResult(profile, result, effectsBetween(before, state, new Comparer(search.rules))) }];
+    const inState = withResult(profile, result, effectsBetween(before, state, new Comparer(search.rules)));
+    return isOtherPath(inState, profile) ? [{ after: name, profile: inState }] : [];
   };
   const paths = (await Promise.all(earlier.map(pathAfter))).flat();
   const distinct = groupedBy(paths, (path) => newEffects(path.profile.result).join());
