@@ -1,6 +1,7 @@
 /** Sets V8 up for threads that build and discard one simulated world after the other. No flag changes what a program does. */
 import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
+import { BASELINE_FLAGS } from '../../src/servers/postgres/engine/baseline-code.js';
 
 /** Space for young objects. Each collection copies the current world, so it pays to hold the garbage of several runs. */
 export const YOUNG_MB = 192;
@@ -23,8 +24,6 @@ const COMPILER_OF_NODE_20 = [
   '--no-flush-bytecode',
   // A function has seen more kinds of objects by then, so it is compiled again less often.
   '--interrupt-budget=250000',
-  // As in later versions. Node 20 would optimise much of PostgreSQL that runs only at its start.
-  '--wasm-tiering-budget=13000000',
 ];
 
 /** Where all processors run threads of the pool, helpers of the collector wait for each other, and runs wait for the compiler. */
@@ -42,9 +41,6 @@ export function tuneEngine(workers: number, own: readonly string[] = []): void {
   for (const flag of own) setFlagsFromString(flag);
 }
 
-/** Since Node 24, unoptimised WebAssembly counts its calls for later inlining, which takes a fifth of PostgreSQL's time. */
-const WITHOUT_CALL_COUNTS = ['--no-wasm-inlining', '--no-wasm-inlining-call-indirect'];
-
 /** What a pool sets up otherwise than that of a storm. */
 export interface Tuning {
   readonly youngMb: number;
@@ -59,10 +55,8 @@ const SEMI_SPACE_MB = 32;
 export const FOR_SERVICES: Tuning = {
   youngMb: 3 * SEMI_SPACE_MB,
   flags: [
-    // Trials send PostgreSQL many short statements. Optimising its code would take a gigabyte, and more time than it saves.
-    '--no-wasm-dynamic-tiering',
-    '--no-wasm-tier-up',
-    ...(Number.parseInt(process.versions.node, 10) >= 24 ? WITHOUT_CALL_COUNTS : []),
+    // Even without PostgreSQL: each start compiles the application's own WebAssembly again.
+    ...BASELINE_FLAGS,
     // Each start loads the application again, and its shapes would keep every earlier copy in memory.
     '--retain-maps-for-n-gc=0',
     '--heap-growing-percent=50',

@@ -14,6 +14,7 @@ import type { Pause } from '../../wire/protocol.js';
 import { type Build, INSTALL } from './binary/builds.js';
 import { needsLocale, OWN_COLLATION } from './caveats.js';
 import { Database } from './database.js';
+import { keepBaselineCode } from './engine/baseline-code.js';
 import type { FileTree } from './engine/files.js';
 import { concurrentBuild } from './setup/concurrent-build.js';
 import type { Place } from '../schema/program.js';
@@ -79,6 +80,7 @@ async function openServer(running: RunningProcess, schema: Schema | undefined, p
   beginRun(run);
   // Waiting is a step of the run. So a run that finds a free server waits too, and has the trace of the run that started it.
   const create = await ambient.inRealTime(async (): Promise<() => Server> => {
+    if (installed === undefined) keepBaselineCode();
     installed ??= concurrentBuild();
     const build = await installed;
     if (build === undefined) {
