@@ -4,6 +4,8 @@
  *
  * After each store, the code sets the byte of the page in a map. It looks at the address before the store's small offset is added, so a mark means
  * "this page or the next one".
+ *
+ * The code also finds that the memory has the size 0. Only `sbrk` reads that, and so it calls the host whenever the heap grows.
  */
 import { type FunctionBody, i32Const, Reader, unsigned } from './wasm-module.js';
 
@@ -14,7 +16,7 @@ const SMALL_OFFSET_MAX = PAGE_BYTES - 8;
 
 const [LOCAL_GET, LOCAL_SET, LOCAL_TEE, ADD, SUBTRACT, SHIFT_RIGHT, STORE_BYTE] = [0x20, 0x21, 0x22, 0x6a, 0x6b, 0x76, 0x3a];
 const [BRANCH_TABLE, TYPED_SELECT, F32_CONST, F64_CONST, PREFIX] = [0x0e, 0x1c, 0x43, 0x44, 0xfc];
-const [FIRST_STORE, LAST_STORE] = [0x36, 0x3e];
+const [FIRST_STORE, LAST_STORE, MEMORY_SIZE] = [0x36, 0x3e, 0x3f];
 /** Instructions after the prefix. Those below `MEMORY_INIT` convert numbers. */
 const [MEMORY_INIT, MEMORY_COPY, MEMORY_FILL] = [8, 10, 11];
 /** New local variables: three of type i32 (address, value, length), and a value of each of i64, f32 and f64. */
@@ -28,7 +30,7 @@ const GROWTH_MAX = 24;
 const OPERANDS = new Int8Array(256).fill(-1);
 for (const plain of [0x00, 0x01, 0x05, 0x0b, 0x0f, 0x1a, 0x1b, 0xd1]) OPERANDS[plain] = 0;
 for (const withOne of [0x02, 0x03, 0x04, 0x0c, 0x0d, 0x10, 0xd0, 0xd2]) OPERANDS[withOne] = 1;
-OPERANDS.fill(0, 0x45, 0xc5).fill(1, 0x20, 0x27).fill(1, 0x3f, 0x43).fill(2, 0x28, 0x36).fill(2, 0x11, 0x12);
+OPERANDS.fill(0, 0x45, 0xc5).fill(1, 0x20, 0x27).fill(1, 0x40, 0x43).fill(2, 0x28, 0x36).fill(2, 0x11, 0x12);
 
 let scratch = Buffer.alloc(0);
 
@@ -78,6 +80,11 @@ export function withWriteBarrier({ parameters, bytes }: FunctionBody, map: numbe
       put(code.address);
       if (offset > SMALL_OFFSET_MAX) put([...i32Const(offset), ADD]);
       put(code.mark);
+    } else if (opcode === MEMORY_SIZE) {
+      reader.number();
+      copyUpTo(start);
+      put(i32Const(0));
+      copied = reader.at;
     } else if (opcode === PREFIX) {
       const instruction = reader.number();
       if (instruction === MEMORY_COPY || instruction === MEMORY_FILL) {

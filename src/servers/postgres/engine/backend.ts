@@ -54,6 +54,8 @@ export interface Scheduler {
 export class Backend {
   readonly pid: number;
   readonly client: Client;
+  /** See `Heaps`. */
+  readonly heapSlot: number;
   readonly #scheduler: Scheduler;
   readonly #machine: Machine;
   readonly #parent: ProcessImage;
@@ -74,10 +76,11 @@ export class Backend {
   #timeout: Timer | undefined;
   #alarm: Timer | undefined;
 
-  constructor(scheduler: Scheduler, pid: number, image: ProcessImage, client: Client) {
+  constructor(scheduler: Scheduler, pid: number, heapSlot: number, image: ProcessImage, client: Client) {
     this.#scheduler = scheduler;
     this.#machine = scheduler.machine;
     this.pid = pid;
+    this.heapSlot = heapSlot;
     this.#parent = image;
     this.#image = image;
     this.client = client;
@@ -253,6 +256,7 @@ export class Backend {
   #start(): void {
     const machine = this.#machine;
     const { memory, exports } = machine;
+    machine.heaps.continueIn(this.heapSlot);
     memory.setWord(exports.MyProcPid.value, this.pid);
     memory.setWord(memory.word(exports.MyLatch.value) + LATCH_OWNER_OFFSET, this.pid);
     const seed = this.effect('seed', () => this.#scheduler.world.random.bytes(PRNG_STATE_BYTES));

@@ -3,6 +3,7 @@ import { buildIn, installedDirectory } from '../binary/builds.js';
 import { DirectSession } from '../direct-session.js';
 import { PreparedCluster } from '../setup/prepared-clusters.js';
 import { scriptSetup } from '../setup/scripts.js';
+import { SLOT_BYTES } from './heaps.js';
 import { InstantWorld } from './instant-world.js';
 
 const WORK = [
@@ -32,4 +33,20 @@ test('no write to memory escapes the barrier, as a comparison of all pages shows
   const page = 100 << 20;
   cluster.machine.memory.bytes[page] = 1;
   expect(cluster.machine.unnoticed()).toEqual([page]);
+});
+
+test('backends keep their own memory when it is larger than their slots, even while they wait', async () => {
+  const prepared = await PreparedCluster.start(buildIn(installedDirectory()));
+  await prepared.reset(scriptSetup([]));
+  const world = new InstantWorld();
+  prepared.cluster.world = world;
+  const bytes = 2 * SLOT_BYTES;
+  const sessions = ['a', 'b', 'c'].map((letter) => ({ letter, session: new DirectSession(prepared.cluster, 'postgres') }));
+  for (const { letter, session } of sessions)
+    session.send(`select length(set_config('my.text', repeat('${letter}', ${bytes}), false)), pg_sleep(1)`);
+  world.advanceUntil(() => sessions.every(({ session }) => !session.isBusy));
+  for (const { letter, session } of sessions) {
+    expect(session.run(`select current_setting('my.text') = repeat('${letter}', ${bytes}) as same`)?.rows).toEqual([{ same: true }]);
+  }
+  expect(prepared.cluster.machine.unnoticed()).toEqual([]);
 });

@@ -7,6 +7,7 @@ import type { Build } from '../binary/builds.js';
 import { PAGE_BYTES } from '../binary/write-barrier.js';
 import { Backend, type Scheduler, SIGNAL } from './backend.js';
 import type { FileTree } from './files.js';
+import { BACKEND_SLOTS } from './heaps.js';
 import { InstantWorld } from './instant-world.js';
 import { DATA_DIRECTORY, fork, Machine, type ProcessImage } from './machine.js';
 import { LAYOUT } from './memory.js';
@@ -86,6 +87,7 @@ export class Cluster implements System, Scheduler {
       this.#dropProcesses();
       machine.shared.load(shared);
       machine.load(fork(forked));
+      machine.heaps.dropOthers();
       machine.memory.pool.reuse();
       putFilesBack();
       [this.#segments, this.#forked, this.#nextPid] = [segments, forked, FIRST_PID];
@@ -97,8 +99,15 @@ export class Cluster implements System, Scheduler {
     return this.#forked;
   }
 
+  /** The lowest one, so that few slots take memory. */
+  #freeHeapSlot(): number {
+    const taken = new Set([...this.#backends.values()].map(({ heapSlot }) => heapSlot));
+    for (let slot = 0; slot < BACKEND_SLOTS; slot++) if (!taken.has(slot)) return slot;
+    return this.#nextPid % BACKEND_SLOTS;
+  }
+
   connect(client: Client): Session {
-    const backend = new Backend(this, this.#nextPid++, fork(this.#postmasterImage()), client);
+    const backend = new Backend(this, this.#nextPid++, this.#freeHeapSlot(), fork(this.#postmasterImage()), client);
     this.#backends.set(backend.pid, backend);
     return {
       pid: backend.pid,

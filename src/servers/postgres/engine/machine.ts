@@ -8,6 +8,7 @@ import { PAGE_BYTES } from '../binary/write-barrier.js';
 import { editedBinary } from './edited-binary.js';
 import { extensionFiles } from './extensions.js';
 import { type EmscriptenFiles, Files, inherit, type OpenFiles } from './files.js';
+import { type HeapImage, Heaps } from './heaps.js';
 import { Libraries } from './libraries.js';
 import { EMPTY_IMAGE, type Image, LAYOUT, Memory, Region } from './memory.js';
 import { type CallContext, type System, takeOverImports } from './system-calls.js';
@@ -80,10 +81,11 @@ type Imports = Parameters<typeof takeOverImports>[0];
 /** A process without a stack. */
 export interface ProcessImage {
   readonly regions: readonly Image[];
+  readonly heap: HeapImage;
   readonly open: OpenFiles;
 }
 
-export const fork = ({ regions, open }: ProcessImage): ProcessImage => ({ regions, open: inherit(open) });
+export const fork = (image: ProcessImage): ProcessImage => ({ ...image, open: inherit(image.open) });
 
 export class Machine implements CallContext {
   readonly memory = new Memory();
@@ -94,6 +96,7 @@ export class Machine implements CallContext {
   readonly addresses: Addresses;
   // `start` sets the following before it returns the machine.
   exports!: PostgresExports;
+  heaps!: Heaps;
   files!: Files;
   libraries!: Libraries;
   #runtime!: Runtime;
@@ -114,18 +117,19 @@ export class Machine implements CallContext {
 
   /** The running process as it is now. */
   save(): ProcessImage {
-    return { regions: this.#private.map((region) => region.save()), open: this.files.open };
+    return { regions: this.#private.map((region) => region.save()), heap: this.heaps.save(), open: this.files.open };
   }
 
   /** @param parent the image from which the process was forked. With it, the next `save` overwrites the image that is loaded. */
-  load({ regions, open }: ProcessImage, parent?: ProcessImage): void {
+  load({ regions, heap, open }: ProcessImage, parent?: ProcessImage): void {
     for (const [nth, region] of this.#private.entries()) region.load(regions[nth] ?? EMPTY_IMAGE, parent?.regions[nth]);
+    this.heaps.load(heap, parent?.heap);
     this.files.open = open;
   }
 
   /** The addresses of pages that have changed without passing the write barrier. For tests. */
   unnoticed(): number[] {
-    return [...this.#private, this.shared].flatMap((region) => region.unnoticed());
+    return [...this.#private, this.shared, ...this.heaps.regions].flatMap((region) => region.unnoticed());
   }
 
   /** Empties the stack, except for this many bytes at its top. */
@@ -190,7 +194,7 @@ export class Machine implements CallContext {
     this.libraries = this.#linker(imports);
     // Instantiation and Emscripten have written to these without the barrier.
     memory.touch(0, this.#stackTop - STACK_BYTES);
-    memory.touch(LAYOUT.heap, memory.word(this.exports.emscripten_get_sbrk_ptr()) - LAYOUT.heap);
+    memory.touch(LAYOUT.heap, this.heaps.end - LAYOUT.heap);
   }
 
   /** Moves the heap, which is still empty, above the other regions. */
@@ -202,12 +206,8 @@ export class Machine implements CallContext {
     const isAsExpected = this.#stackTop === exports.__heap_base.value && memory.word(heapEnd) === this.#stackTop && heapEnd < staticsEnd;
     if (!isAsExpected || this.#stackTop > LAYOUT.dirtyMap)
       throw new Error("PGlite's memory is not static data, a stack of 8 MB, and the heap");
-    memory.setWord(heapEnd, LAYOUT.heap);
-    this.#private = [
-      new Region(memory, 0, staticsEnd),
-      new Region(memory, LAYOUT.libraries, LAYOUT.shared),
-      new Region(memory, LAYOUT.heap, LAYOUT.end),
-    ];
+    this.heaps = new Heaps(memory, heapEnd);
+    this.#private = [new Region(memory, 0, staticsEnd), new Region(memory, LAYOUT.libraries, LAYOUT.shared)];
   }
 
   #linker(imports: Imports): Libraries {

@@ -172,13 +172,16 @@ export class Region {
   }
 
   #pageCount(): number {
-    return Math.min(this.#end, this.#memory.bytes.length / PAGE_BYTES) - this.#first;
+    return Math.max(0, Math.min(this.#end, this.#memory.bytes.length / PAGE_BYTES) - this.#first);
   }
 
-  /** The pages that may have changed, in ascending order. A mark also stands for the next page. */
+  /** The pages that may have changed, in ascending order. A mark also stands for the next page, even if that is in the next region. */
   #takeMarked(): number[] {
     const count = this.#pageCount();
-    const map = this.#memory.bytes.subarray(LAYOUT.dirtyMap + this.#first, LAYOUT.dirtyMap + this.#first + count);
+    const { bytes } = this.#memory;
+    const start = LAYOUT.dirtyMap + this.#first;
+    if (count > 0 && bytes[start - 1] === 1) bytes[start] = 1;
+    const map = bytes.subarray(start, start + count);
     const marked: number[] = [];
     for (let nth = map.indexOf(1); nth >= 0; nth = map.indexOf(1, nth)) {
       while (map[nth] === 1) {
@@ -186,6 +189,7 @@ export class Region {
         marked.push(nth++);
       }
       if (nth < count) marked.push(nth);
+      else bytes[start + count] = 1;
     }
     return marked;
   }

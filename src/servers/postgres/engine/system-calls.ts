@@ -4,6 +4,7 @@
  */
 import { HOST_CALL, HOST_IMPORT } from '../binary/edits.js';
 import type { Files } from './files.js';
+import type { Heaps } from './heaps.js';
 import type { Libraries } from './libraries.js';
 import type { Memory } from './memory.js';
 
@@ -31,6 +32,7 @@ export interface System {
 export interface CallContext {
   readonly system: System;
   readonly memory: Memory;
+  readonly heaps: Heaps;
   readonly files: Files;
   readonly libraries: Libraries;
   setErrno(errno: number): void;
@@ -176,7 +178,14 @@ export function takeOverImports(imports: Record<string, Import>, context: () => 
     memory.touch(at, TM_BYTES);
     return utc?.(time, at);
   };
-  const own: typeof OWN = { ...OWN, _gmtime_js: inUtc, _localtime_js: inUtc };
+  const growMemory = imports['emscripten_resize_heap'];
+  const growHeap: Implementation = ({ memory, heaps }, signedEnd) => {
+    const end = signedEnd >>> 0;
+    if (end > memory.bytes.length && !growMemory?.(end)) return false;
+    heaps.growTo(end);
+    return true;
+  };
+  const own: typeof OWN = { ...OWN, _gmtime_js: inUtc, _localtime_js: inUtc, emscripten_resize_heap: growHeap };
   for (const [name, original] of Object.entries(imports)) {
     const implementation = own[name] ?? (/^(?:__syscall|fd)_/.test(name) ? asEffect(name, original) : undefined);
     if (implementation === undefined) continue;
