@@ -15,7 +15,7 @@ import { type CauseShown, causeShown } from './cause-check.js';
 const FROM = 1_000_000;
 /** Of the search for each bug. */
 const RUNS_MAX = 400;
-const SHRINKING = { runs: 150, wallMs: Number.POSITIVE_INFINITY };
+const SHRINKING = { runs: 150 };
 const SHARE_GOAL = 0.9;
 
 const pool = new WatchedPool({ workers: 1 });

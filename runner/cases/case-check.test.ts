@@ -48,7 +48,7 @@ describe('a case from a file', () => {
         // Only some steps are taken, so that the next ones begin at different cases.
         return Promise.resolve(++judged % 4 === 0 ? FAILS : PASSES);
       };
-      const minimiser = new Minimiser(whole, FAILS, judge, 1, { runs: 400, wallMs: Number.POSITIVE_INFINITY });
+      const minimiser = new Minimiser(whole, FAILS, judge, 1, { runs: 400 });
       const context = { scenario: one, faults: catalogue.faults, record: async () => ({ run: {}, trace: [] }) };
       for (const [, pass] of [...COARSE_PASSES, ...FINE_PASSES]) await pass(minimiser, context);
       expect(judged).toBeGreaterThan(50);

@@ -9,6 +9,7 @@ import { isObject } from '../../src/core/values.js';
 import { prepareHere } from '../testing/run-here.js';
 import { loadBuiltIn, ownPartsOf } from './built-in.js';
 import { applyStrictness, type Config } from './config.js';
+import { discoveredFor } from './discoveries.js';
 import { isConfig, scenariosIn, valuesOf, withOwnModules } from './exported-scenarios.js';
 import { currentScenario } from './former-names.js';
 import { programModules } from './program-bundle.js';
@@ -70,7 +71,8 @@ async function exportsOf(
       if (needed?.includes(one.id) === false) continue;
       applyStrictness(one, configs);
       // Before it is translated: what a simulation offers and its coverage goals are known only then.
-      await prepareHere(one);
+      // Modules that keep their state from run to run must have the same runs behind them in every thread.
+      await prepareHere(one, own && discoveredFor(JSON.stringify([modules.map((module) => module.url), one.id])));
       const { mappings, events } = await ownPartsOf(one, resolve(path));
       const loaded = one.startsHosts === true ? await loadedSpecsIn(exported) : [];
       const scenario = Object.assign(currentScenario<Scenario>(one), { mappings: [...mappings, ...loaded], events });

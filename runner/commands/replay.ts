@@ -19,6 +19,7 @@ import { logOf } from '../cases/case-file.js';
 import { caseCode } from '../cases/case-code.js';
 import { find } from '../cases/catalogue.js';
 import { readSavedCase } from '../cases/saved-case.js';
+import { noticeIfSlow } from '../campaigns/explain/early-notice.js';
 import { Explainer, whenBudget } from '../campaigns/explain/explain-run.js';
 import { checkRun } from '../campaigns/determinism/check-run.js';
 import { FailureFile } from '../pages/failure-file.js';
@@ -89,6 +90,7 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   const first = recheck?.failing === undefined ? own : await runCase(run, { ...workers, signal });
   const judged = recheck === undefined ? judgeReplay(expected, first.run) : judgeRechecked(expected, first.run, recheck);
   const record = (one: Case): Promise<CaseOutcome> => runCase(one, { ...workers, signal, record: true });
+  const endNotice = noticeIfSlow(own, before.commands.reproduce);
   const explainer = first.run.verdict === 'pass' ? undefined : new Explainer(run, { ...workers, signal }, { when: whenBudget(when) });
   const simulated = explainer === undefined ? first : await withTrace(first, () => explainer.record(run));
   const { outcome, tlc } = await crossChecked(checker, simulated);
@@ -106,6 +108,7 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   };
   const style = { colour: wantsColour(color, process.stdout, process.env), verbose };
   const explanation = await explainer?.explain(simulated);
+  endNotice();
   const input = {
     ...outcome,
     ...(tlc && { tlc }),

@@ -152,7 +152,10 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   if (args.logs) printLogs(first.trace, args.json);
   if (first.refusal !== undefined) throw new UsageError(refusedRunText(first.run, first.refusal));
   const drawn = first.run.case;
+  const reproduce = commandOf(args, drawn, checker?.flags);
   // Loaded only here, because most runs pass.
+  const endNotice =
+    first.run.verdict === 'pass' ? undefined : (await import('../campaigns/explain/early-notice.js')).noticeIfSlow(first, reproduce);
   const explainerOf = async (): Promise<Explainer> => {
     const explaining = await import('../campaigns/explain/explain-run.js');
     const when = explaining.whenBudget(first.run.verdict !== 'pass' && args.when);
@@ -173,7 +176,8 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   // Reruns cannot explain a failure that only TLC sees.
   const isFailure = simulated.run.verdict !== 'pass';
   const explanation = isFailure || args['fault-effects'] ? await (explainer ?? (await explainerOf())).explain(simulated) : undefined;
-  const commands = { reproduce: commandOf(args, drawn, checker?.flags), ...shrinkCommandOf(args, simulated.run) };
+  endNotice?.();
+  const commands = { reproduce, ...shrinkCommandOf(args, simulated.run) };
   const told = { ...(first.overview && { overview: first.overview }), ...(tlc && { tlc }) };
   const shown = { outcome, ...told, ...commands, ...(isFailure && explanation !== undefined ? { explanation } : {}) };
   const withoutPage = page === undefined ? undefined : await errorOf(page.write(shown, await project()));

@@ -6,7 +6,7 @@ import type { TerminalOptions } from '../../reports/terminal.js';
 import { counted, grouped } from '../../reports/text.js';
 import { type Case, EXIT } from '../../src/core/run.js';
 import { CasePool } from '../runs/case-pool.js';
-import { expectedOf } from '../runs/case-verdict.js';
+import { expectedOf, verdictOf } from '../runs/case-verdict.js';
 import { caseCode } from '../cases/case-code.js';
 import { find } from '../cases/catalogue.js';
 import { namedBy, type Project } from '../cases/project.js';
@@ -19,6 +19,8 @@ import { runCase } from '../runs/run-case.js';
 import { isWrittenAsSeed } from '../cases/seed.js';
 import { refuseSeedFlags, SEED_CASE_FLAGS, seedCase } from '../cases/seed-case.js';
 import { explainRun, whenBudget } from '../campaigns/explain/explain-run.js';
+import { printEarlyNotice } from '../campaigns/explain/early-notice.js';
+import { deadlineAt, OutOfTime } from '../campaigns/shrink/deadline.js';
 import { NECESSITY_SEEDS, necessities, type Necessity } from '../campaigns/shrink/necessity.js';
 import { shrink } from '../campaigns/shrink/shrink.js';
 import { specStateOf } from '../spec-checking/spec-state.js';
@@ -40,11 +42,19 @@ import type { Shrunk, Sizes } from '../campaigns/shrink/shrinking.js';
 
 const RUNS_DEFAULT = 1_500;
 const RUNS_MAX = 1_000_000;
+/** Recording the smallest case in a new thread takes at most about so many times as long as the first run. */
+const REPORT_FACTOR = 1.5;
+const OUT_OF_TIME =
+  "The time of --budget ran out before the reruns that explain the failure. 'kelpie-dst replay' does them for the saved case.";
 
 const SHRINK_FLAGS = {
   ...SEED_CASE_FLAGS,
   runs: { type: 'string', describe: `Cases to try at most; ${RUNS_DEFAULT} by default`, coerce: once('runs') },
-  budget: { type: 'string', describe: 'Wall time, such as 2m, after which the smallest so far is taken', coerce: once('budget') },
+  budget: {
+    type: 'string',
+    describe: 'Wall time for the whole command, such as 2m; it takes the smallest case so far',
+    coerce: once('budget'),
+  },
   workers: WORKERS_FLAG,
   out: {
     type: 'string',
@@ -74,26 +84,28 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
   const { catalogue, workers: threads } = project;
   const scenario = find('scenario', catalogue.scenarios, run.scenario);
   const workers = workersOf(args.workers);
-  const bounds = {
-    runs: args.runs === undefined ? RUNS_DEFAULT : wholeNumber('runs', args.runs, 1, RUNS_MAX),
-    wallMs: args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000,
-  };
+  const bounds = { runs: args.runs === undefined ? RUNS_DEFAULT : wholeNumber('runs', args.runs, 1, RUNS_MAX) };
+  const budgetMs = args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000;
   await probeWritable(path, 'small case');
   const page = args.html === undefined ? undefined : await FailureFile.probe(args.html);
   await exploreFirst(signal, catalogue);
   const pool = new CasePool({ ...threads, workers, signal });
   try {
-    const verdict = await pool.judge(run);
+    const begunMs = performance.now();
+    const first = await pool.runHere(run);
+    const verdict = verdictOf(first.run);
+    const reportMs = REPORT_FACTOR * (performance.now() - begunMs);
     if (verdict.verdict === 'pass') {
       throw new UsageError(
         `${args.what} passes, so there is nothing to shrink${flags}; 'kelpie-dst storm --out DIR' finds and saves failures`,
       );
     }
+    if (!args.json) printEarlyNotice(first.run, commandOf('replay', args));
     const telling = args.json
       ? {}
       : { onStep: (pass: string, sizes: Sizes, runs: number) => process.stderr.write(`${stepText(pass, sizes, runs)}\n`) };
-    const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, signal, ...telling });
-    const rows = await unlessAborted(necessities(shrunk.case, shrunk.verdict, pool, scenario), signal);
+    const searching = pool.until(deadlineAt(budgetMs - reportMs));
+    const shrunk = await shrink(run, verdict, { pool: searching, scenario, faults: catalogue.faults, bounds, signal, ...telling });
     const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
     // Records the events of the smallest case so far, also after an interruption.
     const outcome = await runCase(shrunk.case, { ...threads, record: true });
@@ -107,10 +119,14 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
       }),
     );
     const style = { colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose };
-    const explanation = signal.aborted
-      ? explain(outcome.run, outcome.trace)
-      : await explainRun(outcome, pool, { when: whenBudget(args.when), signal });
-    const repeats = unwritten === undefined ? reproduce : commandOf(args);
+    const explaining = pool.until(deadlineAt(budgetMs));
+    const explanation = (await unlessStopped(explainRun(outcome, explaining, { when: whenBudget(args.when), signal }), signal)) ?? {
+      ...explain(outcome.run, outcome.trace),
+      ...(signal.aborted ? {} : { outOfBudget: OUT_OF_TIME }),
+    };
+    // No rows of an incomplete table, because it would look complete.
+    const rows = (await unlessStopped(necessities(shrunk.case, shrunk.verdict, explaining, scenario), signal)) ?? [];
+    const repeats = unwritten === undefined ? reproduce : commandOf('shrink', args);
     const input = { ...outcome, explanation, ...(await specStateOf(outcome, catalogue)), reproduce: repeats };
     const withoutPage = page && (await errorOf(page.write({ outcome, reproduce: repeats, explanation }, project)));
     const ofPage = page === undefined || withoutPage !== undefined ? '' : pageText(page.path);
@@ -124,12 +140,12 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
   }
 }
 
-/** No rows after an interruption, because an incomplete table looks complete. */
-async function unlessAborted(rows: Promise<readonly Necessity[]>, signal: AbortSignal): Promise<readonly Necessity[]> {
+/** Undefined after an interruption or the end of the budget. */
+async function unlessStopped<T>(result: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
   try {
-    return await rows;
+    return await result;
   } catch (error) {
-    if (signal.aborted) return [];
+    if (signal.aborted || error instanceof OutOfTime) return undefined;
     throw error;
   }
 }
@@ -166,8 +182,8 @@ async function given({ what, scenario, bug, out, json }: ShrinkArguments): Promi
   };
 }
 
-const commandOf = ({ what, scenario, bug }: ShrinkArguments): string =>
-  toolCommand('shrink', isWrittenAsSeed(what) ? what : pathWord(what), ...flagWords('scenario', scenario), ...flagWords('bug', bug));
+const commandOf = (name: 'shrink' | 'replay', { what, scenario, bug }: ShrinkArguments): string =>
+  toolCommand(name, isWrittenAsSeed(what) ? what : pathWord(what), ...flagWords('scenario', scenario), ...flagWords('bug', bug));
 
 const stepText = (pass: string, { operations, faults, nodes, clients }: Sizes, runs: number): string =>
   `${grouped(runs).padStart(6)} runs  ${counted(operations, 'operation')}, ${counted(faults, 'fault')}, ${counted(nodes, 'node')}, ${counted(clients, 'client')}  (${pass})`;

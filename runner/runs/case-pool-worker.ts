@@ -4,6 +4,8 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import type { Case, Run } from '../../src/core/run.js';
 import { type CaseVerdict, verdictOf } from './case-verdict.js';
 import { EffectsHash } from './effects.js';
+import { statementsSoFar } from '../../src/servers/statement-count.js';
+import { type Limited, LimitWatch, type RunLimit } from './run-limit.js';
 import { startMeasuring } from './work.js';
 import { startOrder } from './pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from './simulate-case.js';
@@ -16,6 +18,9 @@ export interface CaseOrder {
   readonly redraw?: Redraw;
   readonly heldLinks?: readonly HeldLink[];
   readonly record?: boolean;
+  /** Whether the response has the whole result. */
+  readonly wantsRun?: boolean;
+  readonly limit?: RunLimit | undefined;
   readonly batchProgress: BatchProgressBuffers;
   /** A module that exports `catalogue`. */
   readonly catalogueUrl: string;
@@ -27,6 +32,8 @@ export type CaseAnswer =
       readonly verdict: CaseVerdict;
       readonly trace: readonly TraceEvent[];
       readonly hasFired: boolean;
+      readonly statements: number;
+      readonly limited: Limited | undefined;
       readonly run?: Run;
     }
   /** The catalogue does not have the parts of the case. */
@@ -40,13 +47,16 @@ export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
   batchProgress.begin(0);
   const effects = new EffectsHash();
   const workOf = startMeasuring();
+  const statementsBefore = statementsSoFar();
+  const limit = order.limit && new LimitWatch(order.limit);
+  const onProgress = progressReporter(batchProgress.progress);
   const simulated = await simulateCase(order.run, catalogue, {
     disabled: order.disabled,
     ...(order.redraw === undefined ? {} : { redraw: order.redraw }),
     heldLinks: order.heldLinks,
     record: order.record === true,
     listeners: [effects.listener],
-    onProgress: progressReporter(batchProgress.progress),
+    onProgress: limit?.after(onProgress) ?? onProgress,
   });
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
   return {
@@ -54,6 +64,8 @@ export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
     verdict: { ...verdictOf(simulated.run, effects.digest()), work: workOf(simulated.run) },
     trace: simulated.trace,
     hasFired: simulated.run.faults.some(({ fired }) => fired > 0),
-    ...(order.record === true && { run: simulated.run }),
+    statements: statementsSoFar() - statementsBefore,
+    limited: limit?.reached,
+    ...(order.wantsRun === true && { run: simulated.run }),
   };
 }

@@ -2,11 +2,13 @@
  * Runs many cases separately, on worker threads that are reused. As in a storm, a case that hangs, exhausts its memory or ends its worker
  * gets that as its verdict, and the worker is replaced.
  */
+import { setMaxListeners } from 'node:events';
 import type { Case } from '../../src/core/run.js';
 import { type CaseOutcome, runCase } from './run-case.js';
 import type { CaseAnswer, CaseOrder } from './case-pool-worker.js';
 import { type CaseVerdict, verdictOf } from './case-verdict.js';
-import { WatchedPool, type WatchedPoolOptions } from './watched-pool.js';
+import type { RunLimit } from './run-limit.js';
+import { type Attempt, WatchedPool, type WatchedPoolOptions } from './watched-pool.js';
 import type { Rerun, Variation } from '../campaigns/explain/reruns.js';
 import type { Redraw } from '../../src/sim/simulate-options.js';
 
@@ -39,13 +41,20 @@ export class CasePool {
     return this.#pool.workers;
   }
 
+  /** The same threads, for runs that this signal aborts too. */
+  until(deadline: AbortSignal): CasePool {
+    const signal = AbortSignal.any([...(this.#signal === undefined ? [] : [this.#signal]), deadline]);
+    setMaxListeners(0, signal);
+    return new CasePool({ pool: this.#pool, workers: this.workers, catalogueUrl: this.#catalogueUrl, signal });
+  }
+
   /**
    * Rejects when aborted, and if the catalogue cannot be loaded or lacks the parts of the case. `disabled` are labels of faults that do
    * nothing. With `redraw`, everything after a moment is drawn anew.
    */
   async judge(run: Case, disabled: readonly string[] = [], redraw?: Redraw): Promise<CaseVerdict> {
     const order = { run, disabled, catalogueUrl: this.#catalogueUrl.href, ...(redraw === undefined ? {} : { redraw }) };
-    const attempt = await this.#pool.run<CaseOrder, CaseAnswer>(WORKER, order);
+    const attempt = await this.#run(order);
     if (attempt.kind === 'died') return redraw === undefined ? verdictOf((await this.#alone(run, false)).run) : DIED;
     const { answer } = attempt;
     if (answer.kind === 'refused') throw new Error(answer.reason);
@@ -53,24 +62,30 @@ export class CasePool {
   }
 
   /** Rejects as `judge` does. A variation that ends its worker counts as a hang. */
-  async rerun(run: Case, variation: Variation, record: boolean): Promise<Rerun> {
-    const order = { run, disabled: [], ...variation, record, catalogueUrl: this.#catalogueUrl.href };
-    const attempt = await this.#pool.run<CaseOrder, CaseAnswer>(WORKER, order);
+  async rerun(run: Case, variation: Variation, record: boolean, limit?: RunLimit): Promise<Rerun> {
+    const order = { run, disabled: [], ...variation, record, limit, catalogueUrl: this.#catalogueUrl.href };
+    const attempt = await this.#run(order);
     if (attempt.kind === 'died') return { verdict: DIED, trace: [] };
     if (attempt.answer.kind === 'refused') throw new Error(attempt.answer.reason);
     return attempt.answer;
   }
 
   /** Like `record`, in a thread of the pool, which then has the programs loaded for further runs. Only for a user's project: otherwise these threads keep no stacks. */
-  async recordHere(run: Case): Promise<CaseOutcome> {
+  recordHere(run: Case): Promise<CaseOutcome> {
+    return this.runHere(run, true);
+  }
+
+  /** Like `judge`, with the whole result. */
+  async runHere(run: Case, record = false): Promise<CaseOutcome> {
     const begun = performance.now();
-    const attempt = await this.#pool.run<CaseOrder, CaseAnswer>(WORKER, {
+    const attempt = await this.#run({
       run,
       disabled: [],
-      record: true,
+      record,
+      wantsRun: true,
       catalogueUrl: this.#catalogueUrl.href,
     });
-    if (attempt.kind === 'died' || attempt.answer.kind === 'refused' || attempt.answer.run === undefined) return this.record(run);
+    if (attempt.kind === 'died' || attempt.answer.kind === 'refused' || attempt.answer.run === undefined) return this.#alone(run, record);
     return { run: attempt.answer.run, trace: attempt.answer.trace, wallMs: performance.now() - begun, completed: true };
   }
 
@@ -81,6 +96,10 @@ export class CasePool {
   /** Runs the case in a new worker, and keeps its trace and scheduling decisions. */
   record(run: Case): Promise<CaseOutcome> {
     return this.#alone(run, true);
+  }
+
+  #run(order: Omit<CaseOrder, 'batchProgress'>): Promise<Attempt<CaseAnswer>> {
+    return this.#pool.run<CaseOrder, CaseAnswer>(WORKER, order, undefined, this.#signal);
   }
 
   /** A new worker also shows why a case has ended the previous one. */

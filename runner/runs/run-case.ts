@@ -8,6 +8,7 @@ import { isServerError, serverError } from '../../src/core/real-servers.js';
 import type { Case, Run, Verdict } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { AskedCase } from '../cases/asked-case.js';
+import { adoptDiscoveries } from '../cases/discoveries.js';
 import { type Position, Progress } from './progress.js';
 import type { FromWorker, WorkOrder } from './run-worker.js';
 import { withSourceFiles } from './source-frames.js';
@@ -38,6 +39,8 @@ export interface CaseOutcome {
   readonly trace: readonly TraceEvent[];
   readonly overview?: Overview;
   readonly wallMs: number;
+  /** See `work.ts`. Absent if it was not measured. */
+  readonly work?: number;
   /**
    * False if the watchdog ended the run or the worker died. There is no trace hash then, and repeating the run gives no further
    * information.
@@ -59,8 +62,8 @@ export async function runCase(run: Case, options: RunCaseOptions): Promise<CaseO
 }
 
 /**
- * Like `runCase`, for a caller that has not loaded the project: the worker draws the case too. Resolves with undefined if it has not done so
- * within the hang time-out, or cannot. The caller finds the reason by loading the project itself.
+ * Like `runCase`, for a caller that has not loaded the project: the worker draws the case too. Resolves with undefined if it hangs
+ * before that, or cannot. The caller finds the reason by loading the project itself.
  */
 export const drawAndRun = (asked: AskedCase, options: WorkerOptions, onDrawn: (run: Case) => void): Promise<CaseOutcome | undefined> =>
   watchWorker({ asked }, options, onDrawn);
@@ -112,7 +115,7 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
     const stall = new Stall(hangTimeoutMs);
     const watchdog = setInterval(() => {
       const position = progress.read();
-      const isLoading = position.events === 0 && run !== undefined;
+      const isLoading = position.events === 0;
       const isStuck = stall.isStuck(position.events !== lastEvents, isLoading);
       lastEvents = position.events;
       if (!isStuck) return;
@@ -126,6 +129,7 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
       if (settled) return;
       if (message.kind === 'drawn') {
         run = message.run;
+        adoptDiscoveries(message.discoveries);
         onDrawn?.(run);
       } else if (message.kind === 'refused') settle(() => reject(new Error(message.reason)));
       else {

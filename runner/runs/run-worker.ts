@@ -4,12 +4,14 @@ import type { Overview } from '../../reports/overview/overview.js';
 import type { Case, Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
+import { type Discoveries, discoveries } from '../cases/discoveries.js';
 import { loadProject } from '../cases/project.js';
 import type { LateTracker } from '../spec-checking/conformance/tracker.js';
 import { DamagedGraph, packagedTrackers } from '../spec-checking/conformance/trackers.js';
 import { overviewWatch } from './overview-watch.js';
 import { preparation, Progress } from './progress.js';
 import { loadCatalogue, type Refusal, simulateCase, progressReporter } from './simulate-case.js';
+import { startMeasuring } from './work.js';
 import { catchOutput } from '../output/program-output.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
 
@@ -23,11 +25,12 @@ export interface WorkOrder {
 }
 
 export type FromWorker =
-  | { readonly kind: 'drawn'; readonly run: Case }
+  | { readonly kind: 'drawn'; readonly run: Case; readonly discoveries: Discoveries }
   | {
       readonly kind: 'simulated';
       readonly run: Run;
       readonly trace: readonly TraceEvent[];
+      readonly work: number;
       readonly overview?: Overview;
       readonly refusal?: string;
     }
@@ -51,7 +54,7 @@ async function drawn(asked: AskedCase): Promise<Loaded> {
   const { catalogue } = project;
   const trackers = packagedTrackers(catalogue.mappings ?? []);
   const run = drawAsked(asked, project);
-  parentPort?.postMessage({ kind: 'drawn', run } satisfies FromWorker);
+  parentPort?.postMessage({ kind: 'drawn', run, discoveries: discoveries() } satisfies FromWorker);
   return { run, catalogue, trackers };
 }
 
@@ -63,6 +66,7 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
   if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   const watch = order.overview === true && scenario !== undefined ? overviewWatch(scenario, catalogue) : undefined;
+  const workOf = startMeasuring();
   // An error here is a failed assertion of the simulator. It ends the worker and becomes the verdict of this case.
   const simulated = await simulateCase(run, catalogue, {
     ...own,
@@ -74,7 +78,14 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
   const overview = simulated.run.verdict === 'pass' ? watch?.overviewOf(simulated.run) : undefined;
   const { refusal } = simulated;
-  return { kind: 'simulated', run: simulated.run, trace: simulated.trace, ...(overview && { overview }), ...(refusal && { refusal }) };
+  return {
+    kind: 'simulated',
+    run: simulated.run,
+    trace: simulated.trace,
+    work: workOf(simulated.run),
+    ...(overview && { overview }),
+    ...(refusal && { refusal }),
+  };
 }
 
 const message = await perform(order.work).catch((error: unknown): FromWorker => {

@@ -63,13 +63,14 @@ export class WatchedPool {
    * @param worker The module whose default export takes the order. A thread keeps its loaded modules, so later orders find the program
    *   under test already compiled.
    * @param onBegin is called when a thread is free. If it throws, the order does not begin.
+   * @param signal replaces that of the pool for this order.
    */
   async run<Order extends { readonly batchProgress: BatchProgressBuffers }, Answer>(
     worker: URL,
     order: Omit<Order, 'batchProgress'>,
     onBegin?: () => void,
+    signal = this.#signal,
   ): Promise<Attempt<Answer>> {
-    const signal = this.#signal;
     signal?.throwIfAborted();
     // The watchdog starts only when a thread is free, because a waiting order does not hang.
     await this.#takeThread();
@@ -77,7 +78,7 @@ export class WatchedPool {
       signal?.throwIfAborted();
       onBegin?.();
       for (let loads = 1; ; loads++) {
-        const attempt = await this.#watched<Answer>(worker, order);
+        const attempt = await this.#watched<Answer>(worker, order, signal);
         if (attempt !== 'never-began') return attempt;
         if (loads === LOADS_MAX) throw new Error(neverBegan);
       }
@@ -86,8 +87,7 @@ export class WatchedPool {
     }
   }
 
-  async #watched<Answer>(worker: URL, order: object): Promise<Attempt<Answer> | 'never-began'> {
-    const signal = this.#signal;
+  async #watched<Answer>(worker: URL, order: object, signal: AbortSignal | undefined): Promise<Attempt<Answer> | 'never-began'> {
     const batchProgress = new BatchProgress();
     const ending = new AbortController();
     const abort = (): void => ending.abort();

@@ -4,18 +4,21 @@
  */
 import type { Run } from '../../src/core/run.js';
 import { modulesSoFar } from '../../src/node/loader/module-count.js';
+import { statementsSoFar } from '../../src/servers/statement-count.js';
 
 /** About what a core does in a second. It only serves to choose budgets. */
 export const WORK_PER_SECOND = 50_000;
 const WORK_PER_RUN = 100;
 const WORK_PER_MODULE = 10;
+export const WORK_PER_STATEMENT = 25;
 /** A program can compute for long without an event. This distant bound ends such a search. */
 const WALL_MS_MAX = 600_000;
 
 /** Call it before a run, and its result afterwards. No other run may use the thread in between. */
 export function startMeasuring(): (run: Pick<Run, 'events'>) => number {
-  const modulesBefore = modulesSoFar();
-  return ({ events }) => WORK_PER_RUN + events + WORK_PER_MODULE * (modulesSoFar() - modulesBefore);
+  const besideEvents = (): number => WORK_PER_MODULE * modulesSoFar() + WORK_PER_STATEMENT * statementsSoFar();
+  const before = besideEvents();
+  return ({ events }) => WORK_PER_RUN + events + besideEvents() - before;
 }
 
 export class WorkBudget {
@@ -24,6 +27,10 @@ export class WorkBudget {
 
   constructor(work: number) {
     this.#left = work;
+  }
+
+  get left(): number {
+    return this.#left;
   }
 
   get isSpent(): boolean {

@@ -10,10 +10,12 @@ import { hasStory } from '../../reports/story/tell.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
 import { explainByReruns } from '../campaigns/explain/explain-by-reruns.js';
 import { Budgeted } from '../campaigns/explain/reruns.js';
+import { OutOfTime } from '../campaigns/shrink/deadline.js';
 import { shrink } from '../campaigns/shrink/shrink.js';
 import { type DrawOptions, draw } from '../cases/draw.js';
 import { parseSeed } from '../cases/seed.js';
 import { type CaseVerdict, verdictOf } from '../runs/case-verdict.js';
+import { startBusyClock } from '../runs/run-limit.js';
 import { cpuMs } from '../runs/stall.js';
 import { prepareHere, rerunHere, runHere } from './run-here.js';
 import { WORK_PER_SECOND, WorkBudget } from '../runs/work.js';
@@ -52,6 +54,8 @@ const CHECKED_ONE_IN = 20;
 /** A test that has failed should say so soon. */
 const SHRINK_RUNS = 150;
 const SHRINK_WORK = 10 * WORK_PER_SECOND;
+/** For programs that compute much more than their work shows, and for very slow machines. */
+const SHRINK_MS_MAX = 30_000;
 const SLOW_RUN_MS = 100;
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -94,7 +98,7 @@ export interface TestContext {
   /** Called with the first run of each seed and kept case. */
   readonly onRun?: (run: Run) => void;
   /** Called with a failing run that is slow enough for shrinking and explaining to take seconds, before they begin. */
-  readonly onSlowFailure?: (run: Run) => void;
+  readonly onSlowFailure?: (run: Run, isKeptCase: boolean) => void;
 }
 
 /** Loaded only where a test has case files. */
@@ -119,7 +123,8 @@ export async function checkSeeds(
     const begunMs = cpuMs();
     const first = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1 })).run;
     onRun?.(first);
-    if (first.verdict !== 'pass' && first.verdict !== 'hang' && cpuMs() - begunMs >= SLOW_RUN_MS) onSlowFailure?.(first);
+    if (first.verdict !== 'pass' && first.verdict !== 'hang' && cpuMs() - begunMs >= SLOW_RUN_MS)
+      onSlowFailure?.(first, file !== undefined);
     // The case of the result lacks a fault that has chosen steps.
     for (const { id } of [...first.case.faults, ...run.faults.filter(({ dormant }) => dormant === undefined)]) asleep.delete(id);
     const failure = await failureOf(first, scenario, index % CHECKED_ONE_IN === CHECKED_ONE_IN - 1, file === undefined);
@@ -159,7 +164,9 @@ async function failureOf(
 
 async function explained({ run, trace }: Simulated, scenario: Scenario): Promise<Pick<SeedFailure, 'run' | 'trace' | 'explanation'>> {
   if (!hasStory(run, trace)) return { run, trace };
-  const runs = new Budgeted((variation, record) => rerunHere(run.case, { scenario, faults: allFaults, record, ...variation }));
+  const runs = new Budgeted((variation, record, limit) =>
+    rerunHere(run.case, { scenario, faults: allFaults, record, ...variation }, limit),
+  );
   return { run, trace, explanation: await explainByReruns({ run, trace }, runs) };
 }
 
@@ -177,14 +184,19 @@ const nondeterministic = (first: Run, second: Run): Run => ({
 
 /** The smallest case that fails alike, found in this thread within a bound. */
 function smaller(run: Case, verdict: CaseVerdict, scenario: Scenario, faults: readonly Fault[]): Promise<Shrunk> {
+  const msLeft = startBusyClock(SHRINK_MS_MAX);
   return shrink(run, verdict, {
     pool: {
       workers: 1,
-      judge: async (one) => (await rerunHere(one, { scenario, faults })).verdict,
+      async judge(one) {
+        const rerun = await rerunHere(one, { scenario, faults }, { work: SHRINK_WORK, busyMs: msLeft() });
+        if (rerun.limited !== undefined) throw new OutOfTime();
+        return rerun.verdict;
+      },
       record: (one) => runHere(one, { scenario, faults, record: true }),
     },
     scenario,
     faults,
-    bounds: { runs: SHRINK_RUNS, wallMs: Number.POSITIVE_INFINITY, work: new WorkBudget(SHRINK_WORK) },
+    bounds: { runs: SHRINK_RUNS, work: new WorkBudget(SHRINK_WORK) },
   });
 }

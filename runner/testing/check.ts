@@ -87,7 +87,8 @@ export function checkOf(
         caveats.add(run.caveats);
         idle.add(run);
       },
-      onSlowFailure: (run: Run) => console.warn(withoutSecrets(earlyMessage(name, run))),
+      onSlowFailure: (run: Run, isKeptCase: boolean) =>
+        console.warn(withoutSecrets(earlyMessage(name, run, test.again(isKeptCase ? undefined : run.case.seed)))),
     };
     noteEnvironment();
     tuneEngine(1);

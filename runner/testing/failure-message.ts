@@ -28,8 +28,8 @@ export function failureMessage(name: string, { run, seed, file, tried, trace, sh
 }
 
 /** What a test prints while its report is being made. */
-export const earlyMessage = (name: string, run: Run): string =>
-  [`${name}: seed ${run.case.seed} fails, and the report follows`, ...plainFailure(run)].join('\n');
+export const earlyMessage = (name: string, run: Run, again: string): string =>
+  [`${name}: seed ${run.case.seed} fails, and the report follows`, ...plainFailure(run), `Run it again: ${again}`].join('\n');
 
 /** What a test prints about a caveat of its passing runs. */
 export const caveatMessage = (name: string, { text, runs }: CountedCaveat): string => `${name}: caveat in ${counted(runs, 'run')}: ${text}`;

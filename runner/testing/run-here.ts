@@ -1,6 +1,6 @@
 /** Runs cases in this thread, one after the other, for test runners: a user's functions cannot be sent to another one. */
 import type { RunnableFault } from '../../src/core/fault.js';
-import type { Scenario } from '../../src/core/scenario.js';
+import type { Discovered, Scenario } from '../../src/core/scenario.js';
 import type { Case } from '../../src/core/run.js';
 import { isSimulating } from '../../src/sim/guard/gate.js';
 import { simulate } from '../../src/sim/simulate.js';
@@ -8,6 +8,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { recordingOf } from '../runs/recording/recording.js';
 import { HANG_TIMEOUT_MS, mayBeDebugged } from '../runs/stall.js';
 import { verdictOf } from '../runs/case-verdict.js';
+import { LimitWatch, type RunLimit } from '../runs/run-limit.js';
 import { startMeasuring } from '../runs/work.js';
 import { HangWatch } from './hang-watch.js';
 import { guardVitestImports } from './vitest-imports.js';
@@ -44,22 +45,23 @@ export function inTurn<T>(work: () => Promise<T>): Promise<T> {
 export const runHere = (run: Case, options: HereOptions): Promise<Simulated> => inTurn(() => simulateHere(run, options));
 
 /** Like `runHere`, with the short result and its cost. */
-export function rerunHere(run: Case, options: HereOptions): Promise<Rerun> {
+export function rerunHere(run: Case, options: HereOptions, limit?: RunLimit): Promise<Rerun> {
   return inTurn(async () => {
     const workOf = startMeasuring();
     const hangsBefore = watch?.hangs ?? 0;
-    const again = await simulateHere(run, options);
+    const limitWatch = limit && new LimitWatch(limit);
+    const again = await simulateHere(run, options, limitWatch);
     const work = (watch?.hangs ?? 0) > hangsBefore ? undefined : workOf(again.run);
-    return { verdict: { ...verdictOf(again.run), work }, trace: again.trace };
+    return { verdict: { ...verdictOf(again.run), work }, trace: again.trace, limited: limitWatch?.reached };
   });
 }
 
 /** Learns what a scenario is made of, before its first case is drawn. */
-export function prepareHere(scenario: Scenario): Promise<void> {
+export function prepareHere(scenario: Scenario, discovered?: Discovered): Promise<void> {
   const { progress } = preparation;
   const outside: Watching = progress === undefined ? {} : { onProgress: progress.write.bind(progress) };
   // What follows is loading again.
-  return inTurn(() => watched(async (watching) => scenario.prepare?.({ ...outside, ...watching }))).finally(() =>
+  return inTurn(() => watched(async (watching) => scenario.prepare?.({ ...outside, ...watching }, discovered))).finally(() =>
     progress?.write(0, 0, ''),
   );
 }
@@ -89,9 +91,21 @@ export async function conformanceOf(mappings: readonly Mapping[]): Promise<RunCo
 async function simulateHere(
   run: Case,
   { scenario, faults, record = false, prints = false, ...variation }: HereOptions,
+  limit?: LimitWatch,
 ): Promise<Simulated> {
   const { mappings, events } = await ownPartsOf(scenario);
   const conformance = mappings.length === 0 ? {} : { conformance: await conformanceOf(mappings) };
   const recording = record ? { record, ...recordingOf(scenario, { events }) } : {};
-  return watched((watching) => simulate(run, { scenario, faults, prints, ...variation, ...watching, ...conformance, ...recording }));
+  return watched((watching) =>
+    simulate(run, {
+      scenario,
+      faults,
+      prints,
+      ...variation,
+      ...watching,
+      ...(limit && { onProgress: limit.after(watching.onProgress) }),
+      ...conformance,
+      ...recording,
+    }),
+  );
 }

@@ -3,6 +3,7 @@ import { describeEvent, type EventDescription } from '../core/event-descriptions
 import type { Observed } from '../core/observed.js';
 import type { ProgramEvent, Tracer } from '../core/ports.js';
 import { keepBeside } from '../sim/event-sources.js';
+import { countStatement } from './statement-count.js';
 
 /** Characters that an event keeps. */
 const TEXT_MAX = 160;
@@ -104,6 +105,7 @@ export class SessionEvents {
   }
 
   ended(origin: Origin, { body, values, result, ...rest }: Ended, { sent, observed, readable }: Beside): void {
+    countStatement();
     const event: StatementEvent = {
       type: 'handle',
       ...origin,

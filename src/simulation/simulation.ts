@@ -170,9 +170,11 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     preparedAnswers: () => discovery.serverAnswers,
     endsWithClients: true,
     convergenceMicros: micros(TIMEOUT_MS),
-    async prepare(watching) {
+    async prepare(watching, discovered = {}) {
       repeating.clear();
-      discovery = await discover(this, watching, repeating, driver && { workload: workloadNow(sample()), clientHosts: driver.clientHosts });
+      const driven = driver && { workload: workloadNow(sample()), clientHosts: driver.clientHosts };
+      discovered.value ??= await discover(this, watching, repeating, driven);
+      discovery = discovered.value as Discovery;
     },
     topicOf: topicOfMessage,
     clientName: () => TEST_HOST,

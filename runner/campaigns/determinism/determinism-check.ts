@@ -6,6 +6,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Case } from '../../../src/core/run.js';
 import { TIMER_MILLIS_MAX } from '../../../src/core/time.js';
+import { discoveries } from '../../cases/discoveries.js';
 import { BUSY_PROCESS_FLAGS } from '../../runs/engine-flags.js';
 import { CHECKS_PER_TIMEOUT, HANG_TIMEOUT_MS, LOADING_MS_MAX, WALL_FACTOR } from '../../runs/stall.js';
 import {
@@ -230,7 +231,7 @@ class Forked {
       this.#onEnded = lost;
       if (this.#ended !== undefined) lost(this.#ended);
       // Sending fails only when the process has ended, which its `exit` event reports.
-      this.#child.send({ id, run, judged, want } satisfies SecondRunOrder, () => {});
+      this.#child.send({ id, run, judged, want, ...(id === 1 && { discoveries: discoveries() }) } satisfies SecondRunOrder, () => {});
     });
   }
 

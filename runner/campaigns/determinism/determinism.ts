@@ -2,6 +2,7 @@
  * Contract of this folder: a determinism check repeats a run in a second process, whose environment differs in everything but the case, and
  * says whether both runs were equal. The last three types are the messages between the two processes.
  */
+import type { Discoveries } from '../../cases/discoveries.js';
 import type { Case, Run, Verdict } from '../../../src/core/run.js';
 
 /** What the first run gave, and the second must give too. */
@@ -24,6 +25,8 @@ export interface SecondProcessSettings {
 }
 
 export interface SecondRunOrder {
+  /** In the first order of a process. */
+  readonly discoveries?: Discoveries;
   readonly id: number;
   readonly run: Case;
   /** Whether invariants and specs are checked too. */

@@ -6,6 +6,7 @@ import fs from 'node:fs';
 import { unguarded } from '../../../src/sim/guard/gate.js';
 import { keepStandIns } from '../../../src/sim/guard.js';
 import { encodeEvent, type TraceEvent } from '../../../src/core/trace.js';
+import { adoptDiscoveries } from '../../cases/discoveries.js';
 import { loadCatalogue, simulateCase, type Watching } from '../../runs/simulate-case.js';
 import { AmbientWatch, programFrames } from './ambient-watch.js';
 import { HEARTBEAT, type SecondProcessSettings, type SecondRunAnswer, type SecondRunDetails, type SecondRunOrder } from './determinism.js';
@@ -22,8 +23,9 @@ const settings = JSON.parse(process.argv[2] ?? '') as SecondProcessSettings;
 const watch = new AmbientWatch();
 let watching = false;
 
-async function answer({ id, run, judged, want }: SecondRunOrder): Promise<SecondRunAnswer> {
+async function answer({ id, run, judged, want, discoveries }: SecondRunOrder): Promise<SecondRunAnswer> {
   beat(true);
+  if (discoveries !== undefined) adoptDiscoveries(discoveries);
   const wantsDetails = typeof want === 'number';
   // The program must not be loaded yet, so the parent starts a new process for this.
   if (wantsDetails && !watching) watch.install();

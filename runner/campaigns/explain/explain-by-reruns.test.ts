@@ -35,3 +35,18 @@ test.each([
   }
   expect(count).toBe(expected);
 });
+
+test.each([
+  ['work', 'The budget of reruns for explaining ran out'],
+  ['time', 's of CPU time for explaining ran out'],
+] as const)('a rerun that its limit of %s has ended gives no verdict, and no other follows', async (limited, text) => {
+  const limits: number[] = [];
+  const runs = new Budgeted(async (_variation, _isRecorded, { work }) => {
+    limits.push(work);
+    return { verdict: { ...verdictOf(run as never), work: 10 }, trace: [], limited: limits.length > 1 ? limited : undefined };
+  }, 100);
+  await runs.verdict({});
+  expect(await explainFaults(failure, runs)).toEqual({ outOfBudget: expect.stringContaining(text) });
+  expect(await runs.verdict({ disabled: ['another'] })).toBeUndefined();
+  expect(limits).toEqual([100, 90]);
+});

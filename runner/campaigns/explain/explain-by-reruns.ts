@@ -4,7 +4,7 @@ import type { Explanation, NeededFaults } from '../../../reports/explanation.js'
 import type { Simulated } from '../../../src/sim/simulate-options.js';
 import { nearestPass } from './nearest-pass.js';
 import { neededFaults, suspectsOf } from './needed-faults.js';
-import type { Budgeted } from './reruns.js';
+import { type Budgeted, EXPLAINING_MS_MAX } from './reruns.js';
 
 type Findings = Pick<Explanation, 'neededFaults' | 'failsWithoutFaults' | 'outOfBudget'>;
 
@@ -32,9 +32,13 @@ function findingsOf(suspects: number, needed: NeededFaults | undefined, runs: Bu
     ...(needed?.isSmallest === true ? [] : ['the smallest set of faults']),
     ...(lacksPass ? ['the nearest passing run'] : []),
   ];
-  const outOfBudget = `The budget of reruns for explaining ran out before finding ${undone.join(' and ')}. A smaller case needs less.`;
+  const missing = `before finding ${undone.join(' and ')}`;
+  const outOfBudget =
+    runs.ranOutOf === 'time'
+      ? `The ${EXPLAINING_MS_MAX / 1_000} s of CPU time for explaining ran out ${missing}. A faster machine may find more, and a smaller case needs less.`
+      : `The budget of reruns for explaining ran out ${missing}. A smaller case needs less.`;
   return {
     ...(needed === undefined || suspects === 0 ? {} : { neededFaults: needed, failsWithoutFaults: needed.labels.length === 0 }),
-    ...(runs.hasRunOut && undone.length > 0 ? { outOfBudget } : {}),
+    ...(runs.ranOutOf !== undefined && undone.length > 0 ? { outOfBudget } : {}),
   };
 }

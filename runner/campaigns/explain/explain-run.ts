@@ -1,22 +1,22 @@
 /** Explains a recorded failure: the events that led there, which faults it needs, and on request when it became inevitable. */
 import { availableParallelism } from 'node:os';
 import { isServerError } from '../../../src/core/real-servers.js';
-import type { Case } from '../../../src/core/run.js';
+import type { Case, Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { faultStartsIn } from '../../../reports/context.js';
 import { BUILT_IN_URL } from '../../cases/built-in.js';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation, FaultImpact, NeededFaults } from '../../../reports/explanation.js';
 import { CasePool, type CasePoolOptions } from '../../runs/case-pool.js';
-import { verdictOf } from '../../runs/case-verdict.js';
+import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
-import { faultImpacts } from '../shrink/fault-impacts.js';
+import { type FaultImpacts, faultImpacts } from '../shrink/fault-impacts.js';
 import { likelihoodOf } from '../likelihood/likelihood.js';
 import { hasStory } from '../../../reports/story/tell.js';
 import { explainByReruns, explainFaults } from './explain-by-reruns.js';
 import { neededFaults, suspectsOf } from './needed-faults.js';
-import { Budgeted } from './reruns.js';
+import { Budgeted, type Rerunner } from './reruns.js';
 
 const NEEDED_SHOWN_MAX = 3;
 const WHEN_WORK = 240 * WORK_PER_SECOND;
@@ -40,21 +40,21 @@ export async function explainRun(
 ): Promise<Explanation> {
   const { run, trace, completed } = outcome;
   if (!completed || run.verdict === 'nondeterminism') return explain(run, trace);
-  const runs = new Budgeted((variation, isRecorded) => pool.rerun(run.case, variation, isRecorded));
+  const rerun: Rerunner = (variation, isRecorded, limit) => pool.rerun(run.case, variation, isRecorded, limit);
+  const runs = new Budgeted(rerun);
   const isTold = run.verdict !== 'pass' && hasStory(run, trace);
   const hasBudget = run.verdict !== 'pass' && 'hosts' in run.case.workload;
   const explanation = isTold
     ? await explainByReruns(outcome, runs)
     : { ...explain(run, trace), ...(hasBudget && (await explainFaults(outcome, runs))) };
   // One run for each kind of fault is too slow for large programs, unless the user asks for it.
-  const isAffordable = !hasBudget || wantsEffects === true || runs.affords(run.faults.filter(({ fired }) => fired > 0).length + 2);
-  const impacts = isAffordable ? await faultImpacts(run, pool) : {};
+  const impacts =
+    hasBudget && wantsEffects !== true
+      ? await impactsWithin(run, runs)
+      : await faultImpacts(run, (disabled) => pool.judge(run.case, disabled));
   const isOpen =
     !hasBudget && impacts.failsWithoutFaults === false && impacts.faultEffects?.every(({ effect }) => effect !== 'verdict') === true;
-  const needed =
-    isOpen && run.verdict !== 'pass'
-      ? await neededFaults(run, suspectsOf(run, trace), new Budgeted((variation) => pool.rerun(run.case, variation, false)))
-      : undefined;
+  const needed = isOpen && run.verdict !== 'pass' ? await neededFaults(run, suspectsOf(run, trace), new Budgeted(rerun)) : undefined;
   const likelihood =
     when === undefined
       ? undefined
@@ -63,6 +63,12 @@ export async function explainRun(
   const faults = explanation.story === undefined ? startsOfNeeded(trace, needed, impacts.faultEffects) : [];
   const shown = withEvents(explanation, [...faults, ...(turn === undefined ? [] : [turn])]);
   return { ...shown, ...(likelihood && { likelihood }), ...impacts, ...(needed && { neededFaults: needed }) };
+}
+
+async function impactsWithin(run: Run, runs: Budgeted): Promise<FaultImpacts> {
+  if (!runs.affords(run.faults.filter(({ fired }) => fired > 0).length + 2)) return {};
+  let turn: Promise<CaseVerdict | undefined> = Promise.resolve(undefined);
+  return faultImpacts(run, (disabled) => (turn = turn.then(() => runs.verdict({ disabled }, 1))));
 }
 
 /** Records and explains the failure of one case, with threads of its own. */

@@ -125,9 +125,11 @@ export async function nearestPass(
   const candidates =
     needed.length === 0 ? new Orders(new Selection(run, trace, { needed: [] })).candidates() : fewerFaults(run, trace, needed);
   for (const { variation, change } of candidates) {
-    if ((await runs.verdict(variation))?.verdict === 'pass')
-      return { change, trace: await runs.trace(variation), isRetimed: variation.redraw !== undefined };
+    if ((await runs.verdict(variation))?.verdict !== 'pass') continue;
+    const passing = await runs.trace(variation);
+    return passing && { change, trace: passing, isRetimed: variation.redraw !== undefined };
   }
   const plain = runs.passing().find(({ disabled }) => disabled?.length === run.case.faults.length);
-  return plain === undefined ? undefined : { change: 'without faults', trace: await runs.trace(plain) };
+  const passing = plain && (await runs.trace(plain));
+  return passing && { change: 'without faults', trace: passing };
 }

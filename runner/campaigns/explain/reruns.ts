@@ -3,6 +3,7 @@ import type { HeldLink } from '../../../src/core/hosts.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { Redraw } from '../../../src/sim/simulate-options.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
+import { type Limited, type RunLimit, startBusyClock } from '../../runs/run-limit.js';
 import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
 
 export interface Variation {
@@ -18,38 +19,47 @@ export interface Rerun {
   readonly trace: readonly TraceEvent[];
   /** Whether any fault fired. Absent if the run did not complete. */
   readonly hasFired?: boolean;
+  /** How many statements its databases served. */
+  readonly statements?: number;
+  /** The limit that ended it. Its verdict says nothing then. */
+  readonly limited?: Limited | undefined;
 }
 
-export type Rerunner = (variation: Variation, isRecorded: boolean) => Promise<Rerun>;
+export type Rerunner = (variation: Variation, isRecorded: boolean, limit: RunLimit) => Promise<Rerun>;
 
 const EXPLAINING_WORK = 8 * WORK_PER_SECOND;
+/** For programs that compute much more than their work shows, and for very slow machines. */
+export const EXPLAINING_MS_MAX = 20_000;
 
 /** A recorded run takes about so many times as long as another. */
 const RECORDING_FACTOR = 2;
 
-/** Runs variations one after the other, each once, while the next is likely to end within the budget. */
+/** Runs variations one after the other, each once, while the next is likely to end within the budget. It ends one that does not. */
 export class Budgeted {
-  /** Whether a run was left out. */
-  hasRunOut = false;
+  /** Why a run was left out or ended. Undefined if none was. */
+  ranOutOf: Limited | undefined;
   readonly #rerun: Rerunner;
   readonly #budget: WorkBudget;
+  readonly #msLeft: () => number;
   readonly #verdicts = new Map<string, CaseVerdict>();
   /** Of the latest run. */
   #work = 0;
 
-  constructor(rerun: Rerunner, work = EXPLAINING_WORK) {
+  constructor(rerun: Rerunner, work = EXPLAINING_WORK, busyMs = EXPLAINING_MS_MAX) {
     this.#rerun = rerun;
     this.#budget = new WorkBudget(work);
+    this.#msLeft = startBusyClock(busyMs);
   }
 
-  /** Undefined if the budget does not cover it and one recorded run. */
-  async verdict(variation: Variation): Promise<CaseVerdict | undefined> {
+  /** Undefined if the budget does not cover so many runs; by default, this one and a recorded one. */
+  async verdict(variation: Variation, runs = 1 + RECORDING_FACTOR): Promise<CaseVerdict | undefined> {
     const key = JSON.stringify(variation);
     const known = this.#verdicts.get(key);
     if (known !== undefined) return known;
-    if (!this.affords(1 + RECORDING_FACTOR)) return void (this.hasRunOut = true);
-    const { verdict } = await this.#rerun(variation, false);
-    this.#budget.spend(verdict.work);
+    if (!this.affords(runs)) return void (this.ranOutOf ??= 'work');
+    const verdict = (await this.#limited(variation, false, this.#budget.left))?.verdict;
+    this.#budget.spend(verdict?.work);
+    if (verdict === undefined) return undefined;
     this.#work = verdict.work ?? 0;
     this.#verdicts.set(key, verdict);
     return verdict;
@@ -60,13 +70,20 @@ export class Budgeted {
     return [...this.#verdicts].filter(([, { verdict }]) => verdict === 'pass').map(([key]) => JSON.parse(key) as Variation);
   }
 
-  /** `verdict` has kept the budget for it. */
-  async trace(variation: Variation): Promise<readonly TraceEvent[]> {
-    return (await this.#rerun(variation, true)).trace;
+  /** `verdict` has kept the work for it. Undefined if the time runs out. */
+  async trace(variation: Variation): Promise<readonly TraceEvent[] | undefined> {
+    return (await this.#limited(variation, true, Number.POSITIVE_INFINITY))?.trace;
   }
 
-  /** Whether so many more runs are likely to end within the budget. */
+  /** Whether so many more runs are likely to end within the budget of work. */
   affords(runs: number): boolean {
     return this.#budget.affords(runs * this.#work);
+  }
+
+  async #limited(variation: Variation, isRecorded: boolean, work: number): Promise<Rerun | undefined> {
+    const busyMs = this.#msLeft();
+    if (busyMs <= 0) return void (this.ranOutOf = 'time');
+    const rerun = await this.#rerun(variation, isRecorded, { work, busyMs });
+    return rerun.limited === undefined ? rerun : void (this.ranOutOf = rerun.limited);
   }
 }

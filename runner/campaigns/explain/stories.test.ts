@@ -45,7 +45,7 @@ async function report(program: SimulationProgram, placed: Placed = [], work = In
   }
   const failing = { ...base, faults: drawn };
   const { run, trace } = await runHere(failing, { scenario, faults, record: true });
-  const runs = new Budgeted((variation, record) => rerunHere(failing, { scenario, faults, record, ...variation }), work);
+  const runs = new Budgeted((variation, record, limit) => rerunHere(failing, { scenario, faults, record, ...variation }, limit), work);
   const explanation = await explainByReruns({ run, trace }, runs);
   const text = plainLog(run, trace, { explanation })
     .join('\n')

@@ -12,7 +12,7 @@ import { CasePool } from '../../runs/case-pool.js';
 import { isSameFailure } from '../../runs/replay.js';
 import type { Refusal } from '../../runs/simulate-case.js';
 import { WatchedPool } from '../../runs/watched-pool.js';
-import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
+import { WORK_PER_SECOND, WORK_PER_STATEMENT, WorkBudget } from '../../runs/work.js';
 import type { Observed } from '../crash-points/crash-points.js';
 import type { TrialOrder } from '../crash-points/trial-worker.js';
 import { type Aims, nearbyCases, nearestSteps } from './nearby-cases.js';
@@ -75,7 +75,8 @@ async function search(file: CaseFile, threads: WatchedPool, { catalogue, workers
     if (known.has(key) || !hasValidFaults(nearby, catalogue)) continue;
     known.add(key);
     const rerun = await pool.rerun(nearby, {}, false);
-    budget.spend(rerun.verdict.work);
+    // With fewer schedules, a bug would pass as fixed more often. So a system with a database gets more time.
+    budget.spend(rerun.verdict.work && rerun.verdict.work - WORK_PER_STATEMENT * (rerun.statements ?? 0));
     // Only a new thread shows why a run has ended its own.
     const verdict = rerun.verdict.work === undefined ? await pool.judge(nearby) : rerun.verdict;
     const isAlike = isSameFailure(file.expected, verdict);

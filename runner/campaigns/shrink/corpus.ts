@@ -87,7 +87,7 @@ async function shrunkFinding(
   const { faults } = catalogue;
   const run = draw(seed, scenario, { faults, bug });
   const begunMs = performance.now();
-  const bounds = { runs: RUNS_MAX, wallMs: Number.POSITIVE_INFINITY };
+  const bounds = { runs: RUNS_MAX };
   const {
     case: small,
     verdict,

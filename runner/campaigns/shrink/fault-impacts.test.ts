@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Case, Run } from '../../../src/core/run.js';
+import type { Run } from '../../../src/core/run.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { faultImpacts } from './fault-impacts.js';
 
@@ -15,9 +15,9 @@ const run = {
 const failed: CaseVerdict = { verdict: 'violation', invariant: 'durability', signature: '', traceHash: '', events: 0, effects: 'same' };
 
 test('tries the run without each fault that fired, and without any', async () => {
-  const judge = (_: Case, disabled: readonly string[] = []): Promise<CaseVerdict> =>
+  const judge = (disabled: readonly string[]): Promise<CaseVerdict> =>
     Promise.resolve(disabled.includes('crash/kill#2') ? { ...failed, verdict: 'pass', invariant: null, effects: 'other' } : failed);
-  expect(await faultImpacts(run, { judge })).toEqual({
+  expect(await faultImpacts(run, judge)).toEqual({
     faultEffects: [
       { id: 'crash/kill', effect: 'verdict', verdict: 'pass', invariant: null },
       { id: 'network/loss', effect: 'none', verdict: 'violation', invariant: 'durability' },
@@ -27,6 +27,10 @@ test('tries the run without each fault that fired, and without any', async () =>
 });
 
 test('says so when no fault is needed', async () => {
-  const impacts = await faultImpacts(run, { judge: () => Promise.resolve(failed) });
+  const impacts = await faultImpacts(run, () => Promise.resolve(failed));
   expect(impacts.failsWithoutFaults).toBe(true);
+});
+
+test('says nothing when one of the runs has no verdict', async () => {
+  expect(await faultImpacts(run, (disabled) => Promise.resolve(disabled.length === 1 ? undefined : failed))).toEqual({});
 });

@@ -6,7 +6,7 @@ import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { Minimiser } from './minimiser.js';
 import type { Bounds } from './shrinking.js';
 
-const UNBOUNDED: Bounds = { runs: 1_000_000, wallMs: Number.POSITIVE_INFINITY };
+const UNBOUNDED: Bounds = { runs: 1_000_000 };
 const FAILS: CaseVerdict = { verdict: 'violation', invariant: 'x', signature: 'x', traceHash: 'f', events: 1, effects: 'e' };
 const PASSES: CaseVerdict = { ...FAILS, verdict: 'pass', invariant: null, signature: 'pass' };
 

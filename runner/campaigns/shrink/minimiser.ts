@@ -19,7 +19,6 @@ export class Minimiser {
   readonly #judge: Judge;
   readonly #atOnce: number;
   readonly #bounds: Bounds;
-  readonly #begunMs = performance.now();
   /** Cases that were run. A candidate that equals the best case would always be taken again. */
   readonly #judged = new Set<string>();
 
@@ -34,8 +33,8 @@ export class Minimiser {
 
   /** Whether a bound is reached. */
   get exhausted(): boolean {
-    const { runs, wallMs, work } = this.#bounds;
-    return this.runs >= runs || work?.isSpent === true || performance.now() - this.#begunMs >= wallMs;
+    const { runs, work } = this.#bounds;
+    return this.runs >= runs || work?.isSpent === true;
   }
 
   /** Takes the first candidate that fails in the same way. Candidates are made only when they are needed. */
@@ -49,8 +48,8 @@ export class Minimiser {
         if (!this.#judged.has(canonical(value))) batch.push(value);
       }
       if (batch.length === 0 || this.exhausted) return false;
-      this.runs += batch.length;
       const verdicts = await Promise.all(batch.map((candidate) => this.#judge(candidate)));
+      this.runs += batch.length;
       for (const [index, candidate] of batch.entries()) {
         this.#judged.add(canonical(candidate));
         const verdict = verdicts[index] as CaseVerdict; // one for each of the batch

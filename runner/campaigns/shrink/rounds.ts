@@ -2,6 +2,7 @@
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case } from '../../../src/core/run.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
+import { OutOfTime } from './deadline.js';
 import { Minimiser } from './minimiser.js';
 import { COARSE_PASSES, DECISIONS_PASS, FINE_PASSES, type NamedPass, SEEDS_PASS } from './passes.js';
 import type { ShrinkOptions, Shrunk, Sizes } from './shrinking.js';
@@ -22,6 +23,7 @@ export async function shrink(from: Case, verdict: CaseVerdict, options: ShrinkOp
   };
   // Recorded decisions fit only this very case, so only the decisions can still be simplified.
   const wasRecorded = from.strategy.kind === 'replay';
+  let isOverdue = false;
   let simpler = !wasRecorded;
   try {
     while (simpler) {
@@ -31,7 +33,8 @@ export async function shrink(from: Case, verdict: CaseVerdict, options: ShrinkOp
     }
     await simplify(DECISIONS_PASS);
   } catch (error) {
-    if (signal?.aborted !== true) throw error;
+    isOverdue = error instanceof OutOfTime;
+    if (!isOverdue && signal?.aborted !== true) throw error;
   }
   return {
     case: minimiser.best,
@@ -40,7 +43,7 @@ export async function shrink(from: Case, verdict: CaseVerdict, options: ShrinkOp
     from: sizesOf(from, scenario),
     to: sizesOf(minimiser.best, scenario),
     runs: minimiser.runs,
-    cutShort: signal?.aborted === true ? 'interrupted' : minimiser.exhausted ? 'bound' : undefined,
+    cutShort: signal?.aborted === true ? 'interrupted' : minimiser.exhausted || isOverdue ? 'bound' : undefined,
   };
 }
 

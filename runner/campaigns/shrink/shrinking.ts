@@ -23,12 +23,10 @@ export interface Recording {
   readonly trace: readonly TraceEvent[];
 }
 
-/** Shrinking ends at the first of them. A bound on runs or work gives the same outcome on every machine; a bound on wall time does not. */
+/** Shrinking ends at the first of them. Both give the same outcome on every machine. A deadline of the pool ends it too, and does not. */
 export interface Bounds {
   /** Cases run. */
   readonly runs: number;
-  /** Wall time. */
-  readonly wallMs: number;
   readonly work?: WorkBudget;
 }
 

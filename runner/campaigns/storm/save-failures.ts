@@ -142,7 +142,7 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
       return smallest;
     }
     if (scenario.preparedAnswers?.() !== undefined) await saveRecorded(smallest, saved, await pool.recordHere(run));
-    const bounds = { runs: SHRINK_RUNS, wallMs: Number.POSITIVE_INFINITY };
+    const bounds = { runs: SHRINK_RUNS };
     const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, signal });
     const reproduce = replayCommandOf(path, options.moduleOf?.(run.scenario));
     const small: SavedCase = { ...saved, case: shrunk.case, expected: expectedOf(shrunk.verdict), reproduce };
