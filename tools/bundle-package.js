@@ -30,6 +30,7 @@ const BENCH_ENTRIES = [
   'bench/postgres-process.ts',
   'bench/races/main.ts',
   'bench/search/main.ts',
+  'bench/versions/main.ts',
   'bench/wallet/real-stack.ts',
   'bench/porcupine/compare.ts',
   'bench/porcupine/measure.ts',
