@@ -17,11 +17,10 @@ const project = new UserProject({
     };
     export default noted;`,
   'short.sim.js': `import { simulation } from 'kelpie-dst';
-    export default simulation('short', { faults: ['crash/kill'] }, async (sim) => {
-      let starts = 0;
-      sim.host('server', async (host) => { for (starts++; ; ) await host.sleep(100); });
+    export default simulation('short', { faults: 'swarm' }, async (sim) => {
+      sim.host('server', async (host) => { for (;;) await host.sleep(100); });
       await sim.sleep(10_000);
-      sim.assert(starts < 2, 'it has started again');
+      sim.assert(false, 'it is wrong');
     });`,
   'long.sim.js': `import { simulation } from 'kelpie-dst';
     export default simulation('long', async (sim) => {

@@ -13,7 +13,7 @@ export interface Position {
 }
 
 const NODE_UNITS_MAX = 64;
-const NUMBERS = 3;
+const NUMBERS = 4;
 
 /** Both threads have one with the same buffer. The watchdog may read a half-written position, which does no harm because it reads again. */
 export class Progress {
@@ -37,6 +37,12 @@ export class Progress {
     const length = Math.min(node.length, NODE_UNITS_MAX);
     for (let i = 0; i < length; i++) this.#node[i] = node.charCodeAt(i);
     this.#numbers[2] = length;
+    this.#numbers[3] = 1;
+  }
+
+  /** Whether any run has begun, such as the one that prepares a simulation. */
+  get hasBegun(): boolean {
+    return this.#numbers[3] === 1;
   }
 
   read(): Position {

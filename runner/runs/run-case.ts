@@ -115,7 +115,8 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
     const stall = new Stall(hangTimeoutMs);
     const watchdog = setInterval(() => {
       const position = progress.read();
-      const isLoading = position.events === 0;
+      // Preparing may start a database. Only a project whose own modules never finish loading is given up early.
+      const isLoading = position.events === 0 && (run !== undefined || progress.hasBegun);
       const isStuck = stall.isStuck(position.events !== lastEvents, isLoading);
       lastEvents = position.events;
       if (!isStuck) return;
