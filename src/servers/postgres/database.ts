@@ -14,6 +14,7 @@ import type { FileTree } from './engine/files.js';
 import { DATA_DIRECTORY } from './engine/machine.js';
 import { CONNECTIONS_MAX } from './engine/postmaster.js';
 import { ServerEvents } from './events.js';
+import { lsnOfCheckpoint, lsnsOfPages, type PageVersions } from './page-versions.js';
 import { WalWriter } from './wal-writer.js';
 
 export class Database {
@@ -21,6 +22,7 @@ export class Database {
   readonly provided = new Set<string>();
   /** Until a query string meets it. */
   pause: Pause | null = null;
+  readonly pageVersions: PageVersions;
   readonly #cluster: Cluster;
   readonly #shiftMicros: number;
   /** For `query()`, by the names of the database and the session that it was given. */
@@ -33,10 +35,11 @@ export class Database {
   /** Of the engine, in `query()`. It has dropped all backends. */
   #failure: Error | undefined;
 
-  /** @param shiftMicros is added to the clock of the host. */
-  constructor(cluster: Cluster, shiftMicros = 0) {
+  /** `shiftMicros` is added to the clock of the host. */
+  constructor(cluster: Cluster, { shiftMicros = 0, origin = '' }) {
     this.#shiftMicros = shiftMicros;
     this.#cluster = cluster;
+    this.pageVersions = { origin, startLsn: lsnOfCheckpoint(cluster.machine), lsnsOf: (path) => lsnsOfPages(cluster.machine, path) };
   }
 
   /** Serves the connections of one incarnation of the host. */

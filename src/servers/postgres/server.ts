@@ -16,6 +16,7 @@ import { needsLocale, OWN_COLLATION } from './caveats.js';
 import { Database } from './database.js';
 import { keepBaselineCode } from './engine/baseline-code.js';
 import type { FileTree } from './engine/files.js';
+import type { PageVersions } from './page-versions.js';
 import { concurrentBuild } from './setup/concurrent-build.js';
 import type { Place } from '../schema/program.js';
 import { migrationSetup } from './setup/migration.js';
@@ -95,7 +96,7 @@ async function openServer(running: RunningProcess, schema: Schema | undefined, p
     const prepared = freeClusters.shift() ?? (await PreparedCluster.start(build));
     afterRun(run, () => freeClusters.push(prepared));
     for (const caveat of await prepared.reset(setup, data)) onCaveat(caveat);
-    return () => new Database(prepared.cluster);
+    return () => new Database(prepared.cluster, { origin: setup.key });
   });
   return create();
 }
@@ -125,6 +126,12 @@ export function pauseNextQuery(handle: PostgresMethods, pause: Pause | null): vo
 export function savedData(handle: PostgresMethods): FileTree | undefined {
   const server = hostsByHandle.get(handle)?.server;
   return server instanceof Database ? server.data() : undefined;
+}
+
+/** Undefined before the host has started. */
+export function pageVersionsOf(handle: PostgresMethods): PageVersions | undefined {
+  const server = hostsByHandle.get(handle)?.server;
+  return server instanceof Database ? server.pageVersions : undefined;
 }
 
 /** Call it before the host has started. */

@@ -6,6 +6,8 @@ import { END_OF_RANGES, FIRST_RANGE } from '../../id-ranges.js';
 import { ROWS_READ_MAX } from '../large-tables.js';
 import { type Query, runPrepared } from './prepared.js';
 
+/** Up to here, to scan a table and to write it again costs little, and keeps the order of its rows. */
+export const ROWS_SCANNED_MAX = 2_000;
 const DATABASES = 'select datname as name from pg_database where not datistemplate and datallowconn order by oid';
 const TABLES = `select n.nspname as schema, c.relname as name, c.relkind as kind, c.relispopulated as "isPopulated"
   from pg_class c join pg_namespace n on n.oid = c.relnamespace
@@ -22,6 +24,9 @@ const INDIRECT = String.raw`with own as (select p.oid, proname, prosrc from pg_p
     select coalesce(tgrelid, adrelid, conrelid) from querying f join pg_depend d on refclassid = 'pg_proc'::regclass and refobjid = f.oid
     left join pg_trigger t on t.oid = objid left join pg_attrdef a on a.oid = objid left join pg_constraint c on c.oid = objid)
   order by 1, 2`;
+/** Each change of a table must reach the write-ahead log, and its rows must lie in files of this server. */
+const HAS_PAGE_VERSIONS = `select from pg_class where (oid = $1::regclass or oid in (select relid from pg_partition_tree($1::regclass)))
+  having bool_and(relkind = 'p' or (relkind = 'r' and relpersistence = 'p'))`;
 const GUARDED =
   'select distinct lower(relname) as name from pg_index join pg_class c on c.oid = indrelid where indisunique and not indisprimary';
 const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal from pg_sequence
@@ -45,6 +50,8 @@ export interface Table extends Pick<Relation, 'path' | 'from'> {
   readonly source: string;
   /** Only its rows that were written after the setup are read. */
   readonly isLarge: boolean;
+  /** Only its pages that have changed are read and restored. */
+  readonly isPaged: boolean;
 }
 
 export interface Layout {
@@ -53,7 +60,7 @@ export interface Layout {
   readonly prefix: string;
   readonly tables: readonly Table[];
   /** The materialized ones. */
-  readonly views: readonly Omit<Table, 'isLarge'>[];
+  readonly views: readonly Omit<Table, 'isLarge' | 'isPaged'>[];
   /** Names, without schemas, through which a statement can reach any table: views and functions. */
   readonly indirect: readonly string[];
   /** The tables that call such functions when they are written, and the materialized views. */
@@ -92,9 +99,13 @@ export const hashOf = (from: string): string => `(select sum(hashtextextended((t
 /** Undefined for a database without tables. */
 function layoutOf(server: PostgresMethods, database: string, prefix: string): Layout | undefined {
   const query = queryIn(server, database);
-  const isLarge = (from: string): boolean => query(`select from ${from} offset ${ROWS_READ_MAX} limit 1`).length > 0;
+  const hasMore = (from: string, rows: number): boolean => query(`select from ${from} offset ${rows} limit 1`).length > 0;
+  const sizeOf = ({ path, from }: Pick<Table, 'path' | 'from'>): Pick<Table, 'isLarge' | 'isPaged'> => {
+    const isLarge = hasMore(from, ROWS_READ_MAX);
+    return { isLarge, isPaged: isLarge && hasMore(from, ROWS_SCANNED_MAX) && query(HAS_PAGE_VERSIONS, [path]).length > 0 };
+  };
   const relations = relationsIn(query).map(({ name, path, from, isView }) => ({ source: prefix + name, path, from, isView }));
-  const tables = relations.filter(({ isView }) => !isView).map((table) => ({ ...table, isLarge: isLarge(table.from) }));
+  const tables = relations.filter(({ isView }) => !isView).map((table) => ({ ...table, ...sizeOf(table) }));
   if (tables.length === 0) return undefined;
   const reaching = query<{ name: string; isTable: boolean }>(INDIRECT);
   return {

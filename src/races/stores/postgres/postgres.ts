@@ -2,7 +2,14 @@
 import type { HostHandle } from '../../../core/hosts.js';
 import { MAIN_DATABASE } from '../../../servers/postgres/accounts.js';
 import type { FileTree } from '../../../servers/postgres/engine/files.js';
-import { overlapNextStatements, pauseNextQuery, type PostgresMethods, savedData, startFrom } from '../../../servers/postgres/server.js';
+import {
+  overlapNextStatements,
+  pageVersionsOf,
+  pauseNextQuery,
+  type PostgresMethods,
+  savedData,
+  startFrom,
+} from '../../../servers/postgres/server.js';
 import type { Operation, Pause } from '../../../wire/protocol.js';
 import { identifiersIn } from '../../../wire/sql.js';
 import type { Access } from '../../access.js';
@@ -12,6 +19,7 @@ import { FIRST_RANGE, startOfSequence } from '../../id-ranges.js';
 import { accessOfSql, bareNameOf } from '../sql-access.js';
 import type { Store, StoreKind, StorePlace } from '../store.js';
 import { type Layout, layoutsOf, queryIn } from './layout.js';
+import { type Census, PagedTables } from './paged-tables.js';
 import { withBossJob } from './pg-boss.js';
 import { POSTGRES, postgresProtocol } from './protocol.js';
 import { rowsOf, rowsOfNewTables } from './rows.js';
@@ -25,6 +33,9 @@ const ID_COLUMNS = `select lower(relname) as "table", attname as "column" from p
 
 type Server = HostHandle<unknown> & PostgresMethods;
 
+/** By host and database. A thread makes the setup many times, and what the schema has loaded need not be read for each. */
+const lastCensus = new Map<string, Census>();
+
 class PostgresStore implements Store<readonly SavedDatabase[]> {
   readonly #server: Server;
   readonly #place: StorePlace;
@@ -32,6 +43,7 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
   readonly #prefix: string;
   /** Each database with the transaction that ends the setup. */
   #databases: readonly { readonly layout: Layout; readonly since: number; readonly views: Views }[] = [];
+  readonly #paged = new Map<Layout, PagedTables>();
   collections: readonly string[] = [];
 
   constructor(server: Server, place: StorePlace) {
@@ -62,18 +74,21 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
   }
 
   facts(): readonly Fact[] {
-    const known = this.#databases.flatMap(({ layout, since, views }) => [...rowsOf(this.#server, layout, since), ...views.facts()]);
+    const known = this.#databases.flatMap(({ layout, since, views }) => [
+      ...rowsOf(this.#server, layout, this.#pagedIn(layout), since),
+      ...views.facts(),
+    ]);
     const layouts = this.#databases.length === 0 ? [{ database: MAIN_DATABASE, tables: [], views: [] }] : this.#layouts();
     const created = layouts.flatMap((layout) => rowsOfNewTables(this.#server, layout, this.#prefix));
     return [...known.flatMap(withBossJob), ...created];
   }
 
   save(): readonly SavedDatabase[] {
-    return this.#layouts().map((layout) => saveDatabase(this.#server, layout));
+    return this.#layouts().map((layout) => saveDatabase(this.#server, layout, this.#pagedIn(layout)));
   }
 
   restore(databases: readonly SavedDatabase[]): void {
-    for (const saved of databases) restoreDatabase(this.#server, saved);
+    for (const saved of databases) restoreDatabase(this.#server, saved, this.#pagedIn(saved.layout));
   }
 
   image(): FileTree | undefined {
@@ -98,7 +113,28 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
   }
 
   #layouts(): readonly Layout[] {
-    return this.#place.remember(() => layoutsOf(this.#server, this.#prefix));
+    return [...this.#censuses().keys()];
+  }
+
+  #censuses(): ReadonlyMap<Layout, Census> {
+    const censusOf = (layout: Layout): Census => {
+      const key = JSON.stringify([this.#server.name, layout.database]);
+      const census = this.#openPaged(layout, lastCensus.get(key)).census();
+      lastCensus.set(key, census);
+      return census;
+    };
+    return this.#place.remember(() => new Map(layoutsOf(this.#server, this.#prefix).map((layout) => [layout, censusOf(layout)])));
+  }
+
+  #pagedIn(layout: Layout): PagedTables {
+    const census = this.#censuses().get(layout);
+    return this.#paged.get(layout) ?? this.#openPaged(layout, census);
+  }
+
+  #openPaged(layout: Layout, census: Census | undefined): PagedTables {
+    const paged = new PagedTables(queryIn(this.#server, layout.database), pageVersionsOf(this.#server), layout, census);
+    this.#paged.set(layout, paged);
+    return paged;
   }
 
   #transactionAfter(statements: readonly string[], database: string): number {

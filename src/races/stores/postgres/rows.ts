@@ -4,7 +4,8 @@ import type { JsonValue } from '../../../simulation/sim.js';
 import type { Fact } from '../../facts.js';
 import { patternOf } from '../../sources.js';
 import { type Layout, queryIn, relationsIn, type Table } from './layout.js';
-import { runPrepared } from './prepared.js';
+import { type Page, type PagedTables, selectIn } from './paged-tables.js';
+import { type Query, runPrepared } from './prepared.js';
 
 const STRING_OR_LONG_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?[\d.]{16,}(?:e[+-]?\d+)?/gi;
 /** The condition for the rows of `t` that are younger than the transaction `$1`. */
@@ -23,19 +24,29 @@ export function parseExactly(json: string): JsonValue {
   return JSON.parse(exact) as JsonValue;
 }
 
-function rowsAsJson({ from, isLarge }: Table): string {
+function rowsAsJson({ from, isLarge, isPaged }: Table): string {
+  if (isPaged) return 'null';
   if (!isLarge) return `(select json_agg(t.*) from ${from} t)`;
   const written = `select to_json(t.*) as r from ${from} t where ${IS_WRITTEN}`;
   const others = `select json_build_object('other rows', count(*)) from ${from} t where not ${IS_WRITTEN}`;
   return `(select json_agg(r) from (${written} union all ${others}) u)`;
 }
 
+function rowsInPages(query: Query, table: Table, pages: readonly Page[], since: number): readonly JsonValue[] {
+  const recent = pages.filter(({ newest }) => newest > since);
+  const found = selectIn<{ json: string }>(query, table, recent, 'to_json(t.*)::text as json', IS_WRITTEN.replace('$1', String(since)));
+  const written = found.map(({ json }) => parseExactly(json));
+  return [...written, { 'other rows': pages.reduce((sum, { count }) => sum + count, 0) - written.length }];
+}
+
 /** @param since a transaction that ends the setup */
-export function rowsOf(server: PostgresMethods, { database, tables, prefix }: Layout, since: number): readonly Fact[] {
+export function rowsOf(server: PostgresMethods, { database, tables, prefix }: Layout, paged: PagedTables, since: number): readonly Fact[] {
+  const query = queryIn(server, database);
   const sql = `select to_json(array[${[...tables.map(rowsAsJson), LARGE_OBJECTS].join()}])::text as rows`;
-  const value = tables.some(({ isLarge }) => isLarge) ? since : undefined;
-  const [dump] = runPrepared<{ rows: string }>(queryIn(server, database), { name: 'rows', sql, value });
-  const rows = parseExactly(dump?.rows ?? '[]') as readonly (readonly JsonValue[] | null)[];
+  const value = tables.some(({ isLarge, isPaged }) => isLarge && !isPaged) ? since : undefined;
+  const [dump] = runPrepared<{ rows: string }>(query, { name: 'rows', sql, value });
+  const rows = parseExactly(dump?.rows ?? '[]') as (readonly JsonValue[] | null)[];
+  for (const [table, pages] of paged.read()) rows[tables.indexOf(table)] = rowsInPages(query, table, pages, since);
   const sources = [...tables.map(({ source }) => source), `${prefix}pg_largeobject`];
   return sources.flatMap((source, at) => (rows[at] ?? []).map((row): Fact => [source, row]));
 }

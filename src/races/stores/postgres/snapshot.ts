@@ -1,7 +1,9 @@
-/** Saves the rows and sequences of a database, and puts back the tables whose content has changed. */
+/** Saves the rows and sequences of a database, and puts back the tables whose content has changed, and of a paged table only the rows that have. */
 import type { PostgresMethods } from '../../../servers/postgres/server.js';
 import { literal } from '../../../servers/postgres/direct-session.js';
+import { groupedBy } from '../../judge/paths.js';
 import { hashOf, type Layout, populatedIn, queryIn, type Table } from './layout.js';
+import { BY_TID, type Page, type PagedTables, type Pages, rowsOfPage, selectIn } from './paged-tables.js';
 import { type Query, runPrepared } from './prepared.js';
 
 const SEQUENCES = `select format('select count(setval(s, n, c)) from unnest(%L::regclass[], %L::bigint[], %L::boolean[]) as saved (s, n, c);',
@@ -18,12 +20,13 @@ type Stored = Pick<Table, 'path' | 'from'>;
 
 export interface SavedDatabase {
   readonly layout: Layout;
-  /** For each table and then for each view, a hash of its rows and the SQL that puts them back. */
+  readonly pages: Pages;
+  /** For each other table and then for each view, a hash of its rows and the SQL that puts them back. */
   readonly tables: readonly { readonly hash: string | null; readonly sql: string }[];
   readonly sequences: string;
 }
 
-const tablesOf = ({ tables }: Layout): readonly Stored[] => [...tables, ...LARGE_OBJECTS];
+const tablesOf = ({ tables }: Layout): readonly Stored[] => [...tables.filter(({ isPaged }) => !isPaged), ...LARGE_OBJECTS];
 
 /** Null for what is empty. */
 function hashesOf(query: Query, layout: Layout): readonly (string | null)[] {
@@ -37,13 +40,42 @@ function hashesOf(query: Query, layout: Layout): readonly (string | null)[] {
   return [...ofTables, ...ofViews];
 }
 
-function inserting(query: Query, { path, from }: Stored): string {
-  const [{ rows } = {}] = query<{ rows?: string }>(`select quote_literal(array_agg(t.*)::text) as rows from ${from} t`);
+/** @param rows SQL for an array of them */
+function insertingRows(query: Query, path: string, rows: string | undefined): string {
   const [{ names } = {}] = query<{ names?: string | null }>(COLUMNS, [path]);
   const source = `from unnest(${rows}::${path}[]);`;
   return names === null
     ? `insert into ${path} select ${source}`
     : `insert into ${path} (${names}) overriding system value select ${names} ${source}`;
+}
+
+function inserting(query: Query, { path, from }: Stored): string {
+  return insertingRows(query, path, query<{ rows: string }>(`select quote_literal(array_agg(t.*)::text) as rows from ${from} t`)[0]?.rows);
+}
+
+/** As a literal that does not depend on `standard_conforming_strings`. */
+function arrayOf(texts: readonly string[]): string {
+  const elements = texts.map((text) => `"${text.replace(/["\\]/g, '\\$&')}"`);
+  return `E${literal(`{${elements.join()}}`.replaceAll('\\', '\\\\'))}`;
+}
+
+/** The SQL that turns the rows of some pages into those of others. Empty if they are the same. */
+function correcting(query: Query, table: Table, present: readonly Page[], wanted: readonly Page[]): string {
+  const onlyIn = (own: readonly Page[], others: readonly Page[]): readonly Page[] => {
+    const shared = new Set(others);
+    return own.filter((page) => !shared.has(page));
+  };
+  const found = selectIn<{ tid: string; text: string }>(query, table, onlyIn(present, wanted), 't.ctid as tid, (t.*)::text as text');
+  const surplus = groupedBy(found, ({ text }) => text);
+  const missing = onlyIn(wanted, present)
+    .flatMap(rowsOfPage)
+    .filter((text) => surplus.get(text)?.pop() === undefined);
+
+  const deletes = [...groupedBy([...surplus.values()].flat(), ({ heap }) => String(heap))].map(
+    ([heap, rows]) =>
+      `${BY_TID} delete from ${table.from} where tableoid = ${heap} and ctid = any (${arrayOf(rows.map(({ tid }) => tid))});`,
+  );
+  return deletes.join('') + (missing.length === 0 ? '' : insertingRows(query, table.path, arrayOf(missing)));
 }
 
 /** A refresh would not do, because the view may have been behind its tables. Only a table takes rows, so the view is one meanwhile. */
@@ -54,7 +86,7 @@ function refilling(query: Query, view: Stored, hash: string | null): string {
   return `${declare('r', true)} truncate ${view.path}; ${rows} ${declare('m', hash !== UNPOPULATED)}`;
 }
 
-export function saveDatabase(server: PostgresMethods, layout: Layout): SavedDatabase {
+export function saveDatabase(server: PostgresMethods, layout: Layout, paged: PagedTables): SavedDatabase {
   const query = queryIn(server, layout.database);
   const hashes = hashesOf(query, layout);
   const tables = tablesOf(layout).map((table, at) => {
@@ -65,12 +97,15 @@ export function saveDatabase(server: PostgresMethods, layout: Layout): SavedData
     const hash = hashes[tables.length + at] ?? null;
     return { hash, sql: refilling(query, view, hash) };
   });
-  return { layout, tables: [...tables, ...views], sequences: query<{ sql: string | null }>(SEQUENCES)[0]?.sql ?? '' };
+  return { layout, pages: paged.read(), tables: [...tables, ...views], sequences: query<{ sql: string | null }>(SEQUENCES)[0]?.sql ?? '' };
 }
 
-export function restoreDatabase(server: PostgresMethods, { layout, tables, sequences }: SavedDatabase): void {
+export function restoreDatabase(server: PostgresMethods, { layout, pages, tables, sequences }: SavedDatabase, paged: PagedTables): void {
   const query = queryIn(server, layout.database);
   const hashes = hashesOf(query, layout);
   const changed = tables.filter(({ hash }, at) => hash !== hashes[at]);
-  query([WITHOUT_TRIGGERS, ...changed.map(({ sql }) => sql), sequences].join('\n'));
+  const wanted = paged.equalTo(pages);
+  const corrections = [...paged.read()].map(([table, present]) => correcting(query, table, present, wanted.get(table) ?? []));
+  query([WITHOUT_TRIGGERS, ...changed.map(({ sql }) => sql), ...corrections, sequences].join('\n'));
+  paged.noteRestored(pages);
 }

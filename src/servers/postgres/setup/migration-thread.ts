@@ -16,7 +16,7 @@ const order = workerData as ProgramOrder & { readonly build: Build; readonly emp
 await runProgram(order, async () => {
   const cluster = await Cluster.start(order.build);
   cluster.open(order.empty);
-  const database = new Database(cluster, SETUP_OFFSET_MICROS);
+  const database = new Database(cluster, { shiftMicros: SETUP_OFFSET_MICROS });
   return {
     serve() {
       const listener = net.createServer();
