@@ -1,4 +1,5 @@
 /** The bodies of HTTP messages: how a request of a description is encoded, and how a compressed one is read. */
+import { constants } from 'node:buffer';
 import zlib from 'node:zlib';
 import { isObject } from '../core/values.js';
 import { structured } from './sources.js';
@@ -53,16 +54,20 @@ export async function encoded(body: unknown): Promise<Encoded> {
   return [JSON.stringify(body), 'application/json'];
 }
 
-/** @param encoding the header Content-Encoding */
-export function decoded(bytes: Buffer, encoding = ''): string {
+/** Undefined if it would have more than so many bytes. @param encoding the header Content-Encoding */
+export function decodedWithin(maxOutputLength: number, bytes: Buffer, encoding = ''): string | undefined {
   try {
-    if (/^(?:gzip|deflate)$/i.test(encoding)) return zlib.unzipSync(bytes).toString();
-    if (/^br$/i.test(encoding)) return zlib.brotliDecompressSync(bytes).toString();
-  } catch {
+    if (/^(?:gzip|deflate)$/i.test(encoding)) return zlib.unzipSync(bytes, { maxOutputLength }).toString();
+    if (/^br$/i.test(encoding)) return zlib.brotliDecompressSync(bytes, { maxOutputLength }).toString();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') return undefined;
     // A damaged body, or the empty one of a HEAD request, is compared as it is.
   }
   return bytes.toString();
 }
+
+export const decoded = (bytes: Buffer, encoding?: string): string =>
+  decodedWithin(constants.MAX_STRING_LENGTH, bytes, encoding) ?? bytes.toString();
 
 /** Of a form, it ends in the middle of the first file. */
 export function firstHalfOf(body: Buffer): Buffer {

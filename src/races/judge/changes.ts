@@ -26,8 +26,8 @@ function changesIn(source: string, removed: readonly Fact[], added: readonly Fac
   const before = without(leavesIn(removed), leavesIn(added), keyOf);
   const after = without(leavesIn(added), leavesIn(removed), keyOf);
 
-  const countAt = (leaves: readonly Leaf[], path: string): number => leaves.filter((leaf) => leaf.path === path).length;
-  const cellOf = ({ path }: Leaf): string => (countAt(before, path) === countAt(after, path) ? path : path.replace(/\[\].*/, ''));
+  const [had, has] = [before, after].map((leaves) => groupedBy(leaves, ({ path }) => path));
+  const cellOf = ({ path }: Leaf): string => (had?.get(path)?.length === has?.get(path)?.length ? path : path.replace(/\[\].*/, ''));
   const old = groupedBy(before, cellOf);
   const current = groupedBy(after, cellOf);
   return unique([...old.keys(), ...current.keys()]).map((path) => ({
@@ -48,9 +48,10 @@ function changesOf(removed: readonly Fact[], added: readonly Fact[], shapeOf: (l
 export function changesBetween(before: readonly Fact[], after: readonly Fact[], comparer: FactComparer): readonly Change[] {
   const removed = comparer.minus(before, after);
   const added = comparer.minus(after, before);
-  const sameDay = (fact: Fact): readonly Fact[] => removed.filter((old) => comparer.formsOf(old).shape === comparer.formsOf(fact).shape);
-  const moved = added.flatMap((fact) => sameDay(fact).flatMap((old) => comparer.otherTimes(fact, old))).map(({ path }) => path);
-  return changesOf(removed, added, (leaf) => (moved.includes(leaf.path) ? JSON.stringify(leaf.value) : comparer.shapeOf(leaf)));
+  const byShape = groupedBy(removed, (old) => comparer.formsOf(old).shape);
+  const sameDay = (fact: Fact): readonly Fact[] => byShape.get(comparer.formsOf(fact).shape) ?? [];
+  const moved = new Set(added.flatMap((fact) => sameDay(fact).flatMap((old) => comparer.otherTimes(fact, old))).map(({ path }) => path));
+  return changesOf(removed, added, (leaf) => (moved.has(leaf.path) ? JSON.stringify(leaf.value) : comparer.shapeOf(leaf)));
 }
 
 /** Between two states of one run, in which even a new time or token is a change. */
@@ -60,19 +61,26 @@ export function exactChanges(before: readonly Fact[], after: readonly Fact[], co
   return changesOf(only(before, after), only(after, before), ({ value }) => JSON.stringify(value));
 }
 
+function haveSameShapes(own: readonly Leaf[], theirs: readonly Leaf[]): boolean {
+  const isIdentical = own.length === theirs.length && own.every(({ value }, at) => value === theirs[at]?.value);
+  return isIdentical || shapesOf(own) === shapesOf(theirs);
+}
+
 /** The paths at which two bags of facts both have values, and different ones. */
 export function differingPaths(left: readonly Fact[], right: readonly Fact[]): readonly string[] {
   const theirs = leavesByPath(right);
-  return [...leavesByPath(left)].filter(([path, own]) => shapesOf(own) !== shapesOf(theirs.get(path) ?? own)).map(([path]) => path);
+  return [...leavesByPath(left)].filter(([path, own]) => !haveSameShapes(own, theirs.get(path) ?? own)).map(([path]) => path);
 }
 
 /** Those of the differing paths whose values are the same once they are read as seconds since 1970. */
 export function pathsInSeconds([left, right]: Pair): readonly string[] {
+  const differing = differingPaths(left, right);
+  if (differing.length === 0) return [];
   const own = leavesByPath(left);
   const theirs = leavesByPath(right);
   const asTimes = (leaves: readonly Leaf[] = []): string =>
     shapesOf(leaves.map((leaf) => ({ ...leaf, value: secondsAsMs(leaf.value) ?? leaf.value })));
-  return differingPaths(left, right).filter((path) => asTimes(own.get(path)) === asTimes(theirs.get(path)));
+  return differing.filter((path) => asTimes(own.get(path)) === asTimes(theirs.get(path)));
 }
 
 export const isAppended = ({ before }: Change): boolean => before.length === 0;

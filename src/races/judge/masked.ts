@@ -10,6 +10,8 @@ import { type Time, withDays } from './time-values.js';
 export const MARK = '\u0001';
 export const MARKED = new RegExp(`${MARK}([^${MARK}]*)${MARK}`, 'g');
 export const MASKED = '*';
+/** Most leaves have neither, and this is much quicker to find than they are. */
+const MAY_HAVE_TIME_OR_ID = /[\da-f]{8}|\d\d:\d\d/i;
 
 /** Leaves and keys are JSON with marked ids. */
 export type Masked =
@@ -39,8 +41,12 @@ export function hashOf(texts: readonly string[]): string {
 }
 
 export const marked = (id: string): string => `${MARK}${id}${MARK}`;
-export const leafOf = (value: JsonValue, onTime?: (ms: number) => void): string =>
-  withDays(value, onTime).replace(ID, (id) => marked(id.toLowerCase()));
+
+export function leafOf(value: JsonValue, onTime?: (ms: number) => void): string {
+  const json = JSON.stringify(value);
+  return MAY_HAVE_TIME_OR_ID.test(json) ? withDays(value, onTime).replace(ID, (id) => marked(id.toLowerCase())) : json;
+}
+
 export const keyOf = (key: string): string => (isGeneratedKey(key) && key.search(ID) === -1 ? marked(key) : leafOf(key));
 
 /** A leaf without its times and ids. */

@@ -4,6 +4,8 @@ import type { JsonValue } from '../../simulation/sim.js';
 import type { Fact } from '../facts.js';
 import { GENERATED_KEY, ID } from './generated-names.js';
 
+const ID_LENGTH_MIN = 9;
+
 export interface Leaf {
   readonly path: string;
   readonly value: JsonValue;
@@ -14,7 +16,7 @@ export interface Leaf {
 export const isList = (value: JsonValue): value is readonly JsonValue[] => Array.isArray(value);
 
 /** Whether a key of an object is data and no field name. */
-export const isGeneratedKey = (key: string): boolean => GENERATED_KEY.test(key) || key.search(ID) !== -1;
+export const isGeneratedKey = (key: string): boolean => key.length >= ID_LENGTH_MIN && (GENERATED_KEY.test(key) || key.search(ID) !== -1);
 
 export const pathOfField = (path: string, key: string): string => `${path}.${isGeneratedKey(key) ? '#' : key}`;
 
@@ -54,9 +56,9 @@ export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): R
   const groups = new Map<string, T[]>();
   for (const item of items) {
     const key = keyOf(item);
-    const group = groups.get(key) ?? [];
-    group.push(item);
-    groups.set(key, group);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [item]);
+    else group.push(item);
   }
   return groups;
 }

@@ -2,7 +2,7 @@
 import http from 'node:http';
 import { noteSecrets } from '../../core/secrets/known-secrets.js';
 import type { JsonValue } from '../../simulation/sim.js';
-import { decoded, encoded, firstHalfOf } from '../bodies.js';
+import { decodedWithin, encoded, firstHalfOf } from '../bodies.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from '../definition.js';
 import { structured } from '../sources.js';
 import type { Sent } from '../trial.js';
@@ -10,6 +10,9 @@ import type { Sent } from '../trial.js';
 /** Longer than any lock timeout that a service is likely to have. */
 const RESPONSE_TIMEOUT_MS = 120_000;
 const HOLD_MARGIN = 1.5;
+const RESPONSE_BYTES_MAX = 50_000_000;
+/** In place of the body of such a response. */
+export const TOO_LARGE = `the response has more than ${RESPONSE_BYTES_MAX / 1e6} MB, which is the limit of races; request a smaller page, or leave the request out`;
 
 /** The client of a held request waits longer, so that no hold causes a timeout. @param busyMs how long the holds and all requests may take */
 export function outlasting(busyMs: number, sent: Sent): Sent {
@@ -57,9 +60,17 @@ export function send(
     const failed = ({ message }: Error): void => resolve({ status: 0, headers: {}, body: message });
     request.on('error', failed).on('response', (message) => {
       const parts: Buffer[] = [];
-      message.on('data', (part: Buffer) => parts.push(part));
+      let bytes = 0;
+      message.on('data', (part: Buffer) => {
+        parts.push(part);
+        bytes += part.length;
+        if (Math.max(bytes, Number(message.headers['content-length']) || 0) <= RESPONSE_BYTES_MAX) return;
+        failed(new Error(TOO_LARGE));
+        request.destroy();
+      });
       message.on('error', failed).on('end', () => {
-        const text = decoded(Buffer.concat(parts), message.headers['content-encoding']);
+        const text = decodedWithin(RESPONSE_BYTES_MAX, Buffer.concat(parts), message.headers['content-encoding']);
+        if (text === undefined) return failed(new Error(TOO_LARGE));
         resolve({ status: message.statusCode ?? 0, headers: message.headers, body: structured(text, message.headers['content-type']) });
       });
     });

@@ -3,11 +3,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
 import { currentProcess } from '../../node/process/current-process.js';
+import type { JsonValue } from '../../simulation/sim.js';
 import { changesStore } from '../../wire/protocol.js';
 import { cannotRestore, hasNoStore, writesFiles } from '../cold-reasons.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from '../definition.js';
 import { type Excuse, type Fact, type Period, sourcesOf } from '../facts.js';
 import { requestNamed } from '../derived-requests.js';
+import { withDigests } from '../judge/digests.js';
 import { type NamedRequests, requestsOf } from '../named-requests.js';
 import { consultedBy, type Message } from '../observation.js';
 import { readSource } from '../sources.js';
@@ -134,6 +136,17 @@ export class Service {
     return send(this.hosts.urlOf(isSecond === true ? 1 : 0), isSpoiled === true ? [method, path, {}] : request, manner);
   }
 
+  /** What is compared of a response. @param path that of its body */
+  comparedOf(response: RaceResponse, path: string): JsonValue {
+    const { ignore = [], bestEffort = [] } = this.definition;
+    const masks = TOLERANCES.flatMap(
+      (tolerance) => tolerance.masks?.({ volatile: [], names: [], ignored: [...ignore, ...bestEffort] }) ?? [],
+    );
+    return withDigests(contentOf(response, this.tap.apps), path, (own) =>
+      masks.some((mask) => mask({ path: own, value: null, item: null })),
+    );
+  }
+
   /** Sends a request of another host again. */
   deliver({ method, path, headers, body }: Call): Promise<RaceResponse> {
     const own = [...headers].filter(([name]) => !/^(?:connection|content-length|content-encoding|transfer-encoding)$/.test(name));
@@ -194,7 +207,11 @@ export class Service {
   async #read(name: string): Promise<Fact> {
     const messages = this.tap.begin();
     const response = await this.send({ name }).response;
-    return [readSource(name), { status: response.status, body: contentOf(response, this.tap.apps) }, { uses: [...consultedBy(messages)] }];
+    return [
+      readSource(name),
+      { status: response.status, body: this.comparedOf(response, `${readSource(name)}.body`) },
+      { uses: [...consultedBy(messages)] },
+    ];
   }
 
   async #start(instances: number): Promise<void> {

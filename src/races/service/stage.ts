@@ -6,10 +6,9 @@ import { FIRST_RANGE } from '../id-ranges.js';
 import { isSuccess } from '../judge/statuses.js';
 import type { Outcome, Result } from '../observation.js';
 import { requestsAmong, setupPointIn } from '../setup-points.js';
-import { routeOf } from '../sources.js';
+import { responseSource, routeOf } from '../sources.js';
 import { callFacts } from '../stores/calls/call-facts.js';
 import type { Sent, Trial } from '../trial.js';
-import { contentOf } from './client.js';
 import type { Service } from './service.js';
 import type { Aim, Tap } from './tap.js';
 import { sleep } from './waiting.js';
@@ -152,7 +151,7 @@ export class TrialStage {
     const result = exchange.response.then((response): Result => {
       isDone = true;
       tap.openRequests--;
-      const body = contentOf(response, tap.apps);
+      const body = this.service.comparedOf(response, responseSource(sent.name));
       return { name: sent.name, status: response.status, body, durationMs: performance.now() - begunMs, messages };
     });
     return { result, isDone: () => isDone, disconnect: () => exchange.disconnect() };

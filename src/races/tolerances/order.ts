@@ -23,11 +23,11 @@ function listsIn(state: readonly Fact[], comparer: FactComparer): Lists {
 
 /** Whether items have changed places, or a new one stands between old ones. */
 function isRearranged(before: readonly string[], after: readonly string[]): boolean {
-  const common = (list: readonly string[], other: readonly string[]): string =>
-    [...new Set(list)].filter((item) => other.includes(item)).join();
+  const common = (list: ReadonlySet<string>, other: ReadonlySet<string>): string => [...list].filter((item) => other.has(item)).join();
   if (after.join().includes(before.join())) return false;
-  const keepsAll = after.length >= before.length && before.every((item) => after.includes(item));
-  return keepsAll || common(before, after) !== common(after, before);
+  const [old, current] = [new Set(before), new Set(after)];
+  const keepsAll = after.length >= before.length && before.every((item) => current.has(item));
+  return keepsAll || common(old, current) !== common(current, old);
 }
 
 /** The paths of the lists that are rearranged between two states. */

@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+import type { JsonValue } from '../../simulation/sim.js';
+import type { Outcome } from '../observation.js';
+import { Comparer } from './comparer.js';
+import { TEXT_LENGTH_MAX, VALUES_MAX, withDigests } from './digests.js';
+import { withLearned } from './learning.js';
+import { leavesIn, matcherOf } from './paths.js';
+import { EPOCH_MS } from './time-values.js';
+
+const SOURCE = 'read all';
+const many = <T>(make: (n: number) => T, length = VALUES_MAX + 1) => Array.from({ length }, (_, n) => make(n));
+const uuid = (seed: number, n: number) => `${String(n).padStart(8, 'a')}-aaaa-4bbb-8ccc-${String(seed).padStart(12, 'b')}`;
+const time = (seed: number) => new Date(EPOCH_MS + seed * 1_000).toISOString();
+const itemsOf = (seed: number) => many((n) => ({ id: uuid(seed, n), at: time(seed), etag: `e${seed}-${n}`, price: n, note: null }));
+const mapOf = (seed: number) => ({ requestId: `r${seed}`, ...Object.fromEntries(many((n) => [`key${n}`, n])) });
+const textOf = (seed: number, word = 'open') => `${time(seed)} ${'a word. '.repeat(TEXT_LENGTH_MAX / 4)} ${word} ${uuid(seed, 0)}`;
+
+/** Learns from two runs, and compares a third with the first. */
+function isEqualToSerial(serial: (seed: number) => JsonValue, value: JsonValue, ignored: readonly string[] = []): boolean {
+  const stateOf = (body: JsonValue): Outcome['state'] => [[SOURCE, withDigests(body, SOURCE, matcherOf(ignored))]];
+  const outcomes = [1, 2].map((seed) => ({ results: [], state: stateOf(serial(seed)) }));
+  const comparer = new Comparer(withLearned({ volatile: [], names: [], ignored }, [outcomes]));
+  return comparer.isEqual(outcomes[0]?.state ?? [], stateOf(value));
+}
+
+const changed = (items: readonly object[], changes: Record<number, object>) => items.map((item, n) => ({ ...item, ...changes[n] }));
+const prices = () => many((n) => ({ name: `item ${n}`, price: n }));
+
+test.each<[string, (seed: number) => JsonValue, JsonValue, boolean]>([
+  ['other ids, times and random values, in another order', itemsOf, itemsOf(3).toReversed(), true],
+  ['one other value beside random ones', itemsOf, changed(itemsOf(3), { 5000: { price: 0 } }), false],
+  ['a random field that is not set', itemsOf, changed(itemsOf(3), { 7: { etag: null } }), false],
+  ['a missing random item', (seed) => many((n) => `e${seed}-${n}`, VALUES_MAX + 2), many((n) => `e3-${n}`), false],
+  ['two items that have exchanged a value', prices, changed(prices(), { 1: { price: 2 }, 2: { price: 1 } }), false],
+  ['a random field beside many keys', mapOf, mapOf(3), true],
+  ['one other value among many keys', mapOf, { ...mapOf(3), key77: 0 }, false],
+  ['two keys that have exchanged a value', mapOf, { ...mapOf(3), key1: 2, key2: 1 }, false],
+  ['a text with another time and id', textOf, textOf(3), true],
+  ['a text with another word', textOf, textOf(3, 'shut'), false],
+])('a large response with %s', (_what, serial, value, isEqual) => {
+  expect(isEqualToSerial(serial, value)).toBe(isEqual);
+});
+
+test('`ignore` reaches into a large list, and hides nothing else', () => {
+  const ignored = [`${SOURCE}[].price`];
+  expect(isEqualToSerial(prices, changed(prices(), { 1: { price: 0 } }), ignored)).toBe(true);
+  expect(isEqualToSerial(prices, changed(prices(), { 1: { name: '' } }), ignored)).toBe(false);
+});
+
+test('a response at the limit stays as it is, and a larger one of any form keeps few values', () => {
+  const tree = (depth: number): JsonValue => (depth === 0 ? 1 : Object.fromEntries(many((n) => [`k${n}`, tree(depth - 1)], 40)));
+  const small = { all: many((n) => n, VALUES_MAX) };
+  expect(withDigests(small, SOURCE, () => false)).toEqual(small);
+  for (const value of [{ data: { items: itemsOf(1) } }, mapOf(1), tree(3), many((n) => ({ [`k${n}`]: n }))])
+    expect(leavesIn([[SOURCE, withDigests(value, SOURCE, () => false)]]).length).toBeLessThan(VALUES_MAX);
+});
+
+test('a long list of ids is compared by what they refer to', () => {
+  const comparer = new Comparer({ volatile: [], names: [], ignored: [] });
+  const stateOf = (seed: number, left: number): Outcome['state'] => [
+    ...many((n) => ['users', { id: uuid(seed, n), n }] as const, 100),
+    ['teams', { members: many((n) => uuid(seed, n), 100).filter((_id, n) => n !== left) }],
+  ];
+  expect(comparer.isEqual(stateOf(1, 5), stateOf(2, 5))).toBe(true);
+  expect(comparer.isEqual(stateOf(1, 5), stateOf(2, 6))).toBe(false);
+});
