@@ -2,7 +2,7 @@
 import type { StepAddress } from '../core/steps.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Operation } from '../wire/protocol.js';
-import type { Access } from './access.js';
+import { type Access, CATALOG } from './access.js';
 import type { Excuse, Fact } from './facts.js';
 import { responseSource } from './sources.js';
 import type { Trial } from './trial.js';
@@ -41,6 +41,10 @@ export interface Result {
   /** What the app sent between this request and the next. */
   readonly messages: readonly Message[];
 }
+
+/** The signatures of its steps, without the looks at the schema that only a new process takes. */
+export const usualStepsOf = (result: Result | undefined): readonly string[] =>
+  (result?.messages ?? []).filter(({ isStep, reads }) => isStep && !reads.has(CATALOG)).map(({ signature }) => signature);
 
 export const sentAfterResponse = ({ messages, durationMs }: Result): readonly Message[] => messages.filter(({ atMs }) => atMs > durationMs);
 

@@ -2,7 +2,7 @@
 import type { Caveat } from '../../../../src/core/run.js';
 import { canonical } from '../../../../src/core/trace.js';
 import { UsageError } from '../../../../src/core/usage-error.js';
-import { CATALOG, joined } from '../../../../src/races/access.js';
+import { joined } from '../../../../src/races/access.js';
 import { type Excuse, type Fact, factsIn, isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import { type Change, changesBetween, exactChanges } from '../../../../src/races/judge/changes.js';
@@ -18,6 +18,7 @@ import {
   type RequestFacts,
   type Result,
   type Survey,
+  usualStepsOf,
 } from '../../../../src/races/observation.js';
 import { type Effects, effectsBetween, type Profile, profileOf, type SentTwice } from '../../../../src/races/profile.js';
 import { isRead, readSource } from '../../../../src/races/sources.js';
@@ -168,8 +169,6 @@ function profilesOf(
   const periodic = new Set(idle.filter((object, at) => idle.indexOf(object) !== at));
   const fromMemory = reads.filter(({ result, again }) => isServedFromMemory(result, again)).map(({ request }) => readSource(request.name));
   const isWork = (change: Change): boolean => !isRead(change.source) && !records.some(({ path }) => isWithin(change.path, path));
-  const stepsOf = (result: Result | undefined): string =>
-    String(result?.messages.filter(({ isStep, reads }) => isStep && !reads.has(CATALOG)).map(({ signature }) => signature));
 
   return all.map(({ request, result, again, twice, steps, workerSteps, workerMessages, observation, state, second }) => {
     const effects = effectsOf(state);
@@ -185,7 +184,7 @@ function profilesOf(
       isCounted: isAccepted(again) && second.length > 0,
       usesCacheInMemory:
         result.messages.length > 0 && [readSource(request.name), ...effects.changed].some((one) => fromMemory.includes(one)),
-      differsWhenWarm: stepsOf(result) !== stepsOf(twice.at(-1)?.results[0]),
+      differsWhenWarm: String(usualStepsOf(result)) !== String(usualStepsOf(twice.at(-1)?.results[0])),
     });
   });
 }

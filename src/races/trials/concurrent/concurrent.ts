@@ -1,6 +1,6 @@
 /** Two or three requests overlap. */
 import { isConflict, statusOf } from '../../judge/statuses.js';
-import type { Result } from '../../observation.js';
+import { usualStepsOf } from '../../observation.js';
 import type { Sent, Trial } from '../../trial.js';
 import { mayWait, waitingTrial } from '../participants/caused.js';
 import { withJobsWaiting } from '../participants/job-trial.js';
@@ -18,8 +18,6 @@ function isRejectedDuringHold({ planned: { trial }, observation }: TrialResult):
   return held === false && other === true;
 }
 
-const firstStepOf = (result: Result | undefined): string | undefined => result?.messages.find(({ isStep }) => isStep)?.signature;
-
 /**
  * A second instance sends the same messages, unless the first has kept a request from sending them: by a lock in memory, a shared connection,
  * or a rejection. One request twice at the same moment is always tried on two.
@@ -32,10 +30,10 @@ function needsSecondInstance({ planned: { trial, profiles, isCold }, observation
 
   const alone = profiles[1]?.result;
   const duringHold = observation?.results[1];
-  const usualSteps = alone?.messages.filter(({ isStep }) => isStep).map(({ signature }) => signature) ?? [];
+  const usualSteps = usualStepsOf(alone);
   // A filled cache spares its first steps.
   const firstSteps = profiles[1]?.differsWhenWarm === true ? usualSteps : usualSteps.slice(0, 1);
-  const beginsOtherwise = firstSteps.length > 0 && !firstSteps.includes(firstStepOf(duringHold) ?? '');
+  const beginsOtherwise = firstSteps.length > 0 && !firstSteps.includes(usualStepsOf(duringHold)[0] ?? '');
   return observation?.isBlockedInApp === true || beginsOtherwise || statusOf(duringHold) !== statusOf(alone);
 }
 
