@@ -14,7 +14,7 @@ import type { Pause } from '../../wire/protocol.js';
 import { type Build, INSTALL } from './binary/builds.js';
 import { needsLocale, OWN_COLLATION } from './caveats.js';
 import { Database } from './database.js';
-import { keepBaselineCode } from './engine/baseline-code.js';
+import { tuneCompiler } from './engine/compiler-flags.js';
 import type { FileTree } from './engine/files.js';
 import type { PageVersions } from './page-versions.js';
 import { concurrentBuild } from './setup/concurrent-build.js';
@@ -81,7 +81,7 @@ async function openServer(running: RunningProcess, schema: Schema | undefined, p
   beginRun(run);
   // Waiting is a step of the run. So a run that finds a free server waits too, and has the trace of the run that started it.
   const create = await ambient.inRealTime(async (): Promise<() => Server> => {
-    if (installed === undefined) keepBaselineCode();
+    if (installed === undefined) tuneCompiler();
     installed ??= concurrentBuild();
     const build = await installed;
     if (build === undefined) {
