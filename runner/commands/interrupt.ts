@@ -24,6 +24,9 @@ function listen(listener: () => void): void {
   }
 }
 
+/** After something else has taken the signals. */
+export const listenAgain = (): void => listeners.forEach(listen);
+
 /** Runs `work` with a signal that aborts on SIGINT or SIGTERM. A second signal ends the process at once. */
 export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const controller = new AbortController();

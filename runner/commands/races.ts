@@ -1,4 +1,5 @@
 /** `races`: finds races and partial writes in a service, by comparing concurrent and interrupted requests with serial ones. */
+import { join } from 'node:path';
 import type { InferredOptionTypes } from 'yargs';
 import { jsonDocument } from '../../reports/json-document.js';
 import { failsSearch, type RacesReport } from '../../reports/races-report.js';
@@ -21,15 +22,17 @@ import { Shard, type ShardNumber } from '../campaigns/races/sharing/shard.js';
 import { checkQueueName, redisAddress } from '../campaigns/shared-storm/redis-address.js';
 import { isModulePath } from '../cases/bundle.js';
 import { openProject, type Project } from '../cases/project.js';
-import { printJson, printText } from '../output/print.js';
+import { printError, printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
 import { parseDuration } from './duration.js';
 import { COLOUR_FLAG, JSON_FLAG, once, shardOf, wantsColour, wholeNumber, WORKERS_FLAG, workersOf } from './flags.js';
+import { withInterruptWatch } from './interrupt-watch.js';
 import { interruptible } from './interrupt.js';
 
 const OUT_DEFAULT = '.kelpie-dst/races';
 const QUEUE_NAME_DEFAULT = 'races';
 const TRIPLES_DEFAULT = 20;
+const NOTHING_ACCEPTED = '--accept-all has accepted nothing';
 const NUMBER_MAX = 2 ** 40;
 
 const RACES_FLAGS = {
@@ -203,7 +206,8 @@ async function search(args: RacesArguments, parts: Search, signal: AbortSignal):
   let stoppedBecause: string | undefined;
   try {
     await reporting.writes.attemptFirst(writeInterim());
-    await explorer.explore();
+    const whileBusy = `interrupted while comparing states; ${join(reporting.out, 'report.json')} has the findings so far`;
+    await withInterruptWatch(args['accept-all'] ? `${whileBusy}, and ${NOTHING_ACCEPTED}` : whileBusy, () => explorer.explore());
   } catch (error) {
     if (signal.aborted) stoppedBecause = 'the command was interrupted';
     else if (error instanceof Stopped) stoppedBecause = messageOf(error);
@@ -214,6 +218,7 @@ async function search(args: RacesArguments, parts: Search, signal: AbortSignal):
     ending.abort();
     await threads.end();
   }
-  if (args['accept-all'] && !signal.aborted) await reporting.acceptAll(explorer.findings.all);
+  if (args['accept-all'] && signal.aborted) printError(`${NOTHING_ACCEPTED}, because the command was interrupted`);
+  else if (args['accept-all']) await reporting.acceptAll(explorer.findings.all);
   return reportNow(stoppedBecause);
 }

@@ -16,6 +16,17 @@ const project = new UserProject({
     const every = setInterval;
     globalThis.setInterval = (work, ms) => every(work, Math.min(ms, 10));
   }`,
+  // As a comparison of large states would, but without an end.
+  'busy.cjs': `if (require('node:worker_threads').isMainThread) {
+    const write = process.stderr.write.bind(process.stderr);
+    process.stderr.write = (text, ...rest) => {
+      if (!String(text).startsWith('studying')) return write(text, ...rest);
+      require('node:fs').writeSync(2, text);
+      for (;;);
+    };
+    const every = setInterval;
+    globalThis.setInterval = (work, ms) => every(work, Math.min(ms, 10));
+  }`,
 });
 afterAll(() => project.remove());
 
@@ -35,14 +46,24 @@ test.each([
 });
 
 test('Ctrl-C leaves a report, after a line of progress for each phase', async () => {
-  const { child, output, ended } = start(project, SEARCH.replace('triples 6', 'triples 500'));
+  const { child, output, ended } = start(project, `${SEARCH.replace('triples 6', 'triples 500')} --accept-all`);
   await vi.waitUntil(() => output.stderr.includes('racing') && output.stdout.includes('lost update'), { interval: 10, timeout: 120_000 });
   child.kill('SIGINT');
   const { code, stdout, stderr } = await ended;
   expect(stderr).toMatch(/^starting the app: 0 runs[\s\S]*^studying the requests: \d+ runs? in [\s\S]*^racing: \d+ of \d+ trials/m);
   expect(stdout).toMatch(/about \d+ trials, because the command was interrupted/);
+  expect(stderr).toContain('--accept-all has accepted nothing');
   expect(code).toBe(130);
   expect(report().findings[0].id).toBe('lost-update/sell');
+});
+
+test('Ctrl-C ends a search whose main thread is busy', async () => {
+  const { child, output, ended } = start(project, SEARCH, { NODE_OPTIONS: '--require ./busy.cjs' });
+  await vi.waitUntil(() => output.stderr.includes('studying'), { interval: 10, timeout: 120_000 });
+  child.kill('SIGINT');
+  expect((await ended).stderr).toContain('interrupted while comparing states');
+  expect(child.signalCode).toBe('SIGINT');
+  expect(report().verdict).toBe('unknown');
 });
 
 test('--fail-fast stops at the first error that is not accepted', async () => {
