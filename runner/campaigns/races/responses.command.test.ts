@@ -44,3 +44,22 @@ test('a counter that names keys may skip a number, unless it has a limit', () =>
   expect(races(add(Number.POSITIVE_INFINITY))).toEqual([]);
   expect(races(add(100))).toEqual(['error: partial write']);
 });
+
+test('one old value in a large response is found', () => {
+  const show =
+    "const [n] = cached ??= await redis.mget('n'); return Array.from({ length: 6000 }, (_, id) => ({ id, n: id === 4321 ? n : null }));";
+  expect(races("await redis.incr('n'); cached = undefined;", show)).toEqual(['error: stale cache']);
+});
+
+test.each([
+  ['plain', "response.setHeader('content-length', 50_000_001).write('a')"],
+  ['compressed', "response.setHeader('content-encoding', 'gzip').end(zlib.gzipSync(Buffer.alloc(50_000_001), { level: 1 }))"],
+])('a %s response above the limit is refused', (_what, respond) => {
+  project.write({
+    'huge.js': `import http from 'node:http'; import zlib from 'node:zlib'; http.createServer((request, response) => ${respond}).listen(80);`,
+    'huge.races.js': "export default { app: './huge.js', requests: { dump: ['POST', '/'] } };",
+  });
+  const { code, output } = project.shell('npx kelpie-dst races huge.races.js --workers 1 2>&1');
+  expect(output).toContain("request 'dump': the response has more than 50 MB");
+  expect(code).toBe(2);
+});

@@ -38,12 +38,26 @@ export function encode(document: Document): Buffer {
 
 export const decodeAt = (bytes: Buffer, at = 0): Document => bson().deserialize(bytes.subarray(at, at + bytes.readInt32LE(at)), EXACT);
 
+/** Leaves the documents of a cursor as their bytes. */
+export const decodeWithRawBatch = (bytes: Buffer): Document =>
+  bson().deserialize(bytes, { ...EXACT, fieldsAsRaw: { firstBatch: true, nextBatch: true } });
+
 /** Documents that follow each other. */
 export function decodeAll(bytes: Buffer): readonly Document[] {
   const documents: Document[] = [];
   for (let at = 0; at < bytes.length; at += bytes.readInt32LE(at)) documents.push(decodeAt(bytes, at));
   return documents;
 }
+
+/** The BSON of each packed document, as a string of its bytes. */
+export function bytesOfEach(packed: string): readonly string[] {
+  const bytes = Buffer.from(packed, 'base64');
+  const each: string[] = [];
+  for (let at = 0; at < bytes.length; at += bytes.readInt32LE(at)) each.push(bytes.toString('latin1', at, at + bytes.readInt32LE(at)));
+  return each;
+}
+
+export const decodeBytes = (bytes: string): Document => decodeAt(Buffer.from(bytes, 'latin1'));
 
 /** Documents as a string, which JSON can carry. */
 export const pack = (documents: readonly Document[]): string => Buffer.concat(documents.map(encode)).toString('base64');

@@ -37,13 +37,13 @@ export function messageLength(bytes: Buffer): number | undefined {
 }
 
 /** An OP_MSG has one body. Further sections have lists of documents, which become fields of it. */
-export function bodyOf(message: Buffer): Document {
+export function bodyOf(message: Buffer, decode: (body: Buffer) => Document = decodeAt): Document {
   const end = message.length - (message.readInt32LE(AT.flags) & HAS_CHECKSUM ? CHECKSUM_BYTES : 0);
   const lists: Record<string, readonly Document[]> = {};
   let body: Document = {};
   for (let at = AT.sections; at < end; at += 1 + message.readInt32LE(at + 1)) {
     const section = message.subarray(at + 1, at + 1 + message.readInt32LE(at + 1));
-    if (message[at] === BODY_SECTION) body = decodeAt(section);
+    if (message[at] === BODY_SECTION) body = decode(section);
     else {
       const nameEnd = section.indexOf(0, Int32Array.BYTES_PER_ELEMENT);
       lists[section.toString('utf8', Int32Array.BYTES_PER_ELEMENT, nameEnd)] = decodeAll(section.subarray(nameEnd + 1));

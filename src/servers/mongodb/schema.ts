@@ -52,6 +52,16 @@ function scriptOf(content: unknown, name: string): Script {
   throw new UsageError(`${name} of mongodb() is wrong at '${issue.path.join('.')}': ${issue.message}. It must look like ${EXAMPLE}`);
 }
 
+/** The latest from each place. Every run needs its script, and a large one takes longer to check than the run takes. */
+const known = new Map<string, { readonly text: string; readonly script: Script }>();
+
+function unlessKnown(place: string, text: string, make: () => Script): Script {
+  const last = known.get(place);
+  const script = last?.text === text ? last.script : make();
+  known.set(place, { text, script });
+  return script;
+}
+
 /** One value, or one in each line as mongoexport writes them. */
 function valuesIn(text: string, name: string): readonly unknown[] {
   const lines = text.split('\n').filter((line) => line.trim() !== '');
@@ -65,7 +75,11 @@ function scriptAt(path: string, { directory }: SchemaOwner): Script {
   const [, remedy] = NOT_READ.find(([pattern]) => pattern.test(path)) ?? [];
   if (remedy !== undefined) throw new UsageError(`${name} of mongodb() ${remedy}`);
 
-  const values = valuesIn(readFileSync(path, 'utf8').trimStart(), name);
+  const text = readFileSync(path, 'utf8');
+  return unlessKnown(`${name} ${path}`, text, () => scriptOfValues(valuesIn(text.trimStart(), name), path, name));
+}
+
+function scriptOfValues(values: readonly unknown[], path: string, name: string): Script {
   const [first] = values;
   if (values.length === 1 && isDocument(first) && 'collections' in first && !('_id' in first)) return scriptOf(first, name);
   return scriptOf({ collections: { [basename(path).replace(DATA_FILE, '')]: { documents: values.flat() } } }, name);
@@ -83,7 +97,7 @@ function filesAt(given: string, owner: SchemaOwner): readonly string[] {
 /** Reads real files. Throws UsageError. */
 export function scriptsOf(schema: string | SchemaFiles | undefined, owner: SchemaOwner): readonly Script[] {
   if (schema === undefined) return [];
-  if (typeof schema === 'string') return [scriptOf(parsed(schema, 'the schema'), 'the schema')];
+  if (typeof schema === 'string') return [unlessKnown('', schema, () => scriptOf(parsed(schema, 'the schema'), 'the schema'))];
   return [schema.files]
     .flat()
     .flatMap((given) => filesAt(given, owner))

@@ -74,7 +74,12 @@ export interface Contents {
   readonly digest: string;
   /** Left out if the caller has them. */
   readonly rows?: readonly Row[];
+  /** Of a table that was very large at `spreadIds`: how many of its rows it had then. `rows` are the rest. */
+  readonly others?: number | undefined;
 }
+
+/** With its rows. */
+export type WholeContents = Contents & Required<Pick<Contents, 'rows'>>;
 
 export interface MysqlRelay extends Relay<Image> {
   query(sql: string, database: string | null, moment: Moment): Promise<Queried>;

@@ -1,11 +1,14 @@
 /** Reads the documents of a collection as facts. */
-import { asDocument, type Document, unpack } from '../../../servers/mongodb/bson.js';
+import { asDocument, bytesOfEach, decodeBytes, type Document } from '../../../servers/mongodb/bson.js';
 import { type Definition, definitionIn, type TtlIndex, ttlIndexesOf } from '../../../servers/mongodb/definition.js';
 import type { Collection } from '../../../servers/mongodb/relay/contract.js';
 import { plain } from '../../../servers/mongodb/values.js';
 import type { JsonValue } from '../../../simulation/sim.js';
 import type { Fact } from '../../facts.js';
 import { counterIn } from './counters.js';
+
+/** Of a larger collection, only the documents that were written after the setup are facts. The others are counted. */
+export const DOCUMENTS_READ_MAX = 200;
 
 export interface Stored {
   readonly value: JsonValue;
@@ -34,20 +37,34 @@ function expiryOf(document: Document, indexes: readonly TtlIndex[]): number {
   return Math.min(...ends);
 }
 
-export function contentsOf({ database, name, documents, definition: packedDefinition }: Collection): Contents {
+/** The first large contents of each collection that this thread has read. Later runs and trials decode only the documents that differ. */
+const decoded = new Map<string, { readonly contents: Contents; readonly byBytes: ReadonlyMap<string, Stored | undefined> }>();
+
+function storedOf({ database, name }: Collection, indexes: readonly TtlIndex[], document: Document): Stored {
+  const json = JSON.stringify(plain(document), exactly);
+  const expiresAtMs = indexes.length === 0 ? undefined : expiryOf(document, indexes);
+  return {
+    value: JSON.parse(json) as JsonValue,
+    json,
+    expiresAtMs,
+    counters: indexes.length === 0 ? counterIn(database, name, document) : {},
+  };
+}
+
+export function contentsOf(collection: Collection): Contents {
+  const { database, name, documents, definition: packedDefinition } = collection;
+  const key = JSON.stringify([database, name, packedDefinition]);
+  const known = decoded.get(key);
+  if (known?.contents.documents === documents) return known.contents;
+
   const definition = definitionIn(packedDefinition);
   const indexes = ttlIndexesOf(definition);
-  const stored = unpack(documents).map((document): Stored => {
-    const json = JSON.stringify(plain(document), exactly);
-    const expiresAtMs = indexes.length === 0 ? undefined : expiryOf(document, indexes);
-    return {
-      value: JSON.parse(json) as JsonValue,
-      json,
-      expiresAtMs,
-      counters: indexes.length === 0 ? counterIn(database, name, document) : {},
-    };
-  });
-  return { database, name, documents, packedDefinition, definition, stored };
+  const each = bytesOfEach(documents);
+  const stored = each.map((bytes) => known?.byBytes.get(bytes) ?? storedOf(collection, indexes, decodeBytes(bytes)));
+  const contents = { database, name, documents, packedDefinition, definition, stored };
+  if (known === undefined && stored.length > DOCUMENTS_READ_MAX)
+    decoded.set(key, { contents, byBytes: new Map(each.map((bytes, at) => [bytes, stored[at]])) });
+  return contents;
 }
 
 export function factOf(source: string, { value, expiresAtMs, counters }: Stored): Fact {

@@ -15,12 +15,10 @@ import { PATIENCE_MS } from '../../service/waiting.js';
 import type { Store, StoreKind, StorePlace } from '../store.js';
 import { missingCollections } from './collections.js';
 import { counterNamed } from './counters.js';
-import { type Contents, contentsOf, factOf } from './documents.js';
+import { type Contents, contentsOf, DOCUMENTS_READ_MAX, factOf, type Stored } from './documents.js';
 import { REMEDIES } from './remedies.js';
 
 const PREFIX = 'collection ';
-/** Of a larger collection, only the documents that were written after the setup are facts. The others are counted. */
-const DOCUMENTS_READ_MAX = 200;
 /** Mongoose sends these at every start, and they say nothing about the documents. */
 const OF_START = /^\S+\.create(?:Indexes)?\(/;
 
@@ -28,14 +26,22 @@ type Server = HostHandle<unknown> & MongodbMethods;
 
 const keyOf = ({ database, name }: Pick<Contents, 'database' | 'name'>): string => `${database}.${name}`;
 
+function writtenSince(earlier: readonly Stored[], now: readonly Stored[]): readonly Stored[] {
+  // Most documents are still in their places, and those cannot be elsewhere too, since each has its own `_id`.
+  const moved = (own: readonly Stored[], others: readonly Stored[]): readonly Stored[] =>
+    own.filter(({ json }, at) => json !== others[at]?.json);
+  const known = new Set(moved(earlier, now).map(({ json }) => json));
+  return moved(now, earlier).filter(({ json }) => !known.has(json));
+}
+
 class MongodbStore implements Store<Image> {
   readonly #host: Server;
   /** Of its sources. It has the host where a service has several servers. */
   readonly #prefix: string;
   /** As last read. */
   #contents: readonly Contents[] = [];
-  /** The documents of the large collections after the setup, as JSON. */
-  #earlier = new Map<string, ReadonlySet<string>>();
+  /** The documents of the large collections after the setup. */
+  #earlier = new Map<string, readonly Stored[]>();
   #habits: Pick<Habits, 'counters' | 'transient'> = { counters: [], transient: [] };
   /** The image that the relay has. */
   #given: Image | undefined;
@@ -63,7 +69,7 @@ class MongodbStore implements Store<Image> {
     this.#create(habits.missing ?? []);
     for (const [nth, name] of habits.counters.entries()) this.#spread(name, startOfCounter(firstId, nth));
     const large = this.#read().filter(({ stored }) => stored.length > DOCUMENTS_READ_MAX);
-    this.#earlier = new Map(large.map((one) => [keyOf(one), new Set(one.stored.map(({ json }) => json))]));
+    this.#earlier = new Map(large.map((one) => [keyOf(one), one.stored]));
   }
 
   accessOf({ collections, isStep, transaction }: Operation): Access {
@@ -121,10 +127,13 @@ class MongodbStore implements Store<Image> {
   #factsIn(contents: Contents): readonly Fact[] {
     const source = this.#sourceOf(contents.name);
     const earlier = this.#earlier.get(keyOf(contents));
-    // Whether the server has deleted the others yet depends only on when the trial took place.
-    const lasting = contents.stored.filter(({ expiresAtMs = Infinity }) => expiresAtMs > Date.now());
-    const stored = lasting.filter(({ counters }) => !Object.keys(counters).some((name) => this.#habits.counters.includes(name)));
-    const written = stored.filter(({ json }) => earlier?.has(json) !== true);
+    const { counters: spread } = this.#habits;
+    const nowMs = Date.now();
+    // Whether the server has deleted an expired one yet depends only on when the trial took place.
+    const counts = ({ expiresAtMs = Infinity, counters }: Stored): boolean =>
+      expiresAtMs > nowMs && !spread.some((name) => Object.hasOwn(counters, name));
+    const stored = contents.stored.filter(counts);
+    const written = writtenSince(earlier ?? [], contents.stored).filter(counts);
     const facts = written.map((one) => factOf(source, one));
     return earlier === undefined ? facts : [...facts, [source, { 'other documents': stored.length - written.length }]];
   }

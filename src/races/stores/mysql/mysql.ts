@@ -2,7 +2,7 @@
 import type { HostHandle } from '../../../core/hosts.js';
 import { lockstepOf, startFrom } from '../../../servers/lockstep/host.js';
 import type { Lockstep } from '../../../servers/lockstep/lockstep.js';
-import type { Contents, Image, Layout, MysqlRelay } from '../../../servers/mysql/contract.js';
+import type { Image, Layout, MysqlRelay, WholeContents } from '../../../servers/mysql/contract.js';
 import { MYSQL, mysqlProtocol } from '../../../servers/mysql/protocol.js';
 import { standardSql } from '../../../servers/mysql/sql-text.js';
 import type { Operation, Pause } from '../../../wire/protocol.js';
@@ -27,7 +27,7 @@ class MysqlStore implements Store<Image> {
   /** Of its tables, where a service has several servers. */
   readonly #prefix: string;
   /** As last read, by the path of the table. */
-  #contents: Readonly<Record<string, Required<Contents>>> = {};
+  #contents: Readonly<Record<string, WholeContents>> = {};
   /** The rows of the large tables after the setup, as JSON. */
   #earlier = new Map<string, ReadonlySet<string> | undefined>();
   #catalog = NO_CATALOG;
@@ -68,10 +68,11 @@ class MysqlStore implements Store<Image> {
   }
 
   facts(): readonly Fact[] {
-    return Object.entries(this.#read()).flatMap(([path, { rows }]) => {
+    return Object.entries(this.#read()).flatMap(([path, { rows, others }]) => {
       // The name of a table that a request has created, as for a new tenant, may have an id.
       const source = this.#prefix + (this.collections.includes(this.#prefix + path) ? path : patternOf(path));
-      return withOthersCounted(rows, this.#earlier.get(path)).map((row): Fact => [source, row]);
+      const all = others === undefined ? withOthersCounted(rows, this.#earlier.get(path)) : [...rows, { 'other rows': others }];
+      return all.map((row): Fact => [source, row]);
     });
   }
 
@@ -105,11 +106,13 @@ class MysqlStore implements Store<Image> {
     return this.#place.remember(() => this.#server.ask('layout'));
   }
 
-  #read(): Readonly<Record<string, Required<Contents>>> {
+  #read(): Readonly<Record<string, WholeContents>> {
     const before = this.#contents;
     const digests = Object.fromEntries(Object.entries(before).map(([path, { digest }]) => [path, digest]));
     const now = Object.entries(this.#server.ask('contents', digests));
-    this.#contents = Object.fromEntries(now.map(([path, { digest, rows }]) => [path, { digest, rows: rows ?? before[path]?.rows ?? [] }]));
+    this.#contents = Object.fromEntries(
+      now.map(([path, contents]) => [path, { rows: [], ...(contents.rows === undefined ? before[path] : {}), ...contents }]),
+    );
     return this.#contents;
   }
 }

@@ -1,5 +1,5 @@
 /** The collections of the server. It knows which were written, so that it reads and resets only those. */
-import { type Document, encode, pack, unpack } from '../bson.js';
+import { bytesOfEach, decodeBytes, type Document, encode, pack, unpack } from '../bson.js';
 import { definitionIn, isView } from '../definition.js';
 import { type Catalog, type Entry, namespaceIn, readCatalog } from './catalog.js';
 import type { Changed, Collection, Image } from './contract.js';
@@ -7,6 +7,10 @@ import type { Mongod } from './mongod.js';
 
 /** A command has at most 16 MB and 100,000 writes. */
 const BATCH = { bytes: 4_000_000, documents: 10_000 };
+
+/** A smaller collection is quickly filled again. */
+const UNDONE_DOCUMENTS_MIN = 2_000;
+const UNDONE_WRITES_MAX = 1_000;
 
 export function batchesOf(documents: readonly Document[]): readonly (readonly Document[])[] {
   const batches: Document[][] = [];
@@ -116,7 +120,7 @@ export class Data {
   async #documentsOf(entry: Entry): Promise<string> {
     if (isView(entry)) return '';
     const known = this.#contents.get(namespaceIn(entry));
-    const documents = known ?? pack(await this.#server.documents({ find: entry.name, $db: entry.database }));
+    const documents = known ?? (await this.#server.packedDocuments({ find: entry.name, $db: entry.database }));
     this.#contents.set(namespaceIn(entry), documents);
     return documents;
   }
@@ -137,10 +141,33 @@ export class Data {
     await this.#fill(collection);
   }
 
+  /** Undoes a few updates and inserts in a large collection, which keeps its natural order. False if it must be filled again. */
+  async #undo({ database: $db, name, documents, definition }: Collection, present: string): Promise<boolean> {
+    const [wanted, found] = [bytesOfEach(documents), bytesOfEach(present)];
+    const updated = [...wanted.keys()].filter((at) => wanted[at] !== found[at]);
+    const inserted = found.slice(wanted.length);
+    const isFew = found.length >= wanted.length && updated.length + inserted.length <= UNDONE_WRITES_MAX;
+    // Options may give documents another order, or let ids that differ be equal.
+    if (!isFew || wanted.length <= UNDONE_DOCUMENTS_MIN || Object.keys(definitionIn(definition).options).length > 0) return false;
+
+    const filterOf = (bytes = ''): Document => ({ _id: { $eq: decodeBytes(bytes)['_id'] } });
+    if (updated.some((at) => pack([filterOf(wanted[at])]) !== pack([filterOf(found[at])]))) return false;
+    // One may fail, as if two documents have exchanged a unique value.
+    const works = async (write: Document): Promise<boolean> => Number((await this.#server.ask({ ...write, $db }))['n']) === 1;
+    for (const bytes of inserted) if (!(await works({ delete: name, deletes: [{ q: filterOf(bytes), limit: 1 }] }))) return false;
+    for (const at of updated) {
+      const updates = [{ q: filterOf(wanted[at]), u: decodeBytes(wanted[at] ?? '') }];
+      if (!(await works({ update: name, updates }))) return false;
+    }
+    return true;
+  }
+
   async #fill(collection: Collection): Promise<void> {
     const { database: $db, name, documents } = collection;
     const present = this.#contents.get(namespaceIn(collection));
     if (present === documents || isView(definitionIn(collection.definition))) return;
+    if (present !== undefined && (await this.#undo(collection, present)))
+      return void this.#contents.set(namespaceIn(collection), documents);
     if (present !== '') await this.#server.must({ delete: name, deletes: [{ q: {}, limit: 0 }], $db });
     for (const batch of batchesOf(unpack(documents)))
       await this.#server.must({ insert: name, documents: batch, bypassDocumentValidation: true, $db });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { PrivateServer, until } from '../../lockstep/private-server.js';
 import { MONGOD, requireProgram } from '../../lockstep/programs.js';
 import { Wire } from '../../lockstep/wire.js';
-import type { Document } from '../bson.js';
+import { decodeWithRawBatch, type Document } from '../bson.js';
 import { apiOf, batchOf, type Command, failureOf, isOk, type Reply } from '../commands.js';
 import { bodyOf, commandMessage, messageLength } from '../messages.js';
 
@@ -78,8 +78,8 @@ export class Mongod {
   };
 
   /** Rejects with the server's message. */
-  async must(command: Command): Promise<Reply> {
-    const reply = await askForAll(this.ask, command);
+  async must(command: Command, ask = this.ask): Promise<Reply> {
+    const reply = await askForAll(ask, command);
     const failure = failureOf(reply);
     if (failure !== undefined) throw new Error(failure.errmsg);
     return reply;
@@ -87,6 +87,15 @@ export class Mongod {
 
   async documents(command: Command): Promise<readonly Document[]> {
     return batchOf(await this.must(command));
+  }
+
+  /** As `pack` would give them, without decoding them. */
+  async packedDocuments(command: Command): Promise<string> {
+    const reply = await this.must(command, async (one) => {
+      this.#wire.write(commandMessage(one));
+      return bodyOf(await this.#wire.read(), decodeWithRawBatch);
+    });
+    return Buffer.concat(batchOf(reply) as readonly unknown[] as Uint8Array[]).toString('base64');
   }
 
   /**

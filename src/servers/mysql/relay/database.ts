@@ -2,16 +2,15 @@
  * One real database, and what it is known to contain. To load an image changes only what differs. A table is always emptied with TRUNCATE and
  * filled again, so that its pages, its statistics and the gaps in its indexes do not depend on earlier runs.
  */
-import { createHash } from 'node:crypto';
-import type { Contents, DatabaseImage, Definition, TableImage } from '../contract.js';
+import type { DatabaseImage, Definition, TableImage } from '../contract.js';
 import { codeOf, identifier, replaceInCode, unquoted } from '../sql-text.js';
 import { type Connection, StatementError } from './connection.js';
+import { TableContents } from './contents.js';
 import { nextIdOf, pathOf, readInserts, readStructure, type Structure, structureOf } from './dump.js';
 import { PAUSE } from './functions.js';
 
 /** Rows may have the id 0, or dates that a strict mode rejects. */
 export const LOADING_MODE = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES';
-const DIGEST_LENGTH = 16;
 const CASCADE = /REFERENCES (?:`(?:[^`]|``)+`\.)?(`(?:[^`]|``)+`) .*\b(?:CASCADE|SET NULL)/g;
 const COUNTER_COLUMN = /^ {2}(`(?:[^`]|``)+`) (\w+).* AUTO_INCREMENT\b/m;
 const WRITE_IN_PROCEDURE = /(?<=(?:;|\b(?:begin|then|else|do|loop|repeat))\s+)(?:insert|update|delete|replace)\b(?!\s*\()/gi;
@@ -21,7 +20,7 @@ interface Known {
   nextId: string | undefined;
   /** Its counter is in the range of `spreadIds`. */
   isSpread?: boolean;
-  contents?: Required<Contents>;
+  contents?: TableContents | undefined;
 }
 
 const isSame = (a: readonly string[], b: readonly string[]): boolean => a.length === b.length && a.every((one, at) => one === b[at]);
@@ -35,6 +34,9 @@ export class Database {
   #structure: Structure | undefined;
   /** The tables that nobody has written since they were filled. */
   readonly #known = new Map<string, Known>();
+
+  /** Of each table, what it was last filled with. Its rows need not be read again after the same inserts. */
+  readonly #filled = new Map<string, Known>();
 
   constructor(admin: Connection, name: string) {
     this.#admin = admin;
@@ -51,6 +53,7 @@ export class Database {
     if (isHidden) this.#built = undefined;
     this.#structure = undefined;
     this.#known.clear();
+    this.#filled.clear();
   }
 
   /** InnoDB does not count the writes of a cascade. Returns the tables that one may have reached, if they were known. */
@@ -103,11 +106,9 @@ export class Database {
     }
   }
 
-  async contentsOf(table: string): Promise<Required<Contents>> {
+  async contentsOf(table: string): Promise<TableContents> {
     const known = this.#known.get(table);
-    if (known?.contents !== undefined) return known.contents;
-    const rows = await this.#admin.run(`select * from ${pathOf(this.name, table)} use index ()`);
-    const contents = { rows, digest: createHash('sha256').update(JSON.stringify(rows)).digest('hex').slice(0, DIGEST_LENGTH) };
+    const contents = known?.contents ?? new TableContents(await this.#admin.run(`select * from ${pathOf(this.name, table)} use index ()`));
     if (known !== undefined) known.contents = contents;
     return contents;
   }
@@ -133,6 +134,7 @@ export class Database {
     for (const { create } of image.tables) await this.#admin.run(create);
     await this.#defineAll(image.definitions);
     this.#known.clear();
+    this.#filled.clear();
     this.#structure = structureOf(image);
     this.#built = JSON.stringify(this.#structure);
   }
@@ -167,7 +169,11 @@ export class Database {
     if (inserts.length > 0) await this.#admin.run(`analyze table ${table}`);
     for (const trigger of suspended) await this.#define(trigger);
 
-    this.#known.set(name, { inserts, nextId: await nextIdOf(this.#admin, this.name, name) });
+    const last = this.#filled.get(name);
+    const contents = last !== undefined && isSame(last.inserts, inserts) ? last.contents : undefined;
+    const known: Known = { inserts, contents, nextId: await nextIdOf(this.#admin, this.name, name) };
+    this.#known.set(name, known);
+    this.#filled.set(name, known);
     if (this.#known.get(name)?.nextId !== nextId) await this.#setCounter(name, nextId);
   }
 

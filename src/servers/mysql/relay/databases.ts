@@ -5,6 +5,7 @@
 import type { Contents, DatabaseImage, IdRanges, Image, Layout } from '../contract.js';
 import { codeOf, literalOf } from '../sql-text.js';
 import type { Connection } from './connection.js';
+import type { TableContents } from './contents.js';
 import { Database } from './database.js';
 import { OWN_DATABASE } from './functions.js';
 import { layoutOf } from './layout.js';
@@ -26,6 +27,8 @@ export class Databases {
   /** The name that the main database has in this run until a client names it. Then undefined. */
   #unclaimedName: string | undefined;
   #template: DatabaseImage | undefined;
+  /** By their paths, the tables as they were when the ids were spread, which begins a trial. */
+  #earlier: ReadonlyMap<string, TableContents> = new Map();
   #isListKnown = true;
   #defaultGlobals: ReadonlyMap<string, string> | undefined;
   /** Undefined after a statement that may have changed them. */
@@ -59,6 +62,7 @@ export class Databases {
 
   /** For a new run. */
   async begin(image: Image): Promise<void> {
+    this.#earlier = new Map();
     const mayKeepName = this.#main !== undefined && !Object.hasOwn(image.databases, this.#main.name);
     this.#unclaimedName = undefined;
     await this.#load(image, mayKeepName ? this.mainName : image.main, false);
@@ -120,24 +124,30 @@ export class Databases {
   }
 
   async spreadIds({ starts, shift }: IdRanges): Promise<void> {
+    this.#earlier = await this.#tables();
     for (const database of await this.#current()) await database.spreadIds((table) => starts[this.#prefixOf(database) + table], shift);
     await this.#loaded();
   }
 
   async contents(known: Readonly<Record<string, string>>): Promise<Readonly<Record<string, Contents>>> {
-    const all: [string, Contents][] = [];
-    for (const database of await this.#current()) {
-      for (const { name } of (await database.structure()).tables) {
-        const path = this.#prefixOf(database) + name;
-        const contents = await database.contentsOf(name);
-        all.push([path, known[path] === contents.digest ? { digest: contents.digest } : contents]);
-      }
-    }
+    const all = [...(await this.#tables())].map(([path, table]): [string, Contents] => {
+      const contents = table.since(this.#earlier.get(path));
+      return [path, known[path] === contents.digest ? { digest: contents.digest } : contents];
+    });
     return Object.fromEntries(all);
   }
 
   async pauseProcedures(): Promise<void> {
     for (const database of await this.#current()) await database.pauseProcedures();
+  }
+
+  async #tables(): Promise<ReadonlyMap<string, TableContents>> {
+    const tables = new Map<string, TableContents>();
+    for (const database of await this.#current()) {
+      for (const { name } of (await database.structure()).tables)
+        tables.set(this.#prefixOf(database) + name, await database.contentsOf(name));
+    }
+    return tables;
   }
 
   #prefixOf(database: Database): string {
