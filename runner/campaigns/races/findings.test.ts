@@ -92,3 +92,10 @@ test('data that varies by the schedule explains only differences in that data', 
   expect(explains(schedule, cause({}, { kind: 'partial write', isRace: false }))).toBe(true);
   expect(explains(schedule, cause({}, { sources: ['orders', 'users'] }))).toBe(false);
 });
+
+test('two holds that leave the same data wrong show one bug', () => {
+  const allCells = ['users.coins', 'users.views'];
+  const later = { cells: ['users.coins'], lateWrite: 'set coins' };
+  expect(explains(cause({ allCells }), cause({ ...later, allCells }))).toBe(true);
+  expect(explains(cause({ allCells }), cause({ ...later, allCells: ['users.coins'] }))).toBe(false);
+});

@@ -22,6 +22,8 @@ export interface Site {
   readonly handlers: readonly Handler[];
   /** The paths of the wrong data. Empty for an interruption, where one missing transaction leaves other data wrong at each step. */
   readonly cells: readonly string[];
+  /** All paths of wrong data, including those of later races in the same trial. */
+  readonly allCells?: readonly string[] | undefined;
   /** The signature of the write that comes too late after its read. */
   readonly lateWrite?: string | undefined;
   /** An outside route, a webhook, a job or an uncaught error. */
@@ -47,12 +49,13 @@ export function gapOf(
   { result: { messages } }: Profile,
   holdAt: MessageName | undefined,
   changes: readonly Change[],
-): Pick<Site, 'cells' | 'lateWrite'> {
+): Pick<Site, 'cells' | 'allCells' | 'lateWrite'> {
   const heldAt = messages.findIndex((message) => isNamed(message, holdAt));
   const consulted = consultedBy(messages);
   const contested = changes.map(({ source }) => source).filter((source) => consulted.has(source));
   const [late] = writesTo(contested, messages.slice(Math.max(0, heldAt)));
-  return { cells: cellsOf(changes.filter(({ source }) => late?.writes.has(source) ?? true)), lateWrite: late?.signature };
+  const cells = cellsOf(changes.filter(({ source }) => late?.writes.has(source) ?? true));
+  return { cells, allCells: cellsOf(changes).toSorted(), lateWrite: late?.signature };
 }
 
 function isSameHandler(a: Handler, b: Handler): boolean {
@@ -65,9 +68,13 @@ export const shareHandler = (a: Site, b: Site): boolean => a.handlers.some((own)
 export const haveOtherSubjects = (a: Site, b: Site): boolean =>
   a.subject !== undefined && b.subject !== undefined && a.subject !== b.subject;
 
-/** A statement that saves a whole row overwrites another column with each partner, and is still one bug. */
+/**
+ * A statement that saves a whole row overwrites another column with each partner, and is still one bug. So is a registration that stores all its
+ * rows twice, whichever insert of its transaction is held.
+ */
 export function haveOtherData(a: Site, b: Site): boolean {
   if (a.cells.length === 0 || b.cells.length === 0) return false;
   if (a.lateWrite !== undefined && a.lateWrite === b.lateWrite) return false;
+  if (a.allCells !== undefined && String(a.allCells) === String(b.allCells)) return false;
   return !a.cells.some((own) => b.cells.some((other) => isWithin(own, other) || isWithin(other, own)));
 }
