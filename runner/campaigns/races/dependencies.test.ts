@@ -43,6 +43,12 @@ test.each([
   expect(tried.kinds[kind]).toBeGreaterThan(0);
 });
 
+test('a lost slot shows even if failures have status 200', async () => {
+  const env = { SERVICE: 'permit', GRAPHQL: '1' };
+  expect((await search('drop', { ...env, BUG: '1' })).findings).toMatchObject([{ id: 'slot-lost-with-each-failure/act' }]);
+  expect((await search('drop', env)).findings).toEqual([]);
+});
+
 test('an exit names what has no listener, and ends the drops of that host', async () => {
   const { findings, notTried } = await search('drop', { SERVICE: 'no listener', BUG: '1' });
   expect(findings[0]?.how).toContain("Nothing listens for the 'error' events of this BoundPool.");

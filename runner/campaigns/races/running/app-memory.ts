@@ -25,7 +25,8 @@ export interface Reference {
 
 /** Whether a limit or a set in memory may have turned the requests away. It may have reset before the next check. */
 export function isTurnedAway(trial: Trial, { observation }: Played): boolean {
-  const { results = [] } = observation ?? {};
+  // A disturbed request may fail by design. Its retry shows whether the app still serves it.
+  const results = [...(observation?.results ?? []), ...(observation?.retry?.results ?? [])];
   if (trial.before.length > 0 || isReusable(trial)) return false;
   return results.some(({ status }) => status === TOO_MANY_REQUESTS) || results.every(isRejected);
 }

@@ -1,7 +1,7 @@
 /** A dependency misbehaves at one point of a request's work, and recovers. Then the request is sent again, and must be served as before. */
 import { z } from 'zod';
 import { failedExit, restarted } from '../../../sim/restart-caveats.js';
-import { isAccepted, isConflict } from '../../judge/statuses.js';
+import { isAccepted, isConflict, isSuccess } from '../../judge/statuses.js';
 import type { Observation, Result } from '../../observation.js';
 import { outlasting } from '../../service/client.js';
 import type { Line } from '../../service/line.js';
@@ -96,6 +96,10 @@ export const shownDelay = (ms: number): string => `${Math.round(ms / 100) / 10} 
 
 export const hasFailed = ({ status }: Pick<Result, 'status'>): boolean => status === 0 || status >= 500;
 
+/** GraphQL reports a failure with status 200. One that has reached no dependency is no rejection by the data. */
+const failsWithoutStep = (result: Result): boolean =>
+  isSuccess(result) && !isAccepted(result) && !result.messages.some(({ isStep }) => isStep);
+
 export function hasExited({ service: { hosts }, tap }: TrialStage): boolean {
   const running = [...hosts.apps.slice(0, hosts.running), ...[...tap.workers].flatMap((name) => hosts.others[name] ?? [])];
   return running.some(({ isUp }) => !isUp);
@@ -182,7 +186,7 @@ async function retry(trial: Disturbed, sent: Sent, stage: TrialStage): Promise<{
   let isReached = false;
   onEachUse(stage.tap, ({ signature }) => void (isReached ||= signature === at.signature));
   let result = await stage.retry(sent);
-  const isBroken = (): boolean => hasFailed(result) && !hasFailed({ status: againStatus });
+  const isBroken = (): boolean => (hasFailed(result) && !hasFailed({ status: againStatus })) || (at.comesAgain && failsWithoutStep(result));
   const isIgnored = (): boolean => at.isBackground && at.comesAgain && isAccepted(result) && !isReached;
 
   await stage.service.settle();
