@@ -119,6 +119,27 @@ describe('the embedded store with several processes', () => {
     expect(done.size).toBeLessThanOrEqual(acknowledged + all.length);
   });
 
+  test('loses no acknowledged write while other processes open the store', async () => {
+    const opening = `
+      import { openStore } from '${compiled.url('src/real/embedded/open-store.ts')}';
+      await database.close();
+      console.log('opening');
+      for (;;) await openStore(directory, 1 << 30).close();
+    `;
+    const openers = [start(opening), start(opening)];
+    try {
+      await Promise.all(openers.map((child) => child.line('its start', () => true, 60_000)));
+      for (let count = 0; count < 1_000; count++) {
+        await transact(database, async (tx) => {
+          expect(Number(text(await tx.get(bytes('count'))))).toBe(count);
+          tx.set(bytes('count'), bytes(String(count + 1)));
+        });
+      }
+    } finally {
+      for (const child of openers) child.kill('SIGKILL');
+    }
+  });
+
   test('a process opens the store again while its first handle is committing', async () => {
     const child = start(`
       for (let i = 0; i < 6; i++) {

@@ -64,7 +64,7 @@ export function openEmbeddedDatabase(options: EmbeddedDatabaseOptions): Database
   try {
     return new EmbeddedDatabase(files, options);
   } catch (error) {
-    void files.root.close();
+    void files.close();
     throw error;
   }
 }
@@ -92,14 +92,14 @@ class EmbeddedDatabase implements Database, TransactionStore {
     this.records = new Records(data);
     this.#files = files;
     const format = readNumber(meta, formatKey);
-    if (format === undefined) root.transactionSync(() => writeNumber(meta, formatKey, FORMAT));
+    if (format === undefined) files.write(() => writeNumber(meta, formatKey, FORMAT));
     else if (format !== FORMAT) {
       throw new DatabaseError(
         code.fileCorrupt,
         `the store in ${options.directory} has format ${format}, this program reads format ${FORMAT}`,
       );
     }
-    if (readNumber(meta, versionKey) === undefined) root.transactionSync(() => beginVersions(meta));
+    if (readNumber(meta, versionKey) === undefined) files.write(() => beginVersions(meta));
     this.#writer = new Writer({ directory: resolve(options.directory), bytesMax: options.bytesMax ?? BYTES_MAX }, options.onStall);
     this.#snapshots = new Snapshots(root, this.clock, (snapshot) => readNumber(meta, versionKey, snapshot) ?? 0);
     this.#watches = new Watches({
@@ -170,7 +170,7 @@ class EmbeddedDatabase implements Database, TransactionStore {
     await this.#committing;
     this.#snapshots.close();
     await this.#writer.close();
-    await this.#files.root.close();
+    await this.#files.close();
   }
 
   async #commitAll(): Promise<void> {

@@ -120,7 +120,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'src/kelpie/agents/agents-storm.test.ts': { seconds: 20, sample: /kept only/ },
   'src/kelpie/hosting/hosting.test.ts': { seconds: 11 },
   'src/node/fs/sqlite.test.ts': { seconds: 7, sample: /transactions .mixed/ },
-  'src/real/embedded-database.processes.test.ts': { seconds: 11, sample: /loses no acknowledged write/ },
+  'src/real/embedded-database.processes.test.ts': { seconds: 25, sample: /loses no acknowledged write/ },
   'src/real/embedded-database.test.ts': { seconds: 19, sample: /watch|long range read|32 bits/ },
   'src/servers/mongodb/as-real-server.test.ts': { seconds: 40, sample: /a sample/ },
   'src/servers/mongodb/like-production.test.ts': { seconds: 12 },

@@ -21,6 +21,7 @@ const STALE_READERS_CHECK_MILLIS = 1_000;
 
 export class Committer {
   readonly #root: RootDatabase;
+  readonly #write: OpenStore['write'];
   readonly #meta: ByteStore;
   readonly #log: ByteStore;
   readonly #records: Records;
@@ -29,9 +30,10 @@ export class Committer {
   #window = new ConflictWindow(0);
   #staleReadersCheckedAt = performance.now();
 
-  constructor({ root, meta, log, data }: OpenStore, bytesMax: number, onLocked: () => void) {
+  constructor({ root, write, meta, log, data }: OpenStore, bytesMax: number, onLocked: () => void) {
     this.#onLocked = onLocked;
     this.#root = root;
+    this.#write = write;
     this.#meta = meta;
     this.#log = log;
     this.#records = new Records(data);
@@ -42,7 +44,7 @@ export class Committer {
   commit(batch: readonly Change[], wallMicros: () => Micros): readonly CommitResult[] {
     let isApplied = false;
     try {
-      return this.#root.transactionSync(() => {
+      return this.#write(() => {
         this.#onLocked();
         const results = this.#applyAll(batch, wallMicros());
         isApplied = true;

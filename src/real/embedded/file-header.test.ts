@@ -20,7 +20,7 @@ async function storeWith(write: (store: ReturnType<typeof openStore>) => void) {
   });
   for (let nth = 0; nth < 5; nth++) store.data.putSync(keyOf(nth), Buffer.from('again'));
   store.root.transactionSync(() => write(store));
-  await store.root.close();
+  await store.close();
   return { directory, path: join(directory, 'data.mdb') };
 }
 

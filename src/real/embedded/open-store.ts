@@ -1,4 +1,5 @@
 /** Opens the files of a store, which blocks until LMDB's write lock is free. The binding shares one environment among all opens of a process. */
+import { closeSync, fsyncSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
 import { refuseDamagedFile } from './file-header.js';
@@ -13,28 +14,38 @@ const MAP_BYTES_MAX = 2 ** 40;
 /** The largest page size at which LMDB allows the longest keys of its binding. */
 export const PAGE_BYTES = 8_192;
 const DATA_FILE = 'data.mdb';
+const GATE_FILE = 'gate.mdb';
 
 export interface OpenStore {
   readonly root: RootDatabase;
   readonly meta: ByteStore;
   readonly log: ByteStore;
   readonly data: ByteStore;
+  /** A write transaction, during which no process opens the store. */
+  readonly write: <T>(work: () => T) => T;
+  close(): Promise<void>;
 }
 
-/** Creates the store if it is missing. `root.close()` closes it. */
-export function openStore(directory: string, bytesMax: number): OpenStore {
-  const root = withNewNames(directory, () => {
-    refuseDamagedFile(join(directory, DATA_FILE), PAGE_BYTES);
-    return open({
-      path: directory,
-      noSubdir: false,
-      pageSize: PAGE_BYTES,
-      mapSize: Math.min(MAP_FACTOR * bytesMax, MAP_BYTES_MAX),
-      maxReaders: READERS_MAX,
-      maxDbs: 3,
-      // Otherwise a commit is visible before it is durable, and a power failure could undo what was answered.
-      overlappingSync: false,
-    });
+/** LMDB does not sync the header of a new store, and a torn one would not open. */
+function syncFile(path: string): void {
+  const file = openSync(path, 'r+');
+  try {
+    fsyncSync(file);
+  } finally {
+    closeSync(file);
+  }
+}
+
+function openTables(directory: string, bytesMax: number): Pick<OpenStore, 'root' | 'meta' | 'log' | 'data'> {
+  const root = open({
+    path: directory,
+    noSubdir: false,
+    pageSize: PAGE_BYTES,
+    mapSize: Math.min(MAP_FACTOR * bytesMax, MAP_BYTES_MAX),
+    maxReaders: READERS_MAX,
+    maxDbs: 3,
+    // Otherwise a commit is visible before it is durable, and a power failure could undo what was answered.
+    overlappingSync: false,
   });
   const table = (name: string): ByteStore => root.openDB<Buffer, Buffer>({ name, keyEncoding: 'binary', encoding: 'binary' });
   try {
@@ -43,4 +54,30 @@ export function openStore(directory: string, bytesMax: number): OpenStore {
     void root.close();
     throw error;
   }
+}
+
+/**
+ * Creates the store if it is missing.
+ *
+ * When the binding (3.5.6) opens a store, it reads the id of the last commit and writes it into the shared lock file, without the write lock. If
+ * another process commits in between, the next commit overwrites that one. So opening and committing exclude each other, through the write lock
+ * of a second store that stays empty. The system releases that lock too when its process dies.
+ */
+export function openStore(directory: string, bytesMax: number): OpenStore {
+  return withNewNames(directory, () => {
+    refuseDamagedFile(join(directory, DATA_FILE), PAGE_BYTES);
+    const gate = open({ path: join(directory, GATE_FILE), noSubdir: true, overlappingSync: false });
+    try {
+      syncFile(join(directory, GATE_FILE));
+      const tables = gate.transactionSync(() => openTables(directory, bytesMax));
+      return {
+        ...tables,
+        write: (work) => gate.transactionSync(() => tables.root.transactionSync(work)),
+        close: () => tables.root.close().finally(() => gate.close()),
+      };
+    } catch (error) {
+      void gate.close();
+      throw error;
+    }
+  });
 }

@@ -24,7 +24,7 @@ parentPort?.postMessage('open');
 parentPort?.on('message', (request: WriterRequest) => {
   if (request === 'close') {
     note.close();
-    void files.root.close().then(() => parentPort?.close());
+    void files.close().then(() => parentPort?.close());
     return;
   }
   const received = performance.now();
