@@ -1,7 +1,9 @@
 #!/usr/bin/env node
 /** The program `kelpie-dst`. */
+import { stopCountingCalls } from '../src/servers/postgres/engine/compiler-flags.js';
 import { writeOutputWhole } from './output/whole-output.js';
 
+stopCountingCalls();
 writeOutputWhole();
 // A pipe that closes early, such as `| head`, is no error. The command goes on, because its files and its exit code still matter.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {

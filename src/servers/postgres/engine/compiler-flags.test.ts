@@ -1,0 +1,16 @@
+import http from 'node:http';
+import { expect, test } from 'vitest';
+import { resultOf } from '../../../node/fixtures/result-of.js';
+import { tuneCompiler } from './compiler-flags.js';
+
+const fetched = () =>
+  resultOf(async (sim) => {
+    await sim.host('server', () => void http.createServer((_request, response) => response.end('hello')).listen(80)).listening();
+    return sim.host('client', async () => (await fetch('http://server')).text()).finished;
+  });
+
+test('WebAssembly that has run before the first PostgreSQL of a process still runs after it', async () => {
+  expect(await fetched()).toBe('hello');
+  tuneCompiler();
+  expect(await fetched()).toBe('hello');
+});
