@@ -75,7 +75,7 @@ export class ReadCache {
 }
 
 /** Index of the first item whose key is not below this one. */
-export const firstItem = (items: readonly ReadItem[], key: string): number => firstIndex(items, (item) => item.key >= key);
+export const firstItem = (items: readonly Pick<ReadItem, 'key'>[], key: string): number => firstIndex(items, (item) => item.key >= key);
 
 /** Index of the first element for which `holds` is true. It must be true for all elements after it. */
 function firstIndex<T>(sorted: readonly T[], holds: (element: T) => boolean): number {

@@ -8,7 +8,6 @@
  */
 import { resolve } from 'node:path';
 import {
-  type Bytes,
   type Clock,
   type Database,
   DatabaseError,
@@ -18,13 +17,14 @@ import {
   type Transaction,
   type TransactionOptions,
 } from '../core/ports.js';
+import { ClientTransaction } from '../database-client/transaction.js';
 import { type Deferred, deferred } from './deferred.js';
-import { floorKey, formatKey, readNumber, stampOf, versionKey, writeNumber } from './embedded/meta.js';
+import { EmbeddedConnection } from './embedded/connection.js';
+import { floorKey, formatKey, readNumber, versionKey, writeNumber } from './embedded/meta.js';
 import { type OpenStore, openStore, PAGE_BYTES } from './embedded/open-store.js';
 import { Records } from './embedded/records.js';
 import { Snapshots } from './embedded/snapshots.js';
-import { EmbeddedTransaction } from './embedded/transaction.js';
-import type { CommitOutcome, CommitRequest, PendingWatch, TransactionStore } from './embedded/transaction-store.js';
+import type { CommitOutcome, CommitRequest, TransactionStore } from './embedded/transaction-store.js';
 import { Watches } from './embedded/watches.js';
 import { Writer } from './embedded/writer.js';
 import { messageOf } from '../core/values.js';
@@ -77,10 +77,10 @@ class EmbeddedDatabase implements Database, TransactionStore {
   readonly clock: Clock;
   readonly random: Random;
   readonly records: Records;
+  readonly snapshots: Snapshots;
+  readonly watches: Watches;
   readonly #files: OpenStore;
   readonly #writer: Writer;
-  readonly #snapshots: Snapshots;
-  readonly #watches: Watches;
   #waiting: WaitingCommit[] = [];
   #committing: Promise<void> | undefined;
   #closed: Promise<void> | undefined;
@@ -101,19 +101,19 @@ class EmbeddedDatabase implements Database, TransactionStore {
     }
     if (readNumber(meta, versionKey) === undefined) files.write(() => beginVersions(meta));
     this.#writer = new Writer({ directory: resolve(options.directory), bytesMax: options.bytesMax ?? BYTES_MAX }, options.onStall);
-    this.#snapshots = new Snapshots(root, this.clock, (snapshot) => readNumber(meta, versionKey, snapshot) ?? 0);
-    this.#watches = new Watches({
+    this.snapshots = new Snapshots(root, this.clock, (snapshot) => readNumber(meta, versionKey, snapshot) ?? 0);
+    this.watches = new Watches({
       clock: this.clock,
       pollMicros: options.watchPollMicros ?? WATCH_POLL_MICROS,
-      newest: () => this.#snapshots.newest(),
-      release: (snapshot) => this.#snapshots.release(snapshot),
+      newest: () => this.snapshots.newest(),
+      release: (snapshot) => this.snapshots.release(snapshot),
       value: (key, snapshot) => this.records.get(key, snapshot.lmdb),
     });
   }
 
   transaction(options: TransactionOptions = {}): Transaction {
-    this.refuseWhenClosed();
-    return new EmbeddedTransaction(this, options);
+    if (this.#closed !== undefined) throw closedError();
+    return new ClientTransaction(new EmbeddedConnection(this), options);
   }
 
   close(): Promise<void> {
@@ -125,28 +125,8 @@ class EmbeddedDatabase implements Database, TransactionStore {
     return this.#writer.stall;
   }
 
-  refuseWhenClosed(): void {
-    if (this.#closed !== undefined) throw closedError();
-  }
-
-  newestSnapshot() {
-    return this.#snapshots.newest();
-  }
-
-  snapshotAt(version: number) {
-    return this.#snapshots.at(version);
-  }
-
-  release(snapshot: Parameters<Snapshots['release']>[0]): void {
-    this.#snapshots.release(snapshot);
-  }
-
-  newWatch(key: Bytes, value: Bytes | undefined): PendingWatch {
-    return this.#watches.make(key, value);
-  }
-
-  activate(watch: PendingWatch): void {
-    this.#watches.activate(watch);
+  closedError(): DatabaseError | undefined {
+    return this.#closed === undefined ? undefined : closedError();
   }
 
   commit(request: CommitRequest): Promise<CommitOutcome> {
@@ -166,9 +146,9 @@ class EmbeddedDatabase implements Database, TransactionStore {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const { reject } of waiting) reject(closedError());
-    this.#watches.close();
+    this.watches.close();
     await this.#committing;
-    this.#snapshots.close();
+    this.snapshots.close();
     await this.#writer.close();
     await this.#files.close();
   }
@@ -193,9 +173,9 @@ class EmbeddedDatabase implements Database, TransactionStore {
     );
     for (const [i, result] of results.entries()) {
       if ('code' in result) batch[i]?.reject(new DatabaseError(result.code, result.reason));
-      else batch[i]?.resolve({ ...result, stamp: stampOf(result.version) });
+      else batch[i]?.resolve(result);
     }
-    this.#watches.look();
+    this.watches.look();
   }
 }
 

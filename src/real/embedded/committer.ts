@@ -5,14 +5,14 @@
 import type { RootDatabase } from 'lmdb';
 import { type Bytes, DatabaseError, databaseErrorCode as code, type Micros } from '../../core/ports.js';
 import { messageOf } from '../../core/values.js';
-import { applyOperation } from './atomics.js';
+import { applyAtomic, stamped, stampOffset, versionstamp } from '../../database-client/atomic.js';
+import type { Change } from './change.js';
 import { ConflictWindow, coarsened, decodeEntry, encodeEntry, wallMicrosOf, type WrittenKeys } from './commit-log.js';
-import { bytesKey, bytesNumber, floorKey, numberBytes, readNumber, stampOf, versionKey, writeNumber } from './meta.js';
+import { bytesKey, bytesNumber, floorKey, numberBytes, readNumber, versionKey, writeNumber } from './meta.js';
 import type { OpenStore } from './open-store.js';
 import { type ByteStore, Records, sealed, unsealed } from './records.js';
 import { tooOld, VERSION_LIFE_MICROS } from './snapshots.js';
-import type { Change, CommitResult } from './transaction-store.js';
-import { stampedWith } from './write-buffer.js';
+import type { CommitResult } from './transaction-store.js';
 
 /** Twice the age of the oldest transaction, because wall clocks may jump. */
 const LOG_LIFE_MICROS: Micros = 2 * VERSION_LIFE_MICROS;
@@ -72,7 +72,7 @@ export class Committer {
       if (rejection !== undefined) return failureOf(rejection);
       const growthBefore = this.#records.growth;
       const version = this.#window.newest + 1;
-      const writes = this.#apply(change, stampOf(version));
+      const writes = this.#apply(change, versionstamp(version, 0));
       this.#refuseWhenFull(bytesBefore + this.#records.growth, this.#records.growth - growthBefore);
       const entry = { version, wallMicros, writes: coarsened(writes) };
       const key = numberBytes(entry.version);
@@ -120,7 +120,7 @@ export class Committer {
           } else if (operation === 'set-versionstamped-value') {
             this.#records.put(key, stampedWith(operand, stamp));
           } else {
-            const value = applyOperation(operation, this.#records.get(key), operand);
+            const value = applyAtomic(operation, this.#records.get(key), operand);
             if (value === undefined) this.#records.remove(key);
             else this.#records.put(key, value);
           }
@@ -181,6 +181,9 @@ export class Committer {
     this.#root.readerCheck();
   }
 }
+
+/** The client has checked the offset. */
+const stampedWith = (bytes: Bytes, stamp: Bytes): Bytes => stamped(bytes, stampOffset(bytes) ?? 0, stamp);
 
 /** The constructor of the error appends the code again. */
 const failureOf = (error: DatabaseError): CommitResult => ({ code: error.code, reason: error.message.replace(/ \(\d+\)$/, '') });

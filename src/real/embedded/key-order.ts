@@ -7,10 +7,6 @@ export interface KeyRange {
   readonly end: Bytes;
 }
 
-export const FIRST_KEY: Bytes = new Uint8Array(0);
-/** End of the ordinary key space. */
-export const END_KEY: Bytes = Uint8Array.of(0xff);
-
 /** V8 keeps arrays up to this length on its heap. Native code and `.buffer` move them out of it, which takes longer than any loop. */
 const ON_HEAP_BYTES_MAX = 64;
 
@@ -37,8 +33,7 @@ export function keyAfter(key: Bytes): Bytes {
   return next;
 }
 
-export const later = (a: Bytes, b: Bytes): Bytes => (compareKeys(a, b) >= 0 ? a : b);
-export const earlier = (a: Bytes, b: Bytes): Bytes => (compareKeys(a, b) <= 0 ? a : b);
+const later = (a: Bytes, b: Bytes): Bytes => (compareKeys(a, b) >= 0 ? a : b);
 
 const shortKey = Buffer.alloc(4 * ON_HEAP_BYTES_MAX);
 
@@ -49,8 +44,10 @@ export function nameOf(key: Bytes): string {
   return shortKey.toString('latin1', 0, key.length);
 }
 
-/** The inverse of `nameOf`. */
-export const keyOf = (name: string): Bytes => new Uint8Array(Buffer.from(name, 'latin1'));
+/** The inverse of `nameOf`. The bytes share their buffer with others. */
+export const keyOf = (name: string): Bytes => Buffer.from(name, 'latin1');
+
+export const rangeOf = ([begin, end]: readonly [string, string]): KeyRange => ({ begin: keyOf(begin), end: keyOf(end) });
 
 /** Number of leading items for which `isBefore` holds. It must hold for no item after them. */
 export function countBefore<T>(sorted: readonly T[], isBefore: (item: T) => boolean): number {

@@ -1,6 +1,5 @@
 /** The numbers that describe a store as a whole, in its table `meta`. */
 import type { Transaction as Snapshot } from 'lmdb';
-import type { Bytes } from '../../core/ports.js';
 import { borrow, type ByteStore, sealed, unsealed } from './records.js';
 
 export const formatKey = Buffer.from('format');
@@ -27,10 +26,3 @@ export function numberBytes(value: number): Buffer {
 }
 
 export const bytesNumber = (bytes: Buffer): number => Number(bytes.readBigUInt64BE(0));
-
-/** The versionstamp of a commit. Its last two bytes order the commits of one version, of which there is only one here. */
-export function stampOf(version: number): Bytes {
-  const stamp = new Uint8Array(10);
-  stamp.set(numberBytes(version));
-  return stamp;
-}

@@ -73,7 +73,10 @@ export function openStore(directory: string, bytesMax: number): OpenStore {
       return {
         ...tables,
         write: (work) => gate.transactionSync(() => tables.root.transactionSync(work)),
-        close: () => tables.root.close().finally(() => gate.close()),
+        async close() {
+          await tables.root.close();
+          await gate.close();
+        },
       };
     } catch (error) {
       void gate.close();

@@ -4,8 +4,7 @@
  */
 import type { AtomicOperation, Bytes } from '../../core/ports.js';
 import { copyOf, type KeyRange } from './key-order.js';
-import type { Change } from './transaction-store.js';
-import type { Mutation } from './write-buffer.js';
+import type { Change, Mutation } from './change.js';
 
 type Field = number | boolean | undefined | AtomicOperation | Exclude<Mutation['do'], 'atomic'>;
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { databaseErrorCode as code } from '../../core/ports.js';
-import type { Change } from './transaction-store.js';
+import type { Change } from './change.js';
 import { Writer } from './writer.js';
 
 const key = Uint8Array.of(1);

@@ -7,7 +7,8 @@ import { databaseErrorCode as code, type Micros } from '../../core/ports.js';
 import { messageOf } from '../../core/values.js';
 import { whyStalled } from './lock-holder.js';
 import { packChanges } from './packed-changes.js';
-import type { Change, CommitResult } from './transaction-store.js';
+import type { Change } from './change.js';
+import type { CommitResult } from './transaction-store.js';
 import type { WriterRequest, WriterSettings } from './writer-thread.js';
 
 const STALL_MILLIS = 3_000;

@@ -5,7 +5,7 @@ import { type Database, DatabaseError, databaseErrorCode as code, type Transacti
 import type { StreamMessage } from '../host.js';
 import { DATABASE_ADDRESS, type DatabaseEvent, type DatabaseVerdict } from '../../core/seams.js';
 import { SimCluster, type SimClusterOptions } from './cluster.js';
-import { WATCHES_MAX } from './attempt.js';
+import { WATCHES_MAX } from '../../database-client/attempt.js';
 import { FakeHost, FakeProcess, type Fate } from './fixtures/fake-host.js';
 import { CommitRequest, Reply } from './requests.js';
 import { SECOND } from '../../core/time.js';

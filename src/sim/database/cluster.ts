@@ -8,15 +8,16 @@
 import { type Bytes, type Database, DatabaseError, databaseErrorCode as code, type Micros, type NodeId } from '../../core/ports.js';
 import type { EventDetails, Host, Incarnation, StreamLink } from '../host.js';
 import type { DatabaseVerdict } from '../../core/seams.js';
-import { applyAtomic, stamped, versionstamp } from './atomic.js';
-import { equalBytes, fromBinary, toBinary } from './binary.js';
-import { databaseError } from './codes.js';
+import { applyAtomic, stamped, versionstamp } from '../../database-client/atomic.js';
+import { equalBytes, fromBinary, toBinary } from '../../database-client/binary.js';
+import { databaseError } from '../../database-client/codes.js';
 import { commitDetails } from './commit-details.js';
 import { SimDatabase } from './database.js';
 import { CommitRequest, Reply, type WatchRequest } from './requests.js';
 import { Resolver } from './resolver.js';
-import { type Scan, type ScanLimits, Store } from './store.js';
-import type { Committed, CommitPayload } from './commit.js';
+import type { Scan, ScanLimits } from '../../database-client/scan.js';
+import { Store } from './store.js';
+import type { Committed, CommitPayload } from '../../database-client/commit.js';
 import type { Request } from './request.js';
 
 /** The version at the start of a run. It exceeds the window, so no version in a run is zero or negative. */

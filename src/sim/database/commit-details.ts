@@ -1,6 +1,6 @@
 /** What the trace of a commit says besides its hashed fields. */
 import type { TraceValue } from '../../core/ports.js';
-import type { CommitPayload } from './commit.js';
+import type { CommitPayload } from '../../database-client/commit.js';
 
 const KEYS_MAX = 8;
 const KEY_LENGTH_MAX = 80;

@@ -2,8 +2,8 @@
 import type { Bytes, DatabaseError, Micros, NodeId, Random } from '../../core/ports.js';
 import type { Host, Incarnation, StreamLink, StreamMessage } from '../host.js';
 import { DATABASE_ADDRESS, type DatabaseOperation } from '../../core/seams.js';
-import type { CommitPayload, Committed } from './commit.js';
-import type { Scan, ScanLimits } from './store.js';
+import type { CommitPayload, Committed } from '../../database-client/commit.js';
+import type { Scan, ScanLimits } from '../../database-client/scan.js';
 
 /** Bytes of a message besides keys and values. */
 export const OVERHEAD_BYTES = 64;
@@ -124,20 +124,14 @@ export interface Client {
   readonly link: StreamLink;
   readonly cluster: Server;
   readonly owner: Incarnation;
-  readonly closed: boolean;
   /** Requests without an outcome. */
   readonly outstanding: Set<Request>;
-  readonly watches: Set<{ cancel(): void }>;
   random(): Random;
 }
 
-/** The attempt of a transaction that waits for a request. `attempt.ts` implements it. */
+/** The attempt of a transaction that waits for a request. `session.ts` implements it. */
 export interface Requester {
   readonly database: Client;
   /** When its read version arrived. */
-  readonly version: { readonly at: Micros };
-  gotKey(key: string, stored: Bytes | undefined, conflicting: boolean): void;
-  readEnded(error: DatabaseError | undefined): void;
-  committed(outcome: Committed): void;
-  commitFailed(error: DatabaseError): void;
+  readonly versionAt: Micros;
 }

@@ -5,11 +5,10 @@
 import { type Bytes, type DatabaseError, databaseErrorCode as code, type Micros, type NodeId } from '../../core/ports.js';
 import type { Incarnation, StreamMessage } from '../host.js';
 import { DATABASE_ADDRESS, type DatabaseOperation } from '../../core/seams.js';
-import { databaseError } from './codes.js';
-import type { Scan, ScanLimits } from './store.js';
-import type { Pending } from './write-buffer.js';
-import { resolvePending } from './write-buffer.js';
-import type { Committed, CommitPayload } from './commit.js';
+import { databaseError } from '../../database-client/codes.js';
+import type { Waiter } from '../../database-client/connection.js';
+import type { Scan, Stretch } from '../../database-client/scan.js';
+import type { Committed, CommitPayload } from '../../database-client/commit.js';
 import { OVERHEAD_BYTES, Request, type Client, type Requester, type Server } from './request.js';
 
 /** A read fails after this time, when its read version is certainly too old. */
@@ -48,7 +47,7 @@ export class ReadVersionRequest extends Request {
 
   constructor(
     attempt: Requester,
-    readonly wanted: { arrived(version: number): void; failed(error: DatabaseError): void },
+    readonly waiter: Waiter<number>,
   ) {
     super(attempt.database, attempt, 'read-version');
   }
@@ -59,11 +58,11 @@ export class ReadVersionRequest extends Request {
   }
 
   protected answered(): void {
-    this.wanted.arrived(this.#version);
+    this.waiter.resolve(this.#version);
   }
 
   protected failed(error: DatabaseError): void {
-    this.wanted.failed(error);
+    this.waiter.reject(error);
   }
 }
 
@@ -100,7 +99,7 @@ abstract class ReadRequest extends VersionedRequest {
   }
 
   protected override lost(): void {
-    if (this.database.host.now() - this.attempt.version.at > READ_MICROS_MAX) {
+    if (this.database.host.now() - this.attempt.versionAt > READ_MICROS_MAX) {
       this.abort(databaseError(code.transactionTooOld, 'the cluster was out of reach for that long'));
     } else {
       this.sendAgain();
@@ -108,19 +107,13 @@ abstract class ReadRequest extends VersionedRequest {
   }
 }
 
-/** Reads one key, and applies the transaction's own operations to the answer. */
 export class GetRequest extends ReadRequest {
   #stored: Bytes | undefined;
 
   constructor(
     attempt: Requester,
     readonly key: string,
-    readonly pending: Pending | undefined,
-    readonly conflicting: boolean,
-    /** The commit fails if this read fails. */
-    readonly needed: boolean,
-    readonly resolve: (value: Bytes | undefined) => void,
-    readonly reject: (error: DatabaseError) => void,
+    readonly waiter: Waiter<Bytes | undefined>,
   ) {
     super(attempt);
   }
@@ -135,15 +128,11 @@ export class GetRequest extends ReadRequest {
   }
 
   protected answered(): void {
-    this.attempt.gotKey(this.key, this.#stored, this.conflicting);
-    const value = this.pending === undefined ? this.#stored : resolvePending(this.pending, this.#stored);
-    this.attempt.readEnded(undefined);
-    this.resolve(value === undefined ? undefined : new Uint8Array(value));
+    this.waiter.resolve(this.#stored);
   }
 
   protected failed(error: DatabaseError): void {
-    this.attempt.readEnded(this.needed ? error : undefined);
-    this.reject(error);
+    this.waiter.reject(error);
   }
 }
 
@@ -153,33 +142,31 @@ export class ScanRequest extends ReadRequest {
 
   constructor(
     attempt: Requester,
-    readonly begin: string,
-    readonly end: string,
-    readonly limits: ScanLimits,
+    readonly stretch: Stretch,
     readonly reverse: boolean,
-    readonly resolve: (scan: Scan) => void,
-    readonly reject: (error: DatabaseError) => void,
+    readonly waiter: Waiter<Scan>,
   ) {
     super(attempt);
   }
 
   override get bytes(): number {
-    return OVERHEAD_BYTES + this.begin.length + this.end.length;
+    return OVERHEAD_BYTES + this.stretch.begin.length + this.stretch.end.length;
   }
 
   perform(cluster: Server): number {
-    this.#scan = cluster.range(this.begin, this.end, this.limits, this.reverse, this.version);
+    const { begin, end, limits } = this.stretch;
+    this.#scan = cluster.range(begin, end, limits, this.reverse, this.version);
     let bytes = OVERHEAD_BYTES;
     for (const { key, value } of this.#scan.items) bytes += key.length + value.length;
     return bytes;
   }
 
   protected answered(): void {
-    this.resolve(this.#scan);
+    this.waiter.resolve(this.#scan);
   }
 
   protected failed(error: DatabaseError): void {
-    this.reject(error);
+    this.waiter.reject(error);
   }
 }
 
@@ -191,8 +178,7 @@ abstract class RangeFigureRequest<T> extends Request {
     attempt: Requester,
     readonly begin: string,
     readonly end: string,
-    readonly resolve: (figure: T) => void,
-    readonly reject: (error: DatabaseError) => void,
+    readonly waiter: Waiter<T>,
   ) {
     super(attempt.database, attempt, 'read');
   }
@@ -209,11 +195,11 @@ abstract class RangeFigureRequest<T> extends Request {
   }
 
   protected answered(): void {
-    if (this.#figure !== undefined) this.resolve(this.#figure);
+    if (this.#figure !== undefined) this.waiter.resolve(this.#figure);
   }
 
   protected failed(error: DatabaseError): void {
-    this.reject(error);
+    this.waiter.reject(error);
   }
 
   protected override refused(error: DatabaseError): void {
@@ -236,10 +222,9 @@ export class SplitRequest extends RangeFigureRequest<readonly string[]> {
     begin: string,
     end: string,
     readonly chunkBytes: number,
-    resolve: (points: readonly string[]) => void,
-    reject: (error: DatabaseError) => void,
+    waiter: Waiter<readonly string[]>,
   ) {
-    super(attempt, begin, end, resolve, reject);
+    super(attempt, begin, end, waiter);
   }
 
   protected ask(cluster: Server): readonly string[] {
@@ -259,6 +244,7 @@ export class CommitRequest extends VersionedRequest {
   constructor(
     attempt: Requester,
     readonly payload: CommitPayload,
+    readonly waiter: Waiter<Committed>,
   ) {
     super(attempt, 'commit');
   }
@@ -283,11 +269,11 @@ export class CommitRequest extends VersionedRequest {
   }
 
   protected answered(): void {
-    if (this.#committed !== undefined) this.attempt.committed(this.#committed);
+    if (this.#committed !== undefined) this.waiter.resolve(this.#committed);
   }
 
   protected failed(error: DatabaseError): void {
-    this.attempt.commitFailed(error);
+    this.waiter.reject(error);
   }
 
   protected override lost(): void {
@@ -330,7 +316,7 @@ export class WatchRequest extends Request {
     database: Client,
     readonly key: string,
     readonly expected: Bytes | undefined,
-    readonly watch: { fire(): void; fail(error: DatabaseError): void },
+    readonly waiter: Waiter<void>,
   ) {
     super(database, undefined, 'watch');
   }
@@ -344,10 +330,10 @@ export class WatchRequest extends Request {
   }
 
   protected answered(): void {
-    this.watch.fire();
+    this.waiter.resolve();
   }
 
   protected failed(error: DatabaseError): void {
-    this.watch.fail(error);
+    this.waiter.reject(error);
   }
 }

@@ -3,13 +3,7 @@
  * which are rarer, and reads of ranges are compared with the log of writes since the read version, newest first. So the cost depends on
  * what was written during the transaction, not on what is stored.
  */
-
-/** The keys that a transaction read, and those that it declared as read. */
-export interface ReadSet {
-  readonly points: Iterable<string>;
-  /** No range is empty. */
-  readonly ranges: readonly (readonly [begin: string, end: string])[];
-}
+import type { ReadSet } from '../../database-client/commit.js';
 
 /** A queue, stored as parallel columns. */
 class Log {

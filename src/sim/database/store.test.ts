@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bytes, DatabaseModel, text } from '../../fixtures/database-model.js';
-import { type ScanLimits, Store } from './store.js';
+import type { ScanLimits } from '../../database-client/scan.js';
+import { Store } from './store.js';
 
 const UNBOUND: ScanLimits = { items: 0, bytes: 0 };
 const key = fc.string({ unit: fc.constantFrom('a', 'b', '\x00', '\xfe'), maxLength: 3 });

@@ -6,28 +6,8 @@
 import type { Bytes } from '../../core/ports.js';
 import { ITEM_BYTES } from '../../database-client/sizes.js';
 import type { ReadItem } from '../../database-client/read-cache.js';
+import { isFull, type Scan, type ScanLimits } from '../../database-client/scan.js';
 import { OrderedIndex } from './ordered-index.js';
-
-/** A key selector on an internal key. */
-export interface Selector {
-  readonly key: string;
-  readonly orEqual: boolean;
-  readonly offset: number;
-}
-
-export type Item = ReadItem;
-
-/** Limits of one range read; 0 means none. A read stops when it reaches one, and returns at least one item. */
-export interface ScanLimits {
-  readonly items: number;
-  readonly bytes: number;
-}
-
-export interface Scan {
-  readonly items: readonly Item[];
-  /** A limit was reached, so the range may hold more. */
-  readonly more: boolean;
-}
 
 const SAMPLE_FACTOR = 250;
 const SAMPLE_OVERHEAD_BYTES = 100;
@@ -125,7 +105,7 @@ export class Store {
   }
 
   range(begin: string, end: string, limits: ScanLimits, reverse: boolean, version: number): Scan {
-    const items: Item[] = [];
+    const items: ReadItem[] = [];
     let bytes = 0;
     let more = false;
     const visit = (entry: Entry): boolean => {
@@ -133,7 +113,7 @@ export class Store {
       if (value === undefined) return true;
       items.push({ key: entry.key, value });
       bytes += ITEM_BYTES + entry.key.length + value.length;
-      more = (limits.items > 0 && items.length >= limits.items) || (limits.bytes > 0 && bytes >= limits.bytes);
+      more = isFull(limits, items.length, bytes);
       return !more;
     };
     if (begin < end) {
@@ -188,9 +168,6 @@ export class Store {
     entry.value = value;
   }
 }
-
-/** The key from which a selector counts. It selects the `offset`-th key from here on, or the `1 - offset`-th before. */
-export const selectorStart = (selector: Selector): string => (selector.orEqual ? `${selector.key}\0` : selector.key);
 
 /** The upper 24 bits of the FNV-1a hash. */
 function hashOf(key: string): number {

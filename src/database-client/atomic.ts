@@ -2,7 +2,7 @@
  * Atomic operations as FoundationDB defines them (API version 520 and later). Integers are little-endian. The existing value is padded with
  * zeroes or cut to the operand's length. On an absent key, every operation except `compare-and-clear` stores the operand.
  */
-import type { AtomicOperation, Bytes } from '../../core/ports.js';
+import type { AtomicOperation, Bytes } from '../core/ports.js';
 
 export const KEY_BYTES_MAX = 10_000;
 export const VALUE_BYTES_MAX = 100_000;

@@ -1,6 +1,12 @@
 /** What a commit sends to the cluster, and what it gets back. */
-import type { ReadSet } from './resolver.js';
 import type { Mutation } from './write-buffer.js';
+
+/** The keys that a transaction read, and those that it declared as read. */
+export interface ReadSet {
+  readonly points: Iterable<string>;
+  /** No range is empty. */
+  readonly ranges: readonly (readonly [begin: string, end: string])[];
+}
 
 /** The position of a commit among all others. */
 export interface Committed {

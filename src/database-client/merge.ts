@@ -2,23 +2,16 @@
  * Merges a range read of the store with what the transaction has read before and with its own writes. The merge says which part of the store
  * it needs next, takes the store's answer, and stops at its limits or at the end of the range. It never waits itself.
  */
-import { databaseErrorCode } from '../../core/ports.js';
-import { firstItem, type KnownRange, type ReadCache } from '../../database-client/read-cache.js';
-import { ANSWER_BYTES_MAX, CLIENT_ITEM_BYTES } from '../../database-client/sizes.js';
+import { databaseErrorCode } from '../core/ports.js';
+import { firstItem, type KnownRange, type ReadCache, type ReadItem } from './read-cache.js';
+import { ANSWER_BYTES_MAX, CLIENT_ITEM_BYTES } from './sizes.js';
 import { earlier, keyAfter, later } from './binary.js';
 import { databaseError } from './codes.js';
-import type { Item, Scan, ScanLimits } from './store.js';
+import { isFull, type Scan, type ScanLimits, type Stretch } from './scan.js';
 import { type Overlay, resolvePending } from './write-buffer.js';
 
-export interface Stretch {
-  readonly begin: string;
-  readonly end: string;
-  /** The most that the merge can use. */
-  readonly limits: ScanLimits;
-}
-
 export class Merge {
-  readonly items: Item[] = [];
+  readonly items: ReadItem[] = [];
   /** A limit was reached, so the range may hold more. */
   more = false;
   #begin: string;
@@ -105,7 +98,7 @@ export class Merge {
   }
 
   /** Adds the items of `[begin, end)`, which starts at the current position, and moves the position behind it. */
-  #emit(begin: string, end: string, stored: readonly Item[]): void {
+  #emit(begin: string, end: string, stored: readonly ReadItem[]): void {
     const overlay = this.#overlay;
     if (overlay === undefined) {
       for (const item of stored) {
@@ -118,7 +111,7 @@ export class Merge {
     else this.#begin = end;
   }
 
-  #emitForward(overlay: Overlay, begin: string, end: string, stored: readonly Item[]): void {
+  #emitForward(overlay: Overlay, begin: string, end: string, stored: readonly ReadItem[]): void {
     let passed = begin;
     let next = 0;
     for (let i = overlay.seek(begin); !this.more; ) {
@@ -136,7 +129,7 @@ export class Merge {
     if (!this.more) this.#refuseUnreadable(overlay, passed, end);
   }
 
-  #emitBackward(overlay: Overlay, begin: string, end: string, stored: readonly Item[]): void {
+  #emitBackward(overlay: Overlay, begin: string, end: string, stored: readonly ReadItem[]): void {
     let passed = end;
     let next = 0;
     for (let i = overlay.seek(end) - 1; !this.more; ) {
@@ -155,7 +148,7 @@ export class Merge {
   }
 
   /** Adds the stored item after own write number `at` (-1 for none) was applied to it. */
-  #pushMerged(overlay: Overlay, key: string, at: number, item: Item | undefined): void {
+  #pushMerged(overlay: Overlay, key: string, at: number, item: ReadItem | undefined): void {
     const own = overlay.writes[at];
     if (own === undefined) {
       if (item !== undefined && !overlay.cleared.has(key)) this.#push(item);
@@ -165,11 +158,10 @@ export class Merge {
     if (value !== undefined) this.#push({ key, value });
   }
 
-  #push(item: Item): void {
+  #push(item: ReadItem): void {
     this.items.push(item);
     this.#bytes += CLIENT_ITEM_BYTES + item.key.length + item.value.length;
-    const { items, bytes } = this.#limits;
-    this.more = (items > 0 && this.items.length >= items) || (bytes > 0 && this.#bytes >= bytes);
+    this.more = isFull(this.#limits, this.items.length, this.#bytes);
   }
 
   #refuseUnreadable(overlay: Overlay, begin: string, end: string): void {

@@ -1,5 +1,5 @@
 /** The size of a transaction: on the network, and as FoundationDB counts it against its limit. */
-import { MUTATION_BYTES, RANGE_BYTES } from '../../database-client/sizes.js';
+import { MUTATION_BYTES, RANGE_BYTES } from './sizes.js';
 import type { WriteBuffer } from './write-buffer.js';
 
 export interface CommitBytes {

@@ -1,6 +1,10 @@
 /** Messages for the error codes of FoundationDB, the same wherever an error is thrown. */
-import { DatabaseError, databaseErrorCode as code } from '../../core/ports.js';
-import { BROKEN_PROMISE, TRANSACTION_INVALID_VERSION } from '../../database-client/stamp-codes.js';
+import { DatabaseError, databaseErrorCode as code } from '../core/ports.js';
+
+/** The commit has failed, so it has no versionstamp. Programs need not handle this and the next, so `databaseErrorCode` does not list them. */
+export const TRANSACTION_INVALID_VERSION = 2020;
+/** The transaction was reset or retried before its commit. */
+export const BROKEN_PROMISE = 1100;
 
 const MESSAGES: Readonly<Record<number, string>> = {
   [code.transactionTooOld]: 'the read version is more than five seconds old, so its data is gone',

@@ -1,10 +1,10 @@
 /** A read of a range or of a key selector: it merges what the store answers with own writes, and knows which keys its result depends on. */
-import type { Bytes, RangeResult } from '../../core/ports.js';
-import { conflictOf, type ReadBound } from '../../database-client/range-conflict.js';
-import type { ReadCache } from '../../database-client/read-cache.js';
+import type { Bytes, RangeResult } from '../core/ports.js';
+import { conflictOf, type ReadBound } from './range-conflict.js';
+import type { ReadCache } from './read-cache.js';
 import { earlier, fromBinary, KEYS_END, keyAfter } from './binary.js';
-import { Merge, type Stretch } from './merge.js';
-import { type Scan, type ScanLimits, type Selector, selectorStart } from './store.js';
+import { Merge } from './merge.js';
+import { type Scan, type ScanLimits, type Selector, selectorStart, type Stretch } from './scan.js';
 import type { Overlay } from './write-buffer.js';
 
 /** The arguments of a range read, in internal form. */

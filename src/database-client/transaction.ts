@@ -12,17 +12,15 @@ import {
   type Transaction,
   type TransactionOptions,
   type Watch,
-} from '../../core/ports.js';
-import { rangeBytesMax } from '../../database-client/sizes.js';
-import { BROKEN_PROMISE } from '../../database-client/stamp-codes.js';
-import { checkedOptions } from '../../database-client/transaction-options.js';
-import type { Scheduled } from '../host.js';
+} from '../core/ports.js';
+import { rangeBytesMax } from './sizes.js';
+import { checkedOptions } from './transaction-options.js';
 import { Attempt } from './attempt.js';
 import { toBinary } from './binary.js';
-import { databaseError, LazyError } from './codes.js';
+import { BROKEN_PROMISE, databaseError, LazyError } from './codes.js';
+import type { Cancellable, Connection } from './connection.js';
 import type { RangeQuery } from './range-read.js';
-import type { Selector } from './store.js';
-import type { Client } from './request.js';
+import type { Selector } from './scan.js';
 
 /** First back-off. Each further one is twice as long, up to the limit of the transaction. */
 const BACKOFF_MICROS_MIN: Micros = 10_000;
@@ -31,8 +29,8 @@ const MEMORY_BACKOFF_MICROS_MAX: Micros = 30_000_000;
 /** Wait after 1007 and 1009, before the next attempt gets a new read version. */
 const VERSION_RETRY_MICROS: Micros = 10_000;
 
-export class SimTransaction implements Transaction {
-  readonly #database: Client;
+export class ClientTransaction implements Transaction {
+  readonly #connection: Connection;
   readonly #timeoutMicros: Micros;
   readonly #retryLimit: number;
   readonly #backoffMax: Micros;
@@ -41,17 +39,17 @@ export class SimTransaction implements Transaction {
   #snapshot: ReadTransaction | undefined;
   #retries = 0;
   #backoff: Micros = BACKOFF_MICROS_MIN;
-  #timeout: Scheduled | undefined;
-  #backingOff: { readonly wait: Scheduled; readonly reject: (error: DatabaseError) => void } | undefined;
+  #timeout: Cancellable | undefined;
+  #backingOff: { readonly wait: Cancellable; readonly reject: (error: DatabaseError) => void } | undefined;
 
-  constructor(database: Client, options: TransactionOptions) {
-    this.#database = database;
+  constructor(connection: Connection, options: TransactionOptions) {
+    this.#connection = connection;
     const { timeoutMicros, retryLimit, retryDelayMicrosMax, sizeLimit } = checkedOptions(options);
     this.#timeoutMicros = timeoutMicros;
     this.#retryLimit = retryLimit;
     this.#backoffMax = retryDelayMicrosMax;
     this.#sizeLimit = sizeLimit;
-    this.#attempt = new Attempt(database, this.#sizeLimit);
+    this.#attempt = new Attempt(connection, this.#sizeLimit);
     this.#startTimeout();
   }
 
@@ -163,7 +161,7 @@ export class SimTransaction implements Transaction {
     this.#retries++;
     this.#renew();
     return new Promise((resolve, reject) => {
-      const wait = this.#database.host.after(this.#backoffFor(error), this.#database.owner, 'database back-off', () => {
+      const wait = this.#connection.backOff(this.#backoffFor(error), () => {
         this.#backingOff = undefined;
         resolve();
       });
@@ -188,7 +186,7 @@ export class SimTransaction implements Transaction {
   /** Starts a new attempt, without reads and writes. */
   #renew(): void {
     this.#attempt.abandon(new LazyError(code.transactionCancelled), BROKEN_PROMISE);
-    this.#attempt = new Attempt(this.#database, this.#sizeLimit);
+    this.#attempt = new Attempt(this.#connection, this.#sizeLimit);
   }
 
   #fail(ending: LazyError): void {
@@ -210,13 +208,14 @@ export class SimTransaction implements Transaction {
     const limit = lacksMemory ? MEMORY_BACKOFF_MICROS_MAX : this.#backoffMax;
     const most = Math.min(this.#backoff, limit);
     this.#backoff = Math.min(this.#backoff * 2, limit);
-    return this.#database.random().int(most + 1);
+    return this.#connection.random().int(most + 1);
   }
 
   #startTimeout(): void {
     if (this.#timeoutMicros === 0) return;
-    this.#timeout = this.#database.host.after(this.#timeoutMicros, this.#database.owner, 'database time-out', () => {
-      if (!this.#attempt.isCommitted) this.#fail(new LazyError(code.transactionTimedOut, `${this.#timeoutMicros} microseconds`));
+    this.#timeout = this.#connection.startTimeout(this.#timeoutMicros, (cause) => {
+      const detail = `${this.#timeoutMicros} microseconds${cause === undefined ? '' : `; ${cause}`}`;
+      if (!this.#attempt.isCommitted) this.#fail(new LazyError(code.transactionTimedOut, detail));
     });
   }
 

@@ -1,37 +1,37 @@
 /** A watch: it reads the value to compare with, waits for its transaction to commit, and then for a change. */
-import { type Bytes, type DatabaseError, databaseErrorCode as code, type Watch } from '../../core/ports.js';
+import { type Bytes, type DatabaseError, databaseErrorCode as code, type Watch } from '../core/ports.js';
 import { equalBytes } from './binary.js';
 import { databaseError } from './codes.js';
-import { WatchRequest } from './requests.js';
-import type { Client } from './request.js';
+import type { Connection } from './connection.js';
 
 /** A value that may not be known yet. */
 type Known = { readonly value: Bytes | undefined };
 
-export class SimWatch implements Watch {
+export class ClientWatch implements Watch {
   readonly changed: Promise<void>;
-  readonly #database: Client;
+  readonly #connection: Connection;
   #resolve!: () => void; // set by the executor of the promise, which runs immediately
   #reject!: (error: DatabaseError) => void; // set in the same way
   /** The value that the transaction saw when it created the watch. */
   #seen: Known | undefined;
   /** The value that the transaction itself wrote to the key after that. */
   #written: Known | undefined;
-  #request: WatchRequest | undefined;
+  #withdraw: ((error: DatabaseError) => void) | undefined;
+  #isCommitted = false;
   #settled = false;
 
   constructor(
-    database: Client,
+    connection: Connection,
     readonly key: string,
   ) {
-    this.#database = database;
+    this.#connection = connection;
     this.changed = new Promise<void>((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
     // A program may drop a watch that it no longer needs. Its rejection must not crash the program.
     this.changed.catch(() => undefined);
-    database.watches.add(this);
+    connection.watches.add(this);
   }
 
   cancel(): void {
@@ -42,6 +42,7 @@ export class SimWatch implements Watch {
   saw(value: Bytes | undefined): void {
     this.#seen = { value };
     this.#compare();
+    if (this.#isCommitted) this.activate();
   }
 
   /** The same transaction writes the key. Undefined if the new value is unknown until the commit. */
@@ -53,9 +54,12 @@ export class SimWatch implements Watch {
 
   /** Called when its transaction has committed. */
   activate(): void {
+    this.#isCommitted = true;
     if (this.#settled || this.#seen === undefined) return;
-    this.#request = new WatchRequest(this.#database, this.key, this.#seen.value, this);
-    this.#request.send();
+    this.#withdraw = this.#connection.watch(this.key, this.#seen.value, {
+      resolve: () => this.fire(),
+      reject: (error) => this.fail(error),
+    });
   }
 
   fire(): void {
@@ -65,9 +69,7 @@ export class SimWatch implements Watch {
   fail(error: DatabaseError): void {
     if (!this.#settle()) return;
     this.#reject(error);
-    if (this.#request === undefined) return;
-    this.#request.abort(error);
-    this.#database.cluster.forget(this.#request);
+    this.#withdraw?.(error);
   }
 
   #compare(): void {
@@ -77,7 +79,7 @@ export class SimWatch implements Watch {
   #settle(): boolean {
     if (this.#settled) return false;
     this.#settled = true;
-    this.#database.watches.delete(this);
+    this.#connection.watches.delete(this);
     return true;
   }
 }

@@ -2,24 +2,20 @@
  * One attempt of a transaction, from its first use to its commit: its read version, its reads and writes, and its outcome. A retry or a
  * reset starts a new attempt, and the old one can never commit.
  */
-import { type AtomicOperation, type Bytes, type DatabaseError, databaseErrorCode as code, type RangeResult } from '../../core/ports.js';
-import { ReadCache } from '../../database-client/read-cache.js';
-import { CLEARED_KEY_BYTES_MAX, MUTATION_BYTES, RANGE_BYTES } from '../../database-client/sizes.js';
-import { TRANSACTION_INVALID_VERSION } from '../../database-client/stamp-codes.js';
+import { type AtomicOperation, type Bytes, type DatabaseError, databaseErrorCode as code, type RangeResult } from '../core/ports.js';
+import { ReadCache } from './read-cache.js';
+import { CLEARED_KEY_BYTES_MAX, MUTATION_BYTES, RANGE_BYTES } from './sizes.js';
 import { KEY_BYTES_MAX, stampOffset, VALUE_BYTES_MAX, versionstamp } from './atomic.js';
 import { earlier, fromBinary, KEYS_END, keyAfter, toBinary } from './binary.js';
-import { databaseError, LazyError } from './codes.js';
+import { databaseError, LazyError, TRANSACTION_INVALID_VERSION } from './codes.js';
 import { commitBytes } from './commit-bytes.js';
-import type { Stretch } from './merge.js';
-import { type RangeQuery, RangeRead, type RangeReader } from './range-read.js';
-import { ReadVersion } from './read-version.js';
-import { RangeSet } from './range-set.js';
-import { CommitRequest, GetRequest, ScanRequest, SizeRequest, SplitRequest } from './requests.js';
-import { type Scan, type Selector, selectorStart } from './store.js';
-import { SimWatch } from './watch.js';
-import { type Overlay, resolvePending, WriteBuffer } from './write-buffer.js';
 import type { Committed } from './commit.js';
-import type { Client } from './request.js';
+import type { Connection, Session, Waiter } from './connection.js';
+import { type RangeQuery, RangeRead, type RangeReader } from './range-read.js';
+import { RangeSet } from './range-set.js';
+import { type Scan, type Selector, selectorStart, type Stretch } from './scan.js';
+import { ClientWatch } from './watch.js';
+import { type Overlay, resolvePending, WriteBuffer } from './write-buffer.js';
 
 /** Limit on the pending watches of one client. Further ones fail with 1032. */
 export const WATCHES_MAX = 10_000;
@@ -27,14 +23,10 @@ export const WATCHES_MAX = 10_000;
 /** Shared by the attempts that have not written. Most never do. */
 const NO_WRITES = new WriteBuffer();
 
-/** The callbacks of a promise. */
-interface Waiter<T> {
-  readonly resolve: (value: T) => void;
-  readonly reject: (error: DatabaseError) => void;
-}
-
 export class Attempt implements RangeReader {
-  readonly version: ReadVersion;
+  readonly #connection: Connection;
+  readonly #session: Session;
+  readonly #sizeLimit: number;
 
   #writes = NO_WRITES;
   readonly #readPoints = new Set<string>();
@@ -42,7 +34,7 @@ export class Attempt implements RangeReader {
   #readRanges: RangeSet | undefined;
   #writeRanges: RangeSet | undefined;
   #cache: ReadCache | undefined;
-  #watches: SimWatch[] | undefined;
+  #watches: ClientWatch[] | undefined;
   #approximateBytes = 0;
   #nextWriteConflicts = true;
 
@@ -60,11 +52,10 @@ export class Attempt implements RangeReader {
   #committed: Committed | 'read-only' | undefined;
   #stampWaiters: Waiter<Bytes>[] | undefined;
 
-  constructor(
-    readonly database: Client,
-    readonly sizeLimit: number,
-  ) {
-    this.version = new ReadVersion(this);
+  constructor(connection: Connection, sizeLimit: number) {
+    this.#connection = connection;
+    this.#session = connection.openSession();
+    this.#sizeLimit = sizeLimit;
   }
 
   // ---- Read version
@@ -73,14 +64,14 @@ export class Attempt implements RangeReader {
     // Unlike every other read, this one is allowed during the commit.
     const refusal = this.#invalidWrite ?? this.#isOver();
     if (refusal !== undefined) return Promise.reject(refusal);
-    return this.version.get();
+    return this.#session.getVersion();
   }
 
   setReadVersion(version: number): void {
     if (this.#invalidWrite !== undefined) return;
-    if (this.version.decided) return this.#refuseWrite(code.readVersionAlreadySet);
+    if (this.#session.hasVersion) return this.#refuseWrite(code.readVersionAlreadySet);
     if (!Number.isSafeInteger(version) || version <= 0) return this.#refuseWrite(code.versionInvalid, `${version}`);
-    this.version.arrived(version);
+    this.#session.setVersion(version);
   }
 
   // ---- Reads
@@ -117,10 +108,10 @@ export class Attempt implements RangeReader {
     return this.#cache;
   }
 
-  ask({ begin, end, limits }: Stretch, reverse: boolean): Promise<Scan> {
+  ask(stretch: Stretch, reverse: boolean): Promise<Scan> {
     const over = this.#isOver();
     if (over !== undefined) return Promise.reject(over);
-    return new Promise((resolve, reject) => this.version.send(new ScanRequest(this, begin, end, limits, reverse, resolve, reject)));
+    return new Promise((resolve, reject) => this.#session.scan(stretch, reverse, { resolve, reject }));
   }
 
   readRange(overlay: Overlay | undefined, begin: string, end: string): void {
@@ -134,19 +125,6 @@ export class Attempt implements RangeReader {
     }
   }
 
-  /** The store has answered a read of one key. */
-  gotKey(key: string, stored: Bytes | undefined, conflicting: boolean): void {
-    this.cache.addKey(key, stored);
-    if (conflicting) this.#readPoint(key);
-  }
-
-  /** Called when a read that a commit waits for has ended, with its error if the commit must fail too. */
-  readEnded(error: DatabaseError | undefined): void {
-    this.#reading--;
-    if (error !== undefined) this.#readFailed(error);
-    else if (this.#reading === 0 && this.#commit !== undefined) this.#startCommit();
-  }
-
   addReadConflictRange(begin: string, end: string): void {
     if (begin > end) throw databaseError(code.invertedRange);
     if (this.#ignoresWrite()) return;
@@ -158,7 +136,7 @@ export class Attempt implements RangeReader {
   estimateBytes(begin: string, end: string): Promise<number> {
     const refusal = this.#refusal();
     if (refusal !== undefined) return Promise.reject(refusal);
-    return new Promise((resolve, reject) => new SizeRequest(this, begin, end, resolve, reject).send());
+    return new Promise((resolve, reject) => this.#session.estimateBytes(begin, end, { resolve, reject }));
   }
 
   /** Keys that split a range into parts of about this size, with both ends of the range. */
@@ -167,7 +145,7 @@ export class Attempt implements RangeReader {
     if (refusal !== undefined) throw refusal;
     if (end > KEYS_END) throw databaseError(code.keyOutsideLegalRange);
     const within = await new Promise<readonly string[]>((resolve, reject) =>
-      new SplitRequest(this, begin, end, chunkBytes, resolve, reject).send(),
+      this.#session.splitPoints(begin, end, chunkBytes, { resolve, reject }),
     );
     const points = [begin, ...within];
     if (points.at(-1) !== end) points.push(end);
@@ -229,7 +207,7 @@ export class Attempt implements RangeReader {
       if (offset === undefined) return this.#refuseWrite(code.clientInvalidOperation, NO_STAMP);
       // The conflict with the final key is added by the cluster.
       this.#grow(name, operand, false);
-      return this.#ownWrites().stampedKey(name, copy, offset, this.version.value ?? 0);
+      return this.#ownWrites().stampedKey(name, copy, offset, this.#session.version ?? 0);
     }
     if (operation === 'set-versionstamped-value') {
       const offset = stampOffset(operand);
@@ -251,11 +229,11 @@ export class Attempt implements RangeReader {
     this.#writeRanges.add(begin, end);
   }
 
-  watch(key: Bytes): SimWatch {
-    const watch = new SimWatch(this.database, toBinary(key));
+  watch(key: Bytes): ClientWatch {
+    const watch = new ClientWatch(this.#connection, toBinary(key));
     const refusal = this.#refusal();
     if (refusal !== undefined) watch.fail(refusal);
-    else if (this.database.watches.size > WATCHES_MAX) watch.fail(databaseError(code.tooManyWatches, `the most is ${WATCHES_MAX}`));
+    else if (this.#connection.watches.size > WATCHES_MAX) watch.fail(databaseError(code.tooManyWatches, `the most is ${WATCHES_MAX}`));
     else if (watch.key >= KEYS_END) watch.fail(databaseError(code.keyOutsideLegalRange));
     else if (watch.key.length > KEY_BYTES_MAX) watch.fail(databaseError(code.keyTooLarge));
     else {
@@ -277,24 +255,9 @@ export class Attempt implements RangeReader {
     this.#committing = true;
     return new Promise((resolve, reject) => {
       this.#commit = { resolve, reject };
-      if (this.#readFailure !== undefined) this.commitFailed(this.#readFailure);
+      if (this.#readFailure !== undefined) this.#commitFailed(this.#readFailure);
       else if (this.#reading === 0) this.#startCommit();
     });
-  }
-
-  committed(outcome: Committed): void {
-    this.#committed = outcome;
-    if (this.#stampWaiters !== undefined) {
-      for (const { resolve } of this.#stampWaiters.splice(0)) resolve(versionstamp(outcome.version, outcome.order));
-    }
-    this.#endCommit();
-  }
-
-  commitFailed(error: DatabaseError): void {
-    const waiter = this.#commit;
-    this.#commit = undefined;
-    this.#rejectPending(() => error, TRANSACTION_INVALID_VERSION);
-    waiter?.reject(error);
   }
 
   /** Throws before the commit. */
@@ -323,14 +286,14 @@ export class Attempt implements RangeReader {
   abandon(ending: LazyError, stampCode?: number): void {
     if (this.#ending !== undefined) return;
     this.#ending = ending;
-    this.version.abandon(ending);
-    for (const request of this.database.outstanding) if (request.attempt === this) request.abort(ending.error);
-    if (this.#commit !== undefined) this.commitFailed(ending.error);
+    this.#session.abandon(ending);
+    if (this.#commit !== undefined) this.#commitFailed(ending.error);
     if (this.#committed === undefined) this.#rejectPending(() => ending.error, stampCode);
   }
 
   /** The error of every call, once the attempt is abandoned. */
   get failure(): DatabaseError | undefined {
+    this.#connection.checkTimeout?.();
     return this.#ending?.error;
   }
 
@@ -354,10 +317,7 @@ export class Attempt implements RangeReader {
   }
 
   #isOver(): DatabaseError | undefined {
-    if (this.#ending === undefined && this.database.closed) {
-      return databaseError(code.transactionCancelled, `the database of ${this.database.owner.node} is closed`);
-    }
-    return this.failure;
+    return this.failure ?? this.#connection.closedError();
   }
 
   /** Whether a write has no effect, because an earlier one was invalid or the commit has begun. */
@@ -389,10 +349,17 @@ export class Attempt implements RangeReader {
     this.#approximateBytes += MUTATION_BYTES + name.length + value.length + (conflicts ? RANGE_BYTES + 2 * name.length + 1 : 0);
   }
 
+  /** Called when a read that a commit waits for has ended, with its error if the commit must fail too. */
+  #readEnded(error: DatabaseError | undefined): void {
+    this.#reading--;
+    if (error !== undefined) this.#readFailed(error);
+    else if (this.#reading === 0 && this.#commit !== undefined) this.#startCommit();
+  }
+
   /** The attempt cannot commit any more. */
   #readFailed(error: DatabaseError): DatabaseError {
     this.#readFailure ??= error;
-    if (this.#commit !== undefined) this.commitFailed(this.#readFailure);
+    if (this.#commit !== undefined) this.#commitFailed(this.#readFailure);
     return error;
   }
 
@@ -411,10 +378,10 @@ export class Attempt implements RangeReader {
     this.#reading++;
     try {
       const result = await read;
-      this.readEnded(undefined);
+      this.#readEnded(undefined);
       return result;
     } catch (error) {
-      this.readEnded(error as DatabaseError); // reads fail with nothing else
+      this.#readEnded(error as DatabaseError); // reads fail with nothing else
       throw error;
     }
   }
@@ -435,7 +402,18 @@ export class Attempt implements RangeReader {
     }
     return new Promise((resolve, reject) => {
       this.#reading++;
-      this.version.send(new GetRequest(this, name, own, !snapshot, needed, resolve, reject));
+      this.#session.get(name, {
+        resolve: (stored) => {
+          this.cache.addKey(name, stored);
+          if (!snapshot) this.#readPoint(name);
+          this.#readEnded(undefined);
+          resolve(copied(own === undefined ? stored : resolvePending(own, stored)));
+        },
+        reject: (error) => {
+          this.#readEnded(needed ? error : undefined);
+          reject(error);
+        },
+      });
     });
   }
 
@@ -449,16 +427,29 @@ export class Attempt implements RangeReader {
     const readRanges = this.#readRanges === undefined ? [] : [...this.#readRanges.ranges()];
     const writeRanges = this.#writeRanges === undefined ? [] : [...this.#writeRanges.ranges()];
     const { sent, counted } = commitBytes(this.#writes, this.#readPoints, readRanges, writeRanges);
-    if (counted > this.sizeLimit) {
-      return this.commitFailed(databaseError(code.transactionTooLarge, `${counted} bytes; the most is ${this.sizeLimit}`));
+    if (counted > this.#sizeLimit) {
+      return this.#commitFailed(databaseError(code.transactionTooLarge, `${counted} bytes; the most is ${this.#sizeLimit}`));
     }
     const payload = { mutations, reads: { points: this.#readPoints, ranges: readRanges }, writeRanges, bytes: sent };
-    this.version.send(new CommitRequest(this, payload));
+    this.#session.commit(payload, { resolve: (outcome) => this.#commitSucceeded(outcome), reject: (error) => this.#commitFailed(error) });
+  }
+
+  #commitSucceeded(outcome: Committed): void {
+    this.#committed = outcome;
+    for (const { resolve } of this.#stampWaiters?.splice(0) ?? []) resolve(versionstamp(outcome.version, outcome.order));
+    this.#endCommit();
+  }
+
+  #commitFailed(error: DatabaseError): void {
+    const waiter = this.#commit;
+    this.#commit = undefined;
+    this.#rejectPending(() => error, TRANSACTION_INVALID_VERSION);
+    waiter?.reject(error);
   }
 
   /** Commits without writes. The client decides alone, because all reads were at one version. */
   #commitNothing(): void {
-    this.database.cluster.commitNothing(this.database.owner, {
+    this.#session.commitNothing({
       resolve: () => {
         if (this.#commit === undefined) return;
         this.#committed = 'read-only';
@@ -466,7 +457,7 @@ export class Attempt implements RangeReader {
         this.#endCommit();
       },
       reject: (error) => {
-        if (this.#commit !== undefined) this.commitFailed(error);
+        if (this.#commit !== undefined) this.#commitFailed(error);
       },
     });
   }

@@ -2,10 +2,11 @@
  * The writes of one attempt of a transaction, in two forms: the mutations in their order, for the commit, and their result for each key,
  * for reading one's own writes. Callers must not change the bytes that they pass in.
  */
-import type { Bytes } from '../../core/ports.js';
+import type { Bytes } from '../core/ports.js';
 import { applyAtomic, stampedKeyBounds, type ValueOperation } from './atomic.js';
 import { fromBinary, KEYS_END, keyAfter, toBinary, earlier } from './binary.js';
 import { RangeSet } from './range-set.js';
+import { firstItem } from './read-cache.js';
 
 /**
  * One write of a commit. A cleared key is a `set` of undefined. With `conflicts`, transactions that have read the key conflict with the
@@ -43,11 +44,17 @@ export function resolvePending(pending: Pending, stored: Bytes | undefined): Byt
   return value;
 }
 
+/** Up to so many changed keys are inserted one by one, so that alternating writes and range reads do not each sort all keys. */
+const INSERTED_MAX = 8;
+
 type SetOrAtomic = Extract<Mutation, { kind: 'set' | 'atomic' }>;
 
 export class WriteBuffer {
   readonly mutations: Mutation[] = [];
   readonly #own = new Map<string, Own>();
+  /** The values of `#own` in order, except for the keys in `#unsorted`. Overlays share it, so it is never changed. */
+  #sorted: readonly Own[] = [];
+  readonly #unsorted = new Set<string>();
   /** The newest mutation of a key, so that another write of the key can replace it. Absent where the order of mutations matters. */
   readonly #replaceable = new Map<string, SetOrAtomic>();
   readonly #cleared = new RangeSet();
@@ -100,19 +107,19 @@ export class WriteBuffer {
       // Many additions to one counter are one mutation, as in FoundationDB's client.
       newest.operand = applyAtomic(operation, pending.operand, operand) ?? operand;
       newest.conflicts ||= conflicts;
-      this.#own.set(key, { ...pending, operand: newest.operand });
+      this.#put(key, { ...pending, operand: newest.operand });
       return;
     }
     const mutation: Mutation = { kind: 'atomic', key, operation, operand, conflicts };
     this.mutations.push(mutation);
-    this.#own.set(key, { kind: 'pending', key, operation, operand, under: pending });
+    this.#put(key, { kind: 'pending', key, operation, operand, under: pending });
     if (!this.#stampsKeys) this.#replaceable.set(key, mutation);
   }
 
   stampedValue(key: string, value: Bytes, offset: number, conflicts: boolean): void {
     this.#overlay = undefined;
     this.mutations.push({ kind: 'stamped-value', key, value, offset, conflicts });
-    this.#own.delete(key);
+    this.#put(key, undefined);
     this.#replaceable.delete(key);
     this.#unreadable.add(key, keyAfter(key));
   }
@@ -135,12 +142,12 @@ export class WriteBuffer {
 
   /** The current writes. Later writes do not change the result. */
   overlay(): Overlay {
-    this.#overlay ??= new Overlay([...this.#own.values()].sort(byKey), this.#cleared.copy(), this.#unreadable.copy());
+    this.#overlay ??= new Overlay(this.#inOrder(), this.#cleared.copy(), this.#unreadable.copy());
     return this.#overlay;
   }
 
   #know(key: string, value: Bytes | undefined, conflicts: boolean): void {
-    this.#own.set(key, { kind: 'known', key, value });
+    this.#put(key, { kind: 'known', key, value });
     const newest = this.#replaceable.get(key);
     if (newest?.kind === 'set') {
       newest.value = value;
@@ -152,12 +159,31 @@ export class WriteBuffer {
     if (!this.#stampsKeys) this.#replaceable.set(key, mutation);
   }
 
+  #put(key: string, own: Own | undefined): void {
+    if (own === undefined) this.#own.delete(key);
+    else this.#own.set(key, own);
+    this.#unsorted.add(key);
+  }
+
   #forget(begin: string, end: string): void {
-    for (const key of this.#own.keys()) {
-      if (key < begin || key >= end) continue;
-      this.#own.delete(key);
+    const sorted = this.#inOrder();
+    for (const { key } of sorted.slice(firstItem(sorted, begin), firstItem(sorted, end))) {
+      this.#put(key, undefined);
       this.#replaceable.delete(key);
     }
+  }
+
+  #inOrder(): readonly Own[] {
+    if (this.#unsorted.size > INSERTED_MAX) this.#sorted = [...this.#own.values()].sort(byKey);
+    else {
+      for (const key of this.#unsorted) {
+        const at = firstItem(this.#sorted, key);
+        const own = this.#own.get(key);
+        this.#sorted = this.#sorted.toSpliced(at, this.#sorted[at]?.key === key ? 1 : 0, ...(own === undefined ? [] : [own]));
+      }
+    }
+    this.#unsorted.clear();
+    return this.#sorted;
   }
 }
 
@@ -182,14 +208,7 @@ export class Overlay {
 
   /** Index of the first write whose key is not below this one. */
   seek(key: string): number {
-    let [low, high] = [0, this.writes.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.writes[middle] as Own).key < key)
-        low = middle + 1; // between the bounds
-      else high = middle;
-    }
-    return low;
+    return firstItem(this.writes, key);
   }
 
   /** The parts of `[begin, end)` whose content depends on the store, in order. */

@@ -1,8 +1,8 @@
 /**
- * Inside the simulated database a key is a string with one character for each byte. The order of code units is the order of bytes, and a
+ * Inside the client and the simulated database, a key is a string with one character for each byte. The order of code units is the order of bytes, and a
  * Map can use such keys. Values remain bytes.
  */
-import type { Bytes } from '../../core/ports.js';
+import type { Bytes } from '../core/ports.js';
 
 /** End of the ordinary key space. Keys from here on belong to the system. */
 export const KEYS_END = '\xff';
