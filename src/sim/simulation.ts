@@ -115,7 +115,9 @@ export class Simulation<Parts> {
     });
     this.#calendar = new SimCalendar(this.#kernel);
     this.#network = new Network(this.#kernel, run.network, scenario.topicOf?.bind(scenario));
-    this.#network.udp.onBind = (node) => this.#hosts.changed(node);
+    // V8 allocates a function literal that is assigned to a property among the old objects, where it would keep the run alive.
+    const onBind = (node: string): void => this.#hosts.changed(node);
+    this.#network.udp.onBind = onBind;
     this.#cluster = new SimCluster(this.#kernel, this.#network);
     this.#services = new SimServices(this.#kernel, this.#network, scenario.peers ?? {});
     this.#tcp = new SimTcp({
