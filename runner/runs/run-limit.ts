@@ -19,7 +19,8 @@ const cpuUsage = process.cpuUsage.bind(process);
 
 /** Returns how much of `ms` is left, counting only the time in which the process had a CPU. So other work on the machine takes none of it. */
 export function startBusyClock(ms: number): () => number {
-  const [begunMs, begunCpu] = [performance.now(), cpuUsage()];
+  const begunMs = performance.now();
+  const begunCpu = cpuUsage();
   return () => {
     const { user, system } = cpuUsage(begunCpu);
     return ms - Math.min(performance.now() - begunMs, (user + system) / 1_000);

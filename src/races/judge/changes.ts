@@ -26,8 +26,9 @@ function changesIn(source: string, removed: readonly Fact[], added: readonly Fac
   const before = without(leavesIn(removed), leavesIn(added), keyOf);
   const after = without(leavesIn(added), leavesIn(removed), keyOf);
 
-  const [had, has] = [before, after].map((leaves) => groupedBy(leaves, ({ path }) => path));
-  const cellOf = ({ path }: Leaf): string => (had?.get(path)?.length === has?.get(path)?.length ? path : path.replace(/\[\].*/, ''));
+  const had = groupedBy(before, ({ path }) => path);
+  const has = groupedBy(after, ({ path }) => path);
+  const cellOf = ({ path }: Leaf): string => (had.get(path)?.length === has.get(path)?.length ? path : path.replace(/\[\].*/, ''));
   const old = groupedBy(before, cellOf);
   const current = groupedBy(after, cellOf);
   return unique([...old.keys(), ...current.keys()]).map((path) => ({

@@ -138,7 +138,8 @@ function ofList(items: readonly JsonValue[], path: string, isExempt: IsExempt): 
 
 function ofMap(entries: readonly Field[], name: string, path: string, isExempt: IsExempt): readonly Field[] {
   const column = new Column(`${path}.${name}`, isExempt);
-  const [keys, whole] = [new Bag(), new Bag()];
+  const keys = new Bag();
+  const whole = new Bag();
   for (const [key, value] of entries) whole.add(mixed(keys.add(hashOfKey(key)) ^ column.add(value)));
   return [
     [name, column.digest],

@@ -25,7 +25,8 @@ function listsIn(state: readonly Fact[], comparer: FactComparer): Lists {
 function isRearranged(before: readonly string[], after: readonly string[]): boolean {
   const common = (list: ReadonlySet<string>, other: ReadonlySet<string>): string => [...list].filter((item) => other.has(item)).join();
   if (after.join().includes(before.join())) return false;
-  const [old, current] = [new Set(before), new Set(after)];
+  const old = new Set(before);
+  const current = new Set(after);
   const keepsAll = after.length >= before.length && before.every((item) => current.has(item));
   return keepsAll || common(old, current) !== common(current, old);
 }

@@ -28,7 +28,10 @@ function float4(bytes: Buffer): string {
 }
 
 function numeric(bytes: Buffer): string {
-  const [count, weight, sign, scale] = [bytes.readUInt16BE(0), bytes.readInt16BE(2), bytes.readUInt16BE(4), bytes.readUInt16BE(6)];
+  const count = bytes.readUInt16BE(0);
+  const weight = bytes.readInt16BE(2);
+  const sign = bytes.readUInt16BE(4);
+  const scale = bytes.readUInt16BE(6);
   const group = (at: number): string => padded(at >= 0 && at < count ? bytes.readUInt16BE(8 + 2 * at) : 0, GROUP_DIGITS);
   const groups = (from: number, length: number): string => Array.from({ length }, (_, at) => group(from + at)).join('');
   const whole = groups(0, Math.max(0, weight + 1)).replace(/^0+/, '') || '0';
@@ -55,7 +58,9 @@ function timestamp(bytes: Buffer, zone = ''): string {
 }
 
 function interval(bytes: Buffer): string {
-  const [micros, days, months] = [bytes.readBigInt64BE(), bytes.readInt32BE(8), bytes.readInt32BE(12)];
+  const micros = bytes.readBigInt64BE();
+  const days = bytes.readInt32BE(8);
+  const months = bytes.readInt32BE(12);
   const counts = Object.entries({ year: Math.trunc(months / 12), mon: months % 12, day: days });
   const parts = counts.filter(([, count]) => count !== 0).map(([unit, count]) => `${count} ${unit}${count === 1 ? '' : 's'}`);
   return [...parts, ...(micros !== 0n || parts.length === 0 ? [timeOf(micros)] : [])].join(' ');
@@ -63,7 +68,8 @@ function interval(bytes: Buffer): string {
 
 /** It names the type of its elements. */
 function array(bytes: Buffer): string {
-  const [dimensions, type] = [bytes.readInt32BE(0), bytes.readInt32BE(8)];
+  const dimensions = bytes.readInt32BE(0);
+  const type = bytes.readInt32BE(8);
   // Each dimension has its length and its lower bound.
   let at = 12 + 8 * dimensions;
   function element(): string {

@@ -60,7 +60,8 @@ export function selectIn<Row>(
   condition = 'true',
 ): (Row & Pick<Page, 'heap' | 'number'>)[] {
   if (pages.length === 0) return [];
-  const [heaps, numbers] = [pages.map(({ heap }) => heap), pages.map(({ number }) => number)];
+  const heaps = pages.map(({ heap }) => heap);
+  const numbers = pages.map(({ number }) => number);
   return query(`${BY_TID} select page.*, found.* from unnest('{${heaps.join()}}'::oid[], '{${numbers.join()}}'::int[]) as page (heap, number),
     lateral (select ${columns} from ${from} t where t.tableoid = page.heap and ${condition}
       and t.ctid >= format('(%s,0)', page.number)::tid and t.ctid < format('(%s,0)', page.number + 1)::tid offset 0) as found`);

@@ -143,7 +143,8 @@ export class Data {
 
   /** Undoes a few updates and inserts in a large collection, which keeps its natural order. False if it must be filled again. */
   async #undo({ database: $db, name, documents, definition }: Collection, present: string): Promise<boolean> {
-    const [wanted, found] = [bytesOfEach(documents), bytesOfEach(present)];
+    const wanted = bytesOfEach(documents);
+    const found = bytesOfEach(present);
     const updated = [...wanted.keys()].filter((at) => wanted[at] !== found[at]);
     const inserted = found.slice(wanted.length);
     const isFew = found.length >= wanted.length && updated.length + inserted.length <= UNDONE_WRITES_MAX;

@@ -16,7 +16,9 @@ const SMALL_OFFSET_MAX = PAGE_BYTES - 8;
 
 const [LOCAL_GET, LOCAL_SET, LOCAL_TEE, ADD, SUBTRACT, SHIFT_RIGHT, STORE_BYTE] = [0x20, 0x21, 0x22, 0x6a, 0x6b, 0x76, 0x3a];
 const [BRANCH_TABLE, TYPED_SELECT, F32_CONST, F64_CONST, PREFIX] = [0x0e, 0x1c, 0x43, 0x44, 0xfc];
-const [FIRST_STORE, LAST_STORE, MEMORY_SIZE] = [0x36, 0x3e, 0x3f];
+const FIRST_STORE = 0x36;
+const LAST_STORE = 0x3e;
+const MEMORY_SIZE = 0x3f;
 /** Instructions after the prefix. Those below `MEMORY_INIT` convert numbers. */
 const [MEMORY_INIT, MEMORY_COPY, MEMORY_FILL] = [8, 10, 11];
 /** New local variables: three of type i32 (address, value, length), and a value of each of i64, f32 and f64. */
