@@ -55,3 +55,7 @@ export function plainLog(
   });
   return lines.length === 0 ? [] : ['', 'What led there:', ...lines];
 }
+
+/** For a failure whose report takes seconds. */
+export const earlyNotice = (run: Run, command: string): string =>
+  [`seed ${run.seed} fails, and the report follows`, ...plainFailure(run), `Run it again: ${command}`].join('\n');

@@ -1,5 +1,5 @@
 /** A failing simulation as the message of a test: what went wrong, what led there, and how to run it again. */
-import { plainFailure, plainLog } from '../../reports/plain-log.js';
+import { earlyNotice, plainFailure, plainLog } from '../../reports/plain-log.js';
 import { counted, describeFault } from '../../reports/text.js';
 import type { Case, Run } from '../../src/core/run.js';
 import { isPlainNetwork } from '../cases/plain-world.js';
@@ -28,8 +28,7 @@ export function failureMessage(name: string, { run, seed, file, tried, trace, sh
 }
 
 /** What a test prints while its report is being made. */
-export const earlyMessage = (name: string, run: Run, again: string): string =>
-  [`${name}: seed ${run.case.seed} fails, and the report follows`, ...plainFailure(run), `Run it again: ${again}`].join('\n');
+export const earlyMessage = (name: string, run: Run, again: string): string => `${name}: ${earlyNotice(run, again)}`;
 
 /** What a test prints about a caveat of its passing runs. */
 export const caveatMessage = (name: string, { text, runs }: CountedCaveat): string => `${name}: caveat in ${counted(runs, 'run')}: ${text}`;

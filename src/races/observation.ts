@@ -141,6 +141,12 @@ export interface Observation extends Outcome {
   readonly ownCaveats?: readonly string[];
 }
 
+/** The results of its requests, and then those of their retries. */
+export const withRetries = (observation: Observation | undefined): readonly Result[] => [
+  ...(observation?.results ?? []),
+  ...(observation?.retry?.results ?? []),
+];
+
 /** A step of the app or a worker while it worked on the requests. */
 export interface AppStep {
   readonly address: StepAddress;

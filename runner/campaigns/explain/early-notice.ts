@@ -1,5 +1,5 @@
 /** Tells the user of a failure and its command while the report is being made, if that takes seconds. */
-import { plainFailure } from '../../../reports/plain-log.js';
+import { earlyNotice } from '../../../reports/plain-log.js';
 import type { Run } from '../../../src/core/run.js';
 import { printError } from '../../output/print.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
@@ -14,7 +14,7 @@ const CHECK_MS = 250;
 
 /** On stderr, so that stdout has only the report. */
 export function printEarlyNotice(run: Run, command: string): void {
-  printError([`seed ${run.seed} fails, and the report follows`, ...plainFailure(run), `Run it again: ${command}`].join('\n'));
+  printError(earlyNotice(run, command));
 }
 
 /** Call it before the first rerun, and its result after the last. */

@@ -50,6 +50,14 @@ export interface Snapshot {
 
 const isPlainData = (value: unknown): boolean => value === undefined || isDeepStrictEqual(JSON.parse(JSON.stringify(value)), value);
 
+/** Whether a tolerance may hide a path without having seen it vary. */
+function exemptIn({ ignore = [], bestEffort = [] }: RacesDefinition): (path: string) => boolean {
+  const masks = TOLERANCES.flatMap(
+    (tolerance) => tolerance.masks?.({ volatile: [], names: [], ignored: [...ignore, ...bestEffort] }) ?? [],
+  );
+  return (path) => masks.some((mask) => mask({ path, value: null, item: null }));
+}
+
 export class Service {
   readonly definition: RacesDefinition;
   readonly hosts: ServiceHosts;
@@ -75,6 +83,7 @@ export class Service {
   #setup: unknown;
   #requests: SignedRequests | undefined;
   readonly #files: AppFiles;
+  readonly #isExempt: (path: string) => boolean;
   #setupPeriod: Period = { fromMs: 0, toMs: 0 };
   #sinceMs = Date.now();
   readonly #directory: string;
@@ -87,6 +96,7 @@ export class Service {
     this.tap = surroundings.tap;
     this.#directory = surroundings.directory;
     this.#files = new AppFiles(this.tap.processes, definition.ignore ?? []);
+    this.#isExempt = exemptIn(definition);
   }
 
   get stores(): readonly Store[] {
@@ -138,13 +148,7 @@ export class Service {
 
   /** What is compared of a response. @param path that of its body */
   comparedOf(response: RaceResponse, path: string): JsonValue {
-    const { ignore = [], bestEffort = [] } = this.definition;
-    const masks = TOLERANCES.flatMap(
-      (tolerance) => tolerance.masks?.({ volatile: [], names: [], ignored: [...ignore, ...bestEffort] }) ?? [],
-    );
-    return withDigests(contentOf(response, this.tap.apps), path, (own) =>
-      masks.some((mask) => mask({ path: own, value: null, item: null })),
-    );
+    return withDigests(contentOf(response, this.tap.apps), path, this.#isExempt);
   }
 
   /** Sends a request of another host again. */

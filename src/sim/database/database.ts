@@ -65,7 +65,7 @@ export class SimDatabase implements Database, Client, Connection {
   }
 
   startTimeout(micros: Micros, expire: () => void): Cancellable {
-    return this.host.after(micros, this.owner, 'database time-out', () => expire());
+    return this.host.after(micros, this.owner, 'database time-out', expire);
   }
 
   /** The random stream of this client. */

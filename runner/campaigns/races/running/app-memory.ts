@@ -4,7 +4,7 @@
  */
 import { keepsState } from '../../../../src/races/cold-reasons.js';
 import { isRejected } from '../../../../src/races/judge/statuses.js';
-import type { Outcome } from '../../../../src/races/observation.js';
+import { type Outcome, withRetries } from '../../../../src/races/observation.js';
 import type { Plan } from '../../../../src/races/plan.js';
 import type { Played } from '../../../../src/races/service/playing.js';
 import type { Trial } from '../../../../src/races/trial.js';
@@ -26,7 +26,7 @@ export interface Reference {
 /** Whether a limit or a set in memory may have turned the requests away. It may have reset before the next check. */
 export function isTurnedAway(trial: Trial, { observation }: Played): boolean {
   // A disturbed request may fail by design. Its retry shows whether the app still serves it.
-  const results = [...(observation?.results ?? []), ...(observation?.retry?.results ?? [])];
+  const results = withRetries(observation);
   if (trial.before.length > 0 || isReusable(trial)) return false;
   return results.some(({ status }) => status === TOO_MANY_REQUESTS) || results.every(isRejected);
 }

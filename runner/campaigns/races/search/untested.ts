@@ -1,6 +1,6 @@
 /** A trial tests nothing if its request is turned away first, as with an expired token, or if its hold outlasts a timeout of the app. */
 import { isRejected, statusOf } from '../../../../src/races/judge/statuses.js';
-import type { Result } from '../../../../src/races/observation.js';
+import { type Result, withRetries } from '../../../../src/races/observation.js';
 import type { Played } from '../../../../src/races/service/playing.js';
 import type { PlannedTrial } from '../../../../src/races/trials/planned-trial.js';
 
@@ -13,7 +13,7 @@ export function whyUntested(
 ): string | undefined {
   if (observation?.hasTimedOut === true) return 'a timeout of the app ended a request during its hold';
   if (trial.kind === 'job' && hasMissed) return 'the job or the request did not come to the step at which it was to be held';
-  const results = [...(observation?.results ?? []), ...(observation?.retry?.results ?? [])];
+  const results = withRetries(observation);
   const [first] = results;
   const [alone] = profiles.map(({ result }) => result);
   if (first === undefined || !isRejected(first) || alone === undefined || isRejected(alone)) return undefined;
