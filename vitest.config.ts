@@ -17,12 +17,12 @@ const ISOLATED_TESTS = [
   'runner/{files/cache-folder,runs/watched-pool}.test.ts',
   // A process prints each warning once.
   'runner/entries/{ignored-input,options}.test.ts',
-  'src/kelpie/define-actor.test.ts',
+  'src/kelpie/actor/define-actor.test.ts',
   // AsyncLocalStorage changes how every later promise is printed.
   'src/node/{children/children,event-loop,fs/process,net/sockets,process/own-process}.test.ts',
-  'src/simulation/callers.test.ts',
+  'src/simulation-api/callers.test.ts',
   // They look at the globals before the guard is installed, or leave it in a failed state.
-  'src/sim/{guard,guard/*,rejections}.test.ts',
+  'src/sim/{guard/*,kernel/rejections}.test.ts',
   'runner/testing/{fails-closed,rules}.test.ts',
   'src/node/probes.test.ts',
 ];

@@ -7,7 +7,7 @@ import { GuidedBatches } from '../runner/campaigns/guided/guided-batches.js';
 import { type Signal, SignalWatch } from '../runner/campaigns/guided/signal.js';
 import { caseAt, type Plan } from '../runner/campaigns/storm/plan.js';
 import { type Simulation, simulation } from '../runner/entries/index.js';
-import { keepStandIns } from '../src/sim/guard.js';
+import { keepStandIns } from '../src/sim/guard/guard.js';
 import { simulate } from '../src/sim/simulate.js';
 import { type BenchRow, processorMs } from './bench.js';
 import { raftCluster } from './search/consensus.js';

@@ -3,12 +3,12 @@ import FakeTimers from '@sinonjs/fake-timers';
 import fc from 'fast-check';
 import type { Fault } from '../src/core/fault.js';
 import { faults as faultCatalogue } from '../faults/index.js';
-import { NodeClock } from '../src/sim/clock.js';
-import { inPlaceDrain, macrotask } from '../src/sim/drain.js';
-import { FaultPlan } from '../src/sim/fault-plan.js';
-import { Kernel } from '../src/sim/kernel.js';
-import { Network } from '../src/sim/network.js';
-import type { Process } from '../src/sim/process.js';
+import { NodeClock } from '../src/sim/hosts/clock.js';
+import { inPlaceDrain, macrotask } from '../src/sim/kernel/drain.js';
+import { FaultPlan } from '../src/sim/injection/fault-plan.js';
+import { Kernel } from '../src/sim/kernel/kernel.js';
+import { Network } from '../src/sim/network/network.js';
+import type { Process } from '../src/sim/kernel/process.js';
 import { randomOf } from '../src/sim/random.js';
 import { type BenchRow, perSecond, sideBySide } from './bench.js';
 

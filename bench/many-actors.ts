@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DEFAULT_CONFIG, type KelpieConfig, kelpieConfig } from '../src/kelpie/config.js';
+import { DEFAULT_CONFIG, type KelpieConfig, kelpieConfig } from '../src/kelpie/settings/config.js';
 import { failOverNode } from '../src/kelpie/fixtures/dead-node.js';
 import { correctParts } from '../src/kelpie/parts.js';
 import type { Micros, NodeId } from '../src/core/ports.js';

@@ -2,7 +2,7 @@
  * A process with one node, which its parent can kill. Its argument is the JSON of a `NodeStart`. It sends `NodeReport`s to the parent, and the
  * parent sends it `NodeOrder`s.
  */
-import type { KelpieConfig } from '../src/kelpie/config.js';
+import type { KelpieConfig } from '../src/kelpie/settings/config.js';
 import type { NodeId } from '../src/core/ports.js';
 import type { PeerAddress } from '../src/real/tcp-transport.js';
 import { callAll, startRealNode } from './real-nodes.js';

@@ -7,7 +7,7 @@ import { faults } from '../faults/index.js';
 import { draw } from '../runner/cases/draw.js';
 import { prepareHere, runHere } from '../runner/testing/run-here.js';
 import { simulation } from '../src/node/simulation.js';
-import type { Sim, SimulationProgram } from '../src/simulation/sim.js';
+import type { Sim, SimulationProgram } from '../src/simulation-api/sim.js';
 import { type BenchRow, perSecond, processorMs, sideBySide } from './bench.js';
 import { bundleProgram, programModules } from '../runner/cases/program-bundle.js';
 import type { HostHandle } from '../src/core/hosts.js';

@@ -8,7 +8,7 @@ import { FAST_FAILOVER } from '../scenarios/builders/fast-failover.js';
 import { ATTEMPT_MICROS } from '../scenarios/builders/kelpie-system.js';
 import { NodeCluster } from '../src/fixtures/node-cluster.js';
 import { connectFromHere } from '../src/kelpie/hosting/connect.js';
-import { actorRef } from '../src/kelpie/ids.js';
+import { actorRef } from '../src/kelpie/values/ids.js';
 import { type BenchRow, median } from './bench.js';
 
 const PROGRAM = fileURLToPath(new URL('../runner/kelpie-node.js', import.meta.url));

@@ -4,8 +4,8 @@ import { draw } from '../runner/cases/draw.js';
 import type { Run } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { simulate } from '../src/sim/simulate.js';
-import type { SimulationOptions, SimulationProgram } from '../src/simulation/sim.js';
-import { simulation } from '../src/simulation/simulation.js';
+import type { SimulationOptions, SimulationProgram } from '../src/simulation-api/sim.js';
+import { simulation } from '../src/simulation-api/simulation.js';
 import { faults } from './index.js';
 
 const RARE = ['crash/rare-steps'];

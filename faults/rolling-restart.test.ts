@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { draw } from '../runner/cases/draw.js';
 import { prepareHere, runHere } from '../runner/testing/run-here.js';
-import { simulation } from '../src/simulation/simulation.js';
+import { simulation } from '../src/simulation-api/simulation.js';
 import { rollingRestart } from './crash/rolling-restart.js';
 
 test('the next server is stopped only when the one before is back, even if that shuts down slowly', async () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { draw } from '../runner/cases/draw.js';
 import { simulate } from '../src/sim/simulate.js';
-import { simulation } from '../src/simulation/simulation.js';
+import { simulation } from '../src/simulation-api/simulation.js';
 import { faults } from './index.js';
 
 /** Servers without disks, each of which tells the others something twice a second. */

@@ -8,7 +8,7 @@ import type { FaultDraw } from '../src/core/run.js';
 import type { Step } from '../src/core/steps.js';
 import { simulation } from '../src/node/simulation.js';
 import { simulate } from '../src/sim/simulate.js';
-import type { SimulationOptions, SimulationProgram } from '../src/simulation/sim.js';
+import type { SimulationOptions, SimulationProgram } from '../src/simulation-api/sim.js';
 import { faults } from './index.js';
 import { faultBefore, type StepFault } from './step-actions.js';
 

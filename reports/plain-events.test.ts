@@ -4,14 +4,14 @@ import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { draw } from '../runner/cases/draw.js';
 import { simulateCase } from '../runner/runs/simulate-case.js';
 import { SENTENCES } from '../src/kelpie/events/kelpie-events.js';
-import { SIMULATION_SENTENCES } from '../src/simulation/simulation-events.js';
+import { SIMULATION_SENTENCES } from '../src/simulation-api/simulation-events.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { plainWords } from './plain-events.js';
 
 const FILES = [
   'core/trace',
   ...['kelpie', 'agent', 'client', 'reminder', 'cluster', 'audit'].map((name) => `kelpie/events/${name}-events`),
-  'simulation/simulation-events',
+  'simulation-api/simulation-events',
 ];
 
 /** The names behind every `readonly type:` of a file, also where several share their fields. */

@@ -25,7 +25,7 @@ const COUNTERS_MAX = 40;
 /** About one page. */
 const EVENTS_MAX = 40;
 /** Frames of a stack that say nothing about the program. */
-const OF_THE_SIMULATOR = /^\s*at .*(?:\(node:|[\\/]src[\\/](?:sim|simulation)[\\/])/;
+const OF_THE_SIMULATOR = /^\s*at .*(?:\(node:|[\\/]src[\\/](?:sim|simulation-api)[\\/])/;
 /** What had not converged at the end, beside the first that the summary names. */
 const PENDING_MAX = 6;
 

@@ -4,13 +4,13 @@
  * loads the newest intact checkpoint and replays the log from there. Checkpoint files rot, are misdirected, half written, or belong to
  * another server. A loaded checkpoint must contain everything up to its sequence number.
  */
-import { CheckpointStore } from '../src/kelpie/checkpoint.js';
-import { KelpieError } from '../src/kelpie/errors.js';
-import { fromUtf8, utf8 } from '../src/kelpie/json.js';
-import { span } from '../src/kelpie/keys.js';
-import { Lane } from '../src/kelpie/lane.js';
+import { CheckpointStore } from '../src/kelpie/wal/checkpoint.js';
+import { KelpieError } from '../src/kelpie/values/errors.js';
+import { fromUtf8, utf8 } from '../src/kelpie/values/json.js';
+import { span } from '../src/kelpie/storage/keys.js';
+import { Lane } from '../src/kelpie/primitives/lane.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { readRange } from '../src/kelpie/store.js';
+import { readRange } from '../src/kelpie/storage/store.js';
 import { DatabaseError, type Platform, transact, type Transaction } from '../src/core/ports.js';
 import { allInvariantsExcept } from './builders/kelpie-system.js';
 import { checkpointGoals } from './builders/coverage-goals.js';

@@ -4,7 +4,7 @@
  * concurrently. Invocations fail after their changes, and nodes die, so that half of a change may be in memory but must never be in the
  * database.
  */
-import type { Json } from '../src/kelpie/json.js';
+import type { Json } from '../src/kelpie/values/json.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import type { Micros, Random } from '../src/core/ports.js';
 import { hasFormOf, mustFail } from './workloads/answer-checks.js';

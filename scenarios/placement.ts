@@ -3,7 +3,7 @@
  * ask nodes that are down or full, and redirect claims to each other. The actor must end up on one node, the registry must name that node,
  * and the node must count the actor.
  */
-import { PLACEMENT_STRATEGIES } from '../src/kelpie/config.js';
+import { PLACEMENT_STRATEGIES } from '../src/kelpie/settings/config.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { registryGoals, seen } from './builders/coverage-goals.js';
 import type { NotebookOperation } from './workloads/notebook-client.js';

@@ -3,7 +3,7 @@
  * once after they were lost. The new nodes must become the cluster, and the actors of the old ones must answer again.
  */
 import { Attached } from '../src/core/attached.js';
-import type { ActorType } from '../src/kelpie/actor.js';
+import type { ActorType } from '../src/kelpie/actor/actor.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import type { NodeId, Platform } from '../src/core/ports.js';

@@ -1,9 +1,9 @@
 /**
  * The node of a busy actor is killed, and about eight seconds later its next node, in the middle of a call. To the cluster this looks like a
- * call that takes its node down (`src/kelpie/trials.ts`). The call is innocent, so its client, which repeats it under its id, must get a result.
+ * call that takes its node down (`src/kelpie/actor/trials.ts`). The call is innocent, so its client, which repeats it under its id, must get a result.
  */
 import { Attached } from '../src/core/attached.js';
-import type { ActorType } from '../src/kelpie/actor.js';
+import type { ActorType } from '../src/kelpie/actor/actor.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import type { Clock, Micros, NodeId } from '../src/core/ports.js';

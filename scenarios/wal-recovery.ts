@@ -5,12 +5,12 @@
  * and cleaned up.
  */
 import type { NodeEvent } from '../src/kelpie/events/kelpie-events.js';
-import { KelpieError } from '../src/kelpie/errors.js';
-import { fromUtf8, utf8 } from '../src/kelpie/json.js';
-import { span } from '../src/kelpie/keys.js';
+import { KelpieError } from '../src/kelpie/values/errors.js';
+import { fromUtf8, utf8 } from '../src/kelpie/values/json.js';
+import { span } from '../src/kelpie/storage/keys.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { pauseMicros } from '../src/kelpie/retry.js';
-import { readRange } from '../src/kelpie/store.js';
+import { pauseMicros } from '../src/kelpie/primitives/retry.js';
+import { readRange } from '../src/kelpie/storage/store.js';
 import { Wal, type WalEntry, type WalOptions, type WalRequest } from '../src/kelpie/wal/wal.js';
 import { type Micros, type Platform, transact } from '../src/core/ports.js';
 import { allInvariantsExcept } from './builders/kelpie-system.js';

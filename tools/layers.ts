@@ -14,9 +14,10 @@ export interface Layer {
 export const CORE = 'src/core/';
 const CHECKERS = 'src/checkers/';
 const DATABASE_CLIENT = 'src/database-client/';
+const TEXT = 'src/text/';
 const WIRE = 'src/wire/';
 const SIM = 'src/sim/';
-const SIMULATION = 'src/simulation/';
+const SIMULATION = 'src/simulation-api/';
 const REAL = 'src/real/';
 const NODE = 'src/node/';
 const SERVERS = 'src/servers/';
@@ -29,7 +30,7 @@ const INVARIANTS = 'invariants/';
 const SPECS = 'specs/';
 const SCENARIOS = 'scenarios/';
 const RUNNER = 'runner/';
-const FRAMEWORK = [CHECKERS, WIRE, SIM, SIMULATION, REAL, NODE, SERVERS, RACES, FAULTS, REPORTS];
+const FRAMEWORK = [CHECKERS, TEXT, WIRE, SIM, SIMULATION, REAL, NODE, SERVERS, RACES, FAULTS, REPORTS];
 const ALL_OF_KELPIE = [KELPIE, INVARIANTS, SPECS, SCENARIOS];
 const EVERYTHING = [...FRAMEWORK, ...ALL_OF_KELPIE, RUNNER];
 
@@ -41,17 +42,19 @@ export const LAYERS: readonly Layer[] = [
   { path: CORE, imports: [], isPure: true },
   { path: CHECKERS, imports: [], isPure: true },
   { path: DATABASE_CLIENT, imports: [], isPure: true },
+  { path: TEXT, imports: [] },
   { path: WIRE, imports: [] },
   { path: SIM, imports: [DATABASE_CLIENT], isPure: true },
   { path: SIMULATION, imports: [SIM, CHECKERS], isPure: true },
-  { path: REAL, imports: [DATABASE_CLIENT] },
+  { path: REAL, imports: [DATABASE_CLIENT, TEXT] },
   { path: NODE, imports: [DATABASE_CLIENT, WIRE, SIM, SIMULATION] },
-  { path: SERVERS, imports: [WIRE, SIM, SIMULATION, 'src/real/text-file.ts', NODE] },
-  { path: FAULTS, imports: ['src/sim/random.ts'], isPure: true },
-  { path: RACES, imports: [WIRE, SIM, SIMULATION, REAL, NODE, SERVERS, FAULTS] },
+  { path: SERVERS, imports: [WIRE, SIM, SIMULATION, TEXT, NODE] },
+  { path: RACES, imports: [TEXT, WIRE, SIM, SIMULATION, REAL, NODE, SERVERS] },
   { path: KELPIE_EVENTS, imports: [], isPure: true },
   { path: KELPIE, imports: [KELPIE_EVENTS], isPure: true },
-  { path: 'src/kelpie/hosting/', imports: [KELPIE, REAL] },
+  { path: 'src/kelpie/hosting/', imports: [KELPIE, TEXT, REAL] },
+  // Above all of `src/`, which can therefore import no fault.
+  { path: FAULTS, imports: ['src/sim/random.ts'], isPure: true },
   { path: SPECS, imports: [KELPIE_EVENTS], isPure: true },
   { path: INVARIANTS, imports: [KELPIE_EVENTS, CHECKERS], isPure: true },
   { path: SCENARIOS, imports: [KELPIE, INVARIANTS, CHECKERS], types: [SIM], isPure: true },

@@ -141,6 +141,7 @@ describe('a planted violation is found:', () => {
     ['src/kelpie/node.ts', "import { startNode } from './hosting/start-node.js';"],
     ['src/kelpie/node.ts', "import { realClock } from '../real/clock.js';"],
     ['src/sim/kernel.ts', "import { loss } from '../../faults/network/loss.js';"],
+    ['src/races/trial.ts', "import { loss } from '../../faults/network/loss.js';"],
     ['src/real/tcp.ts', "import { Kernel } from '../sim/kernel.js';"],
     ['faults/network/loss.ts', "import { Kernel } from '../../src/sim/kernel.js';"],
     ['invariants/wal/durability.ts', "import { ActorNode } from '../../src/kelpie/node.js';"],
@@ -161,7 +162,7 @@ describe('a planted violation is found:', () => {
     ['src/kelpie/node.ts', "import { frame } from '../core/frame.js'; // not import { x } from '../sim/kernel.js'"],
     ['src/kelpie/node.ts', "const text = `\nimport x from '../sim/kernel.js'`;"],
     ['src/kelpie/hosting/start-node.ts', "import { realClock } from '../../real/clock.js';"],
-    ['scenarios/ledger.ts', "import { type Kernel } from '../src/sim/kernel.js';"],
+    ['scenarios/ledger.ts', "import { type Kernel } from '../src/sim/kernel/kernel.js';"],
     ['runner/entries/index.ts', "export { draw } from '../cases/draw.js';"],
     ['src/sim/kernel.test.ts', "import { loss } from '../../faults/network/loss.js';"],
   ])('but not a right one in %s: %s', (path, text) => expect(directions(planted(path, text))).toEqual(NONE));
@@ -200,7 +201,7 @@ describe('a planted violation is found:', () => {
       ...planted('src/sim/random.ts', "import { sha256 } from '@noble/hashes/sha2.js';"),
       ...planted('src/kelpie/id.ts', "import { sha256 } from '@noble/hashes/sha2.js';"),
       ...planted('src/sim/kernel.test.ts', "import { test } from 'vitest';"),
-      ...planted('src/sim/guard.ts', "import timers from 'node:timers';"),
+      ...planted('src/sim/guard/guard.ts', "import timers from 'node:timers';"),
       ...planted('src/real/files.ts', "import { open } from 'node:fs/promises';"),
     ];
     expect(packages(right)).toEqual(NONE);
@@ -323,7 +324,7 @@ describe("the linter's ban on ambient time and chance", () => {
   });
 
   test('leaves tests, the guard and the other rooms alone', () => {
-    for (const path of ['src/sim/kernel.test.ts', 'src/sim/guard.ts', 'src/real/clock.ts', 'runner/cases/seed.ts']) {
+    for (const path of ['src/sim/kernel.test.ts', 'src/sim/guard/guard.ts', 'src/real/clock.ts', 'runner/cases/seed.ts']) {
       expect(lint(path, 'export const planted = Date.now();\n')).not.toContain('no-restricted');
     }
   });

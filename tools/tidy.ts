@@ -19,7 +19,7 @@ const PURE_PACKAGES = [
   '@standard-schema/spec',
 ];
 /** These files wrap what the other pure files may not use. */
-const PURE_EXCEPTIONS = ['src/sim/drain.ts', 'src/sim/rejections.ts', 'src/sim/guard.ts', 'src/sim/guard/'];
+const PURE_EXCEPTIONS = ['src/sim/kernel/drain.ts', 'src/sim/kernel/rejections.ts', 'src/sim/guard/'];
 
 /** Tests and their fixtures. */
 const isTest = (path: string): boolean => /\.test(?:-d)?\.ts$/.test(path) || /(?:^|\/)fixtures\//.test(path);

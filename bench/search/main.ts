@@ -1,7 +1,7 @@
 /** `npm run bench:search [-- NAME...]` prints the rows of the table in docs/reports/search.md. Exit code 1: a repaired system has failed. */
 import { rareSteps } from '../../faults/crash/rare-steps.js';
 import { draw, type Fault, faults, type Simulation, simulate, simulation } from '../../runner/entries/index.js';
-import { keepStandIns } from '../../src/sim/guard.js';
+import { keepStandIns } from '../../src/sim/guard/guard.js';
 import { median, processorMs } from '../bench.js';
 import { CLASSIC } from './classic.js';
 import { CONSENSUS } from './consensus.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isRetriable, KELPIE_ERROR_CODES } from '../../src/kelpie/errors.js';
+import { isRetriable, KELPIE_ERROR_CODES } from '../../src/kelpie/values/errors.js';
 import { REFUSALS } from './refusals.js';
 
 it('knows every error code of the runtime, and whether a retry can help', () => {

@@ -10,7 +10,7 @@ import { leaseHandover } from '../../scenarios/lease-handover.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { walRecovery } from '../../scenarios/wal-recovery.js';
 import { zombieOwner } from '../../scenarios/zombie-owner.js';
-import { KelpieError, type KelpieErrorCode } from '../../src/kelpie/errors.js';
+import { KelpieError, type KelpieErrorCode } from '../../src/kelpie/values/errors.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import type { Run } from '../../src/core/run.js';
 import type { EventBody, OperationEvent } from '../../src/kelpie/events/kelpie-events.js';

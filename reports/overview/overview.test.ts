@@ -5,7 +5,7 @@ import { type EventDescriptions, meaningOf } from '../../src/core/event-descript
 import type { Invariant } from '../../src/core/invariant.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Run } from '../../src/core/run.js';
-import { simulationEvents } from '../../src/simulation/simulation-events.js';
+import { simulationEvents } from '../../src/simulation-api/simulation-events.js';
 import { checksOf } from './checks.js';
 import { HappeningsWatch, readTypesOf } from './happenings.js';
 import type { Happenings } from './overview.js';

@@ -11,7 +11,7 @@ import { whyNotOffered } from './draw.js';
 import { wrongInWorkload } from './workload-check.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
-import { ANY_POINT } from '../../src/sim/buggify-points.js';
+import { ANY_POINT } from '../../src/sim/injection/buggify-points.js';
 
 /** The scenario of the case. Throws UsageError, which names the part that is wrong, when the catalogue cannot run the case. */
 export function checkCase(run: Case, { scenarios, faults, bugs }: Pick<Catalogue, 'scenarios' | 'faults' | 'bugs'>): Scenario {

@@ -6,7 +6,7 @@ import { PROFILES, type Run, USES, VERDICTS } from '../../src/core/run.js';
 import { FORMER_INVARIANT_IDS } from '../../src/core/former-fields.js';
 import { withoutReferences } from '../../src/core/secrets/references.js';
 import { canonical, type TraceEvent } from '../../src/core/trace.js';
-import { parseJson, readText } from '../../src/real/text-file.js';
+import { parseJson, readText } from '../../src/text/text-file.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { useSavedAnswers } from '../../src/servers/lockstep/saved-answers.js';
 import { writeResult } from '../files/write-whole.js';

@@ -7,7 +7,7 @@ import { checkShape, type OptionNames, unknownOptions } from '../../src/core/opt
 import type { Scenario } from '../../src/core/scenario.js';
 import type { SpecOptions } from '../../src/core/mapping.js';
 import { ignoredIn, isOn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
-import { ignoredInSpec } from '../../src/simulation/given-specs.js';
+import { ignoredInSpec } from '../../src/simulation-api/given-specs.js';
 
 /** A spec of the project. Its paths are relative to the config file. */
 export interface ConfigSpec extends SpecOptions {

@@ -6,7 +6,7 @@ import type { Fault, FaultParams } from '../../src/core/fault.js';
 import type { Checker, Invariant, ViolationDetails } from '../../src/core/invariant.js';
 import type { GoalPredicate, RunnableScenario, Scenario, Stage } from '../../src/core/scenario.js';
 import type { ProgramEvent } from '../../src/core/ports.js';
-import type { Explorer } from '../../src/sim/explorer.js';
+import type { Explorer } from '../../src/sim/kernel/explorer.js';
 import type { TraceEvent, WorldEvent } from '../../src/core/trace.js';
 import type { Choices } from '../../src/core/former-fields.js';
 import type { SimulateOptions } from '../../src/sim/simulate-options.js';

@@ -2,7 +2,7 @@
  * The catalogue of a user's project, for threads and processes. Parts are functions, which cannot be sent to a thread, so each thread loads
  * the modules that the query of this module's address names.
  */
-import { keepStandIns } from '../../src/sim/guard.js';
+import { keepStandIns } from '../../src/sim/guard/guard.js';
 import { noteEnvironment } from '../output/secret-sources.js';
 import { type ProjectModules, partsOf } from './project-parts.js';
 

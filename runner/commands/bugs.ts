@@ -24,7 +24,7 @@ import { WatchedPool } from '../runs/watched-pool.js';
 import { type CheckRow, checkOne } from '../spec-checking/model-checkers/check-all.js';
 import { embeddedChecker } from '../spec-checking/model-checkers/embedded.js';
 import { readSpecs } from '../spec-checking/model-checkers/spec-catalogue.js';
-import { decodeText } from '../../src/real/text-file.js';
+import { decodeText } from '../../src/text/text-file.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';

@@ -1,7 +1,7 @@
 /** `init`: a first simulation, its test, a config and a CI workflow in the user's project. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { decodeText, parseJson } from '../../src/real/text-file.js';
+import { decodeText, parseJson } from '../../src/text/text-file.js';
 import { unwritten } from '../files/write-whole.js';
 import { printText } from '../output/print.js';
 import { UsageError } from '../../src/core/usage-error.js';

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import type { InferredOptionTypes } from 'yargs';
 import { jsonDocument } from '../../reports/json-document.js';
-import { failsSearch, type RacesReport } from '../../reports/races-report.js';
-import { findingText, summaryText } from '../../reports/races-text.js';
+import { failsSearch, type RacesReport } from '../../reports/races/races-report.js';
+import { findingText, summaryText } from '../../reports/races/races-text.js';
 import { withOptionalPackages } from '../../src/core/optional-package.js';
 import { EXIT } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -19,7 +19,7 @@ import { type Identity, identityOf } from '../campaigns/races/sharing/identity.j
 import type { QueuedSearch } from '../campaigns/races/sharing/queued-search.js';
 import { removeShard } from '../campaigns/races/sharing/shard-file.js';
 import { Shard, type ShardNumber } from '../campaigns/races/sharing/shard.js';
-import { checkQueueName, redisAddress } from '../campaigns/shared-storm/redis-address.js';
+import { checkQueueName, redisAddress } from '../campaigns/queue/redis-address.js';
 import { isModulePath } from '../cases/bundle.js';
 import { openProject, type Project } from '../cases/project.js';
 import { printError, printJson, printText } from '../output/print.js';

@@ -1,7 +1,7 @@
 /** `report`: what a storm had to say, again from what it stored; of shards of a storm or of `races`, what the whole has to say. */
 import type { InferredOptionTypes } from 'yargs';
 import { jsonDocument } from '../../reports/json-document.js';
-import { findingText, summaryText } from '../../reports/races-text.js';
+import { findingText, summaryText } from '../../reports/races/races-text.js';
 import { stormJson } from '../../reports/storm-json.js';
 import { whyUndecided, withCrossCheck } from '../../reports/storm-report.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';

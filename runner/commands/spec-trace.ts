@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CommandModule, InferredOptionTypes } from 'yargs';
 import { EXIT, type Violation } from '../../src/core/run.js';
-import { InvariantChecker } from '../../src/sim/invariant-checker.js';
+import { InvariantChecker } from '../../src/sim/trace/invariant-checker.js';
 import { counted, printable } from '../../reports/text.js';
 import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
 import { nearest } from '../../src/core/nearest.js';

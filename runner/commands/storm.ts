@@ -36,7 +36,7 @@ import {
 import { crossCheckerOf, tlcFlags } from './tlc-flags.js';
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
-import { projectDigests } from '../campaigns/shared-storm/code.js';
+import { projectDigests } from '../campaigns/queue/code.js';
 import type { SharedStorm } from '../campaigns/shared-storm/shared-storm.js';
 import { handIn, Shrinkers, stoppedOf } from '../campaigns/shared-storm/sharing.js';
 import { batchSize } from '../campaigns/storm/batches.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Scenario } from '../../src/core/scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { fileOfCaller } from '../../src/node/loader/entry-file.js';
-import { keepStandIns } from '../../src/sim/guard.js';
+import { keepStandIns } from '../../src/sim/guard/guard.js';
 import type { CheckOptions } from '../testing/check.js';
 import { commandOf, runnerWords } from '../testing/runner-command.js';
 

@@ -51,15 +51,15 @@ export type {
   Sim,
   SimulationOptions,
   SimulationProgram,
-} from '../../src/simulation/sim.js';
-export { OperationFailed, RequestError } from '../../src/simulation/sim.js';
+} from '../../src/simulation-api/sim.js';
+export { OperationFailed, RequestError } from '../../src/simulation-api/sim.js';
 export { check } from './check.js';
 export type { CheckOptions } from '../testing/check.js';
 export { checkRaces } from './check-races.js';
 export type { CheckRacesOptions } from '../testing/check-races.js';
 export { defineRaces, type RaceHost, type RaceRequest, type RaceResponse, type RacesDefinition } from '../../src/races/definition.js';
-export type { RaceFinding } from '../../reports/races-report.js';
-export type { RacesReport } from '../../reports/released-races-report.js';
+export type { RaceFinding } from '../../reports/races/races-report.js';
+export type { RacesReport } from '../../reports/races/released-races-report.js';
 export { type Config, defineConfig } from '../cases/config.js';
 export {
   mongodb,
@@ -81,8 +81,8 @@ export type {
   WorkloadOptions,
   WorkloadSetUp,
   WorkloadSystem,
-} from '../../src/simulation/workloads/workload-types.js';
-export type { Simulation } from '../../src/simulation/simulation.js';
+} from '../../src/simulation-api/workloads/workload-types.js';
+export type { Simulation } from '../../src/simulation-api/simulation.js';
 export type { ProgramOptions } from '../../src/core/environment.js';
 export type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 export { canonical, encodeEvent, type TraceEvent, type TraceListener, type WorldEvent } from '../../src/core/trace.js';

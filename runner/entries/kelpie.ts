@@ -17,8 +17,8 @@ export type {
   ListOptions,
   Reminder,
   ReminderOptions,
-} from '../../src/kelpie/actor.js';
-export type { ActorCalls, ActorProxy, CallableActor, ProxyCallOptions } from '../../src/kelpie/actor-proxy.js';
+} from '../../src/kelpie/actor/actor.js';
+export type { ActorCalls, ActorProxy, CallableActor, ProxyCallOptions } from '../../src/kelpie/calls/actor-proxy.js';
 export type {
   AgentCallOptions,
   AgentPage,
@@ -29,8 +29,8 @@ export type {
   MessageOutcome,
 } from '../../src/kelpie/agents/agent-service.js';
 export type { AgentChanges, AgentSpec, AgentTool } from '../../src/kelpie/agents/agent-state.js';
-export type { Calls } from '../../src/kelpie/calls.js';
-export type { ClientCallOptions } from '../../src/kelpie/client.js';
+export type { Calls } from '../../src/kelpie/calls/calls.js';
+export type { ClientCallOptions } from '../../src/kelpie/calls/client.js';
 export {
   type ActorDefinition,
   type ActorOptions,
@@ -38,11 +38,11 @@ export {
   defineActor,
   type Operation,
   operation,
-} from '../../src/kelpie/define-actor.js';
-export { type KelpieErrorCode, KelpieError } from '../../src/kelpie/errors.js';
-export { type ActorRef, actorRef } from '../../src/kelpie/ids.js';
-export type { Json } from '../../src/kelpie/json.js';
-export type { Schema } from '../../src/kelpie/schema.js';
+} from '../../src/kelpie/actor/define-actor.js';
+export { type KelpieErrorCode, KelpieError } from '../../src/kelpie/values/errors.js';
+export { type ActorRef, actorRef } from '../../src/kelpie/values/ids.js';
+export type { Json } from '../../src/kelpie/values/json.js';
+export type { Schema } from '../../src/kelpie/actor/schema.js';
 export type { Client, ConnectOptions, NodeOptions, RunningNode };
 
 /**

@@ -415,7 +415,7 @@ const namesIn = (message: unknown): string[] =>
 const OF_RACES = ['defineRaces', 'checkRaces'];
 /** Their options need a real server, and have their cases in `server.test.ts` of their directories. */
 const REAL_SERVERS = ['mysql', 'mongodb'];
-/** It hands the options of a simulation on, and its own have their cases in `src/simulation/workloads/workload.test.ts`. */
+/** It hands the options of a simulation on, and its own have their cases in `src/simulation-api/workloads/workload.test.ts`. */
 const WORKLOAD = 'workload';
 
 test('every exported function is covered here', () => {

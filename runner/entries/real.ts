@@ -1,8 +1,8 @@
 /** `kelpie-dst/real`: the ports on a real machine, so that a program which was simulated runs in production unchanged. */
 import type { DestinationStream } from 'pino';
 import { withOptionalPackages } from '../../src/core/optional-package.js';
-import { hostContext } from '../../src/simulation/host-context.js';
-import type { HostContext } from '../../src/simulation/sim.js';
+import { hostContext } from '../../src/simulation-api/host-context.js';
+import type { HostContext } from '../../src/simulation-api/sim.js';
 import { checkNodeConfig, type NodeConfig, type NodeSettings } from '../../src/real/node-config.js';
 import type { RealPlatform } from '../../src/real/platform.js';
 

@@ -4,12 +4,12 @@ import { knownOptions, type OptionNames, unknownOptions } from '../../src/core/o
 import type { Scenario } from '../../src/core/scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { simulation } from '../../src/node/simulation.js';
-import { keepStandIns } from '../../src/sim/guard.js';
-import type { SimulationProgram } from '../../src/simulation/sim.js';
+import { keepStandIns } from '../../src/sim/guard/guard.js';
+import type { SimulationProgram } from '../../src/simulation-api/sim.js';
 import { CHECK_OPTIONS, type CheckOptions, checkOf } from '../testing/check.js';
 import { vitestCommand } from '../testing/runner-command.js';
 import { withProgramsKnown } from '../testing/vitest-programs.js';
-import { lateOptions } from '../../src/simulation/settings.js';
+import { lateOptions } from '../../src/simulation-api/settings.js';
 import { keepIgnored } from '../../src/core/ignored-input.js';
 
 // Packages that a test file imports after this one cannot take a real timer out of the simulation.

@@ -7,7 +7,7 @@ import { type HistoryEvent, type Invocation, misread as misreadHistory } from '.
 import { isTransaction } from '../../src/checkers/histories/transaction-history.js';
 import { valueText } from '../../src/checkers/linearizability/value-text.js';
 import { printable } from '../../reports/text.js';
-import { parseJson } from '../../src/real/text-file.js';
+import { parseJson } from '../../src/text/text-file.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { EdnError, type EdnDocument, type EdnValue, parseEdn, parseJsonValues } from './edn.js';
 

@@ -1,7 +1,7 @@
 /** Reads the files of a history, also compressed ones and standard input. */
 import { readFile, stat } from 'node:fs/promises';
 import { constants, gunzipSync } from 'node:zlib';
-import { decodeText } from '../../src/real/text-file.js';
+import { decodeText } from '../../src/text/text-file.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { HISTORY_BYTES_MAX, type HistorySource } from './history-file.js';
 import { STANDARD_INPUT } from './standard-input.js';

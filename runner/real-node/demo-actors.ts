@@ -1,7 +1,7 @@
 /** The default actors of a node without configured ones, for a first look at a cluster. */
-import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
-import type { Json } from '../../src/kelpie/json.js';
+import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor/actor.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 
 /** Operations: `add` with a number, and `get`. The state is the sum, and the key `last` holds the last number. */
 const counter: Actor<{ sum: number }> = {

@@ -3,8 +3,8 @@
  * simulated machines. Clients add to counters while nodes are killed and the network fails.
  */
 import { type HostContext, simulation } from 'kelpie-dst';
-import { KelpieClient } from '../../src/kelpie/client.js';
-import { actorRef } from '../../src/kelpie/ids.js';
+import { KelpieClient } from '../../src/kelpie/calls/client.js';
+import { actorRef } from '../../src/kelpie/values/ids.js';
 import { openTcpTransport } from '../../src/real/tcp-transport.js';
 import { NODES, PORT, startNodes } from './simulated-nodes.js';
 

@@ -5,7 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 import { printableLines } from '../../reports/text.js';
-import { receiverOf } from '../../src/kelpie/context-errors.js';
+import { receiverOf } from '../../src/kelpie/actor/context-errors.js';
 import { nodeProgram } from '../../src/kelpie/hosting/node-program.js';
 import { type NodeProgram, serveNode } from '../../src/kelpie/hosting/serve-node.js';
 import { realPlatform } from '../entries/real.js';

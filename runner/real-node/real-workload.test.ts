@@ -26,7 +26,7 @@ import { type Compiled, compile } from '../../src/fixtures/compiled.js';
 import { NodeCluster } from '../../src/fixtures/node-cluster.js';
 import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { AgentView } from '../../src/kelpie/agents/agent-service.js';
-import { PLACEMENT_STRATEGIES } from '../../src/kelpie/config.js';
+import { PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { NodeId, Platform, ProgramEvent, TraceValue } from '../../src/core/ports.js';
 import { RealClock } from '../../src/real/clock.js';

@@ -2,7 +2,7 @@
 import type { EventDescriptions } from '../../src/core/event-descriptions.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { describer, type TraceListener } from '../../src/core/trace.js';
-import { simulationEvents } from '../../src/simulation/simulation-events.js';
+import { simulationEvents } from '../../src/simulation-api/simulation-events.js';
 
 export type Described = Pick<Scenario, 'events' | 'sentences'>;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { countStatement } from '../../src/servers/statement-count.js';
-import { plainCase } from '../../src/simulation/discovery.js';
+import { plainCase } from '../../src/simulation-api/discovery.js';
 import { simulation } from '../entries/index.js';
 import { rerunHere } from '../testing/run-here.js';
 import type { RunLimit } from './run-limit.js';

@@ -2,13 +2,13 @@
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { unguarded } from '../../src/sim/guard/gate.js';
-import { keptBeside } from '../../src/sim/event-sources.js';
+import { keptBeside } from '../../src/sim/trace/event-sources.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { EXAMPLES, SINGLE_MODULE } from '../../src/node/call-sites.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { withSourceFiles } from './source-frames.js';
 import { BUILT_IN_SOURCES } from '../cases/built-in.js';
-import { withRealPaths } from '../../src/sim/stack-paths.js';
+import { withRealPaths } from '../../src/sim/hosts/stack-paths.js';
 
 const OWN = packageRoot();
 /** Enough to include frames below those of the tool itself. */

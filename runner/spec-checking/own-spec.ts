@@ -14,7 +14,7 @@ import { isSimulating, loading } from '../../src/sim/guard/gate.js';
 import { withEmptyRunCheck } from './conformance/empty-runs.js';
 import { loadedMappings, mappingOf } from './spec-mapping.js';
 import { reportIgnored } from '../../src/core/ignored-input.js';
-import { ignoredInSpec } from '../../src/simulation/given-specs.js';
+import { ignoredInSpec } from '../../src/simulation-api/given-specs.js';
 
 /** A run as a TLA+ module, which contains the spec. TLC violates its invariant `TraceIncomplete` if the spec allows the run. */
 export interface ExportedTrace {

@@ -6,7 +6,7 @@ import type { ProgramEvent } from '../../src/core/ports.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import type { Model } from '../../src/core/tla.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { checkSpec } from '../../src/simulation/given-specs.js';
+import { checkSpec } from '../../src/simulation-api/given-specs.js';
 import { joinedModel } from './model-checkers/joined-model.js';
 import { ModelCheckError } from './model-checkers/model-check-error.js';
 import { readModel } from './model-checkers/model-file.js';

@@ -1,6 +1,6 @@
 /** The process that `check-apart.ts` starts. */
 import { once } from 'node:events';
-import { keepStandIns } from '../../src/sim/guard.js';
+import { keepStandIns } from '../../src/sim/guard/guard.js';
 import { onlyScenario, openProject } from '../cases/project.js';
 import { checkOf } from './check.js';
 import type { CheckAnswer, CheckOrder } from './check-apart.js';

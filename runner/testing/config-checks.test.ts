@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import type { Invariant } from '../../src/core/invariant.js';
 import { projectWith } from '../../src/node/loader/fixtures/projects.js';
-import { simulation } from '../../src/simulation/simulation.js';
+import { simulation } from '../../src/simulation-api/simulation.js';
 import { checkOf } from './check.js';
 
 const stock: Invariant = { id: 'stock', statement: 'nothing is oversold', kind: 'always', start: () => ({ observe: () => undefined }) };

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { faults } from '../../faults/index.js';
 import { simulation } from '../../src/node/simulation.js';
 import type { Run } from '../../src/core/run.js';
-import type { HostContext, Sim, SimulationOptions, SimulationProgram } from '../../src/simulation/sim.js';
+import type { HostContext, Sim, SimulationOptions, SimulationProgram } from '../../src/simulation-api/sim.js';
 import { checkCase } from '../cases/case-check.js';
 import { CASE_SCHEMA } from '../cases/case-file.js';
 import { draw } from '../cases/draw.js';

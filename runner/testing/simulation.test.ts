@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { draw, simulate } from '../entries/index.js';
-import type { Sim, SimulationOptions } from '../../src/simulation/sim.js';
-import { simulation } from '../../src/simulation/simulation.js';
+import type { Sim, SimulationOptions } from '../../src/simulation-api/sim.js';
+import { simulation } from '../../src/simulation-api/simulation.js';
 import { checkSeeds, seedsOf } from './check-seeds.js';
 import { failureMessage } from './failure-message.js';
 

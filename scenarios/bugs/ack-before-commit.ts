@@ -1,6 +1,6 @@
 /** Acknowledges commits of agents while they are in flight. Shared by three known bugs, one for each operation. */
 import { agentKeys, AGENTS } from '../../src/kelpie/agents/agent-state.js';
-import type { CommitPlan, CommitWrites } from '../../src/kelpie/commit.js';
+import type { CommitPlan, CommitWrites } from '../../src/kelpie/storage/commit.js';
 
 /** Whether a commit creates, updates or deletes an agent, as far as its writes show. Undefined for all other commits. */
 function agentChange({ held, state, writes, before }: CommitPlan): 'create' | 'update' | 'delete' | undefined {

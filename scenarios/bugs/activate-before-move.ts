@@ -1,9 +1,9 @@
 /** A migration starts the actor on the target before the source has stopped it and before the registry names the target. */
 import type { Migrate } from '../../src/kelpie/migration/migration-parts.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
-import { readClaim } from '../../src/kelpie/claims.js';
-import { placementRecord } from '../../src/kelpie/records.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { readClaim } from '../../src/kelpie/ownership/claims.js';
+import { placementRecord } from '../../src/kelpie/storage/records.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 import { type ClaimActor, oneByOne, single } from './one-by-one.js';
 

@@ -1,8 +1,8 @@
 /** A release does not check who holds the actor. A late one takes the actor from the node that has claimed it meanwhile. */
-import { registryKeys } from '../../src/kelpie/keys.js';
-import { leaseRecord, nodeRecord } from '../../src/kelpie/records.js';
-import type { ReleaseActors } from '../../src/kelpie/releases.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import { registryKeys } from '../../src/kelpie/storage/keys.js';
+import { leaseRecord, nodeRecord } from '../../src/kelpie/storage/records.js';
+import type { ReleaseActors } from '../../src/kelpie/ownership/releases.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 
 const releaseWithoutCheck: ReleaseActors = async (runtime, releases) => {

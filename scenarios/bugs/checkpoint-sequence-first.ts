@@ -1,7 +1,7 @@
 /**
  * A checkpoint first reserves its sequence number with an empty file and then writes its data. A crash in between leaves the empty file.
  */
-import type { CheckpointParts } from '../../src/kelpie/checkpoint.js';
+import type { CheckpointParts } from '../../src/kelpie/wal/checkpoint.js';
 import { kelpieBug } from './bug.js';
 
 const reserveNumberFirst =

@@ -1,5 +1,5 @@
 /** A checkpoint file gets its final name before its data is synced. A crash in between leaves a checkpoint with missing data. */
-import type { CheckpointParts } from '../../src/kelpie/checkpoint.js';
+import type { CheckpointParts } from '../../src/kelpie/wal/checkpoint.js';
 import { writeFully } from '../../src/core/ports.js';
 import { kelpieBug } from './bug.js';
 

@@ -2,7 +2,7 @@
  * Commits whose reads cause no conflicts, so that they overwrite concurrent changes. Shared by two known bugs. Otherwise the check of the
  * actor's version, which is part of every commit, would hide most effects of a missing fencing token.
  */
-import type { CommitWrites } from '../../src/kelpie/commit.js';
+import type { CommitWrites } from '../../src/kelpie/storage/commit.js';
 import type { Transaction } from '../../src/core/ports.js';
 
 /** The same transaction with snapshot reads from now on. */

@@ -2,10 +2,10 @@
  * A state that could not be committed is kept aside, and deactivation saves it after all: without the keys that belong to it, without the
  * fencing token, and although the caller got an error.
  */
-import type { SaveOnDeactivate } from '../../src/kelpie/activation.js';
-import { type ActorMemory, type Rollback, sealState } from '../../src/kelpie/actor-memory.js';
-import { writeSealed } from '../../src/kelpie/sealed.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import type { SaveOnDeactivate } from '../../src/kelpie/actor/activation.js';
+import { type ActorMemory, type Rollback, sealState } from '../../src/kelpie/actor/actor-memory.js';
+import { writeSealed } from '../../src/kelpie/storage/sealed.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 
 const unsaved = new WeakMap<ActorMemory, string>();

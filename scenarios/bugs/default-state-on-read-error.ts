@@ -1,6 +1,6 @@
 /** An activation that cannot read the state of its actor starts with the initial state. The next commit overwrites the real one. */
-import { KelpieError } from '../../src/kelpie/errors.js';
-import { EMPTY_HEAD } from '../../src/kelpie/records.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { EMPTY_HEAD } from '../../src/kelpie/storage/records.js';
 import { kelpieBug } from './bug.js';
 
 export const defaultStateOnReadError = kelpieBug({

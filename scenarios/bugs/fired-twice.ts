@@ -2,10 +2,10 @@
  * A reminder ends in a transaction of its own, a moment after the one with its effect. If it is found between the two, or the node dies there, it
  * fires again.
  */
-import type { CommitWrites } from '../../src/kelpie/commit.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
+import type { CommitWrites } from '../../src/kelpie/storage/commit.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { ReminderChanges } from '../../src/kelpie/reminders/invocation-reminders.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 
 /** As if the node collected ended reminders to write them together. */

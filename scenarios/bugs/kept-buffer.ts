@@ -2,10 +2,10 @@
  * The write buffer belongs to the activation, and only a commit empties it. Writes of a failed invocation stay there, and the next
  * invocation commits them with its own. Reads see only the writes of their own invocation.
  */
-import type { CommitWrites } from '../../src/kelpie/commit.js';
-import { type InvocationKv, type MakeKv, NO_WRITES, type WriteSet } from '../../src/kelpie/kv.js';
-import type { HeldClaim } from '../../src/kelpie/claims.js';
-import type { Sealed } from '../../src/kelpie/sealed.js';
+import type { CommitWrites } from '../../src/kelpie/storage/commit.js';
+import { type InvocationKv, type MakeKv, NO_WRITES, type WriteSet } from '../../src/kelpie/storage/kv.js';
+import type { HeldClaim } from '../../src/kelpie/ownership/claims.js';
+import type { Sealed } from '../../src/kelpie/storage/sealed.js';
 import { kelpieBug } from './bug.js';
 
 /** For each activation, the keys of its last invocation, unless they have been committed. */

@@ -2,9 +2,9 @@
  * Each key write is committed at once in a transaction of its own, while the state is committed at the end of the invocation. A failure in
  * between leaves keys that do not match the state.
  */
-import { type InvocationKv, type MakeKv, NO_WRITES, StoreView } from '../../src/kelpie/kv.js';
-import { writeKv } from '../../src/kelpie/commit.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import { type InvocationKv, type MakeKv, NO_WRITES, StoreView } from '../../src/kelpie/storage/kv.js';
+import { writeKv } from '../../src/kelpie/storage/commit.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 
 /** The keys of an actor, with a buffer and a transaction of its own for each operation. */

@@ -1,5 +1,5 @@
 /** A stored key that the code writes while a list is being read is missing from that list, although it exists before and after. */
-import type { MakeKv } from '../../src/kelpie/kv.js';
+import type { MakeKv } from '../../src/kelpie/storage/kv.js';
 import { kelpieBug } from './bug.js';
 
 const withoutOverwritten =

@@ -1,5 +1,5 @@
 /** The node that looks for due reminders calls only its own actors. The reminders of an actor that has moved to another node never fire. */
-import { findPlacement } from '../../src/kelpie/registry-reads.js';
+import { findPlacement } from '../../src/kelpie/ownership/registry-reads.js';
 import type { CallForReminder } from '../../src/kelpie/reminders/reminders.js';
 import { kelpieBug } from './bug.js';
 

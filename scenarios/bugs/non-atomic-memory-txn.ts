@@ -1,8 +1,8 @@
 /** A commit is applied in pieces: first the state, then one key after the other, each in a transaction of its own. */
-import type { CommitWrites } from '../../src/kelpie/commit.js';
-import { writeKv } from '../../src/kelpie/commit.js';
-import { NO_WRITES, type WriteSet } from '../../src/kelpie/kv.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import type { CommitWrites } from '../../src/kelpie/storage/commit.js';
+import { writeKv } from '../../src/kelpie/storage/commit.js';
+import { NO_WRITES, type WriteSet } from '../../src/kelpie/storage/kv.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 
 /** A write set for each single write. */

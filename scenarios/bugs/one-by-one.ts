@@ -1,6 +1,6 @@
 /** For bugs of single claims: claims that arrive together run at the same time, each in transactions of its own. */
-import type { ClaimActors, ClaimRequest, ClaimResult } from '../../src/kelpie/claims.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
+import type { ClaimActors, ClaimRequest, ClaimResult } from '../../src/kelpie/ownership/claims.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
 
 type Runtime = Parameters<ClaimActors>[0];
 export type ClaimActor = (runtime: Runtime, request: ClaimRequest) => Promise<ClaimResult>;

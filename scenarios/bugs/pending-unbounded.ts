@@ -1,6 +1,6 @@
 /** The limit of pending calls is compared with a count that is updated only when a call ends, so any number of concurrent calls pass. */
-import type { Admission } from '../../src/kelpie/intake.js';
-import type { ActorKey } from '../../src/kelpie/ids.js';
+import type { Admission } from '../../src/kelpie/calls/intake.js';
+import type { ActorKey } from '../../src/kelpie/values/ids.js';
 import { kelpieBug } from './bug.js';
 
 class LateAdmission implements Admission {

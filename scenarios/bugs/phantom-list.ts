@@ -1,5 +1,5 @@
 /** Lists and ranges are read from the database only, and miss what the invocation itself has written and deleted. */
-import { type MakeKv, StoreView } from '../../src/kelpie/kv.js';
+import { type MakeKv, StoreView } from '../../src/kelpie/storage/kv.js';
 import { kelpieBug } from './bug.js';
 
 const listFromDatabase =

@@ -2,9 +2,9 @@
  * A claim checks in one transaction whether the actor is free and takes it in another one, without a second check. Two nodes that check at
  * the same time both take it.
  */
-import { emitClaimed, type NodeCounts, readClaim, writeClaim, writeCounts } from '../../src/kelpie/claims.js';
-import { readNode } from '../../src/kelpie/registry-reads.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import { emitClaimed, type NodeCounts, readClaim, writeClaim, writeCounts } from '../../src/kelpie/ownership/claims.js';
+import { readNode } from '../../src/kelpie/ownership/registry-reads.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 import { type ClaimActor, oneByOne } from './one-by-one.js';
 

@@ -1,9 +1,9 @@
 /** A node that receives a heartbeat marks the sender as active, even if the sender has been failed over meanwhile. */
 import type { OnLateHeartbeat } from '../../src/kelpie/membership/membership-parts.js';
-import { registryKeys } from '../../src/kelpie/keys.js';
-import { nodeRecord } from '../../src/kelpie/records.js';
-import { readNode } from '../../src/kelpie/registry-reads.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import { registryKeys } from '../../src/kelpie/storage/keys.js';
+import { nodeRecord } from '../../src/kelpie/storage/records.js';
+import { readNode } from '../../src/kelpie/ownership/registry-reads.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 
 const revive: OnLateHeartbeat = async (runtime, _, { node, life }) => {

@@ -2,9 +2,9 @@
  * A node that wants an actor checks only whether the fencing token of the lease has changed, and so ignores renewals. It takes the actor
  * from a holder that renews in time.
  */
-import type { ActorKey } from '../../src/kelpie/ids.js';
-import { ObservingLeaseJudge } from '../../src/kelpie/lease-judge.js';
-import type { Lease } from '../../src/kelpie/records.js';
+import type { ActorKey } from '../../src/kelpie/values/ids.js';
+import { ObservingLeaseJudge } from '../../src/kelpie/ownership/lease-judge.js';
+import type { Lease } from '../../src/kelpie/storage/records.js';
 import type { Clock, Micros } from '../../src/core/ports.js';
 import { kelpieBug } from './bug.js';
 

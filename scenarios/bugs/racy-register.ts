@@ -2,9 +2,9 @@
  * A claim checks in a transaction of its own whether the node has room, and claims of one node do not wait for each other. Two concurrent
  * claims both take the last place.
  */
-import { emitClaimed, type NodeCounts, readClaim, writeClaim, writeCounts } from '../../src/kelpie/claims.js';
-import { readNode } from '../../src/kelpie/registry-reads.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import { emitClaimed, type NodeCounts, readClaim, writeClaim, writeCounts } from '../../src/kelpie/ownership/claims.js';
+import { readNode } from '../../src/kelpie/ownership/registry-reads.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 import { type ClaimActor, oneByOne, single } from './one-by-one.js';
 

@@ -2,7 +2,7 @@
  * `cancel` removes a reminder from the store, but neither from the index of due times nor from a copy that the node keeps in memory. The reminder
  * is found when it is due, and fires from the copy.
  */
-import type { Reminder } from '../../src/kelpie/actor.js';
+import type { Reminder } from '../../src/kelpie/actor/actor.js';
 import type { MakeReminders } from '../../src/kelpie/reminders/invocation-reminders.js';
 import { encodeDue, reminderKeys } from '../../src/kelpie/reminders/reminder-records.js';
 import type { WriteReminders } from '../../src/kelpie/reminders/reminder-writes.js';

@@ -1,5 +1,5 @@
 /** Calls with one id that are open together get the same object as their result, so a caller on the node can change what the others get. */
-import { AGAIN } from '../../src/kelpie/call.js';
+import { AGAIN } from '../../src/kelpie/calls/call.js';
 import { kelpieBug } from './bug.js';
 
 export const sharedResult = kelpieBug({

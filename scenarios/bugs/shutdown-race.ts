@@ -2,7 +2,7 @@
  * A shutdown waits until no call is open, but does not stop accepting calls. A call that arrives while the node releases its actors is
  * accepted and never answered.
  */
-import { CountingIntake, type Intake } from '../../src/kelpie/intake.js';
+import { CountingIntake, type Intake } from '../../src/kelpie/calls/intake.js';
 import { kelpieBug } from './bug.js';
 
 class NeverClosedIntake implements Intake {

@@ -2,7 +2,7 @@
  * A stop request wakes the code that waits for it and is not stored. A request that arrives before anything waits is lost, and the node
  * keeps running.
  */
-import type { StopSignal } from '../../src/kelpie/stop-signal.js';
+import type { StopSignal } from '../../src/kelpie/primitives/stop-signal.js';
 import { kelpieBug } from './bug.js';
 
 class UnstoredStopSignal implements StopSignal {

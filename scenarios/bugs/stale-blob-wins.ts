@@ -2,12 +2,12 @@
  * Deactivation saves an extra copy of the state, and activation prefers this copy. After a crash, which saves no copy, an old copy
  * overrides everything that was committed since.
  */
-import type { SaveOnDeactivate } from '../../src/kelpie/activation.js';
-import type { ActorKey } from '../../src/kelpie/ids.js';
-import { fromUtf8, utf8 } from '../../src/kelpie/json.js';
-import { type LoadActor, sealState } from '../../src/kelpie/actor-memory.js';
-import { readSealed, writeSealed } from '../../src/kelpie/sealed.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import type { SaveOnDeactivate } from '../../src/kelpie/actor/activation.js';
+import type { ActorKey } from '../../src/kelpie/values/ids.js';
+import { fromUtf8, utf8 } from '../../src/kelpie/values/json.js';
+import { type LoadActor, sealState } from '../../src/kelpie/actor/actor-memory.js';
+import { readSealed, writeSealed } from '../../src/kelpie/storage/sealed.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import type { Bytes } from '../../src/core/ports.js';
 import { kelpieBug } from './bug.js';
 

@@ -1,11 +1,11 @@
 /**
  * A node that restarts keeps its old registry record, and nothing cleans up. The actors of the crashed process stay registered and counted.
  */
-import { registryKeys } from '../../src/kelpie/keys.js';
-import { nodeRecord } from '../../src/kelpie/records.js';
-import type { RegisterNode } from '../../src/kelpie/node-registration.js';
-import { readNode } from '../../src/kelpie/registry-reads.js';
-import { inTransaction } from '../../src/kelpie/store.js';
+import { registryKeys } from '../../src/kelpie/storage/keys.js';
+import { nodeRecord } from '../../src/kelpie/storage/records.js';
+import type { RegisterNode } from '../../src/kelpie/ownership/node-registration.js';
+import { readNode } from '../../src/kelpie/ownership/registry-reads.js';
+import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 
 const registerWithOldRecord: RegisterNode = async (runtime, boot) => {

@@ -1,5 +1,5 @@
 /** A commit saves the state but not the keys that the invocation has written. */
-import { NO_WRITES } from '../../src/kelpie/kv.js';
+import { NO_WRITES } from '../../src/kelpie/storage/kv.js';
 import { kelpieBug } from './bug.js';
 
 export const stateOnlyCommit = kelpieBug({

@@ -1,5 +1,5 @@
 /** A commit without an answer is reported as failed, and the memory is rolled back, although the commit may have taken effect. */
-import { KelpieError } from '../../src/kelpie/errors.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { kelpieBug } from './bug.js';
 
 export const unknownCommitAsFailure = kelpieBug({

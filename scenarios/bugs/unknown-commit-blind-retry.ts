@@ -2,8 +2,8 @@
  * A commit without an answer is assumed to be lost, and the invocation runs again at once without checking whether the commit took effect.
  * A change may be applied twice.
  */
-import type { OutcomeLog, ResolveCommit } from '../../src/kelpie/commit.js';
-import type { RequestId } from '../../src/kelpie/ids.js';
+import type { OutcomeLog, ResolveCommit } from '../../src/kelpie/storage/commit.js';
+import type { RequestId } from '../../src/kelpie/values/ids.js';
 import type { Runtime } from '../../src/kelpie/runtime.js';
 import { kelpieBug } from './bug.js';
 

@@ -1,9 +1,9 @@
 /** Keys of the memory of agents do not contain the agent's id, so that all agents write the same blocks and passages. */
 import { AGENTS } from '../../src/kelpie/agents/agent-state.js';
-import { type CommitWrites, writeKv } from '../../src/kelpie/commit.js';
-import { actorRef } from '../../src/kelpie/ids.js';
-import { ActorKeys } from '../../src/kelpie/keys.js';
-import type { MakeKv, WriteSet } from '../../src/kelpie/kv.js';
+import { type CommitWrites, writeKv } from '../../src/kelpie/storage/commit.js';
+import { actorRef } from '../../src/kelpie/values/ids.js';
+import { ActorKeys } from '../../src/kelpie/storage/keys.js';
+import type { MakeKv, WriteSet } from '../../src/kelpie/storage/kv.js';
 import { kelpieBug } from './bug.js';
 
 const shared = new ActorKeys(actorRef(AGENTS, 'memory').key);

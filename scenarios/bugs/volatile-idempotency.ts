@@ -3,7 +3,7 @@
  * again.
  */
 import type { IdempotencyLog, KeyRecord } from '../../src/kelpie/agents/idempotency.js';
-import type { ActorKv } from '../../src/kelpie/actor.js';
+import type { ActorKv } from '../../src/kelpie/actor/actor.js';
 import { kelpieBug } from './bug.js';
 
 class VolatileIdempotencyLog implements IdempotencyLog {

@@ -1,6 +1,6 @@
 /** Leases are measured by wall clocks, and a node that wants the actor trusts the expiry time that the holder has written. */
-import { type LeaseTerm, ObservingLeaseJudge } from '../../src/kelpie/lease-judge.js';
-import type { Lease } from '../../src/kelpie/records.js';
+import { type LeaseTerm, ObservingLeaseJudge } from '../../src/kelpie/ownership/lease-judge.js';
+import type { Lease } from '../../src/kelpie/storage/records.js';
 import type { Clock, Micros } from '../../src/core/ports.js';
 import { kelpieBug } from './bug.js';
 

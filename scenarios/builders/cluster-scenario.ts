@@ -1,9 +1,9 @@
 /** What the scenarios of a whole cluster share: its settings, what its nodes run, and its users. */
 import { invariants } from '../../invariants/index.js';
-import { auditDatabase } from '../../src/kelpie/audit.js';
+import { auditDatabase } from '../../src/kelpie/storage/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
-import type { KelpieClient } from '../../src/kelpie/client.js';
-import { PLACEMENT_STRATEGIES } from '../../src/kelpie/config.js';
+import type { KelpieClient } from '../../src/kelpie/calls/client.js';
+import { PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';

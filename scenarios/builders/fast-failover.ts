@@ -1,5 +1,5 @@
 /** The settings that docs/reference/kelpie-runtime.md recommends for a failover within ten seconds. */
-import { DEFAULT_CONFIG, type KelpieConfig } from '../../src/kelpie/config.js';
+import { DEFAULT_CONFIG, type KelpieConfig } from '../../src/kelpie/settings/config.js';
 import { SECOND } from '../../src/core/time.js';
 import type { KelpieKnobs } from './kelpie-system.js';
 

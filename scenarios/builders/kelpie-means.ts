@@ -1,6 +1,6 @@
 /** What the scenarios of Kelpie should try together. `storm` names what they have not. */
 import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
-import { DEFAULT_CONFIG } from '../../src/kelpie/config.js';
+import { DEFAULT_CONFIG } from '../../src/kelpie/settings/config.js';
 import { ACTOR_API } from '../workloads/actor-api.js';
 import type { Means } from '../../src/core/scenario.js';
 

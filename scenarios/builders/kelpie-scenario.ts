@@ -3,9 +3,9 @@
  * which invariants must hold. Nodes, faults and settings are the same for all.
  */
 import type { Invariant } from '../../src/core/invariant.js';
-import { auditDatabase } from '../../src/kelpie/audit.js';
+import { auditDatabase } from '../../src/kelpie/storage/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
-import type { ClientOptions } from '../../src/kelpie/client.js';
+import type { ClientOptions } from '../../src/kelpie/calls/client.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import type { Micros, NodeId, Platform, Random } from '../../src/core/ports.js';
 import type { Operation, Workload } from '../../src/core/run.js';

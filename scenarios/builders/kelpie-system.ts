@@ -5,10 +5,10 @@
 import { onCalendar } from '../days/skipping-reminder-clock.js';
 import type { Invariant } from '../../src/core/invariant.js';
 import { invariants } from '../../invariants/index.js';
-import type { ActorType } from '../../src/kelpie/actor.js';
+import type { ActorType } from '../../src/kelpie/actor/actor.js';
 import type { AgentOptions } from '../../src/kelpie/agents/agent-options.js';
-import { type ClientOptions, KelpieClient } from '../../src/kelpie/client.js';
-import { type KelpieConfig, PLACEMENT_STRATEGIES } from '../../src/kelpie/config.js';
+import { type ClientOptions, KelpieClient } from '../../src/kelpie/calls/client.js';
+import { type KelpieConfig, PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
 import { KelpieNode } from '../../src/kelpie/node.js';
 import type { NodeService } from '../../src/kelpie/node-service.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';

@@ -1,9 +1,9 @@
 /** Wraps parts of the runtime, so that invariants see steps for which production has no event. The parts behave as before. */
-import { KelpieError } from '../../src/kelpie/errors.js';
-import { type RenewalResult, servesFor } from '../../src/kelpie/lease-renewal.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { type RenewalResult, servesFor } from '../../src/kelpie/ownership/lease-renewal.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { Runtime } from '../../src/kelpie/runtime.js';
-import type { TermStamps } from '../../src/kelpie/term-stamps.js';
+import type { TermStamps } from '../../src/kelpie/ownership/term-stamps.js';
 
 /** The same runtime, which also notes whether a term was stamped. */
 function notingStamps<Parts>(runtime: Runtime<Parts>): { readonly runtime: Runtime<Parts>; stamped: boolean } {

@@ -3,12 +3,12 @@
  * disks, and clients put and read. A server acknowledges a put when it is durable, and every later read must show it, whatever crashed in
  * between.
  */
-import { Deadlines } from '../../src/kelpie/deadlines.js';
-import { isKelpieErrorCode, isRetriable, KelpieError } from '../../src/kelpie/errors.js';
-import type { Json } from '../../src/kelpie/json.js';
+import { Deadlines } from '../../src/kelpie/primitives/deadlines.js';
+import { isKelpieErrorCode, isRetriable, KelpieError } from '../../src/kelpie/values/errors.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
-import { pauseMicros } from '../../src/kelpie/retry.js';
-import { Rpc } from '../../src/kelpie/rpc.js';
+import { pauseMicros } from '../../src/kelpie/primitives/retry.js';
+import { Rpc } from '../../src/kelpie/calls/rpc.js';
 import { Emitter } from '../../src/kelpie/emitter.js';
 import type { Micros, NodeId, Platform, Random } from '../../src/core/ports.js';
 import { describeEvent, type EventDescription } from '../../src/core/event-descriptions.js';

@@ -6,11 +6,11 @@
 import type { Sequences } from '../../invariants/actor-state/state-consistency.js';
 import { hasFormOf, isExactly } from '../workloads/answer-checks.js';
 import { History, type Outcome } from '../workloads/history.js';
-import type { ActorType } from '../../src/kelpie/actor.js';
-import { KelpieClient } from '../../src/kelpie/client.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
-import { type ActorRef, actorRef } from '../../src/kelpie/ids.js';
-import type { Json } from '../../src/kelpie/json.js';
+import type { ActorType } from '../../src/kelpie/actor/actor.js';
+import { KelpieClient } from '../../src/kelpie/calls/client.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { type ActorRef, actorRef } from '../../src/kelpie/values/ids.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 import type { Micros, NodeId, Platform } from '../../src/core/ports.js';
 import { Orders } from './orders.js';
 import { SECOND } from '../../src/core/time.js';

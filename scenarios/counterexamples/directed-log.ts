@@ -4,10 +4,10 @@
  */
 import { hasFormOf, isExactly } from '../workloads/answer-checks.js';
 import { History, type Outcome } from '../workloads/history.js';
-import { Deadlines } from '../../src/kelpie/deadlines.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
-import { fromUtf8, type Json, utf8 } from '../../src/kelpie/json.js';
-import { Rpc } from '../../src/kelpie/rpc.js';
+import { Deadlines } from '../../src/kelpie/primitives/deadlines.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { fromUtf8, type Json, utf8 } from '../../src/kelpie/values/json.js';
+import { Rpc } from '../../src/kelpie/calls/rpc.js';
 import { Emitter } from '../../src/kelpie/emitter.js';
 import { Wal, type WalEntry, type WalParts } from '../../src/kelpie/wal/wal.js';
 import { type Database, type Micros, type NodeId, type Platform, transact } from '../../src/core/ports.js';

@@ -5,7 +5,7 @@ import { draw } from '../../runner/cases/draw.js';
 import { type ActorSimulationOptions, kelpieSimulation } from '../../runner/entries/kelpie-simulation.js';
 import { runHere } from '../../runner/testing/run-here.js';
 import type { Run } from '../../src/core/run.js';
-import { defineActor } from '../../src/kelpie/define-actor.js';
+import { defineActor } from '../../src/kelpie/actor/define-actor.js';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;

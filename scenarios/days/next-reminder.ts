@@ -2,10 +2,10 @@
 import type { Calendar } from '../../src/core/calendar.js';
 import { type Bytes, DatabaseError, type Micros, type Platform } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
-import { fromUtf8 } from '../../src/kelpie/json.js';
-import { nextKey } from '../../src/kelpie/keys.js';
+import { fromUtf8 } from '../../src/kelpie/values/json.js';
+import { nextKey } from '../../src/kelpie/storage/keys.js';
 import { clockRecord, reminderKeys } from '../../src/kelpie/reminders/reminder-records.js';
-import { readRange } from '../../src/kelpie/store.js';
+import { readRange } from '../../src/kelpie/storage/store.js';
 
 /** A reminder that stays due for longer is lost, which `reminders-are-not-lost` reports. It no longer holds up the calendar. */
 const PATIENCE_MICROS: Micros = 70 * SECOND;

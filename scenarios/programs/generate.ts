@@ -6,7 +6,13 @@ import { isRetriable } from '../../invariants/programs/model.js';
 import { type Call, HOOKS, type Program, type Step, type Value } from '../../invariants/programs/program.js';
 import type { Micros, Random } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
-import { CHUNK_BYTES, KV_KEY_BYTES_MAX, MESSAGE_BYTES_MAX, REMINDER_MICROS_MAX, STATE_BYTES_MAX } from '../../src/kelpie/limits.js';
+import {
+  CHUNK_BYTES,
+  KV_KEY_BYTES_MAX,
+  MESSAGE_BYTES_MAX,
+  REMINDER_MICROS_MAX,
+  STATE_BYTES_MAX,
+} from '../../src/kelpie/settings/limits.js';
 import { drawBurstMoments, numbered, pickHot } from '../workloads/draw-operations.js';
 import type { CallOperation, ProgramOperation } from './operations.js';
 import { FAR_REMINDER } from './program-client.js';

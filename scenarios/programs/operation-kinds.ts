@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { HOOKS, type Program, type Step } from '../../invariants/programs/program.js';
 import type { Operation } from '../../src/core/run.js';
 import type { OperationKind } from '../../src/core/scenario.js';
-import { STATE_BYTES_MAX } from '../../src/kelpie/limits.js';
+import { STATE_BYTES_MAX } from '../../src/kelpie/settings/limits.js';
 import { operationCode } from './code.js';
 import { PROGRAM_KINDS, type ProgramOperation } from './operations.js';
 

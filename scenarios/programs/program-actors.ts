@@ -4,11 +4,11 @@ import { ACTOR_TYPES, type ActorTypeName, type Program, REMINDER_FAILURES_MAX } 
 import { shown } from '../../invariants/programs/values.js';
 import type { Hosts } from '../../src/core/hosts.js';
 import type { Micros, Platform } from '../../src/core/ports.js';
-import type { Actor, ActorType, Reminder } from '../../src/kelpie/actor.js';
-import { defineActor, operation } from '../../src/kelpie/define-actor.js';
-import type { ActorRef } from '../../src/kelpie/ids.js';
+import type { Actor, ActorType, Reminder } from '../../src/kelpie/actor/actor.js';
+import { defineActor, operation } from '../../src/kelpie/actor/define-actor.js';
+import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import type { NodeService } from '../../src/kelpie/node-service.js';
-import type { Schema } from '../../src/kelpie/schema.js';
+import type { Schema } from '../../src/kelpie/actor/schema.js';
 import { type Instance, listedReminder, type ProgramContext, ProgramRun } from './interpreter.js';
 import { outsideWorldOf } from './outside-world.js';
 import { report } from './send.js';

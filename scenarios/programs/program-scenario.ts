@@ -3,7 +3,7 @@ import type { Micros } from '../../src/core/ports.js';
 import type { Operation, Workload } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import { PLACEMENT_STRATEGIES } from '../../src/kelpie/config.js';
+import { PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';

@@ -5,10 +5,10 @@ import type { ProgramEventBody } from '../../invariants/programs/program-events.
 import { asJson, shown, thrown } from '../../invariants/programs/values.js';
 import type { Tracer } from '../../src/core/ports.js';
 import { isObject } from '../../src/core/values.js';
-import type { Calls } from '../../src/kelpie/calls.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
-import { parseActorKey } from '../../src/kelpie/ids.js';
-import type { Json } from '../../src/kelpie/json.js';
+import type { Calls } from '../../src/kelpie/calls/calls.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { parseActorKey } from '../../src/kelpie/values/ids.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 
 export type Api = Pick<Calls, 'actor' | 'call'>;
 

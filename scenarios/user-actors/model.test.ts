@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Checker } from '../../src/core/invariant.js';
-import { defineActor } from '../../src/kelpie/define-actor.js';
+import { defineActor } from '../../src/kelpie/actor/define-actor.js';
 import type { ProgramEvent } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { actorModel } from './model.js';

@@ -6,10 +6,10 @@ import { type Checker, type Invariant, type ViolationDetails, violationAt } from
 import { historyEvidence } from '../../src/checkers/histories/history-evidence.js';
 import { checkLinearizability } from '../../src/checkers/linearizability/checker.js';
 import type { HistoryOperation, SequentialModel } from '../../src/checkers/linearizability/sequential-model.js';
-import type { CallableActor } from '../../src/kelpie/actor-proxy.js';
-import { isRetriable, KELPIE_ERROR_CODES } from '../../src/kelpie/errors.js';
+import type { CallableActor } from '../../src/kelpie/calls/actor-proxy.js';
+import { isRetriable, KELPIE_ERROR_CODES } from '../../src/kelpie/values/errors.js';
 import type { Caveat } from '../../src/core/run.js';
-import type { Json } from '../../src/kelpie/json.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceValue } from '../../src/core/ports.js';
 import { canonical, type TraceEvent, type WorldEvent } from '../../src/core/trace.js';

@@ -1,11 +1,11 @@
 /** The contract of an actor simulation: what a user says, and what the functions of clients are handed. */
 import type { Invariant } from '../../src/core/invariant.js';
 import type { CoverageGoal } from '../../src/core/scenario.js';
-import type { ActorType } from '../../src/kelpie/actor.js';
-import type { Calls } from '../../src/kelpie/calls.js';
+import type { ActorType } from '../../src/kelpie/actor/actor.js';
+import type { Calls } from '../../src/kelpie/calls/calls.js';
 import type { Random } from '../../src/core/ports.js';
 import type { Profile } from '../../src/core/run.js';
-import type { HostContext } from '../../src/simulation/sim.js';
+import type { HostContext } from '../../src/simulation-api/sim.js';
 import type { ActorModel } from './model.js';
 
 /** What an operation of a client works with. */

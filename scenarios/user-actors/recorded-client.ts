@@ -1,7 +1,7 @@
 /** A client of the simulated cluster that records its calls as a history, by which invariants and models judge them. */
 import type { AgentCaller } from '../../src/kelpie/agents/agent-service.js';
-import type { CallResult, KelpieClient } from '../../src/kelpie/client.js';
-import { KELPIE_ERROR_CODES, isRetriable, KelpieError, type KelpieErrorCode } from '../../src/kelpie/errors.js';
+import type { CallResult, KelpieClient } from '../../src/kelpie/calls/client.js';
+import { KELPIE_ERROR_CODES, isRetriable, KelpieError, type KelpieErrorCode } from '../../src/kelpie/values/errors.js';
 import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros, Platform } from '../../src/core/ports.js';
 import { asJson, type CallArguments } from './call-events.js';

@@ -6,8 +6,8 @@ import { faults } from '../../faults/index.js';
 import { plainLog } from '../../reports/plain-log.js';
 import { draw } from '../../runner/cases/draw.js';
 import { runHere } from '../../runner/testing/run-here.js';
-import { defineActor } from '../../src/kelpie/define-actor.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
+import { defineActor } from '../../src/kelpie/actor/define-actor.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { type ActorSimulation, type ActorSimulationOptions, actorModel, kelpieSimulation } from '../../runner/entries/kelpie-simulation.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
 

@@ -5,8 +5,8 @@
 import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
 import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { Caveat } from '../../src/core/run.js';
-import { isRetriable, type KelpieErrorData } from '../../src/kelpie/errors.js';
-import type { ActorRef } from '../../src/kelpie/ids.js';
+import { isRetriable, type KelpieErrorData } from '../../src/kelpie/values/errors.js';
+import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import type { CallForReminder } from '../../src/kelpie/reminders/reminders.js';
 
 export type ReportUnseen = (actor: ActorRef, code: keyof typeof EFFECTS, error: KelpieErrorData) => void;

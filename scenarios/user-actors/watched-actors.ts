@@ -1,13 +1,13 @@
 /**
  * Actors whose code emits what it does, so that a report can show the lines of a user that led to a failure.
  */
-import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
-import { type ActorRef, completeRef } from '../../src/kelpie/ids.js';
-import type { Json } from '../../src/kelpie/json.js';
+import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor/actor.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { type ActorRef, completeRef } from '../../src/kelpie/values/ids.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 import type { Tracer } from '../../src/core/ports.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { keepBeside } from '../../src/simulation/simulation-events.js';
+import { keepBeside } from '../../src/simulation-api/simulation-events.js';
 import { asJson, type CodeEvent } from './call-events.js';
 import type { ReportUnseen } from './unseen-errors.js';
 

@@ -1,7 +1,7 @@
 /** What a simulation puts around the actors and the client of a user. */
 import { expect, test, vi } from 'vitest';
-import { defineActor } from '../../src/kelpie/define-actor.js';
-import { actorRef } from '../../src/kelpie/ids.js';
+import { defineActor } from '../../src/kelpie/actor/define-actor.js';
+import { actorRef } from '../../src/kelpie/values/ids.js';
 import { recordedClient } from './recorded-client.js';
 import { watchedActors } from './watched-actors.js';
 

@@ -11,7 +11,7 @@ import type {
   CallOptions,
   ListOptions,
   ReminderOptions,
-} from '../../src/kelpie/actor.js';
+} from '../../src/kelpie/actor/actor.js';
 import type { Tracer } from '../../src/core/ports.js';
 
 const membersOf = <T>(prefix: string, members: Record<keyof T, 1>): string[] => Object.keys(members).map((name) => `${prefix}.${name}`);

@@ -3,7 +3,7 @@
  * changes are there. Others are created and deleted during the run.
  */
 import { type AgentResult, AgentService, type AgentView, type MessageOutcome } from '../../src/kelpie/agents/agent-service.js';
-import type { KelpieClient } from '../../src/kelpie/client.js';
+import type { KelpieClient } from '../../src/kelpie/calls/client.js';
 import type { Clock, Micros, TraceValue } from '../../src/core/ports.js';
 import type { Operation } from '../../src/core/run.js';
 import { agentSpec, blockOf, endOf, PAGE, stampOf, viewOf } from './agent-answers.js';

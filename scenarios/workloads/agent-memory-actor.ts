@@ -4,11 +4,11 @@
  * clock once, so that model and memory agree on which entries have expired.
  */
 import type { Sequences } from '../../invariants/actor-state/state-consistency.js';
-import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor.js';
-import { KelpieError, type KelpieErrorCode } from '../../src/kelpie/errors.js';
-import { type ActorRef, actorRef } from '../../src/kelpie/ids.js';
-import type { Json } from '../../src/kelpie/json.js';
-import { CORE_BLOCK_BYTES_MAX, CORE_BYTES_MAX, WORKING_BYTES_MAX } from '../../src/kelpie/limits.js';
+import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor/actor.js';
+import { KelpieError, type KelpieErrorCode } from '../../src/kelpie/values/errors.js';
+import { type ActorRef, actorRef } from '../../src/kelpie/values/ids.js';
+import type { Json } from '../../src/kelpie/values/json.js';
+import { CORE_BLOCK_BYTES_MAX, CORE_BYTES_MAX, WORKING_BYTES_MAX } from '../../src/kelpie/settings/limits.js';
 import { AgentMemory } from '../../src/kelpie/memory-tiers/agent-memory.js';
 import type { MemoryParts } from '../../src/kelpie/memory-tiers/memory-parts.js';
 import type { Micros } from '../../src/core/ports.js';

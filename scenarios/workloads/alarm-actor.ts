@@ -3,10 +3,10 @@
  * So a due time that takes effect twice shows in the two counts.
  */
 import type { Sequences } from '../../invariants/actor-state/state-consistency.js';
-import type { Actor, ActorContext, ActorType, Reminder } from '../../src/kelpie/actor.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
-import { type ActorRef, actorRef } from '../../src/kelpie/ids.js';
-import type { Json } from '../../src/kelpie/json.js';
+import type { Actor, ActorContext, ActorType, Reminder } from '../../src/kelpie/actor/actor.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { type ActorRef, actorRef } from '../../src/kelpie/values/ids.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 import type { Micros } from '../../src/core/ports.js';
 
 /** A reminder that rings `times` times, and fails `failures` times before each ring. */

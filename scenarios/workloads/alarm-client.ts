@@ -1,5 +1,5 @@
 /** A client of alarms (`alarm-actor.ts`): sets, replaces and cancels reminders, and waits until all have fired. */
-import type { Json } from '../../src/kelpie/json.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 import type { Micros, Random } from '../../src/core/ports.js';
 import { type AlarmSetting, type AlarmView, alarm } from './alarm-actor.js';
 import { type BaseOperation, numbered, type OperationSlot, pickHot } from './draw-operations.js';

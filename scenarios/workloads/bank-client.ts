@@ -1,6 +1,6 @@
 /** A customer of the bank (`bank.ts`): performs operations through a Kelpie client and records them in its history. */
-import type { ClientCallOptions, KelpieClient } from '../../src/kelpie/client.js';
-import type { Json } from '../../src/kelpie/json.js';
+import type { ClientCallOptions, KelpieClient } from '../../src/kelpie/calls/client.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { Operation } from '../../src/core/run.js';
 import { courier, ledger, type LedgerAudit, type Move } from './bank.js';

@@ -6,10 +6,10 @@
 import type { Transfer } from '../../invariants/bookkeeping/transfer.js';
 import type { Audit } from '../../invariants/responses/conservation.js';
 import type { Sequences } from '../../invariants/actor-state/state-consistency.js';
-import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
-import { type ActorRef, actorRef } from '../../src/kelpie/ids.js';
-import type { Json } from '../../src/kelpie/json.js';
+import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor/actor.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { type ActorRef, actorRef } from '../../src/kelpie/values/ids.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 
 /** Money from one account to another of the same ledger. */
 export type Move = { readonly op: string; readonly from: string; readonly to: string; readonly amount: number };

@@ -3,7 +3,7 @@
  * `state-consistency` reports a violation when they differ.
  */
 import type { Sequences } from '../../invariants/actor-state/state-consistency.js';
-import type { Json } from '../../src/kelpie/json.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 
 export class MatchCounter {
   #comparisons = 0;

@@ -4,10 +4,10 @@
  * writes in `onActivate` and `onDeactivate`.
  */
 import type { Sequences } from '../../invariants/actor-state/state-consistency.js';
-import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor.js';
-import { KelpieError } from '../../src/kelpie/errors.js';
-import { type ActorRef, actorRef } from '../../src/kelpie/ids.js';
-import type { Json } from '../../src/kelpie/json.js';
+import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor/actor.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { type ActorRef, actorRef } from '../../src/kelpie/values/ids.js';
+import type { Json } from '../../src/kelpie/values/json.js';
 import type { Clock, Micros } from '../../src/core/ports.js';
 
 /** A note is the name of the operation that appends it. `reads` is the number of keys that the notebook reads before, to take time. */

@@ -1,8 +1,8 @@
 /** A client of notebooks (`notebook-actors.ts`): appends notes, reads them, and migrates notebooks. */
-import type { KelpieErrorCode } from '../../src/kelpie/errors.js';
-import type { ActorRef } from '../../src/kelpie/ids.js';
-import type { Json } from '../../src/kelpie/json.js';
-import { CALL_DEPTH_MAX } from '../../src/kelpie/limits.js';
+import type { KelpieErrorCode } from '../../src/kelpie/values/errors.js';
+import type { ActorRef } from '../../src/kelpie/values/ids.js';
+import type { Json } from '../../src/kelpie/values/json.js';
+import { CALL_DEPTH_MAX } from '../../src/kelpie/settings/limits.js';
 import type { Micros, Random } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import { hasFormOf, isExactly, mustFail } from './answer-checks.js';

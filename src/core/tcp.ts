@@ -1,4 +1,4 @@
-/** TCP as a simulated process sees it. `src/sim/tcp/` implements it, and the sockets of Node are built on it. */
+/** TCP as a simulated process sees it. `src/sim/network/tcp/` implements it, and the sockets of Node are built on it. */
 import type { Micros, NodeId } from './ports.js';
 
 /** Why a connection failed. `timeout`: the peer did not respond for long, which it may never notice. */

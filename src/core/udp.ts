@@ -1,4 +1,4 @@
-/** UDP as a simulated process sees it. `src/sim/udp.ts` implements it, and Node's `dgram` is built on it. */
+/** UDP as a simulated process sees it. `src/sim/network/udp.ts` implements it, and Node's `dgram` is built on it. */
 import type { NodeId } from './ports.js';
 
 export interface UdpAddress {

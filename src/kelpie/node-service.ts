@@ -1,7 +1,7 @@
 /** The contract of services: subsystems that run on a node beside its actors, such as membership, migration and agents. */
-import type { Dispatcher } from './dispatcher.js';
-import type { NodeList } from './node-list.js';
-import type { Rpc } from './rpc.js';
+import type { Dispatcher } from './calls/dispatcher.js';
+import type { NodeList } from './ownership/node-list.js';
+import type { Rpc } from './calls/rpc.js';
 import type { Runtime } from './runtime.js';
 
 /** `Parts` are the replaceable parts that the service uses. The node calls the methods in the order in which they stand here. */

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { DatabaseError, transact } from '../core/ports.js';
-import type { CallResult } from './client.js';
-import { commitWrites } from './commit.js';
-import { KelpieError } from './errors.js';
+import type { CallResult } from './calls/client.js';
+import { commitWrites } from './storage/commit.js';
+import { KelpieError } from './values/errors.js';
 import { lab, type LabContext, labActor, eventsOf } from './fixtures/lab.js';
-import { utf8 } from './json.js';
-import { ActorKeys } from './keys.js';
+import { utf8 } from './values/json.js';
+import { ActorKeys } from './storage/keys.js';
 
 const ok = (result: unknown): unknown => ({ kind: 'ok', result });
 const codeOf = (result: CallResult): string => (result.kind === 'ok' ? 'ok' : `${result.kind} ${result.error.code}`);

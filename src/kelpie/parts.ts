@@ -3,34 +3,34 @@
  * `correctParts` with one or two parts replaced. Nothing but the parts and the configuration changes how a node behaves.
  */
 import type { Clock } from '../core/ports.js';
-import { releaseFailed, saveOnDeactivate } from './activation.js';
-import { loadActor, rollback } from './actor-memory.js';
+import { releaseFailed, saveOnDeactivate } from './actor/activation.js';
+import { loadActor, rollback } from './actor/actor-memory.js';
 import { indexAgents } from './agents/agent-index.js';
 import { type AgentParts, agentParts } from './agents/agent-parts.js';
-import { shareDelivery } from './call.js';
-import { claimActors } from './claims.js';
-import { commitWrites, outcomeLog, readFence, resolveCommit } from './commit.js';
-import type { KelpieConfig } from './config.js';
-import type { DispatcherParts } from './dispatcher.js';
-import { type SweepEarlierIncarnations, sweepEarlierIncarnations } from './earlier-incarnations.js';
-import { type Admission, CountingAdmission, CountingIntake, type Intake } from './intake.js';
-import { makeBufferedKv } from './kv.js';
-import { Lane, type TaskLane } from './lane.js';
-import { monotonicLeaseTerm, ObservingLeaseJudge } from './lease-judge.js';
-import { type RenewalParts, renewLeases } from './lease-renewal.js';
+import { shareDelivery } from './calls/call.js';
+import { claimActors } from './ownership/claims.js';
+import { commitWrites, outcomeLog, readFence, resolveCommit } from './storage/commit.js';
+import type { KelpieConfig } from './settings/config.js';
+import type { DispatcherParts } from './calls/dispatcher.js';
+import { type SweepEarlierIncarnations, sweepEarlierIncarnations } from './ownership/earlier-incarnations.js';
+import { type Admission, CountingAdmission, CountingIntake, type Intake } from './calls/intake.js';
+import { makeBufferedKv } from './storage/kv.js';
+import { Lane, type TaskLane } from './primitives/lane.js';
+import { monotonicLeaseTerm, ObservingLeaseJudge } from './ownership/lease-judge.js';
+import { type RenewalParts, renewLeases } from './ownership/lease-renewal.js';
 import { type MembershipParts, membershipParts } from './membership/membership-parts.js';
 import { type MigrationParts, migrationParts } from './migration/migration-parts.js';
-import { type RegisterNode, registerNode } from './node-registration.js';
-import { type PlacementParts, placementStrategies } from './placement.js';
-import { releaseActors, type ReleaseParts } from './releases.js';
+import { type RegisterNode, registerNode } from './ownership/node-registration.js';
+import { type PlacementParts, placementStrategies } from './ownership/placement.js';
+import { releaseActors, type ReleaseParts } from './ownership/releases.js';
 import { isCurrent, makeReminders, reminderTime } from './reminders/invocation-reminders.js';
 import { ReminderClock } from './reminders/reminder-clock.js';
 import { writeReminders } from './reminders/reminder-writes.js';
 import { callForReminder, type ReminderServiceParts } from './reminders/reminders.js';
-import { afterFailedForward } from './routed-call.js';
+import { afterFailedForward } from './calls/routed-call.js';
 import { type SandboxParts, sandboxParts } from './sandboxes/sandbox-parts.js';
-import { LatchedStopSignal, type StopSignal } from './stop-signal.js';
-import { retryRemoval } from './trials.js';
+import { LatchedStopSignal, type StopSignal } from './primitives/stop-signal.js';
+import { retryRemoval } from './actor/trials.js';
 
 /** Each file declares the parts that it uses; this is all of them, and those that only the node itself uses. */
 export interface KelpieParts

@@ -3,14 +3,14 @@
  * contracts it needs and never on the whole assembly in `parts.ts`.
  */
 import type { NodeId, Platform } from '../core/ports.js';
-import type { ClusterClock } from './cluster-clock.js';
-import type { KelpieConfig } from './config.js';
-import type { Deadlines } from './deadlines.js';
+import type { ClusterClock } from './storage/cluster-clock.js';
+import type { KelpieConfig } from './settings/config.js';
+import type { Deadlines } from './primitives/deadlines.js';
 import type { Emitter } from './emitter.js';
-import type { TaskLane } from './lane.js';
-import type { LeaseJudge } from './lease-judge.js';
+import type { TaskLane } from './primitives/lane.js';
+import type { LeaseJudge } from './ownership/lease-judge.js';
 import type { ReminderClock } from './reminders/reminder-clock.js';
-import type { TermStamps } from './term-stamps.js';
+import type { TermStamps } from './ownership/term-stamps.js';
 
 export interface Runtime<Parts = unknown> {
   readonly platform: Platform;

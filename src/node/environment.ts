@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import type { Caveat } from '../core/run.js';
 import { Attached } from '../core/attached.js';
 import type { Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
-import { NOT_PROVIDED } from '../sim/guard.js';
+import { NOT_PROVIDED } from '../sim/guard/guard.js';
 import { DISPATCHER } from '../sim/guard/dispatchers.js';
 import { REFUSAL, through } from '../sim/guard/gate.js';
 import { callSite } from './call-sites.js';
@@ -36,7 +36,7 @@ import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fet
 import { computeHere } from './zlib-streams.js';
 import type { Call } from '../core/ambient.js';
 import type { EventDescription } from '../core/event-descriptions.js';
-import type { Handled } from '../simulation/simulation-events.js';
+import type { Handled } from '../simulation-api/simulation-events.js';
 import { injectServiceFaults, warnOfNoServiceFaults } from './http/service-faults.js';
 import { ownProcessOf } from './process/own-process.js';
 import { locksOf } from './process/web-locks.js';

@@ -5,7 +5,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { guardSections } from '../sim/guard.js';
+import { guardSections } from '../sim/guard/guard.js';
 
 const words = (text) => text.trim().split(/\s+/);
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../runner/testing/run-here.js';
-import type { HostContext, SimulationOptions, SimulationProgram } from '../simulation/sim.js';
+import type { HostContext, SimulationOptions, SimulationProgram } from '../simulation-api/sim.js';
 import { simulation } from './simulation.js';
 
 async function runsOf(program: SimulationProgram, options: SimulationOptions = {}, seeds = 1) {

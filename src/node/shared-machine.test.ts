@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../runner/testing/run-here.js';
-import { plainCase } from '../simulation/discovery.js';
+import { plainCase } from '../simulation-api/discovery.js';
 import { codeOf, resultOf } from './fixtures/result-of.js';
 import { projectWith } from './loader/fixtures/projects.js';
 import { simulation } from './simulation.js';

@@ -1,8 +1,8 @@
 /** `simulation()` and `workload()` with Node's network in their hosts. */
-import type { SimulationOptions, SimulationProgram } from '../simulation/sim.js';
-import { type Simulation, simulation as withoutNode } from '../simulation/simulation.js';
-import { workload as workloadWithoutNode } from '../simulation/workloads/workload.js';
-import type { GuaranteeName, WorkloadOptions, WorkloadSetUp } from '../simulation/workloads/workload-types.js';
+import type { SimulationOptions, SimulationProgram } from '../simulation-api/sim.js';
+import { type Simulation, simulation as withoutNode } from '../simulation-api/simulation.js';
+import { workload as workloadWithoutNode } from '../simulation-api/workloads/workload.js';
+import type { GuaranteeName, WorkloadOptions, WorkloadSetUp } from '../simulation-api/workloads/workload-types.js';
 import { nodeEnvironment } from './environment.js';
 import { fileOfCaller } from './loader/entry-file.js';
 import { checkNode } from './probes.js';

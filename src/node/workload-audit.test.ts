@@ -8,7 +8,7 @@ import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../runner/testing/run-here.js';
 import type { Run } from '../core/run.js';
-import type { HostContext, HostProgram, Sim, SimulationOptions, SimulationProgram } from '../simulation/sim.js';
+import type { HostContext, HostProgram, Sim, SimulationOptions, SimulationProgram } from '../simulation-api/sim.js';
 import { simulation } from './simulation.js';
 
 async function runOf(program: SimulationProgram, options: SimulationOptions = { latencyMs: 1 }, seed = 0): Promise<Run> {

@@ -5,8 +5,8 @@ import { checkShape, type OptionNames, unknownOptions } from '../core/options.js
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
 import { fileOfCaller } from '../node/loader/entry-file.js';
-import { PROGRAM_OPTIONS } from '../simulation/host-options.js';
-import type { HostProgram } from '../simulation/sim.js';
+import { PROGRAM_OPTIONS } from '../simulation-api/host-options.js';
+import type { HostProgram } from '../simulation-api/sim.js';
 import { type Ignored, refuseIfStrict } from '../core/ignored-input.js';
 
 export type RaceHeaders = Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { JsonValue } from '../simulation/sim.js';
+import type { JsonValue } from '../simulation-api/sim.js';
 import { factText } from './fact-text.js';
 import { Comparer } from './judge/comparer.js';
 

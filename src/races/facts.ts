@@ -1,5 +1,5 @@
 /** The state of a service as plain data, whichever store it comes from. */
-import type { JsonValue } from '../simulation/sim.js';
+import type { JsonValue } from '../simulation-api/sim.js';
 import { daysAhead } from './sources.js';
 
 export type JobState = 'waiting' | 'active' | 'completed' | 'failed';

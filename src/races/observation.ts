@@ -1,6 +1,6 @@
 /** What one run shows of a service, as plain data. */
 import type { StepAddress } from '../core/steps.js';
-import type { JsonValue } from '../simulation/sim.js';
+import type { JsonValue } from '../simulation-api/sim.js';
 import type { Operation } from '../wire/protocol.js';
 import { type Access, CATALOG } from './access.js';
 import type { Excuse, Fact } from './facts.js';

@@ -19,9 +19,9 @@ import { keyOf as keyOfAnswer, savedAnswer, sealed } from '../servers/lockstep/s
 import { loading, unguarded } from '../sim/guard/gate.js';
 import type { Simulated, SimulateOptions } from '../sim/simulate-options.js';
 import { simulate } from '../sim/simulate.js';
-import { plainCase } from '../simulation/discovery.js';
-import { hostStarter } from '../simulation/host-starter.js';
-import { Checks } from '../simulation/running-checks.js';
+import { plainCase } from '../simulation-api/discovery.js';
+import { hostStarter } from '../simulation-api/host-starter.js';
+import { Checks } from '../simulation-api/running-checks.js';
 import { objectionText } from './comparison.js';
 import { checkDefinition, type RacesDefinition } from './definition.js';
 import type { Habits } from './habits.js';

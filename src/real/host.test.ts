@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { checkSeeds } from '../../runner/testing/check-seeds.js';
-import type { HostContext } from '../simulation/sim.js';
-import { simulation } from '../simulation/simulation.js';
+import type { HostContext } from '../simulation-api/sim.js';
+import { simulation } from '../simulation-api/simulation.js';
 import { realHost } from '../../runner/entries/real.js';
 import { freePort } from '../fixtures/free-ports.js';
 

@@ -5,7 +5,7 @@ import { type HttpSettings, httpSettings } from './http-settings.js';
 import { isNodeName } from './tcp-connection.js';
 import { LOG_LEVELS } from './log-level.js';
 import { sandboxSettings } from './sandboxes/sandbox-settings.js';
-import { parseJson, readText } from './text-file.js';
+import { parseJson, readText } from '../text/text-file.js';
 import { suggestion } from '../core/options.js';
 import { messageOf } from '../core/values.js';
 

@@ -5,7 +5,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { type NodeId, PortError } from '../core/ports.js';
-import { readText } from './text-file.js';
+import { readText } from '../text/text-file.js';
 import { messageOf } from '../core/values.js';
 
 /** Files in PEM format. */

@@ -2,7 +2,7 @@
 import { messageOf } from '../core/values.js';
 import { ConfigError } from './node-config.js';
 import { isSecret, SECRET_FORM } from './shared-secret.js';
-import { readText } from './text-file.js';
+import { readText } from '../text/text-file.js';
 
 interface SecretSource {
   /** The settings are this with `File` and with `FromEnvironment`. */

@@ -2,7 +2,7 @@
 import { describeEvent, type EventDescription } from '../core/event-descriptions.js';
 import type { Observed } from '../core/observed.js';
 import type { ProgramEvent, Tracer } from '../core/ports.js';
-import { keepBeside } from '../sim/event-sources.js';
+import { keepBeside } from '../sim/trace/event-sources.js';
 import { countStatement } from './statement-count.js';
 
 /** Characters that an event keeps. */

@@ -7,7 +7,7 @@ import type { Micros } from '../core/ports.js';
 import type { Run, ServerAnswers, SpecReport, Violation } from '../core/run.js';
 import type { Step } from '../core/steps.js';
 import type { TraceEvent, TraceListener } from '../core/trace.js';
-import type { Explorer } from './explorer.js';
+import type { Explorer } from './kernel/explorer.js';
 import type { Watching } from '../core/watching.js';
 import type { AuditBaseline } from '../core/workload-audit.js';
 

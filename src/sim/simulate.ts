@@ -1,6 +1,6 @@
 /** The contract of a run. It takes a case and the parts that the case names, and returns a `Run` and its trace. */
 import type { Case } from '../core/run.js';
-import { Simulation } from './simulation.js';
+import { Simulation } from './run/simulation.js';
 import type { SimulateOptions, Simulated, Tracking } from './simulate-options.js';
 import type { Watching } from '../core/watching.js';
 

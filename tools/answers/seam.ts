@@ -4,7 +4,7 @@
  * them.
  */
 import { History } from '../../scenarios/workloads/history.js';
-import { KelpieClient } from '../../src/kelpie/client.js';
+import { KelpieClient } from '../../src/kelpie/calls/client.js';
 import type { TraceValue } from '../../src/core/ports.js';
 import type { Answer } from './lie.js';
 

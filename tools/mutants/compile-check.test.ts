@@ -6,7 +6,7 @@ import { CompileCheck } from './compile-check.js';
 import type { Mutation } from './mutant.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const file = 'src/kelpie/lease-judge.ts';
+const file = 'src/kelpie/ownership/lease-judge.ts';
 const ignored = join(root, '.kelpie-dst');
 mkdirSync(ignored, { recursive: true });
 const folder = mkdtempSync(join(ignored, 'compile-test-'));

@@ -20,6 +20,8 @@ export interface Mutation {
 }
 
 const KEY_DIGITS = 8;
+/** The stored keys of verdicts, and the samples that follow from keys, name files without these directories. */
+const UNKEYED_DIRECTORY = /(?<=^src\/kelpie\/)(?:actor|calls|ownership|storage)\//;
 
 /** The text in a span. Throws RangeError when the text has no such lines. */
 export function originalAt(text: string, { start, end }: Span): string {
@@ -46,7 +48,8 @@ export function keyOf({ file, mutator, span, replacement }: Mutation, text: stri
   const line = lines[span.start.line] ?? '';
   const sameLinesBefore = lines.slice(0, span.start.line).filter((other) => other.trim() === line.trim()).length;
   const offset = span.start.column - (line.length - line.trimStart().length);
-  return digest([file, mutator, line.trim(), sameLinesBefore, offset, originalAt(text, span), replacement]).slice(0, KEY_DIGITS);
+  const name = file.replace(UNKEYED_DIRECTORY, '');
+  return digest([name, mutator, line.trim(), sameLinesBefore, offset, originalAt(text, span), replacement]).slice(0, KEY_DIGITS);
 }
 
 /** A random sample of all mutants. Each is drawn with a chance of one in `oneIn`, independently of the others. */

@@ -6,7 +6,7 @@ import { type MutantVerdict, verdicts as written } from './verdicts.js';
 /** It draws every mutant of these tests but `z1`, `r1` and `o1`. */
 const sample = { oneIn: 2, seed: 5_040 };
 const base = {
-  file: 'src/kelpie/lease-judge.ts',
+  file: 'src/kelpie/ownership/lease-judge.ts',
   mutator: 'ConditionalExpression',
   span: { start: { line: 11, column: 2 }, end: { line: 11, column: 9 } },
   original: 'a || b',
@@ -63,7 +63,7 @@ test('each score says what it leaves out, and a verdict on a mutant that was kil
 test('the page has a row for each file, for each killer and for each survivor, with the verdict on it', () => {
   const keys = new Map([
     ['src/kelpie/registry.ts', ['r1']],
-    ['src/kelpie/lease-judge.ts', ['k1', 'k2', 'k3', 's1', 's2', 's3', 'u1', 'n1', 'z1']],
+    ['src/kelpie/ownership/lease-judge.ts', ['k1', 'k2', 'k3', 's1', 's2', 's3', 'u1', 'n1', 'z1']],
   ]);
   const page = mutantsPage({ digests, keys, verdicts, results: [...results, killed('k2', 'liveness', 9), killed('k3', 'liveness', 1)] });
   expect(page).toContain(
@@ -74,11 +74,13 @@ test('the page has a row for each file, for each killer and for each survivor, w
   expect(page).toContain('- 42 % (15–75) of all mutants are killed by the storm');
   expect(page).toContain('- 60 % (23–89) without the 1 equivalent ones and the 1 that change only');
   expect(page).toContain('- 80 % (37–97) of these, if the 1 that unit tests kill count too.');
-  expect(page).toContain('| `src/kelpie/lease-judge.ts` | 9 | 8 | 1 | 7 | 3 | 3 | 1 | 42 % (15–75) | 60 % (23–89) | 80 % (37–97) |');
+  expect(page).toContain(
+    '| `src/kelpie/ownership/lease-judge.ts` | 9 | 8 | 1 | 7 | 3 | 3 | 1 | 42 % (15–75) | 60 % (23–89) | 80 % (37–97) |',
+  );
   expect(page).toContain('| `src/kelpie/registry.ts` | 1 | 0 | 0 | 0 | 0 | 0 | 0 | - | - | - |');
   expect(page).toMatch(/\| liveness \| 2 \| 1 \|\n\| single-activation \| 1 \| 3 \|/);
-  expect(page).toContain('| `s1` | lease-judge.ts:12 | `a \\|\\| b` | `true` | 42 | 0 | equivalent: both are the same |');
-  expect(page).toContain('| `u1` | lease-judge.ts:12 | `a \\|\\| b` | `true` | 0 | 0 |  |');
+  expect(page).toContain('| `s1` | ownership/lease-judge.ts:12 | `a \\|\\| b` | `true` | 42 | 0 | equivalent: both are the same |');
+  expect(page).toContain('| `u1` | ownership/lease-judge.ts:12 | `a \\|\\| b` | `true` | 0 | 0 |  |');
   for (const absent of ['gone', 'n1']) expect(page).not.toContain(absent);
 });
 

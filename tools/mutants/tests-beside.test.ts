@@ -6,7 +6,7 @@ import type { Mutation } from './mutant.js';
 import { TestsBeside } from './tests-beside.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const file = 'src/kelpie/deadlines.ts';
+const file = 'src/kelpie/primitives/deadlines.ts';
 const ignored = join(root, '.kelpie-dst');
 mkdirSync(ignored, { recursive: true });
 const folder = mkdtempSync(join(ignored, 'beside-test-'));
@@ -20,8 +20,8 @@ function mutation(replacement: string): Mutation {
 
 test('the test file that finds a mutant is returned, and the sources stay unchanged', async () => {
   const before = readFileSync(join(root, file), 'utf8');
-  const tests = new TestsBeside(root, folder, () => ['src/kelpie/deadlines.test.ts']);
-  expect(await tests.killer(mutation("throw new Error('planted');\n"))).toBe('src/kelpie/deadlines.test.ts');
+  const tests = new TestsBeside(root, folder, () => ['src/kelpie/primitives/deadlines.test.ts']);
+  expect(await tests.killer(mutation("throw new Error('planted');\n"))).toBe('src/kelpie/primitives/deadlines.test.ts');
   // The copy must be unchanged too.
   expect(await tests.killer(mutation('// planted\n'))).toBeUndefined();
   tests.remove();
@@ -31,6 +31,6 @@ test('the test file that finds a mutant is returned, and the sources stay unchan
 
 test('tests that fail without a mutant are rejected', async () => {
   const tests = new TestsBeside(root, folder, (mutated) => [`${mutated}.no-such-test`]);
-  await expect(tests.killer(mutation(''))).rejects.toThrow('src/kelpie/deadlines.ts.no-such-test fail without a mutant');
+  await expect(tests.killer(mutation(''))).rejects.toThrow('src/kelpie/primitives/deadlines.ts.no-such-test fail without a mutant');
   tests.remove();
 });

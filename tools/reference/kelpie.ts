@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
-import { kelpieConfig } from '../../src/kelpie/config.js';
+import { kelpieConfig } from '../../src/kelpie/settings/config.js';
 import { exportsOf } from './exports.js';
 import { code, GENERATED, table } from './markdown.js';
 
@@ -80,7 +80,7 @@ export function settingsPage(root: string): string {
     '',
     '## `kelpie`',
     '',
-    ...settingsOf(join(built, 'config.d.ts'), 'KelpieConfig', kelpieConfig()),
+    ...settingsOf(join(built, 'settings', 'config.d.ts'), 'KelpieConfig', kelpieConfig()),
     '## `agents`',
     '',
     ...settingsOf(join(built, 'agents', 'agent-options.d.ts'), 'AgentOptions', agentOptions()),

@@ -4,7 +4,7 @@ import { faults } from '../../../faults/index.js';
 import { STEP_ACTIONS } from '../../../faults/step-actions.js';
 import type { Case } from '../../../src/core/run.js';
 import { simulation } from '../../../src/node/simulation.js';
-import type { HostContext, SimulationOptions, SimulationProgram } from '../../../src/simulation/sim.js';
+import type { HostContext, SimulationOptions, SimulationProgram } from '../../../src/simulation-api/sim.js';
 import { checkCase } from '../../cases/case-check.js';
 import type { Sweep, SweepOptions } from './crash-points.js';
 import { observeTrial } from './observe-trial.js';

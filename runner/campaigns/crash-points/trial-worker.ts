@@ -1,5 +1,5 @@
 /** Thread of a sweep: does one trial for each order. */
-import { keepStandIns } from '../../../src/sim/guard.js';
+import { keepStandIns } from '../../../src/sim/guard/guard.js';
 import type { BatchProgressBuffers } from '../../runs/batch-progress.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';
 import { loadCatalogue, progressReporter, type Refusal } from '../../runs/simulate-case.js';

@@ -4,14 +4,14 @@
  */
 import fs from 'node:fs';
 import { unguarded } from '../../../src/sim/guard/gate.js';
-import { keepStandIns } from '../../../src/sim/guard.js';
+import { keepStandIns } from '../../../src/sim/guard/guard.js';
 import { encodeEvent, type TraceEvent } from '../../../src/core/trace.js';
 import { adoptDiscoveries } from '../../cases/discoveries.js';
 import { loadCatalogue, simulateCase, type Watching } from '../../runs/simulate-case.js';
 import { AmbientWatch, programFrames } from './ambient-watch.js';
 import { HEARTBEAT, type SecondProcessSettings, type SecondRunAnswer, type SecondRunDetails, type SecondRunOrder } from './determinism.js';
 import { comparableOutput } from '../../../src/core/printed-output.js';
-import { withRealPaths } from '../../../src/sim/stack-paths.js';
+import { withRealPaths } from '../../../src/sim/hosts/stack-paths.js';
 
 /** A minor collection takes about a millisecond. */
 const EVENTS_PER_MINOR_COLLECTION = 1_000;

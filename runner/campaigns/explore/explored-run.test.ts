@@ -4,7 +4,7 @@ import type { Invariant } from '../../../src/core/invariant.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { NodeId, Platform, ProgramEvent } from '../../../src/core/ports.js';
 import type { Operation } from '../../../src/core/run.js';
-import type { DecisionPoint } from '../../../src/sim/explorer.js';
+import type { DecisionPoint } from '../../../src/sim/kernel/explorer.js';
 import { catalogue as real } from '../../../scenarios/kelpie-catalogue.js';
 import { defineInvariant, defineScenario } from '../../entries/index.js';
 import { exploreRun } from './explored-run.js';

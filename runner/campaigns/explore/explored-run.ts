@@ -4,7 +4,7 @@ import type { Fault } from '../../../src/core/fault.js';
 import { judging } from '../../../src/core/fault.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case, Caveat } from '../../../src/core/run.js';
-import { type DecisionPoint, Exploration } from '../../../src/sim/explorer.js';
+import { type DecisionPoint, Exploration } from '../../../src/sim/kernel/explorer.js';
 import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';
 import { ChaosWatch } from '../../runs/chaos-watch.js';
 import { EffectsHash } from '../../runs/effects.js';

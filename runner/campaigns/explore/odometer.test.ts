@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { DecisionPoint } from '../../../src/sim/explorer.js';
+import type { DecisionPoint } from '../../../src/sim/kernel/explorer.js';
 import { Odometer, type Route } from './odometer.js';
 
 const point = (position: number, choices: number, own = choices, entangled = false): DecisionPoint => ({

@@ -3,7 +3,7 @@
  * decision that a run meets has other choices, which give new routes. Schedules closest to the default are tried first, so that the first
  * failure is a simple one.
  */
-import type { DecisionPoint } from '../../../src/sim/explorer.js';
+import type { DecisionPoint } from '../../../src/sim/kernel/explorer.js';
 
 /** The choices of a run up to its last deviation from the default, which is 0. */
 export type Route = readonly number[];

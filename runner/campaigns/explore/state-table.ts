@@ -2,7 +2,7 @@
  * The states that were searched, each with the number of decisions that were left to vary. This is a hash table in shared memory: the
  * search writes it between two batches, and its workers read it to end a run in a state that was searched.
  */
-import type { Digest } from '../../../src/sim/explorer.js';
+import type { Digest } from '../../../src/sim/kernel/explorer.js';
 import { mix } from '../../../src/core/trace.js';
 
 /** Two numbers for the digest of the state, and the decisions left plus one. */

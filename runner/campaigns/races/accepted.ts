@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { isObject, messageOf } from '../../../src/core/values.js';
-import { parseJson, readText } from '../../../src/real/text-file.js';
+import { parseJson, readText } from '../../../src/text/text-file.js';
 import { writeResult } from '../../files/write-whole.js';
 import { exact } from '../../../src/core/secrets/exact-text.js';
 

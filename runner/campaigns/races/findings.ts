@@ -2,7 +2,7 @@
  * Groups suspicions by their cause. A race is attributed to the request whose code has the gap. Two suspicions have one
  * cause if they have the same handler, are both races or both interruptions, and concern the same data.
  */
-import type { RaceFinding } from '../../../reports/races-report.js';
+import type { RaceFinding } from '../../../reports/races/races-report.js';
 import { canonical } from '../../../src/core/trace.js';
 import { compare } from '../../../src/races/comparison.js';
 import { describedName } from '../../../src/races/derived-requests.js';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { RacesReport } from '../../../reports/races-report.js';
+import type { RacesReport } from '../../../reports/races/races-report.js';
 import { hasServer } from '../../../src/servers/mongodb/fixtures/clients.js';
 import { UserProject } from '../../fixtures/user-project.js';
 

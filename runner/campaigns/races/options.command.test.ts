@@ -1,6 +1,6 @@
 /** Every option of a description and of `checkRaces` changes the report. The names come from the warning about an unknown one. */
 import { afterAll, describe, expect, test } from 'vitest';
-import { PROGRAM_OPTIONS } from '../../../src/simulation/host-options.js';
+import { PROGRAM_OPTIONS } from '../../../src/simulation-api/host-options.js';
 import { UserProject } from '../../fixtures/user-project.js';
 
 const post = { operationId: 'add', parameters: [{ name: 'name', in: 'path', example: 'denied' }] };

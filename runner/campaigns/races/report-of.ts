@@ -1,6 +1,6 @@
 /** The verdict and the report of a search, from plain data. */
 import { masked } from '../../../reports/credentials.js';
-import { failsSearch, type RaceFinding, type RacesReport } from '../../../reports/races-report.js';
+import { failsSearch, type RaceFinding, type RacesReport } from '../../../reports/races/races-report.js';
 import { EXIT } from '../../../src/core/run.js';
 import { acceptedPathOf } from './accepted.js';
 import type { Explored } from './search/tally.js';

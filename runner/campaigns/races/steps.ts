@@ -1,6 +1,6 @@
 /** What the racing requests did, in its order: read from the trace of a recorded run. */
 import { plainWords, shownText } from '../../../reports/plain-events.js';
-import type { RaceStep } from '../../../reports/races-report.js';
+import type { RaceStep } from '../../../reports/races/races-report.js';
 import { isLockWait } from '../../../src/core/observed.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { shortName } from '../../../src/races/derived-requests.js';

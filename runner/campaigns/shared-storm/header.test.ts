@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Plan } from '../storm/plan.js';
-import { differenceOf, headerIn, headerOf, KEPT_DAYS } from './header.js';
+import { differenceOf, headerIn, headerOf } from './header.js';
+import { KEPT_DAYS } from '../queue/terms.js';
 
 const plan: Plan = { scenarios: ['bank'], profile: 'swarm', bug: null, from: 0, seeds: 20, shard: { index: 1, of: 1 } };
 const code = { release: '1.2.3', digest: '00112233aabbccdd' };

@@ -1,13 +1,8 @@
 /** The description of a shared storm in Redis. A machine can join only with the same plan and the same code. */
 import { z } from 'zod';
 import { PLAN_SCHEMA, type Plan, settingThatDiffers } from '../storm/plan.js';
-import type { Code } from './code.js';
-
-/** Redis deletes a storm this long after it began. */
-export const KEPT_DAYS = 7;
-const DAY_SECONDS = 24 * 60 * 60;
-
-export const expiryAfter = (nowSeconds: number): number => nowSeconds + KEPT_DAYS * DAY_SECONDS;
+import type { Code } from '../queue/code.js';
+import { type Difference, expiryAfter } from '../queue/terms.js';
 
 const HEADER = z.strictObject({
   format: z.literal('kelpie-dst-shared-storm'),
@@ -39,13 +34,6 @@ export function headerOf(begun: {
 
 /** Undefined when the data is not a header of this version. */
 export const headerIn = (data: unknown): Header | undefined => HEADER.safeParse(data).data;
-
-export interface Difference {
-  readonly name: string;
-  readonly there: string;
-  readonly here: string;
-  readonly remedy: string;
-}
 
 /** The first difference between a shared storm and this command: its name, the value there, the value here, and what to do. */
 export function differenceOf(header: Header, plan: Plan, { release, digest }: Code): Difference | undefined {

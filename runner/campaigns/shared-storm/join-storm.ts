@@ -1,8 +1,8 @@
 /** Joins a shared storm, or begins it, with the values of the flags `--queue` and `--queue-name`. */
 import type { Gathered } from '../storm/gathered.js';
 import type { Plan } from '../storm/plan.js';
-import { ownCode } from './code.js';
-import { checkQueueName, redisAddress } from './redis-address.js';
+import { ownCode } from '../queue/code.js';
+import { checkQueueName, redisAddress } from '../queue/redis-address.js';
 import { RedisStorm } from './redis-storm.js';
 import type { SharedStorm } from './shared-storm.js';
 

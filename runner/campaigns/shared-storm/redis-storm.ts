@@ -8,9 +8,9 @@ import type { Batch } from '../storm/batches.js';
 import { areOf, type Plan, runsOf } from '../storm/plan.js';
 import type { SeedResult } from '../storm/seed-result.js';
 import { BATCH_SCHEMA } from '../storm/store.js';
-import type { Code } from './code.js';
+import type { Code } from '../queue/code.js';
 import { differenceOf, headerIn, headerOf } from './header.js';
-import { type QueuePlace, RedisQueue, type Task, type Wording } from './redis-queue.js';
+import { type QueuePlace, RedisQueue, type Task, type Wording } from '../queue/redis-queue.js';
 import type { SharedBatch, SharedStorm } from './shared-storm.js';
 import { restored } from '../../../src/core/secrets/references.js';
 

@@ -1,6 +1,6 @@
 /**
  * Contract of this folder: several machines run one storm. Each takes batches that no other machine has, and reads the results of all.
- * `join-storm.ts` joins one, `redis-storm.ts` implements it on `redis-queue.ts`, which `races` uses too.
+ * `join-storm.ts` joins one, `redis-storm.ts` implements it on `../queue/`, which `races` uses too.
  */
 import type { z } from 'zod';
 import type { Visits } from '../../spec-checking/conformance/visits.js';

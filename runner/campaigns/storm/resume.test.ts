@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Files, projectWith } from '../../../src/node/loader/fixtures/projects.js';
-import { type ProjectDigests, projectDigests } from '../shared-storm/code.js';
+import { type ProjectDigests, projectDigests } from '../queue/code.js';
 import type { Plan } from './plan.js';
 import { Store } from './store.js';
 

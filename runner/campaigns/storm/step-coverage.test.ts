@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';
 import { faultBefore, type StepAction } from '../../../faults/step-actions.js';
 import { simulate } from '../../../src/sim/simulate.js';
-import { simulation } from '../../../src/simulation/simulation.js';
-import { workload } from '../../../src/simulation/workloads/workload.js';
+import { simulation } from '../../../src/simulation-api/simulation.js';
+import { workload } from '../../../src/simulation-api/workloads/workload.js';
 import { draw } from '../../cases/draw.js';
 import { StepTally, StepWatch } from './step-coverage.js';
 

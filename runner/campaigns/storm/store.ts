@@ -14,7 +14,7 @@ import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
 import { areOf, PLAN_SCHEMA, type Plan, settingThatDiffers } from './plan.js';
 import { SEED_RESULT_SCHEMA, type SeedResult } from './seed-result.js';
 import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
-import type { ProjectDigests } from '../shared-storm/code.js';
+import type { ProjectDigests } from '../queue/code.js';
 import type { Caveat } from '../../../src/core/run.js';
 import { restored } from '../../../src/core/secrets/references.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';

@@ -1,5 +1,5 @@
 /** Thread of a storm: runs a batch, or as much of it as is quick, and returns a short result for each run. */
-import { keepStandIns } from '../../../src/sim/guard.js';
+import { keepStandIns } from '../../../src/sim/guard/guard.js';
 import type { Batch } from './batches.js';
 import { type Signal, SignalWatch } from '../guided/signal.js';
 import { MeansWatch } from './means.js';

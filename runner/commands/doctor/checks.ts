@@ -1,7 +1,7 @@
 /** The checks of `doctor`: each looks for one program or library, and knows its purpose and how to install it. */
 import { execFile } from 'node:child_process';
 import { createRequire } from 'node:module';
-import { inPlaceDrain } from '../../../src/sim/drain.js';
+import { inPlaceDrain } from '../../../src/sim/kernel/drain.js';
 import { API_VERSION } from '../../../src/real/fdb-database.js';
 import { findClusterFile, loadFdbModule } from '../../../src/real/fdb-module.js';
 import { findProgram, installAdvice, MONGOD, MYSQLD, type ServerBinary } from '../../../src/servers/lockstep/programs.js';

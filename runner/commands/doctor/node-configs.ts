@@ -2,7 +2,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { openPortWarning } from '../../../src/real/node-port.js';
-import { parseJson, readText } from '../../../src/real/text-file.js';
+import { parseJson, readText } from '../../../src/text/text-file.js';
 
 /** A larger file is a report or data. */
 const CONFIG_BYTES_MAX = 1_000_000;

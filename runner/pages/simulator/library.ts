@@ -4,9 +4,9 @@ export { defineFault, defineInvariant, defineScenario } from '../../entries/defi
 export * from '../../../src/core/ports.js';
 export * from '../../../src/core/run.js';
 export { CAPABILITIES, DATABASE_ADDRESS, serviceAddress } from '../../../src/core/seams.js';
-export { OperationFailed, RequestError } from '../../../src/simulation/sim.js';
-export { simulation } from '../../../src/simulation/simulation.js';
-export { workload } from '../../../src/simulation/workloads/workload.js';
+export { OperationFailed, RequestError } from '../../../src/simulation-api/sim.js';
+export { simulation } from '../../../src/simulation-api/simulation.js';
+export { workload } from '../../../src/simulation-api/workloads/workload.js';
 export { canonical, encodeEvent } from '../../../src/core/trace.js';
 export { UsageError } from '../../../src/core/usage-error.js';
 

@@ -10,8 +10,8 @@ import { SCHEMA } from '../../../src/servers/postgres/fixtures/clients.js';
 import { postgres } from '../../../src/servers/postgres/server.js';
 import { redis } from '../../../src/servers/redis/server.js';
 import { simulate } from '../../../src/sim/simulate.js';
-import { plainCase } from '../../../src/simulation/discovery.js';
-import type { SimulationProgram } from '../../../src/simulation/sim.js';
+import { plainCase } from '../../../src/simulation-api/discovery.js';
+import type { SimulationProgram } from '../../../src/simulation-api/sim.js';
 import { programs, recorded } from '../../fixtures/recorded.js';
 
 const textOf = ({ body }: TraceEvent): string => ('body' in body ? String(body.body) : '');

@@ -13,7 +13,7 @@ import type { StepKind } from '../../../src/core/steps.js';
 import { type Author, FRAMES_DEEP, PLATFORM, positionOf, USER } from '../../../src/node/call-sites.js';
 import { enableWithoutPromises } from '../../../src/sim/guard/escapes.js';
 import { framesBelow, running, unguarded } from '../../../src/sim/guard/gate.js';
-import { headOf, topicOfBytes } from '../../../src/sim/step-labels.js';
+import { headOf, topicOfBytes } from '../../../src/sim/injection/step-labels.js';
 import { stackHere, userLine } from '../source-lines.js';
 import { authorOf, builtLineOf, functionOf, isCarrier, isLogic, lineOfFrame, logicIn } from './package-lines.js';
 

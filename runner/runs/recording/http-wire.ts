@@ -3,7 +3,7 @@ import type { ServerHttp2Stream } from 'node:http2';
 import { isSecretName } from '../../../reports/credentials.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
-import { headOf } from '../../../src/sim/step-labels.js';
+import { headOf } from '../../../src/sim/injection/step-labels.js';
 import { type Direction, END_OF_HEAD, finalStatusOf, isReadMethod, requestLineOf, startOfMessage } from '../../../src/wire/http.js';
 import { WebSocketReader } from '../../../src/wire/websocket.js';
 import type { Write } from './call-origins.js';

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';
 import { plainWords } from '../../../reports/plain-events.js';
 import { simulation } from '../../../src/node/simulation.js';
-import type { SimulationOptions } from '../../../src/simulation/sim.js';
+import type { SimulationOptions } from '../../../src/simulation-api/sim.js';
 import { draw } from '../../cases/draw.js';
 import { prepareHere, runHere } from '../../testing/run-here.js';
 

@@ -2,7 +2,7 @@
 import type { DescribeMessage, SentMessage } from '../../../src/core/observed.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { messageOf } from '../../../src/core/values.js';
-import { headOf } from '../../../src/sim/step-labels.js';
+import { headOf } from '../../../src/sim/injection/step-labels.js';
 import { requestLineOf } from '../../../src/wire/http.js';
 import type { Write } from './call-origins.js';
 import { cut, observe } from './observe.js';

@@ -11,7 +11,7 @@ import type { StepKind } from '../../../src/core/steps.js';
 import { DISK_VERBS, toEach, type TraceEvent } from '../../../src/core/trace.js';
 import { arrivingStream } from '../../../src/node/http/http2-arrival.js';
 import { running } from '../../../src/sim/guard/gate.js';
-import { keptBeside } from '../../../src/sim/event-sources.js';
+import { keptBeside } from '../../../src/sim/trace/event-sources.js';
 import type { SimulateOptions, Tracking } from '../../../src/sim/simulate-options.js';
 import { type Described, describerOf } from '../describer.js';
 import { emittingLine } from '../source-lines.js';

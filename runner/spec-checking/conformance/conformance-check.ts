@@ -1,7 +1,7 @@
 /** Checks a run against every spec while it runs. A divergence ends the check of that instance, and never the run. */
 import type { Mapping, Observation, Instances } from '../../../src/core/mapping.js';
 import type { SpecReport, Violation } from '../../../src/core/run.js';
-import { EventBatch } from '../../../src/sim/event-batch.js';
+import { EventBatch } from '../../../src/sim/trace/event-batch.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { Bits } from './bits.js';
 import { summaryOf, summaryText } from './state-summary.js';

@@ -4,7 +4,7 @@ import type { TraceListener } from '../../../src/core/trace.js';
 import { exploreFirst } from '../conformance/explore-first.js';
 import { runCase } from '../../runs/run-case.js';
 import { readSavedCase, type SavedCase } from '../../cases/saved-case.js';
-import { readLines } from '../../../src/real/text-file.js';
+import { readLines } from '../../../src/text/text-file.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { pathWord, toolCommand } from '../../../reports/shell-command.js';
 

@@ -1,7 +1,7 @@
 /** Reads a trace that `run --trace FILE` wrote, one event at a time. */
 import { z } from 'zod';
 import type { TraceEvent } from '../../../src/core/trace.js';
-import { parseJson, readLines } from '../../../src/real/text-file.js';
+import { parseJson, readLines } from '../../../src/text/text-file.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 
 /** Traces of format version 1 name the incarnation `life`; later ones have both names. */

@@ -1,6 +1,6 @@
 /** Damages a copy of a log. The log must cut a torn end, and refuse any other damage without changing a file. */
 import { type Bytes, type Disk, type Platform, readFully, type Tracer, writeFully } from '../../../src/core/ports.js';
-import { KelpieError } from '../../../src/kelpie/errors.js';
+import { KelpieError } from '../../../src/kelpie/values/errors.js';
 import { parseSegment, segmentName } from '../../../src/kelpie/wal/segment-format.js';
 import { Wal } from '../../../src/kelpie/wal/wal.js';
 

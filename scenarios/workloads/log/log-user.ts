@@ -1,7 +1,7 @@
 /** Uses every function of a write-ahead log, and compares the results with a model that outlives the process. */
 import { type Micros, type Platform, PortError, type TraceValue } from '../../../src/core/ports.js';
-import { KelpieError } from '../../../src/kelpie/errors.js';
-import { MESSAGE_BYTES_MAX, REQUEST_ID_BYTES_MAX } from '../../../src/kelpie/limits.js';
+import { KelpieError } from '../../../src/kelpie/values/errors.js';
+import { MESSAGE_BYTES_MAX, REQUEST_ID_BYTES_MAX } from '../../../src/kelpie/settings/limits.js';
 import { Wal, type WalEntry, type WalOptions, type WalParts, type WalRequest } from '../../../src/kelpie/wal/wal.js';
 import { History } from '../history.js';
 import { type Damage, openDamaged, readFiles, tearEnd } from './damaged-copy.js';

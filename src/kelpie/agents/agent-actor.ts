@@ -1,10 +1,10 @@
 /** The actor behind an agent. It dispatches calls to the agent's operations. */
 import type { AgentEvent, MemoryEvent } from '../events/kelpie-events.js';
 import type { Micros } from '../../core/ports.js';
-import type { Actor, ActorContext } from '../actor.js';
-import type { ClusterClock } from '../cluster-clock.js';
-import { KelpieError } from '../errors.js';
-import type { Json } from '../json.js';
+import type { Actor, ActorContext } from '../actor/actor.js';
+import type { ClusterClock } from '../storage/cluster-clock.js';
+import { KelpieError } from '../values/errors.js';
+import type { Json } from '../values/json.js';
 import { AgentMemory } from '../memory-tiers/agent-memory.js';
 import type { AgentParts } from './agent-parts.js';
 import { agentRef, type AgentState, fieldsOf } from './agent-state.js';

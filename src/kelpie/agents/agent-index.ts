@@ -7,12 +7,12 @@
  *     kelpie/agents/retired/{agent}     empty: the agent was deleted, and its idempotency keys are to be deleted later
  */
 import type { Bytes, Transaction } from '../../core/ports.js';
-import type { IndexState } from '../commit.js';
-import { fromUtf8, utf8 } from '../json.js';
-import { ActorKeys, type KeySpan, nextKey, span } from '../keys.js';
+import type { IndexState } from '../storage/commit.js';
+import { fromUtf8, utf8 } from '../values/json.js';
+import { ActorKeys, type KeySpan, nextKey, span } from '../storage/keys.js';
 import type { Runtime } from '../runtime.js';
-import { inlineValue, parseStored, type ReadParts, readSealed } from '../sealed.js';
-import { inTransaction, readRange } from '../store.js';
+import { inlineValue, parseStored, type ReadParts, readSealed } from '../storage/sealed.js';
+import { inTransaction, readRange } from '../storage/store.js';
 import { AGENTS, agentKeys, agentRef, type AgentState } from './agent-state.js';
 
 const LISTED = 'kelpie/agents/listed/';

@@ -1,11 +1,11 @@
 /** The agents of one node. Pass `actors` to the node as actor types, and the object itself as a service. */
 import type { AgentEvent, MemoryEvent } from '../events/kelpie-events.js';
 import type { Micros, Platform } from '../../core/ports.js';
-import type { ActorType } from '../actor.js';
-import type { ClusterClock } from '../cluster-clock.js';
+import type { ActorType } from '../actor/actor.js';
+import type { ClusterClock } from '../storage/cluster-clock.js';
 import { Emitter } from '../emitter.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
-import type { ReadParts } from '../sealed.js';
+import type { ReadParts } from '../storage/sealed.js';
 import { AgentActor, type AgentHost } from './agent-actor.js';
 import { type AgentOptions, agentOptions } from './agent-options.js';
 import type { AgentParts } from './agent-parts.js';

@@ -2,9 +2,9 @@
  * Settings for the agents of a node, for operators and for simulations that draw them. They are checked as a whole before the node starts.
  */
 import type { Micros } from '../../core/ports.js';
-import { KelpieError } from '../errors.js';
-import { changedSettings, type Ranges } from '../settings.js';
-import { OUTCOME_KEPT_MICROS, WAL_KEPT_MICROS } from '../limits.js';
+import { KelpieError } from '../values/errors.js';
+import { changedSettings, type Ranges } from '../settings/settings.js';
+import { OUTCOME_KEPT_MICROS, WAL_KEPT_MICROS } from '../settings/limits.js';
 
 export interface AgentOptions {
   /** Shortest time for which idempotency keys are kept. */

@@ -1,7 +1,7 @@
 /** The replaceable parts of agents, of their memory and of the journal. */
 import type { Micros } from '../../core/ports.js';
-import { type CheckpointParts, correctCheckpointParts } from '../checkpoint.js';
-import type { ClusterClock } from '../cluster-clock.js';
+import { type CheckpointParts, correctCheckpointParts } from '../wal/checkpoint.js';
+import type { ClusterClock } from '../storage/cluster-clock.js';
 import { correctMemoryParts, type MemoryParts } from '../memory-tiers/memory-parts.js';
 import { correctWalParts, type WalParts } from '../wal/wal.js';
 import { EpochIdempotencyLog, type IdempotencyLog } from './idempotency.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { KelpieError } from '../errors.js';
+import { KelpieError } from '../values/errors.js';
 import { type AgentPage, AgentService, type AgentView } from './agent-service.js';
 import { ignoredBy } from '../../fixtures/ignored-by.js';
 

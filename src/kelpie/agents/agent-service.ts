@@ -5,11 +5,11 @@
 import { knownOptions, type OptionNames } from '../../core/options.js';
 import type { Clock, Micros } from '../../core/ports.js';
 import { isObject } from '../../core/values.js';
-import type { CallResult, ClientCallOptions } from '../client.js';
-import { checkCallOptions, KelpieError } from '../errors.js';
-import { type ActorRef, actorRef } from '../ids.js';
-import type { Json } from '../json.js';
-import { INVOCATION_MICROS_MAX } from '../limits.js';
+import type { CallResult, ClientCallOptions } from '../calls/client.js';
+import { checkCallOptions, KelpieError } from '../values/errors.js';
+import { type ActorRef, actorRef } from '../values/ids.js';
+import type { Json } from '../values/json.js';
+import { INVOCATION_MICROS_MAX } from '../settings/limits.js';
 import { type AgentChanges, agentRef, type AgentSpec, type AgentTool, type BlockChange } from './agent-state.js';
 import { AGENT_DIRECTORY } from './directory.js';
 

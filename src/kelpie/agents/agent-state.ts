@@ -1,8 +1,8 @@
 /** The stored state of an agent, its limits, and the checks of arguments. */
 import type { Micros } from '../../core/ports.js';
-import { KelpieError } from '../errors.js';
-import { actorRef, type ActorRef } from '../ids.js';
-import { checkTextBytes, type Json } from '../json.js';
+import { KelpieError } from '../values/errors.js';
+import { actorRef, type ActorRef } from '../values/ids.js';
+import { checkTextBytes, type Json } from '../values/json.js';
 import { checkSchema, type JsonSchema } from './tool-schemas.js';
 
 export const AGENTS = 'agents';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { KelpieClient } from '../client.js';
+import { KelpieClient } from '../calls/client.js';
 import { simulateCluster, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
 import { correctParts, type KelpieParts } from '../parts.js';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { KelpieEvent } from '../events/kelpie-events.js';
 import { DatabaseError, databaseErrorCode, type Micros, type Platform, transact } from '../../core/ports.js';
-import { KelpieClient } from '../client.js';
-import type { KelpieConfig } from '../config.js';
+import { KelpieClient } from '../calls/client.js';
+import type { KelpieConfig } from '../settings/config.js';
 import { simulateCluster, type Stage, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
 import { correctParts, type KelpieParts } from '../parts.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Json } from '../json.js';
+import type { Json } from '../values/json.js';
 import { BUILT_IN_TOOLS, described } from './built-in-tools.js';
 import { MEMORY_TOOL_NAMES } from './memory-tools.js';
 import { checkSchema, misfit, objectSchema } from './tool-schemas.js';

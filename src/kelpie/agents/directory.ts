@@ -1,6 +1,6 @@
 /** Actors that list the agents. Any node can answer, because the list is read from the database in one transaction. */
-import type { Actor, ActorType } from '../actor.js';
-import { KelpieError } from '../errors.js';
+import type { Actor, ActorType } from '../actor/actor.js';
+import { KelpieError } from '../values/errors.js';
 import type { Runtime } from '../runtime.js';
 import { readListed } from './agent-index.js';
 import { AGENT_LIST_MAX, agentRef, fieldsOf, numberField } from './agent-state.js';

@@ -7,10 +7,10 @@
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { Micros } from '../../core/ports.js';
-import type { ActorKv } from '../actor.js';
-import type { ClusterClock } from '../cluster-clock.js';
-import { KelpieError } from '../errors.js';
-import { type Json, utf8 } from '../json.js';
+import type { ActorKv } from '../actor/actor.js';
+import type { ClusterClock } from '../storage/cluster-clock.js';
+import { KelpieError } from '../values/errors.js';
+import { type Json, utf8 } from '../values/json.js';
 
 /** The first use of a key: operation, digest of the request, and answer. */
 export type KeyRecord = { readonly operation: string; readonly digest: string; readonly answer: Json };

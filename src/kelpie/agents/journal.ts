@@ -5,8 +5,8 @@
  */
 import type { AgentEvent } from '../events/kelpie-events.js';
 import type { Buggify, Clock, Disk, Tracer } from '../../core/ports.js';
-import { type CheckpointParts, CheckpointStore } from '../checkpoint.js';
-import { KelpieError } from '../errors.js';
+import { type CheckpointParts, CheckpointStore } from '../wal/checkpoint.js';
+import { KelpieError } from '../values/errors.js';
 import { type Apply, Wal, type WalParts, type WalRequest } from '../wal/wal.js';
 import type { AgentOptions } from './agent-options.js';
 

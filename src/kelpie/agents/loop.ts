@@ -4,9 +4,9 @@
  * records it and hands out the next step. Everything between two steps is in the database, so any driver can continue. Only the first
  * outcome of a step counts.
  */
-import { KelpieError } from '../errors.js';
-import { type ActorKey, type ActorRef } from '../ids.js';
-import { type Json, utf8 } from '../json.js';
+import { KelpieError } from '../values/errors.js';
+import { type ActorKey, type ActorRef } from '../values/ids.js';
+import { type Json, utf8 } from '../values/json.js';
 import {
   AGENT_ITERATIONS_MAX,
   AGENT_PAUSE_MICROS_MAX,

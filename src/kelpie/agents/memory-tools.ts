@@ -1,7 +1,7 @@
 /** Tools for an agent's own memory. They run in the invocation that records the model's answer and commit with it. */
 import type { MemoryEvent } from '../events/kelpie-events.js';
-import { KelpieError, type KelpieErrorCode } from '../errors.js';
-import type { Json } from '../json.js';
+import { KelpieError, type KelpieErrorCode } from '../values/errors.js';
+import type { Json } from '../values/json.js';
 import { type Fields, numberField, textField } from './agent-state.js';
 import type { AgentAccess } from './operations.js';
 

@@ -3,11 +3,11 @@
  * before it is answered.
  */
 import type { AgentEvent, MemoryEvent } from '../events/kelpie-events.js';
-import type { ActorContext } from '../actor.js';
-import { KelpieError } from '../errors.js';
-import { type ActorKey, parseActorKey, requestId } from '../ids.js';
-import type { Json } from '../json.js';
-import { CALL_DEPTH_MAX } from '../limits.js';
+import type { ActorContext } from '../actor/actor.js';
+import { KelpieError } from '../values/errors.js';
+import { type ActorKey, parseActorKey, requestId } from '../values/ids.js';
+import type { Json } from '../values/json.js';
+import { CALL_DEPTH_MAX } from '../settings/limits.js';
 import type { AgentMemory } from '../memory-tiers/agent-memory.js';
 import {
   AGENT_MESSAGES_KEPT,

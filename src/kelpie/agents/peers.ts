@@ -4,7 +4,7 @@
  */
 import type { AgentEvent } from '../events/kelpie-events.js';
 import { type Bytes, type Clock, type Micros, type Random, ServiceError, type ServiceResponse, type Services } from '../../core/ports.js';
-import { fromUtf8, type Json, toJsonText, utf8 } from '../json.js';
+import { fromUtf8, type Json, toJsonText, utf8 } from '../values/json.js';
 import { AGENT_TEXT_BYTES_MAX } from './agent-state.js';
 import { described } from './built-in-tools.js';
 import type { ModelRequest, Outcome, Todo } from './loop.js';

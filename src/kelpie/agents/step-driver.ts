@@ -4,14 +4,14 @@
  */
 import type { AgentEvent } from '../events/kelpie-events.js';
 import type { Micros } from '../../core/ports.js';
-import { KelpieError } from '../errors.js';
-import { type ActorRef, requestId } from '../ids.js';
-import type { Json } from '../json.js';
+import { KelpieError } from '../values/errors.js';
+import { type ActorRef, requestId } from '../values/ids.js';
+import type { Json } from '../values/json.js';
 import type { NodeAccess } from '../node-service.js';
-import { pauseMicros } from '../retry.js';
+import { pauseMicros } from '../primitives/retry.js';
 import { type CommandOutcome, outcomeText, sandboxRef } from '../sandboxes/commands.js';
-import type { ReadParts } from '../sealed.js';
-import { numbersOf } from '../settings.js';
+import type { ReadParts } from '../storage/sealed.js';
+import { numbersOf } from '../settings/settings.js';
 import type { WalEntry, WalRequest } from '../wal/wal.js';
 import { clearRetired, readPending, readRetired } from './agent-index.js';
 import type { AgentOptions } from './agent-options.js';

@@ -1,7 +1,7 @@
 /** What models learn of tools: a description, and a JSON schema of the arguments. */
 import { Validator } from '@cfworker/json-schema';
-import { KelpieError } from '../errors.js';
-import { checkTextBytes, type Json } from '../json.js';
+import { KelpieError } from '../values/errors.js';
+import { checkTextBytes, type Json } from '../values/json.js';
 import { messageOf } from '../../core/values.js';
 
 /** A tool as the model sees it. */

@@ -1,5 +1,5 @@
 /**
- * Events of a database audit (`src/kelpie/audit.ts`): the stored records at one version. `kelpie-events.ts` explains `token` and
+ * Events of a database audit (`src/kelpie/storage/audit.ts`): the stored records at one version. `kelpie-events.ts` explains `token` and
  * `nodeLife`.
  */
 import type { NodeId } from '../../core/ports.js';

@@ -1,6 +1,6 @@
 /** The types of actors that a node serves: values, or modules that export `actors`. */
 import { pathToFileURL } from 'node:url';
-import type { ActorType } from '../actor.js';
+import type { ActorType } from '../actor/actor.js';
 import { AGENTS } from '../agents/agent-state.js';
 import { AGENT_DIRECTORY } from '../agents/directory.js';
 import { typesByNamespace } from '../node.js';

@@ -1,8 +1,8 @@
 /** A client of a Kelpie cluster on a real machine. It loads nothing that only nodes need. */
-import { type Calls, callsThrough } from '../calls.js';
-import { type CallResult, type ClientOptions, KelpieClient } from '../client.js';
-import { KelpieError, type KelpieErrorCode, checkCallOptions } from '../errors.js';
-import { type ActorRef, completeRef } from '../ids.js';
+import { type Calls, callsThrough } from '../calls/calls.js';
+import { type CallResult, type ClientOptions, KelpieClient } from '../calls/client.js';
+import { KelpieError, type KelpieErrorCode, checkCallOptions } from '../values/errors.js';
+import { type ActorRef, completeRef } from '../values/ids.js';
 import { type Micros, neverBuggify, type NodeId, type Tracer } from '../../core/ports.js';
 import { RealClock } from '../../real/clock.js';
 import { CLIENT_NAME, readIdentity, type TlsFiles } from '../../real/node-identity.js';

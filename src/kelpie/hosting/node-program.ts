@@ -1,7 +1,7 @@
 /** Checks what the schema of a configuration cannot, and loads what it names, before the node creates or opens anything. */
 import { stat } from 'node:fs/promises';
-import type { ActorType } from '../actor.js';
-import { nodeId } from '../ids.js';
+import type { ActorType } from '../actor/actor.js';
+import { nodeId } from '../values/ids.js';
 import { messageOf } from '../../core/values.js';
 import { ConfigError, type NodeConfig } from '../../real/node-config.js';
 import { serviceAddresses } from '../../real/platform.js';

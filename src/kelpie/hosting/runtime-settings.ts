@@ -1,7 +1,7 @@
 /** The settings of a node that the runtime checks itself. An error names the file and the field, as for all others. */
 import { type AgentOptions, agentOptions } from '../agents/agent-options.js';
-import { kelpieConfig, type KelpieConfig } from '../config.js';
-import { KelpieError } from '../errors.js';
+import { kelpieConfig, type KelpieConfig } from '../settings/config.js';
+import { KelpieError } from '../values/errors.js';
 import { type SandboxOptions, sandboxOptions } from '../sandboxes/sandbox-options.js';
 import { ConfigError, type NodeConfig } from '../../real/node-config.js';
 

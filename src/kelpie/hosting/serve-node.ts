@@ -2,10 +2,10 @@
  * Assembles a Kelpie node on a real machine: the runtime with membership, migration, reminders and agents. The command `kelpie-node` and `startNode` both
  * run it.
  */
-import type { ActorType } from '../actor.js';
+import type { ActorType } from '../actor/actor.js';
 import { AgentNode } from '../agents/agent-node.js';
 import { clusterServices } from '../cluster-services.js';
-import { LocalCaller } from '../local-caller.js';
+import { LocalCaller } from '../calls/local-caller.js';
 import { KelpieNode } from '../node.js';
 import type { NodeAccess } from '../node-service.js';
 import { correctParts } from '../parts.js';

@@ -1,8 +1,8 @@
 /** A Kelpie node inside of a program that also does other things: it leaves the process, its signals and its exit code alone. */
-import type { ActorType } from '../actor.js';
+import type { ActorType } from '../actor/actor.js';
 import type { DestinationStream } from 'pino';
-import { type Calls, callsThrough } from '../calls.js';
-import { KelpieError } from '../errors.js';
+import { type Calls, callsThrough } from '../calls/calls.js';
+import { KelpieError } from '../values/errors.js';
 import type { NodeId } from '../../core/ports.js';
 import { isObject } from '../../core/values.js';
 import { checkNodeConfig, ConfigError, type NodeSettings } from '../../real/node-config.js';

@@ -3,11 +3,11 @@
  * nodes.
  */
 import type { NodeId } from '../../core/ports.js';
-import { registryKeys } from '../keys.js';
-import { nodeRecord } from '../records.js';
-import { readNode } from '../registry-reads.js';
+import { registryKeys } from '../storage/keys.js';
+import { nodeRecord } from '../storage/records.js';
+import { readNode } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
-import { inTransaction } from '../store.js';
+import { inTransaction } from '../storage/store.js';
 import { changeView, type Decision, isCurrent, isPrimary, isVoter, type Member, memberOf, type View } from './view.js';
 
 /** Relation of an incarnation to the cluster that it wants to join. */

@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
 import type { Micros } from '../../core/ports.js';
-import { kelpieConfig } from '../config.js';
+import { kelpieConfig } from '../settings/config.js';
 import { failOverNode } from '../fixtures/dead-node.js';
 import { ACTOR, amongServers, eventsOf, holderOf, play } from '../fixtures/member-cluster.js';
-import { ObservingLeaseJudge } from '../lease-judge.js';
+import { ObservingLeaseJudge } from '../ownership/lease-judge.js';
 import { correctParts, type KelpieParts } from '../parts.js';
 import { SECOND } from '../../core/time.js';
 

@@ -9,14 +9,14 @@
  * version. The rest of a failover is activation, measured at 0.5 to 1.6 ms of CPU time for an actor and its first call.
  */
 import type { Micros, Transaction } from '../../core/ports.js';
-import { KelpieError } from '../errors.js';
-import type { ActorKey, ActorRef } from '../ids.js';
-import { registryKeys } from '../keys.js';
-import { ACTORS_PER_TRANSACTION_MAX } from '../limits.js';
-import { type Lease, leaseRecord, nodeRecord, placementRecord } from '../records.js';
-import { actorsPlacedOn, hasEnded, orDamage, readNode } from '../registry-reads.js';
+import { KelpieError } from '../values/errors.js';
+import type { ActorKey, ActorRef } from '../values/ids.js';
+import { registryKeys } from '../storage/keys.js';
+import { ACTORS_PER_TRANSACTION_MAX } from '../settings/limits.js';
+import { type Lease, leaseRecord, nodeRecord, placementRecord } from '../storage/records.js';
+import { actorsPlacedOn, hasEnded, orDamage, readNode } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
-import { inTransaction } from '../store.js';
+import { inTransaction } from '../storage/store.js';
 import { changeView, type Failover, isPrimary, type Member, readCluster } from './view.js';
 
 /**

@@ -1,7 +1,7 @@
 /** The replaceable parts of membership. */
 import type { NodeId } from '../../core/ports.js';
 import type { NodeAccess } from '../node-service.js';
-import type { Rpc } from '../rpc.js';
+import type { Rpc } from '../calls/rpc.js';
 import type { Runtime } from '../runtime.js';
 import { type ElectionParts, type ElectPrimary, electPrimary, hasMajority } from './changes.js';
 import { type FailOver, failOver, type FailoverParts, mayReplace } from './failover.js';

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { transact } from '../../core/ports.js';
-import { kelpieConfig } from '../config.js';
+import { kelpieConfig } from '../settings/config.js';
 import {
   ACTOR,
   allActive,
@@ -15,8 +15,8 @@ import {
   type PlayOptions,
 } from '../fixtures/member-cluster.js';
 import { correctParts, type KelpieParts } from '../parts.js';
-import { encodeRecord } from '../sealed.js';
-import { inTransaction } from '../store.js';
+import { encodeRecord } from '../storage/sealed.js';
+import { inTransaction } from '../storage/store.js';
 import { countVotes, type ElectPrimary } from './changes.js';
 import { changeView, currentView, MEMBER_CHANGES, MEMBER_STATES, memberKeys } from './view.js';
 import { SECOND } from '../../core/time.js';

@@ -5,12 +5,12 @@
  */
 import type { Micros, NodeId, Timer } from '../../core/ports.js';
 import { buggified } from '../buggify.js';
-import { KelpieError } from '../errors.js';
-import type { Json } from '../json.js';
+import { KelpieError } from '../values/errors.js';
+import type { Json } from '../values/json.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
-import { SilenceJudge } from '../presence.js';
-import { pauseMicros } from '../retry.js';
-import type { Rpc } from '../rpc.js';
+import { SilenceJudge } from '../ownership/presence.js';
+import { pauseMicros } from '../primitives/retry.js';
+import type { Rpc } from '../calls/rpc.js';
 import type { Runtime } from '../runtime.js';
 import {
   admitMember,

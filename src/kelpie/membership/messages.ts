@@ -1,7 +1,7 @@
 /** Messages between members. Every field from the network is checked. The field `life` is the stored name of a node's incarnation. */
 import type { NodeId } from '../../core/ports.js';
-import type { Json } from '../json.js';
-import { NODES_MAX } from '../limits.js';
+import type { Json } from '../values/json.js';
+import { NODES_MAX } from '../settings/limits.js';
 import type { View } from './view.js';
 
 export const HEARTBEAT = 'heartbeat';

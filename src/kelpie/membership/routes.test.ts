@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { clusterAfter, eventsOf, holderOf, names, play } from '../fixtures/member-cluster.js';
-import { actorRef } from '../ids.js';
+import { actorRef } from '../values/ids.js';
 import { SECOND } from '../../core/time.js';
 
 test('after a failover the first call of an actor does not go to its dead node', async () => {

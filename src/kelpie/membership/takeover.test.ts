@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { transact } from '../../core/ports.js';
 import { ACTOR, allActive, amongServers, clusterAfter, eventsOf, expectSafe, play } from '../fixtures/member-cluster.js';
-import { registryKeys } from '../keys.js';
+import { registryKeys } from '../storage/keys.js';
 import { correctParts } from '../parts.js';
 
 vi.setConfig({ testTimeout: 20_000 });

@@ -6,10 +6,10 @@
  * living member keeps changing. Paused members and members without the database may be taken for dead. They serve no actor by then, and they
  * join again when they learn of it.
  */
-import { registryKeys } from '../keys.js';
-import { readSign, type SilenceJudge } from '../presence.js';
-import { nodeRecord } from '../records.js';
-import { readNode } from '../registry-reads.js';
+import { registryKeys } from '../storage/keys.js';
+import { readSign, type SilenceJudge } from '../ownership/presence.js';
+import { nodeRecord } from '../storage/records.js';
+import { readNode } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
 import { standingOf } from './changes.js';
 import { changeView, isCurrent } from './view.js';

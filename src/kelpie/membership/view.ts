@@ -9,12 +9,12 @@
  * The field `life` is the stored name of a node's incarnation.
  */
 import type { Bytes, NodeId, ReadTransaction, Transaction } from '../../core/ports.js';
-import { fromUtf8, utf8 } from '../json.js';
-import { span } from '../keys.js';
-import { NODES_MAX } from '../limits.js';
+import { fromUtf8, utf8 } from '../values/json.js';
+import { span } from '../storage/keys.js';
+import { NODES_MAX } from '../settings/limits.js';
 import type { Runtime } from '../runtime.js';
-import { decodeRecord, encodeRecord } from '../sealed.js';
-import { inTransaction, readRange } from '../store.js';
+import { decodeRecord, encodeRecord } from '../storage/sealed.js';
+import { inTransaction, readRange } from '../storage/store.js';
 
 export const MEMBER_STATES = ['left', 'joining', 'active', 'leaving', 'failed'] as const;
 export type MemberState = (typeof MEMBER_STATES)[number];

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ActorKv, KvEntry, ListOptions } from '../actor.js';
+import type { ActorKv, KvEntry, ListOptions } from '../actor/actor.js';
 import { failure } from '../fixtures/failure.js';
-import type { Json } from '../json.js';
+import type { Json } from '../values/json.js';
 import { AgentMemory } from './agent-memory.js';
 import { correctMemoryParts, type MemoryParts } from './memory-parts.js';
 

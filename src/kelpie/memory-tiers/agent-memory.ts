@@ -1,6 +1,6 @@
 /** The memory of an agent: three tiers in the agent's own key-value space. Their operations run one at a time. */
 import type { Micros } from '../../core/ports.js';
-import type { ActorKv } from '../actor.js';
+import type { ActorKv } from '../actor/actor.js';
 import { ArchivalMemory } from './archival-memory.js';
 import { CoreMemory } from './core-memory.js';
 import { correctMemoryParts, type MemoryParts } from './memory-parts.js';

@@ -1,9 +1,9 @@
 /** Archival memory: texts that are only appended and found again by their words. Each passage has a key of its own, numbered from 1. */
 import type { Micros } from '../../core/ports.js';
-import type { ActorKv } from '../actor.js';
-import { KelpieError } from '../errors.js';
-import { checkTextBytes } from '../json.js';
-import { ARCHIVAL_PASSAGE_BYTES_MAX } from '../limits.js';
+import type { ActorKv } from '../actor/actor.js';
+import { KelpieError } from '../values/errors.js';
+import { checkTextBytes } from '../values/json.js';
+import { ARCHIVAL_PASSAGE_BYTES_MAX } from '../settings/limits.js';
 import type { MemoryLane } from './memory-parts.js';
 
 const PREFIX = 'memory/archival/';

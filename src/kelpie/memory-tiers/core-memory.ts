@@ -1,8 +1,8 @@
 /** Core memory: a few ordered blocks of text that are part of every request to the model. One key holds them all. */
-import type { ActorKv } from '../actor.js';
-import { KelpieError } from '../errors.js';
-import { checkTextBytes, utf8 } from '../json.js';
-import { CORE_BLOCK_BYTES_MAX, CORE_BLOCK_LABEL_BYTES_MAX, CORE_BYTES_MAX } from '../limits.js';
+import type { ActorKv } from '../actor/actor.js';
+import { KelpieError } from '../values/errors.js';
+import { checkTextBytes, utf8 } from '../values/json.js';
+import { CORE_BLOCK_BYTES_MAX, CORE_BLOCK_LABEL_BYTES_MAX, CORE_BYTES_MAX } from '../settings/limits.js';
 import type { MemoryLane } from './memory-parts.js';
 
 export type CoreBlock = { readonly label: string; readonly text: string };

@@ -1,6 +1,6 @@
 /** The replaceable parts of an agent's memory. */
 import type { Micros } from '../../core/ports.js';
-import { Lane, type TaskLane } from '../lane.js';
+import { Lane, type TaskLane } from '../primitives/lane.js';
 
 /** Runs the operations of one agent's memory one at a time. */
 export type MemoryLane = TaskLane;

@@ -3,10 +3,10 @@
  * is invisible at once. Its space is reclaimed when it is read or when space runs out.
  */
 import type { Micros } from '../../core/ports.js';
-import type { ActorKv } from '../actor.js';
-import { KelpieError } from '../errors.js';
-import { checkTextBytes, type Json, toJsonText, utf8 } from '../json.js';
-import { WORKING_BYTES_MAX, WORKING_KEY_BYTES_MAX } from '../limits.js';
+import type { ActorKv } from '../actor/actor.js';
+import { KelpieError } from '../values/errors.js';
+import { checkTextBytes, type Json, toJsonText, utf8 } from '../values/json.js';
+import { WORKING_BYTES_MAX, WORKING_KEY_BYTES_MAX } from '../settings/limits.js';
 import type { MemoryLane, MemoryParts } from './memory-parts.js';
 
 const PREFIX = 'memory/working/';

@@ -2,10 +2,10 @@
  * Messages between the source and the target of a migration, and orders of operators. Every field from the network is checked. The field
  * `life` is the stored name of a node's incarnation.
  */
-import { isKelpieErrorCode, KelpieError } from '../errors.js';
-import { type ActorRef, nodeId, parseActorKey } from '../ids.js';
-import type { Json } from '../json.js';
-import type { Reply } from '../rpc.js';
+import { isKelpieErrorCode, KelpieError } from '../values/errors.js';
+import { type ActorRef, nodeId, parseActorKey } from '../values/ids.js';
+import type { Json } from '../values/json.js';
+import type { Reply } from '../calls/rpc.js';
 
 export const MIGRATE_PREPARE = 'migrate-prepare';
 export const MIGRATE_TRANSFER = 'migrate-transfer';

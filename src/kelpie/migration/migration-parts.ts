@@ -3,7 +3,7 @@
  * actor: if the order to start it is lost, the next call there claims it.
  */
 import type { MigrationEvent } from '../events/kelpie-events.js';
-import { KelpieError } from '../errors.js';
+import { KelpieError } from '../values/errors.js';
 import { type MovePlacement, movePlacement } from './move.js';
 
 export type AbortedStep = Extract<MigrationEvent, { readonly type: 'migrate.abort' }>['step'];

@@ -1,11 +1,11 @@
 import { describe, expect, test, vi } from 'vitest';
 import type { DatabaseEvent, PacketEvent } from '../../core/seams.js';
-import type { ActorType } from '../actor.js';
-import { KelpieClient } from '../client.js';
-import type { KelpieConfig } from '../config.js';
-import { KelpieError } from '../errors.js';
+import type { ActorType } from '../actor/actor.js';
+import { KelpieClient } from '../calls/client.js';
+import type { KelpieConfig } from '../settings/config.js';
+import { KelpieError } from '../values/errors.js';
 import { type ClusterRun, simulateCluster, type Stage, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
-import { type ActorRef, actorRef } from '../ids.js';
+import { type ActorRef, actorRef } from '../values/ids.js';
 import { KelpieNode } from '../node.js';
 import { correctParts, type KelpieParts } from '../parts.js';
 import { decodeOrder } from './messages.js';

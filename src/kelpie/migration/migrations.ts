@@ -4,21 +4,21 @@
  * start neither before the move nor after another claim.
  */
 import type { Micros, NodeId } from '../../core/ports.js';
-import type { Activation } from '../activation.js';
+import type { Activation } from '../actor/activation.js';
 import { buggified } from '../buggify.js';
-import type { HeldClaim } from '../claims.js';
-import type { Deadline } from '../deadlines.js';
-import { KelpieError } from '../errors.js';
-import { type ActorKey, type ActorRef, parseActorKey } from '../ids.js';
-import type { Json } from '../json.js';
-import { ActorKeys } from '../keys.js';
-import type { LeaseParts } from '../lease-judge.js';
-import { RPC_MICROS_MAX } from '../limits.js';
+import type { HeldClaim } from '../ownership/claims.js';
+import type { Deadline } from '../primitives/deadlines.js';
+import { KelpieError } from '../values/errors.js';
+import { type ActorKey, type ActorRef, parseActorKey } from '../values/ids.js';
+import type { Json } from '../values/json.js';
+import { ActorKeys } from '../storage/keys.js';
+import type { LeaseParts } from '../ownership/lease-judge.js';
+import { RPC_MICROS_MAX } from '../settings/limits.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
-import { dropOldest } from '../oldest.js';
-import { findPlacement, readNode } from '../registry-reads.js';
-import type { Rpc } from '../rpc.js';
-import { inTransaction } from '../store.js';
+import { dropOldest } from '../primitives/oldest.js';
+import { findPlacement, readNode } from '../ownership/registry-reads.js';
+import type { Rpc } from '../calls/rpc.js';
+import { inTransaction } from '../storage/store.js';
 import {
   ADMIN,
   count,

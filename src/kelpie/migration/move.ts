@@ -3,13 +3,13 @@
  * other.
  */
 import type { Micros, NodeId } from '../../core/ports.js';
-import type { HeldClaim } from '../claims.js';
-import { KelpieError } from '../errors.js';
-import { registryKeys } from '../keys.js';
-import { HELD_RECORD, leaseRecord, nodeRecord, placementRecord } from '../records.js';
-import { readNode } from '../registry-reads.js';
+import type { HeldClaim } from '../ownership/claims.js';
+import { KelpieError } from '../values/errors.js';
+import { registryKeys } from '../storage/keys.js';
+import { HELD_RECORD, leaseRecord, nodeRecord, placementRecord } from '../storage/records.js';
+import { readNode } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
-import { inTransaction } from '../store.js';
+import { inTransaction } from '../storage/store.js';
 
 /** What the target answered when it agreed. */
 export interface MoveTarget {

@@ -1,10 +1,10 @@
 /** The messages of migrations, one at a time. */
 import { expect, test } from 'vitest';
-import { KelpieError } from '../errors.js';
+import { KelpieError } from '../values/errors.js';
 import { inside } from '../fixtures/inside.js';
 import { eventsOf, labActor } from '../fixtures/lab.js';
 import { correctParts } from '../parts.js';
-import { findPlacement } from '../registry-reads.js';
+import { findPlacement } from '../ownership/registry-reads.js';
 import { ADMIN, encodeOrder, MIGRATE_ABORT, MIGRATE_COMPLETE, MIGRATE_PREPARE, MIGRATE_TRANSFER } from './messages.js';
 import { Migrations } from './migrations.js';
 import { SECOND } from '../../core/time.js';

@@ -3,10 +3,10 @@
  * its record stops changing, another node continues. Until the first one has noticed, both may look, which costs time and nothing else.
  */
 import type { Transaction } from '../../core/ports.js';
-import { KelpieError } from '../errors.js';
-import { listNodes } from '../registry-reads.js';
+import { KelpieError } from '../values/errors.js';
+import { listNodes } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
-import { inTransaction } from '../store.js';
+import { inTransaction } from '../storage/store.js';
 import type { ClockRecord } from './reminder-clock.js';
 import { clockRecord, reminderKeys } from './reminder-records.js';
 

@@ -4,14 +4,14 @@
  */
 import type { OptionNames } from '../../core/options.js';
 import type { Micros } from '../../core/ports.js';
-import type { ActorReminders, Reminder, ReminderOptions } from '../actor.js';
-import type { DueReminder } from '../call.js';
-import type { HeldClaim } from '../claims.js';
-import type { KelpieConfig } from '../config.js';
-import { KelpieError, checkCallOptions } from '../errors.js';
-import { reminderName } from '../ids.js';
-import { checkTextBytes, type Json, toJsonText } from '../json.js';
-import type { StoreView } from '../kv.js';
+import type { ActorReminders, Reminder, ReminderOptions } from '../actor/actor.js';
+import type { DueReminder } from '../calls/call.js';
+import type { HeldClaim } from '../ownership/claims.js';
+import type { KelpieConfig } from '../settings/config.js';
+import { KelpieError, checkCallOptions } from '../values/errors.js';
+import { reminderName } from '../values/ids.js';
+import { checkTextBytes, type Json, toJsonText } from '../values/json.js';
+import type { StoreView } from '../storage/kv.js';
 import {
   REMINDER_MICROS_MAX,
   REMINDER_PAUSE_MICROS_MAX,
@@ -19,8 +19,8 @@ import {
   REMINDER_PAYLOAD_BYTES_MAX,
   REMINDER_PERIOD_MICROS_MIN,
   REMINDERS_PER_ACTOR_MAX,
-} from '../limits.js';
-import { growingPauseMicros } from '../retry.js';
+} from '../settings/limits.js';
+import { growingPauseMicros } from '../primitives/retry.js';
 import type { Runtime } from '../runtime.js';
 import type { ReminderClock } from './reminder-clock.js';
 import { readReminders, reminderRequest, type ReminderRecords, type StoredReminder } from './reminder-records.js';

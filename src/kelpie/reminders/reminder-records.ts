@@ -7,15 +7,15 @@
  *     kelpie/reminders/clock                        ClockRecord
  */
 import type { Bytes, KeyValue, Micros, ReadTransaction } from '../../core/ports.js';
-import type { DueReminder } from '../call.js';
-import type { HeldClaim } from '../claims.js';
-import { KelpieError } from '../errors.js';
-import { type ActorKey, type ActorRef, parseActorKey, type RequestId, requestId } from '../ids.js';
-import { fromUtf8, utf8 } from '../json.js';
-import { join, type KeySpan, span } from '../keys.js';
-import { REMINDERS_PER_ACTOR_MAX } from '../limits.js';
-import { decodeRecord, encodeRecord } from '../sealed.js';
-import { readRange } from '../store.js';
+import type { DueReminder } from '../calls/call.js';
+import type { HeldClaim } from '../ownership/claims.js';
+import { KelpieError } from '../values/errors.js';
+import { type ActorKey, type ActorRef, parseActorKey, type RequestId, requestId } from '../values/ids.js';
+import { fromUtf8, utf8 } from '../values/json.js';
+import { join, type KeySpan, span } from '../storage/keys.js';
+import { REMINDERS_PER_ACTOR_MAX } from '../settings/limits.js';
+import { decodeRecord, encodeRecord } from '../storage/sealed.js';
+import { readRange } from '../storage/store.js';
 import type { ClockRecord } from './reminder-clock.js';
 
 export interface StoredReminder {

@@ -1,10 +1,10 @@
 /** Writes the reminders that an invocation has changed, in the transaction that commits its state and keys. */
 import type { Micros, Transaction } from '../../core/ports.js';
-import type { HeldClaim } from '../claims.js';
-import type { CommitId } from '../ids.js';
-import type { Head } from '../records.js';
+import type { HeldClaim } from '../ownership/claims.js';
+import type { CommitId } from '../values/ids.js';
+import type { Head } from '../storage/records.js';
 import type { Runtime } from '../runtime.js';
-import type { Sealed } from '../sealed.js';
+import type { Sealed } from '../storage/sealed.js';
 import type { ReminderChange, ReminderChanges } from './invocation-reminders.js';
 import { encodeDue, encodeReminder, readReminders, reminderKeys, type StoredReminder } from './reminder-records.js';
 

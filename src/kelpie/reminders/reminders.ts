@@ -4,16 +4,16 @@
  */
 import type { Bytes, Micros } from '../../core/ports.js';
 import { buggified } from '../buggify.js';
-import type { Answer, Call } from '../call.js';
-import { ON_REMINDER } from '../call-messages.js';
-import type { Deadline } from '../deadlines.js';
-import { KelpieError } from '../errors.js';
-import { fromUtf8 } from '../json.js';
-import { nextKey } from '../keys.js';
+import type { Answer, Call } from '../calls/call.js';
+import { ON_REMINDER } from '../calls/call-messages.js';
+import type { Deadline } from '../primitives/deadlines.js';
+import { KelpieError } from '../values/errors.js';
+import { fromUtf8 } from '../values/json.js';
+import { nextKey } from '../storage/keys.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
-import { dropOldest } from '../oldest.js';
-import { growingPauseMicros } from '../retry.js';
-import { inTransaction, readRange } from '../store.js';
+import { dropOldest } from '../primitives/oldest.js';
+import { growingPauseMicros } from '../primitives/retry.js';
+import { inTransaction, readRange } from '../storage/store.js';
 import { countTime, stopCounting } from './count-time.js';
 import { type DueEntry, decodeDue, reminderKeys, reminderRequest } from './reminder-records.js';
 

@@ -2,10 +2,10 @@
  * How an actor serves a due reminder: in an invocation that also ends the reminder or plans its next due time. So a delivery that comes
  * twice, late, or after a cancellation finds that it no longer agrees with the stored reminder, and does nothing.
  */
-import type { Actor, ActorContext } from '../actor.js';
-import type { Call, DueReminder } from '../call.js';
-import { KelpieError } from '../errors.js';
-import type { Execution, Executor, Task } from '../execution.js';
+import type { Actor, ActorContext } from '../actor/actor.js';
+import type { Call, DueReminder } from '../calls/call.js';
+import { KelpieError } from '../values/errors.js';
+import type { Execution, Executor, Task } from '../actor/execution.js';
 import type { Runtime } from '../runtime.js';
 import type { InvocationReminders } from './invocation-reminders.js';
 

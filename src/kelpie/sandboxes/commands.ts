@@ -1,10 +1,10 @@
 /** Commands for the sandboxes of actors, as callers write them, and their outcomes. */
 import type { OptionNames } from '../../core/options.js';
 import { SandboxError, type SandboxErrorCode, type SandboxResult } from '../../core/ports.js';
-import { KelpieError, checkCallOptions } from '../errors.js';
-import { type ActorRef, actorRef } from '../ids.js';
-import { type Json, utf8 } from '../json.js';
-import { MESSAGE_BYTES_MAX } from '../limits.js';
+import { KelpieError, checkCallOptions } from '../values/errors.js';
+import { type ActorRef, actorRef } from '../values/ids.js';
+import { type Json, utf8 } from '../values/json.js';
+import { MESSAGE_BYTES_MAX } from '../settings/limits.js';
 
 export const SANDBOXES = 'sandboxes';
 

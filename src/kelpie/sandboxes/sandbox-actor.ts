@@ -3,10 +3,10 @@
  * files as they were, on whichever node the next one runs.
  */
 import { type Bytes, SandboxError, type SandboxErrorCode, type SandboxHost } from '../../core/ports.js';
-import type { Actor, ActorContext } from '../actor.js';
-import { KelpieError } from '../errors.js';
-import type { ActorRef } from '../ids.js';
-import { type Json, utf8 } from '../json.js';
+import type { Actor, ActorContext } from '../actor/actor.js';
+import { KelpieError } from '../values/errors.js';
+import type { ActorRef } from '../values/ids.js';
+import { type Json, utf8 } from '../values/json.js';
 import { type CommandOutcome, commandOf, outcomeOf, type RunCommand } from './commands.js';
 import type { SandboxPool } from './sandbox-pool.js';
 import { acceptHeader, headerOf, SNAPSHOT_BYTES_MAX, type SnapshotHeader } from './snapshot.js';

@@ -1,10 +1,10 @@
 /** The sandboxes of one node. Pass `actors` to the node as actor types, and the object itself as a service. */
-import type { ActorType } from '../actor.js';
-import { KelpieError } from '../errors.js';
-import type { ActorRef } from '../ids.js';
+import type { ActorType } from '../actor/actor.js';
+import { KelpieError } from '../values/errors.js';
+import type { ActorRef } from '../values/ids.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
 import type { Runtime } from '../runtime.js';
-import type { ReadParts } from '../sealed.js';
+import type { ReadParts } from '../storage/sealed.js';
 import { SANDBOXES } from './commands.js';
 import { SandboxActor } from './sandbox-actor.js';
 import { type SandboxOptions, sandboxOptions } from './sandbox-options.js';

@@ -1,7 +1,7 @@
 /** Settings for the sandboxes of a node, for operators and for simulations that draw them. */
 import type { Micros } from '../../core/ports.js';
-import { KelpieError } from '../errors.js';
-import { changedSettings, type Ranges } from '../settings.js';
+import { KelpieError } from '../values/errors.js';
+import { changedSettings, type Ranges } from '../settings/settings.js';
 import { SECOND } from '../../core/time.js';
 
 export interface SandboxOptions {

@@ -3,7 +3,7 @@
  * had a user is ended, not passed on. Its files are committed with every command, so it can be ended at any time between two.
  */
 import { type Bytes, type Micros, type NodeId, SandboxError, type SandboxHost, type Timer } from '../../core/ports.js';
-import { KelpieError } from '../errors.js';
+import { KelpieError } from '../values/errors.js';
 import type { Runtime } from '../runtime.js';
 import type { SandboxOptions } from './sandbox-options.js';
 import type { SandboxParts } from './sandbox-parts.js';

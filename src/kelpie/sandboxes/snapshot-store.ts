@@ -1,13 +1,13 @@
 /** The bytes of a snapshot in the key-value space of its actor, in pieces that fit into a value. */
 import { bytesToHex, concatBytes, hexToBytes } from '@noble/hashes/utils.js';
 import type { Bytes } from '../../core/ports.js';
-import type { ActorKv } from '../actor.js';
-import type { ActorKey } from '../ids.js';
-import { ActorKeys } from '../keys.js';
-import { KV_VALUE_BYTES_MAX } from '../limits.js';
+import type { ActorKv } from '../actor/actor.js';
+import type { ActorKey } from '../values/ids.js';
+import { ActorKeys } from '../storage/keys.js';
+import { KV_VALUE_BYTES_MAX } from '../settings/limits.js';
 import type { Runtime } from '../runtime.js';
-import { parseStored, type ReadParts, readSealed } from '../sealed.js';
-import { inTransaction } from '../store.js';
+import { parseStored, type ReadParts, readSealed } from '../storage/sealed.js';
+import { inTransaction } from '../storage/store.js';
 import type { SandboxParts } from './sandbox-parts.js';
 import { acceptHeader, checkBytes, damaged, type SnapshotHeader, type SnapshotTarget } from './snapshot.js';
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { type Bytes, transact } from '../../core/ports.js';
 import { type SandboxStage, sandboxCluster } from '../fixtures/sandbox-cluster.js';
-import { type Json, utf8 } from '../json.js';
-import { ActorKeys } from '../keys.js';
-import { parseStored, seal, unseal } from '../sealed.js';
+import { type Json, utf8 } from '../values/json.js';
+import { ActorKeys } from '../storage/keys.js';
+import { parseStored, seal, unseal } from '../storage/sealed.js';
 import { sandboxRef } from './commands.js';
 import { SECOND } from '../../core/time.js';
 

@@ -3,8 +3,8 @@
  * its name and the reason.
  */
 import type { Bytes, NodeId, SandboxHost } from '../../core/ports.js';
-import { KelpieError, type KelpieErrorCode } from '../errors.js';
-import type { Json } from '../json.js';
+import { KelpieError, type KelpieErrorCode } from '../values/errors.js';
+import type { Json } from '../values/json.js';
 import type { SandboxParts } from './sandbox-parts.js';
 
 /** They are stored in hexadecimal, and one transaction writes all of them. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { readFully, writeFully } from '../../core/ports.js';
 import { type SandboxStage, sandboxCluster } from '../fixtures/sandbox-cluster.js';
-import { fromUtf8, utf8 } from '../json.js';
+import { fromUtf8, utf8 } from '../values/json.js';
 import { sandboxRef } from './commands.js';
 import { SECOND } from '../../core/time.js';
 

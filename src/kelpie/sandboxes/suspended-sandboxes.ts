@@ -6,9 +6,9 @@
 import { sha256 as hash } from '@noble/hashes/sha2.js';
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js';
 import { type Bytes, type DiskFile, type OpenMode, PortError, readFully, type SandboxHost, writeFully } from '../../core/ports.js';
-import { makeDurableDirectory, removeIfThere } from '../durable-directory.js';
-import { KelpieError } from '../errors.js';
-import { fromUtf8, utf8 } from '../json.js';
+import { makeDurableDirectory, removeIfThere } from '../wal/durable-directory.js';
+import { KelpieError } from '../values/errors.js';
+import { fromUtf8, utf8 } from '../values/json.js';
 import type { Runtime } from '../runtime.js';
 import type { SandboxOptions } from './sandbox-options.js';
 import type { SandboxParts } from './sandbox-parts.js';

@@ -4,8 +4,8 @@
  */
 import { type Buggify, type Disk, type DiskFile, readFully, type Tracer, writeFully } from '../../core/ports.js';
 import { buggified } from '../buggify.js';
-import { makeDurableDirectory, removeIfThere } from '../durable-directory.js';
-import { KelpieError } from '../errors.js';
+import { makeDurableDirectory, removeIfThere } from './durable-directory.js';
+import { KelpieError } from '../values/errors.js';
 import { encodeBatch, parseSegment, segmentIndex, segmentName, type WalRecord } from './segment-format.js';
 
 export interface SegmentsOptions {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { KelpieError } from '../errors.js';
+import { KelpieError } from '../values/errors.js';
 import { encodeBatch, entryRecord, type ParsedSegment, parseSegment, segmentIndex, segmentName } from './segment-format.js';
 
 /** A batch with this number and one entry. */

@@ -9,7 +9,7 @@
  * batch.
  */
 import { crc32c } from '../../core/frame.js';
-import { KelpieError } from '../errors.js';
+import { KelpieError } from '../values/errors.js';
 
 const MAGIC = 0x4b57_4c31; // "KWL1"
 const BATCH_HEADER_BYTES = 24;

@@ -1,6 +1,6 @@
 /** The size of a log, and what a clean-up frees. */
 import { describe, expect, it } from 'vitest';
-import { KelpieError } from '../errors.js';
+import { KelpieError } from '../values/errors.js';
 import { failure } from '../fixtures/failure.js';
 import { echo, request, World } from '../fixtures/wal-world.js';
 import { type Apply, Wal } from './wal.js';

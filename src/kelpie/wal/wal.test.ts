@@ -3,7 +3,7 @@ import { scaled } from '../../fixtures/effort.js';
 import type { WalEvent } from '../events/kelpie-events.js';
 import type { Buggify, ProgramEvent } from '../../core/ports.js';
 import type { CrashBehaviour, DiskEvent } from '../../core/seams.js';
-import { KelpieError } from '../errors.js';
+import { KelpieError } from '../values/errors.js';
 import { failure } from '../fixtures/failure.js';
 import { echo, request, World } from '../fixtures/wal-world.js';
 import { encodeBatch, segmentName } from './segment-format.js';

@@ -6,8 +6,8 @@
 import type { WalEvent } from '../events/kelpie-events.js';
 import { type Buggify, type Clock, type Disk, type DiskFile, type Micros, neverBuggify, type Tracer } from '../../core/ports.js';
 import { buggified } from '../buggify.js';
-import { KelpieError } from '../errors.js';
-import { MESSAGE_BYTES_MAX, REQUEST_ID_BYTES_MAX, WAL_KEPT_MICROS } from '../limits.js';
+import { KelpieError } from '../values/errors.js';
+import { MESSAGE_BYTES_MAX, REQUEST_ID_BYTES_MAX, WAL_KEPT_MICROS } from '../settings/limits.js';
 import { SegmentFiles, type SegmentView } from './segment-files.js';
 import { entryRecord, type WalRecord, type WalStatus } from './segment-format.js';
 

@@ -6,7 +6,7 @@ import { build } from 'esbuild';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { inOneIncarnation, Rig } from '../../sim/disk/fixtures/rig.js';
 import type { Disk } from '../../core/ports.js';
-import type { Process } from '../../sim/process.js';
+import type { Process } from '../../sim/kernel/process.js';
 import { type Fs, fsOf } from './fixtures/both.js';
 
 type Packages = typeof import('./fixtures/packages.js');

@@ -8,7 +8,7 @@ import type { RunningProcess } from '../../core/environment.js';
 import { unguarded } from '../../sim/guard/gate.js';
 import { Attached } from '../../core/attached.js';
 import { describeEvent, type EventDescription } from '../../core/event-descriptions.js';
-import { type Handled, shownBody } from '../../simulation/simulation-events.js';
+import { type Handled, shownBody } from '../../simulation-api/simulation-events.js';
 import { symbolOf } from '../net/internals.js';
 
 /** As the agents that Node makes for each process. */

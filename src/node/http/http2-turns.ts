@@ -10,7 +10,7 @@ import { enableWithoutPromises, excuse } from '../../sim/guard/escapes.js';
 import { running, unguarded } from '../../sim/guard/gate.js';
 import { keyOf, override } from '../net/internals.js';
 import { afterRun } from '../previous-run.js';
-import { type InPlaceDrain, inPlaceDrain } from '../../sim/drain.js';
+import { type InPlaceDrain, inPlaceDrain } from '../../sim/kernel/drain.js';
 
 const PING_BYTES = 8;
 

@@ -9,7 +9,7 @@ import { describe, expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';
 import { draw } from '../../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../../runner/testing/run-here.js';
-import type { Sim, SimulationOptions } from '../../simulation/sim.js';
+import type { Sim, SimulationOptions } from '../../simulation-api/sim.js';
 import { codeOf } from '../fixtures/result-of.js';
 import { simulation } from '../simulation.js';
 

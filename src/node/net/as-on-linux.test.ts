@@ -11,7 +11,7 @@ import tls from 'node:tls';
 import { expect, test } from 'vitest';
 import { programs, recorded } from '../../../runner/fixtures/recorded.js';
 import { redis } from '../../servers/redis/server.js';
-import type { SimulationOptions } from '../../simulation/sim.js';
+import type { SimulationOptions } from '../../simulation-api/sim.js';
 import { certificate, testBothWays } from '../fixtures/both-ways.js';
 import { codeOf, resultOf } from '../fixtures/result-of.js';
 

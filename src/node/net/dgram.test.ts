@@ -1,7 +1,7 @@
 import dgram from 'node:dgram';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import type { Sim } from '../../simulation/sim.js';
+import type { Sim } from '../../simulation-api/sim.js';
 import { testBothWays } from '../fixtures/both-ways.js';
 import { codeOf, resultOf } from '../fixtures/result-of.js';
 

@@ -6,7 +6,7 @@ import tls from 'node:tls';
 import { getSystemErrorMap } from 'node:util';
 import type { Call } from '../../core/ambient.js';
 import type { ListenOptions, TcpConnection, TcpListener, TcpPort } from '../../core/tcp.js';
-import { NOT_PROVIDED } from '../../sim/guard.js';
+import { NOT_PROVIDED } from '../../sim/guard/guard.js';
 import { through } from '../../sim/guard/gate.js';
 import { ownProcessOf } from '../process/own-process.js';
 import { canonical, machineAt } from './addresses.js';

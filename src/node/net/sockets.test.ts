@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';
 import { draw } from '../../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../../runner/testing/run-here.js';
-import type { Sim } from '../../simulation/sim.js';
+import type { Sim } from '../../simulation-api/sim.js';
 import { codeOf, resultOf } from '../fixtures/result-of.js';
 import { simulation } from '../simulation.js';
 

@@ -2,7 +2,7 @@
 import net from 'node:net';
 import type { Call } from '../../core/ambient.js';
 import { TIMER_MILLIS_MAX } from '../../core/time.js';
-import { NOT_PROVIDED } from '../../sim/guard.js';
+import { NOT_PROVIDED } from '../../sim/guard/guard.js';
 import { excuse } from '../../sim/guard/escapes.js';
 import { through, unguarded } from '../../sim/guard/gate.js';
 import { inside, keyOf, normalized, override } from './internals.js';

@@ -8,7 +8,7 @@ import type { TlsHello } from '../../core/tcp.js';
 import { changedInNode, normalized, symbolOf } from './internals.js';
 import { handleOf } from './socket-handle.js';
 import type { Call } from '../../core/ambient.js';
-import { NOT_PROVIDED } from '../../sim/guard.js';
+import { NOT_PROVIDED } from '../../sim/guard/guard.js';
 
 const SUITE = { name: 'TLS_AES_256_GCM_SHA384', standardName: 'TLS_AES_256_GCM_SHA384', version: 'TLSv1.3' } as const;
 const HTTP2_PREFACE = 'PRI * HTTP/2.0';

@@ -8,7 +8,7 @@ import { inspect } from 'node:util';
 import { Attached } from '../../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import { zoneNamed } from '../../sim/guard/zones.js';
-import { onLateHandler } from '../../sim/rejections.js';
+import { onLateHandler } from '../../sim/kernel/rejections.js';
 import { integer, modeOf } from '../fs/arguments.js';
 import { stateError, systemError, typeError, wrongType } from '../fs/errors.js';
 import { filesOf, type Surroundings } from '../fs/files.js';

@@ -2,7 +2,7 @@
  * Stack traces of a program, without the simulator's frames. Those depend on how the run was started, and programs send stacks to other hosts,
  * as job queues do for a failed job.
  */
-import { withSeenPaths } from '../../sim/stack-paths.js';
+import { withSeenPaths } from '../../sim/hosts/stack-paths.js';
 import { authorOf, PLATFORM, SINGLE_MODULE } from '../call-sites.js';
 import type { Places } from '../loader/places.js';
 import type { Patches } from './patches.js';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { UsageError } from '../../core/usage-error.js';
 import { isObject, messageOf } from '../../core/values.js';
-import { decodeText } from '../../real/text-file.js';
+import { decodeText } from '../../text/text-file.js';
 import { loading } from '../../sim/guard/gate.js';
 import type { RaceRequest } from '../definition.js';
 import { mayHaveLongNumber, parseExactly } from './exact-numbers.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { JsonValue } from '../../simulation/sim.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Outcome } from '../observation.js';
 import { Comparer } from './comparer.js';
 import { TEXT_LENGTH_MAX, VALUES_MAX, withDigests } from './digests.js';

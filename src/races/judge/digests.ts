@@ -4,7 +4,7 @@
  * themselves, a digest does not depend on order, generated ids or the time of day.
  */
 import { isObject } from '../../core/values.js';
-import type { JsonValue } from '../../simulation/sim.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import { keyOf, render, shapeOfLeaf } from './masked.js';
 import { groupedBy, isGeneratedKey, isList, pathOfField } from './paths.js';
 

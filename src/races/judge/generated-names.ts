@@ -2,8 +2,8 @@
  * Short random names, such as the code of a link in a key, a file name or the field of a hash. Their spelling does not show that they are
  * ids, so they are learned from equal serial runs. Otherwise each would count as state that no other run has.
  */
-import { WALL_EPOCH_MICROS } from '../../sim/clock.js';
-import type { JsonValue } from '../../simulation/sim.js';
+import { WALL_EPOCH_MICROS } from '../../sim/hosts/clock.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Fact } from '../facts.js';
 import { SPREAD_ID } from '../id-ranges.js';
 import { DAY_MS } from '../sources.js';

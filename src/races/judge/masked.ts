@@ -1,7 +1,7 @@
 /** Values without what differs between correct runs. */
 import { RollingHash } from '../../core/trace.js';
 import { isObject } from '../../core/values.js';
-import type { JsonValue } from '../../simulation/sim.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import { ID } from './generated-names.js';
 import { isGeneratedKey, type Leaf, leavesIn } from './paths.js';
 import { type Time, withDays } from './time-values.js';

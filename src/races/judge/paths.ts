@@ -1,6 +1,6 @@
 /** The leaves of facts, and the paths that name them. */
 import { isObject } from '../../core/values.js';
-import type { JsonValue } from '../../simulation/sim.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Fact } from '../facts.js';
 import { GENERATED_KEY, ID } from './generated-names.js';
 

@@ -1,6 +1,6 @@
 /** Recognizes times in values: ISO and HTTP dates, and milliseconds or seconds since 1970. */
-import { WALL_EPOCH_MICROS } from '../../sim/clock.js';
-import type { JsonValue } from '../../simulation/sim.js';
+import { WALL_EPOCH_MICROS } from '../../sim/hosts/clock.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Span } from '../facts.js';
 import { DAY_MS, daysAhead } from '../sources.js';
 

@@ -1,7 +1,7 @@
 /** Sends one request to the service, on a connection of its own. */
 import http from 'node:http';
 import { noteSecrets } from '../../core/secrets/known-secrets.js';
-import type { JsonValue } from '../../simulation/sim.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import { decodedWithin, encoded, firstHalfOf } from '../bodies.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from '../definition.js';
 import { structured } from '../sources.js';

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
 import { currentProcess } from '../../node/process/current-process.js';
-import type { JsonValue } from '../../simulation/sim.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import { changesStore } from '../../wire/protocol.js';
 import { cannotRestore, hasNoStore, writesFiles } from '../cold-reasons.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from '../definition.js';

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { RunningProcess } from '../../core/environment.js';
 import type { Session } from '../../sim/disk/session.js';
-import type { JsonValue } from '../../simulation/sim.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Fact } from '../facts.js';
 import { fileSource, partsOf, structured } from '../sources.js';
 

@@ -5,7 +5,7 @@
  * Must not hide: a second charge.
  */
 import { isObject } from '../../core/values.js';
-import type { JsonValue } from '../../simulation/sim.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import { leavesIn } from '../judge/paths.js';
 import { structured } from '../sources.js';
 import { type Call, credentialsOf, sourceOfCall } from '../stores/calls/calls.js';

@@ -1,7 +1,7 @@
 /** Two instances start together, as in a deploy. Their migrations and seeding must leave what two starts in turn leave. */
 import { z } from 'zod';
-import { restarted } from '../../sim/restart-caveats.js';
-import type { JsonValue } from '../../simulation/sim.js';
+import { restarted } from '../../sim/hosts/restart-caveats.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import { changesStore } from '../../wire/protocol.js';
 import type { Fact } from '../facts.js';
 import { FIRST_RANGE } from '../id-ranges.js';

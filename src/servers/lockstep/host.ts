@@ -5,7 +5,7 @@ import { keepIgnored } from '../../core/ignored-input.js';
 import { type OptionNames, unknownOptions } from '../../core/options.js';
 import { isServerError } from '../../core/real-servers.js';
 import { currentProcess } from '../../node/process/current-process.js';
-import { NotReadyError, type ServerProgram } from '../../simulation/sim.js';
+import { NotReadyError, type ServerProgram } from '../../simulation-api/sim.js';
 import type { Place } from '../schema/program.js';
 import { checkSchema, isProgram, type Schema } from '../schema/schema.js';
 import { Lockstep } from './lockstep.js';

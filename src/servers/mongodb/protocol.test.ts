@@ -1,6 +1,6 @@
 import { Binary, Long, ObjectId } from 'bson';
 import { expect, test } from 'vitest';
-import { topicOfBytes } from '../../sim/step-labels.js';
+import { topicOfBytes } from '../../sim/injection/step-labels.js';
 import { commandMessage } from './messages.js';
 import { mongodbProtocol } from './protocol.js';
 

@@ -4,7 +4,7 @@ import type { HostHandle } from '../../core/hosts.js';
 import { checkOptions, type OptionNames } from '../../core/options.js';
 import { UsageError } from '../../core/usage-error.js';
 import { fileOfCaller } from '../../node/loader/entry-file.js';
-import { NotReadyError, type ServerProgram } from '../../simulation/sim.js';
+import { NotReadyError, type ServerProgram } from '../../simulation-api/sim.js';
 import { lockstepOf, lockstepProgram } from '../lockstep/host.js';
 import type { Schema } from '../schema/schema.js';
 import { type Document, isDocument, unpack } from './bson.js';

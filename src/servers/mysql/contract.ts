@@ -1,5 +1,5 @@
 /** What the relay of MySQL offers besides lockstep: queries of checks, and what `races` needs to read and restore the data. */
-import type { JsonValue } from '../../simulation/sim.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Pause } from '../../wire/protocol.js';
 import type { Moment, Relay } from '../lockstep/relay.js';
 

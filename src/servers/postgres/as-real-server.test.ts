@@ -8,7 +8,7 @@ import { runHere } from '../../../runner/testing/run-here.js';
 import type { Random } from '../../core/ports.js';
 import { simulation } from '../../node/simulation.js';
 import { randomOf } from '../../sim/random.js';
-import { plainCase } from '../../simulation/discovery.js';
+import { plainCase } from '../../simulation-api/discovery.js';
 import { answer, database, sleep } from './fixtures/clients.js';
 
 const REAL = process.env['KELPIE_DST_REAL_POSTGRES'];

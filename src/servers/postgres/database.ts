@@ -3,7 +3,7 @@ import type net from 'node:net';
 import type { RunningProcess } from '../../core/environment.js';
 import { UsageError } from '../../core/usage-error.js';
 import { unwatched } from '../../sim/guard/gate.js';
-import { NotReadyError } from '../../simulation/sim.js';
+import { NotReadyError } from '../../simulation-api/sim.js';
 import type { Pause } from '../../wire/protocol.js';
 import { signatureOf } from '../../wire/sql.js';
 import { MAIN_DATABASE, nameOfMainDatabase, UNKNOWN_DATABASE } from './accounts.js';

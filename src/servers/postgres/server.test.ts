@@ -5,7 +5,7 @@ import { draw } from '../../../runner/cases/draw.js';
 import { resultOf } from '../../node/fixtures/result-of.js';
 import { simulation } from '../../node/simulation.js';
 import { simulate } from '../../sim/simulate.js';
-import type { Sim } from '../../simulation/sim.js';
+import type { Sim } from '../../simulation-api/sim.js';
 import { answer, connect, database, runs, SCHEMA, sleep } from './fixtures/clients.js';
 import { postgres } from './server.js';
 

@@ -9,7 +9,7 @@ import { UsageError } from '../../core/usage-error.js';
 import { fileOfCaller } from '../../node/loader/entry-file.js';
 import { afterRun, beginRun } from '../../node/previous-run.js';
 import { currentProcess } from '../../node/process/current-process.js';
-import { NotReadyError, type ServerProgram } from '../../simulation/sim.js';
+import { NotReadyError, type ServerProgram } from '../../simulation-api/sim.js';
 import type { Pause } from '../../wire/protocol.js';
 import { type Build, INSTALL } from './binary/builds.js';
 import { needsLocale, OWN_COLLATION } from './caveats.js';

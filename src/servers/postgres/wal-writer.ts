@@ -1,6 +1,6 @@
 /** Flushes what was committed with `synchronous_commit = off`, as PostgreSQL's WAL writer does. Otherwise a crash would lose commits of any age. */
 import type { Ambient } from '../../core/ambient.js';
-import { NotReadyError } from '../../simulation/sim.js';
+import { NotReadyError } from '../../simulation-api/sim.js';
 import type { Cluster } from './engine/cluster.js';
 import { DATA_DIRECTORY } from './engine/machine.js';
 

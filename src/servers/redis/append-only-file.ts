@@ -2,7 +2,7 @@
 import type nodeFs from 'node:fs';
 import type { RunningProcess } from '../../core/environment.js';
 import { filesOf } from '../../node/fs/files.js';
-import { NotReadyError } from '../../simulation/sim.js';
+import { NotReadyError } from '../../simulation-api/sim.js';
 import { CommandReader } from './command-reader.js';
 import { encode, ReplyError } from './reply.js';
 

@@ -1,6 +1,6 @@
 /** What the handle of a Redis host offers to checks. */
 import { UsageError } from '../../core/usage-error.js';
-import { NotReadyError } from '../../simulation/sim.js';
+import { NotReadyError } from '../../simulation-api/sim.js';
 import type { RedisState } from './redis-state.js';
 import { formatDouble, isList, type Reply, ReplyError } from './reply.js';
 import { Session } from './session.js';

@@ -6,7 +6,7 @@ import { Redis } from 'ioredis';
 import { describe, expect, test } from 'vitest';
 import { hasRedis, startRedis } from '../../fixtures/redis-server.js';
 import { resultOf } from '../../node/fixtures/result-of.js';
-import type { Sim } from '../../simulation/sim.js';
+import type { Sim } from '../../simulation-api/sim.js';
 import { redis, type RedisOptions } from './server.js';
 
 interface Address {

@@ -12,7 +12,7 @@ import { pathOf } from '../../node/loader/commonjs.js';
 import { projectFolder } from '../../node/loader/project-folder.js';
 import { isTyped } from '../../node/loader/resolution.js';
 import { loading } from '../../sim/guard/gate.js';
-import { SHAPES } from '../../simulation/host-options.js';
+import { SHAPES } from '../../simulation-api/host-options.js';
 import { digestOf, type Input, inputsOf, keyOfInputs, type Reads } from './inputs.js';
 import { existingPath, type SchemaOwner, type SchemaProgram } from './schema.js';
 import { resultOfThread } from './thread.js';

@@ -6,9 +6,9 @@ import { withoutSecrets } from '../../core/secrets/known-secrets.js';
 import { messageOf } from '../../core/values.js';
 import { noteLookups, noteProbedPaths, projectFilesRead } from '../../node/loader/project-files.js';
 import { simulation } from '../../node/simulation.js';
-import { WALL_EPOCH_MICROS } from '../../sim/clock.js';
+import { WALL_EPOCH_MICROS } from '../../sim/hosts/clock.js';
 import { simulate } from '../../sim/simulate.js';
-import { plainCase } from '../../simulation/discovery.js';
+import { plainCase } from '../../simulation-api/discovery.js';
 import type { ProgramOrder, ProgramResult } from './program.js';
 import { SETUP_MICROS } from './schema.js';
 

@@ -5,8 +5,8 @@ import { type Ignored, ignoredField } from '../../core/ignored-input.js';
 import { type OptionNames, unknownOptions } from '../../core/options.js';
 import type { Caveat } from '../../core/run.js';
 import { UsageError } from '../../core/usage-error.js';
-import { WALL_EPOCH_MICROS } from '../../sim/clock.js';
-import { SHAPES } from '../../simulation/host-options.js';
+import { WALL_EPOCH_MICROS } from '../../sim/hosts/clock.js';
+import { SHAPES } from '../../simulation-api/host-options.js';
 import { scriptText } from './script-text.js';
 
 export interface SchemaFiles {

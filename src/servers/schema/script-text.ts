@@ -2,7 +2,7 @@
 import { gunzipSync } from 'node:zlib';
 import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
-import { decodeText } from '../../real/text-file.js';
+import { decodeText } from '../../text/text-file.js';
 import { withHexLiterals } from './mysql-literals.js';
 
 const CLIENT_ENCODING = /^set client_encoding *(?:=|to) *'?([\w-]+)'?;/gim;

@@ -6,9 +6,9 @@ import type { Names } from '../../core/environment.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import type { Caveat } from '../../core/run.js';
 import { type AuditBaseline, type HostProgress, NO_BASELINE } from '../../core/workload-audit.js';
-import type { HostControl } from '../hosts.js';
-import type { Kernel } from '../kernel.js';
-import type { Machine } from '../machine.js';
+import type { HostControl } from '../hosts/hosts.js';
+import type { Kernel } from '../kernel/kernel.js';
+import type { Machine } from '../hosts/machine.js';
 import { type AuditedHost, GAP_RULES, type Gap, hiddenCrashId, isAwaitedBy } from './gaps.js';
 import { Ledger, type OpenRequest } from './ledger.js';
 

@@ -2,8 +2,8 @@
 import type { RestartPolicy } from '../../core/hosts.js';
 import type { Caveat } from '../../core/run.js';
 import type { AuditBaseline, HostProgress } from '../../core/workload-audit.js';
-import { FAILED_STARTS_MAX, failedStartsText } from '../crashes.js';
-import type { Machine } from '../machine.js';
+import { FAILED_STARTS_MAX, failedStartsText } from '../hosts/crashes.js';
+import type { Machine } from '../hosts/machine.js';
 import { type Account, isFromLastStep, type OpenRequest } from './ledger.js';
 
 /** Fewer requests can all fail through the latencies or the inputs of one seed. */

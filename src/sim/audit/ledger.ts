@@ -2,8 +2,8 @@
 import type { Names } from '../../core/environment.js';
 import type { NodeId } from '../../core/ports.js';
 import type { OutgoingRequest, RequestOutcome, WorkLog } from '../../core/workload-audit.js';
-import type { Kernel } from '../kernel.js';
-import type { Process } from '../process.js';
+import type { Kernel } from '../kernel/kernel.js';
+import type { Process } from '../kernel/process.js';
 
 /** Bounds a host that restarts again and again. */
 const ABANDONED_MAX = 100;

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { bytes, text } from '../../fixtures/database-model.js';
 import { type Database, DatabaseError, databaseErrorCode as code, type Transaction } from '../../core/ports.js';
-import type { StreamMessage } from '../host.js';
+import type { StreamMessage } from '../kernel/host.js';
 import { DATABASE_ADDRESS, type DatabaseEvent, type DatabaseVerdict } from '../../core/seams.js';
 import { SimCluster, type SimClusterOptions } from './cluster.js';
 import { WATCHES_MAX } from '../../database-client/attempt.js';

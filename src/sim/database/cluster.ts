@@ -6,7 +6,7 @@
  * unless a transaction has read at it. Their order within the version is the last two bytes of their versionstamps.
  */
 import { type Bytes, type Database, DatabaseError, databaseErrorCode as code, type Micros, type NodeId } from '../../core/ports.js';
-import type { EventDetails, Host, Incarnation, StreamLink } from '../host.js';
+import type { EventDetails, Host, Incarnation, StreamLink } from '../kernel/host.js';
 import type { DatabaseVerdict } from '../../core/seams.js';
 import { applyAtomic, stamped, versionstamp } from '../../database-client/atomic.js';
 import { equalBytes, fromBinary, toBinary } from '../../database-client/binary.js';

@@ -9,7 +9,7 @@ import {
   type Transaction,
   type TransactionOptions,
 } from '../../core/ports.js';
-import type { Host, Incarnation, StreamLink } from '../host.js';
+import type { Host, Incarnation, StreamLink } from '../kernel/host.js';
 import { databaseError } from '../../database-client/codes.js';
 import type { Cancellable, Connection, Session, Waiter } from '../../database-client/connection.js';
 import { ClientTransaction } from '../../database-client/transaction.js';

@@ -1,6 +1,6 @@
 /** A request of a client to the cluster, and what it needs of both. It takes one message there and one back. */
 import type { Bytes, DatabaseError, Micros, NodeId, Random } from '../../core/ports.js';
-import type { Host, Incarnation, StreamLink, StreamMessage } from '../host.js';
+import type { Host, Incarnation, StreamLink, StreamMessage } from '../kernel/host.js';
 import { DATABASE_ADDRESS, type DatabaseOperation } from '../../core/seams.js';
 import type { CommitPayload, Committed } from '../../database-client/commit.js';
 import type { Scan, ScanLimits } from '../../database-client/scan.js';

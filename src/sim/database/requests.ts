@@ -3,7 +3,7 @@
  * the client's part in the process that sent it, so a dead process receives no answer.
  */
 import { type Bytes, type DatabaseError, databaseErrorCode as code, type Micros, type NodeId } from '../../core/ports.js';
-import type { Incarnation, StreamMessage } from '../host.js';
+import type { Incarnation, StreamMessage } from '../kernel/host.js';
 import { DATABASE_ADDRESS, type DatabaseOperation } from '../../core/seams.js';
 import { databaseError } from '../../database-client/codes.js';
 import type { Waiter } from '../../database-client/connection.js';

@@ -18,7 +18,7 @@ import {
   type Transaction,
   transact,
 } from '../../core/ports.js';
-import type { StreamMessage } from '../host.js';
+import type { StreamMessage } from '../kernel/host.js';
 import type { DatabaseEvent, DatabaseVerdict } from '../../core/seams.js';
 import { SimCluster } from './cluster.js';
 import { FakeHost, FakeProcess, type Fate } from './fixtures/fake-host.js';

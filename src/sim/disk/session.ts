@@ -3,7 +3,7 @@
  * event of its process, so a dead incarnation never continues.
  */
 import { type Disk, type DiskFile, type Micros, type OpenMode, PortError, type Random } from '../../core/ports.js';
-import type { Host, Incarnation } from '../host.js';
+import type { Host, Incarnation } from '../kernel/host.js';
 import type { DiskOperation, DiskVerdict } from '../../core/seams.js';
 import type { CrashDraw } from './crash.js';
 import { type Damaged, readWith, syncWith, writeWith } from './effects.js';

@@ -5,7 +5,7 @@
  * Errors: `PortError` with a DiskErrorCode, or `PathError`.
  */
 import type { Micros, Random } from '../../core/ports.js';
-import { WALL_EPOCH_MICROS } from '../clock.js';
+import { WALL_EPOCH_MICROS } from '../hosts/clock.js';
 import { type Attributes, USER } from './attributes.js';
 import { readWith, syncWith, writeWith } from './effects.js';
 import { SimulatedFile } from './file.js';

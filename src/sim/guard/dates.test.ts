@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { AmbientUseError } from '../guard.js';
+import { AmbientUseError } from './guard.js';
 import { OneProcessWorld, WALL_START_MICROS } from './fixtures/one-process-world.js';
 
 const WALL_START_MILLIS = Math.floor(WALL_START_MICROS / 1000);

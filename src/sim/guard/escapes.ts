@@ -7,7 +7,7 @@
 import { type AmbientUse, asObject, builtin, callersOf, memberOf, running, unguarded } from './gate.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
 import { adoptTimeout, type RealTimeout } from './real-timeouts.js';
-import { withRealPaths } from '../stack-paths.js';
+import { withRealPaths } from '../hosts/stack-paths.js';
 
 interface Hook {
   enable(): void;

@@ -5,7 +5,7 @@
  */
 import type { Entry, Section } from './swap.js';
 import type { Ambient, Callable, Call } from '../../core/ambient.js';
-import { withRealPaths } from '../stack-paths.js';
+import { withRealPaths } from '../hosts/stack-paths.js';
 
 export const NOT_PROVIDED: unique symbol = Symbol('not provided');
 

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { MessageChannel as WorkerChannel } from 'node:worker_threads';
 import zlib from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { AmbientUseError } from '../guard.js';
+import { AmbientUseError } from './guard.js';
 import { OneProcessWorld } from './fixtures/one-process-world.js';
 
 /** A function of the newest Node or of a browser that the types here do not declare. */

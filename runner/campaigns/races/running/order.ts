@@ -1,5 +1,5 @@
 /** What a thread does for one order of the search. */
-import type { RaceStep } from '../../../../reports/races-report.js';
+import type { RaceStep } from '../../../../reports/races/races-report.js';
 import type { Catalogue } from '../../../../src/core/catalogue.js';
 import type { Case } from '../../../../src/core/run.js';
 import type { Watching } from '../../../../src/core/watching.js';

@@ -1,5 +1,5 @@
 /** What a search has tried, left out and excused so far. */
-import type { Participant, RacesReport } from '../../../../reports/races-report.js';
+import type { Participant, RacesReport } from '../../../../reports/races/races-report.js';
 import type { Caveat } from '../../../../src/core/run.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';

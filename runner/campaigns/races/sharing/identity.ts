@@ -2,7 +2,7 @@
 import { canonical } from '../../../../src/core/trace.js';
 import { projectFolder } from '../../../../src/node/loader/project-folder.js';
 import { unique } from '../../../../src/races/judge/paths.js';
-import { digestOf, ownCode, projectDigests } from '../../shared-storm/code.js';
+import { digestOf, ownCode, projectDigests } from '../../queue/code.js';
 import type { ExplorerOptions } from '../search/explorer.js';
 import type { Study } from '../study/study.js';
 

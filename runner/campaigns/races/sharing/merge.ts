@@ -1,5 +1,5 @@
 /** Joins the data of shards into that of the undivided search. It runs nothing. */
-import type { RaceFinding, Tried } from '../../../../reports/races-report.js';
+import type { RaceFinding, Tried } from '../../../../reports/races/races-report.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { FIRST_RACES } from '../../../../src/races/trials/lookup.js';
 import { explains, numbered, releasedIds, takenIds } from '../findings.js';

@@ -1,10 +1,10 @@
 /** The report of a search from the directories of its shards. */
 import { existsSync } from 'node:fs';
 import { join, resolve, win32 } from 'node:path';
-import type { RacesReport } from '../../../../reports/races-report.js';
+import type { RacesReport } from '../../../../reports/races/races-report.js';
 import { UsageError } from '../../../../src/core/usage-error.js';
 import { messageOf } from '../../../../src/core/values.js';
-import { parseJson, readText } from '../../../../src/real/text-file.js';
+import { parseJson, readText } from '../../../../src/text/text-file.js';
 import { moduleFor, replayCommandOf } from '../../../cases/case-module.js';
 import { writeResult } from '../../../files/write-whole.js';
 import { acceptedPathOf, readAccepted } from '../accepted.js';

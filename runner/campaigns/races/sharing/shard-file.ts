@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { storedData } from '../../../../reports/credentials.js';
 import { UsageError } from '../../../../src/core/usage-error.js';
-import { parseJson, readText } from '../../../../src/real/text-file.js';
+import { parseJson, readText } from '../../../../src/text/text-file.js';
 import { unwritten, writeResult } from '../../../files/write-whole.js';
 import type { Likeness } from '../findings.js';
 import type { Saved, Searched } from '../report-of.js';

@@ -1,7 +1,7 @@
 /** A search that several processes divide has the report of a single one. */
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { RacesReport } from '../../../../reports/races-report.js';
+import type { RacesReport } from '../../../../reports/races/races-report.js';
 import { hasRedis, type RedisServer, startRedis } from '../../../../src/fixtures/redis-server.js';
 import { UserProject } from '../../../fixtures/user-project.js';
 import { SEARCH, start, TILLS } from '../fixtures/tills.js';

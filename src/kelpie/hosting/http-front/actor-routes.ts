@@ -1,8 +1,8 @@
 /** Calls of actors. */
 import type { FastifyInstance } from 'fastify';
-import { KelpieError } from '../../errors.js';
-import { actorRef } from '../../ids.js';
-import type { Json } from '../../json.js';
+import { KelpieError } from '../../values/errors.js';
+import { actorRef } from '../../values/ids.js';
+import type { Json } from '../../values/json.js';
 import { RESERVED } from '../actor-modules.js';
 import type { FrontAccess } from './front-access.js';
 import { keyOf, preferencesOf } from './request-options.js';

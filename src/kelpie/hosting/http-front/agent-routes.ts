@@ -3,7 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { AgentCallOptions, AgentResult } from '../../agents/agent-service.js';
 import type { AgentChanges, AgentSpec } from '../../agents/agent-state.js';
-import { KelpieError } from '../../errors.js';
+import { KelpieError } from '../../values/errors.js';
 import type { FrontAccess } from './front-access.js';
 import { fieldsOf, keyOf, numberIn, preferencesOf } from './request-options.js';
 

@@ -1,8 +1,8 @@
 /** What operators see of a cluster: its nodes, its members, its primary, and which actors are where. Read from the database at each look. */
-import type { ActorKey } from '../../ids.js';
+import type { ActorKey } from '../../values/ids.js';
 import { currentView } from '../../membership/view.js';
 import type { NodeAccess } from '../../node-service.js';
-import { actorsPlacedOn, listNodes } from '../../registry-reads.js';
+import { actorsPlacedOn, listNodes } from '../../ownership/registry-reads.js';
 
 export interface NodeView {
   readonly node: string;

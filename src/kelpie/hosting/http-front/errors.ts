@@ -1,7 +1,7 @@
 /** Errors of the HTTP front. All of them have one shape in JSON, and a status that fits their code. */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
-import { KelpieError, type KelpieErrorCode } from '../../errors.js';
+import { KelpieError, type KelpieErrorCode } from '../../values/errors.js';
 
 /** Codes that only the HTTP front uses. */
 type HttpErrorCode = 'unauthorized' | 'forbidden' | 'internal';

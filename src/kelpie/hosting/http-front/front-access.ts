@@ -1,6 +1,6 @@
 /** What the routes use of their node. */
 import type { AgentService } from '../../agents/agent-service.js';
-import type { LocalCaller } from '../../local-caller.js';
+import type { LocalCaller } from '../../calls/local-caller.js';
 import type { NodeAccess } from '../../node-service.js';
 import type { Clock } from '../../../core/ports.js';
 import type { HttpSettings } from '../../../real/http-settings.js';

@@ -5,8 +5,8 @@
 import type { ServerOptions } from 'node:https';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { AgentService } from '../../agents/agent-service.js';
-import { KelpieError, shuttingDown } from '../../errors.js';
-import { LocalCaller } from '../../local-caller.js';
+import { KelpieError, shuttingDown } from '../../values/errors.js';
+import { LocalCaller } from '../../calls/local-caller.js';
 import type { NodeAccess, NodeService } from '../../node-service.js';
 import { type Clock, type Micros, PortError } from '../../../core/ports.js';
 import type { LogTracer } from '../../../real/tracer.js';

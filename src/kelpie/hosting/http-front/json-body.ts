@@ -1,7 +1,7 @@
 /** Reads the body of a request. Decoding and `JSON.parse` change some input without an error, so such input is refused here. */
 import { isAscii, isUtf8 } from 'node:buffer';
-import { parseJson } from '../../../real/text-file.js';
-import { KelpieError } from '../../errors.js';
+import { parseJson } from '../../../text/text-file.js';
+import { KelpieError } from '../../values/errors.js';
 
 /** Significant digits that identify any double. Many encoders always print this many. */
 const DOUBLE_DIGITS = 17;

@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { AcceptedMessage, AgentService, MessageView } from '../../agents/agent-service.js';
-import { KelpieError, shuttingDown } from '../../errors.js';
+import { KelpieError, shuttingDown } from '../../values/errors.js';
 import type { Micros } from '../../../core/ports.js';
 import { valueOf } from './agent-routes.js';
 import { answerTo, internalError } from './errors.js';

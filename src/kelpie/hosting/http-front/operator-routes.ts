@@ -1,7 +1,7 @@
 /** What operators and their programs ask: health, metrics, and the view of the cluster. */
 import type { FastifyInstance } from 'fastify';
-import { KelpieError } from '../../errors.js';
-import { nodeId, parseActorKey } from '../../ids.js';
+import { KelpieError } from '../../values/errors.js';
+import { nodeId, parseActorKey } from '../../values/ids.js';
 import { clusterPage } from './cluster-page.js';
 import { actorPage, type ActorPage, clusterView } from './cluster-view.js';
 import type { FrontAccess } from './front-access.js';

@@ -1,7 +1,7 @@
 /** What callers say in headers and in the query, and the fields of their JSON bodies. */
 import type { FastifyRequest } from 'fastify';
-import { KelpieError } from '../../errors.js';
-import type { Json } from '../../json.js';
+import { KelpieError } from '../../values/errors.js';
+import type { Json } from '../../values/json.js';
 import type { Micros } from '../../../core/ports.js';
 
 type Fields = Readonly<Record<string, Json>>;

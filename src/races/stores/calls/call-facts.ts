@@ -1,5 +1,5 @@
 /** Calls that change something elsewhere, as facts. */
-import type { JsonValue } from '../../../simulation/sim.js';
+import type { JsonValue } from '../../../simulation-api/sim.js';
 import { isReadMethod } from '../../../wire/http.js';
 import { type Excuse, type Fact, sourcesOf } from '../../facts.js';
 import { groupedBy } from '../../judge/paths.js';

@@ -1,5 +1,5 @@
 /** MongoDB has no sequences, so apps count in a document such as `{ _id: 'invoice', seq: 7 }`. Its name has all that is needed to set it. */
-import type { JsonValue } from '../../../simulation/sim.js';
+import type { JsonValue } from '../../../simulation-api/sim.js';
 import { type Document, typeOf } from '../../../servers/mongodb/bson.js';
 import { plain } from '../../../servers/mongodb/values.js';
 

@@ -3,7 +3,7 @@ import { asDocument, bytesOfEach, decodeBytes, type Document } from '../../../se
 import { type Definition, definitionIn, type TtlIndex, ttlIndexesOf } from '../../../servers/mongodb/definition.js';
 import type { Collection } from '../../../servers/mongodb/relay/contract.js';
 import { plain } from '../../../servers/mongodb/values.js';
-import type { JsonValue } from '../../../simulation/sim.js';
+import type { JsonValue } from '../../../simulation-api/sim.js';
 import type { Fact } from '../../facts.js';
 import { counterIn } from './counters.js';
 

@@ -1,6 +1,6 @@
 /** Reads the rows of a database as facts. */
 import type { PostgresMethods } from '../../../servers/postgres/server.js';
-import type { JsonValue } from '../../../simulation/sim.js';
+import type { JsonValue } from '../../../simulation-api/sim.js';
 import type { Fact } from '../../facts.js';
 import { patternOf } from '../../sources.js';
 import { type Layout, queryIn, relationsIn, type Table } from './layout.js';

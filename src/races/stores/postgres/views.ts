@@ -1,5 +1,5 @@
 /** The rows of materialized views as facts. A refresh writes every row again, so only their content tells what has changed. */
-import type { JsonValue } from '../../../simulation/sim.js';
+import type { JsonValue } from '../../../simulation-api/sim.js';
 import type { Fact } from '../../facts.js';
 import { earlierOf, withOthersCounted } from '../large-tables.js';
 import { hashOf, type Layout, populatedIn } from './layout.js';

@@ -1,5 +1,5 @@
 /** The keys of BullMQ and Bull as jobs. */
-import type { JsonValue } from '../../../simulation/sim.js';
+import type { JsonValue } from '../../../simulation-api/sim.js';
 import { type Fact, jobFact, type JobState } from '../../facts.js';
 import { keySource } from './keys.js';
 

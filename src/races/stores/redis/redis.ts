@@ -3,7 +3,7 @@ import type { HostHandle } from '../../../core/hosts.js';
 import { isObject } from '../../../core/values.js';
 import type { RedisMethods } from '../../../servers/redis/handle.js';
 import { DATABASES } from '../../../servers/redis/settings.js';
-import type { JsonValue } from '../../../simulation/sim.js';
+import type { JsonValue } from '../../../simulation-api/sim.js';
 import type { Operation } from '../../../wire/protocol.js';
 import { type Access, ANY } from '../../access.js';
 import type { Fact } from '../../facts.js';

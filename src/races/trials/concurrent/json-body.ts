@@ -1,6 +1,6 @@
 /** The fields of a request's JSON body, from which other requests are derived. */
 import { isObject } from '../../../core/values.js';
-import type { JsonValue } from '../../../simulation/sim.js';
+import type { JsonValue } from '../../../simulation-api/sim.js';
 import type { Profile } from '../../profile.js';
 import { structured } from '../../sources.js';
 

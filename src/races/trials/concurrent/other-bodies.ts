@@ -2,7 +2,7 @@
  * An update that meets only a copy of itself writes the same values twice, and so loses nothing. It therefore meets a second body: one for another
  * field of the resource, two for single fields of its own, or its own with other values.
  */
-import type { JsonValue } from '../../../simulation/sim.js';
+import type { JsonValue } from '../../../simulation-api/sim.js';
 import { derivedName } from '../../derived-requests.js';
 import type { Fact } from '../../facts.js';
 import { Comparer } from '../../judge/comparer.js';

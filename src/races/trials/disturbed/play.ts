@@ -1,6 +1,6 @@
 /** A dependency misbehaves at one point of a request's work, and recovers. Then the request is sent again, and must be served as before. */
 import { z } from 'zod';
-import { failedExit, restarted } from '../../../sim/restart-caveats.js';
+import { failedExit, restarted } from '../../../sim/hosts/restart-caveats.js';
 import { isAccepted, isConflict, isSuccess } from '../../judge/statuses.js';
 import type { Observation, Result } from '../../observation.js';
 import { outlasting } from '../../service/client.js';

@@ -1,5 +1,4 @@
 /** A request is killed, loses its client or loses the response to a call. Then it is retried. */
-import { killProcess } from '../../../../faults/crash/kill-process.js';
 import type { FaultDraw } from '../../../core/run.js';
 import type { Habits } from '../../habits.js';
 import type { AppStep } from '../../observation.js';
@@ -12,6 +11,8 @@ import { diagnoseInterruption } from './diagnose.js';
 import { afterLease, afterRecovery, withoutReading } from './follow-up.js';
 import { type Interrupted, INTERRUPTED, playInterrupted } from './play.js';
 
+/** A case names its faults by their ids, and the runner supplies them. */
+const KILL_FAULT = 'crash/kill-process';
 const RESTART_MICROS = 100_000;
 
 type Interruption = PlannedTrial<Interrupted>;
@@ -23,7 +24,7 @@ function interruptionOf(profile: Profile, how: Pick<Interrupted, 'kind' | 'worke
 function killBefore({ address }: AppStep, profile: Profile, target: Pick<Interrupted, 'worker' | 'rewritten'>): Interruption {
   // Without its machine, so that it loses only its memory.
   const params = { startMicros: 0, durationMicros: RESTART_MICROS, nodes: [address.host] };
-  const fault: FaultDraw = { id: killProcess.id, label: `${killProcess.id}#1`, params, before: address };
+  const fault: FaultDraw = { id: KILL_FAULT, label: `${KILL_FAULT}#1`, params, before: address };
   return { ...interruptionOf(profile, { kind: 'kill', ...target }), faults: [fault] };
 }
 

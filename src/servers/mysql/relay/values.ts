@@ -1,5 +1,5 @@
 /** The values in rows and parameters, in the text protocol and in the binary one. */
-import type { JsonValue } from '../../../simulation/sim.js';
+import type { JsonValue } from '../../../simulation-api/sim.js';
 import type { Row } from '../contract.js';
 import { Fields } from '../packets.js';
 import { literalOf } from '../sql-text.js';

@@ -4,7 +4,7 @@ import type { RunningProcess } from '../../../core/environment.js';
 import type { EventDescription } from '../../../core/event-descriptions.js';
 import { UsageError } from '../../../core/usage-error.js';
 import { unwatched } from '../../../sim/guard/gate.js';
-import type { Handled } from '../../../simulation/simulation-events.js';
+import type { Handled } from '../../../simulation-api/simulation-events.js';
 import { INSTALL } from '../binary/builds.js';
 import { errorOf, MessageReader, query, sqlOf, statusAfter, sync, withOwnStatements } from '../messages.js';
 import { withQueries } from '../setup/queries.js';

@@ -1,0 +1,98 @@
+/** The result of `kelpie-dst races`, as plain data. */
+import type { Caveat } from '../../src/core/run.js';
+
+/** A statement, command, call or change of a file. */
+export interface RaceStep {
+  /** Empty for what the simulator does. */
+  readonly request: string;
+  readonly text: string;
+  /** `file:line` in the user's code. */
+  readonly source?: string;
+}
+
+export interface RaceFinding {
+  /** Its kind and its first request, such as `lost-update/withdraw`. */
+  readonly id: string;
+  /** The id with the wrong data, such as `lost-update/withdraw@accounts.balance`. Accepting it covers no later finding about other data. */
+  readonly exactId?: string;
+  readonly level: 'error' | 'warning';
+  readonly kind: string;
+  /** The first is the one whose code has the gap. */
+  readonly requests: readonly string[];
+  /** What was done, and what is wrong. */
+  readonly how: string;
+  readonly steps: readonly RaceStep[];
+  /** The serial outcomes and the wrong one, each with what sets it apart. */
+  readonly outcomes: readonly {
+    readonly label: string;
+    readonly isWrong: boolean;
+    readonly statuses: readonly string[];
+    readonly facts: readonly string[];
+  }[];
+  /** Empty if the evidence fits none. */
+  readonly remedy: string;
+  /** The entries of `bestEffort` with which this trial would pass. */
+  readonly bestEffort?: readonly string[];
+  /** Trials with this cause, and their further requests. */
+  readonly count: number;
+  readonly alsoWith: readonly string[];
+  /** The case file, and the command that replays it. */
+  readonly saved?: string;
+  readonly reproduce?: string;
+  /** The user's reason, if the finding is accepted. */
+  readonly accepted?: string;
+}
+
+export interface Tried {
+  readonly requests: number;
+  readonly pairs: number;
+  readonly interleavings: number;
+  /** Among the interleavings. */
+  readonly onTwoInstances: number;
+  /** Requests that were raced at the edge of a limit. */
+  readonly limits: number;
+  readonly crashPoints: number;
+  readonly lostResponses: number;
+  readonly triples: number;
+  /** The trials of each kind that `skip` can leave out. 0 if it did not apply, and absent if it was skipped or not reached. */
+  readonly kinds: Readonly<Record<string, number>>;
+  /** Including the serial ones. */
+  readonly runs: number;
+  /** Those of them in a service that was running already. */
+  readonly warmRuns: number;
+}
+
+/** A request, the job that a request starts, or a periodic job. */
+export interface Participant {
+  readonly name: string;
+  readonly trials: Readonly<Record<string, number>>;
+}
+
+export interface RacesReport {
+  readonly file: string;
+  readonly seed: number;
+  /** `unknown`: no error so far, but it was stopped, or no request has anything to race for. */
+  readonly verdict: 'pass' | 'violation' | 'unknown';
+  /** Present if warnings fail the command too. */
+  readonly failOn?: 'warning';
+  readonly findings: readonly RaceFinding[];
+  readonly tried: Tried;
+  /** The trials of each request and job, by what was done to it, such as `killed`. */
+  readonly participants?: readonly Participant[];
+  readonly notTried: readonly string[];
+  /** Parts of the state that are ignored, or differ even between equal serial runs. */
+  readonly notCompared: readonly string[];
+  /** Differences that did not count, each with its evidence and the trials that passed with it. Without a number, it is skipped in all. */
+  readonly excuses: readonly { readonly what: string; readonly why: string; readonly trials?: number }[];
+  readonly notes: readonly string[];
+  /** Those of the notes that name an `ignore` pattern or an accepted id that matched nothing. Empty after `--only` or a stop. */
+  readonly unmatched: readonly string[];
+  readonly caveats: readonly Caveat[];
+  /** Where findings can be accepted. */
+  readonly acceptedFile: string;
+  readonly wallMs: number;
+}
+
+/** Whether the finding makes the command exit with 1. */
+export const failsSearch = ({ level, accepted }: RaceFinding, failOn: RacesReport['failOn']): boolean =>
+  accepted === undefined && (level === 'error' || failOn === 'warning');

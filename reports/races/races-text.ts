@@ -1,0 +1,141 @@
+/** The findings and the summary of `kelpie-dst races`, for a terminal and as JUnit XML. */
+import { Chalk } from 'chalk';
+import { junitSuite } from '../junit.js';
+import { failsSearch, type Participant, type RaceFinding, type RacesReport } from './races-report.js';
+import { shownSteps } from './races-steps.js';
+import { counted, folded, printable, printableLines } from '../text.js';
+import { shownText } from '../plain-events.js';
+
+const LIST_MAX = 8;
+const WIDTH = 130;
+
+const titleOf = ({ kind, requests }: RaceFinding): string => `${kind} in ${[...new Set(requests)].join(' with ')}`;
+
+const declaration = (paths: readonly string[]): string =>
+  `bestEffort: [${paths.map((path) => `'${path.replace(/['\\]/g, '\\$&')}'`).join(', ')}]`;
+
+const excuseText = ({ what, why, trials }: RacesReport['excuses'][number]): string =>
+  `${what}${trials === undefined ? '' : ` in ${counted(trials, 'trial')}`}: ${why}`;
+
+function participantText({ name, trials }: Participant): string {
+  const tried = Object.entries(trials).map(([how, count]) => `${count} ${how}`);
+  return `${name}: ${tried.join(', ') || 'no trial'}`;
+}
+
+export function findingText(finding: RaceFinding, colour: boolean): string {
+  const paint = new Chalk({ level: colour ? 1 : 0 });
+  const { level, how, outcomes, remedy, bestEffort, reproduce } = finding;
+  const steps = shownSteps(finding);
+  const widthOf = (texts: readonly string[]): number => Math.max(0, ...texts.map((text) => printable(text).length));
+  const nameWidth = widthOf(steps.map(({ request }) => request));
+  const [labelWidth, statusWidth] = [
+    widthOf(outcomes.map(({ label }) => label)),
+    widthOf(outcomes.map(({ statuses }) => statuses.join(', '))),
+  ];
+  const stepLines = steps.map(
+    ({ request, text, source }) =>
+      `    ${printable(request).padEnd(nameWidth)}  ${printable(text)}${source === undefined ? '' : paint.dim(`  (${printable(source)})`)}`,
+  );
+  const outcomeLines = outcomes.flatMap(({ label, isWrong, statuses, facts }) => {
+    const head = `${printable(label).padEnd(labelWidth)}  ${statuses.join(', ').padEnd(statusWidth)}`;
+    const lines = (facts.length === 0 ? [''] : facts).map((fact, at) =>
+      `    ${at === 0 ? head : ' '.repeat(head.length)}  ${shownText(fact)}`.trimEnd(),
+    );
+    return isWrong ? lines.map((line) => paint.red(line)) : lines;
+  });
+  return [
+    `${(level === 'error' ? paint.red : paint.yellow).bold(level)}: ${paint.bold(printable(titleOf(finding)))}`,
+    ...printableLines(how)
+      .split('\n')
+      .flatMap((line) => folded(line, WIDTH))
+      .map((line) => `  ${line}`),
+    ...[stepLines, outcomeLines].flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])),
+    '',
+    ...(remedy === '' ? [] : folded(`Usual remedy: ${remedy}`, WIDTH)).map((line) => `  ${line}`),
+    ...(bestEffort === undefined
+      ? []
+      : [`  If such a write may be lost or repeated, add to the description: ${printable(declaration(bestEffort))}`]),
+    ...(reproduce === undefined ? [] : [`  ${printable(reproduce)}`]),
+    '\n',
+  ].join('\n');
+}
+
+function listed(label: string, items: readonly string[]): readonly string[] {
+  const shown =
+    items.length <= LIST_MAX + 1 ? items : [...items.slice(0, LIST_MAX), `and ${items.length - LIST_MAX} more; --json lists all`];
+  return shown.map((item, at) => `  ${(at === 0 ? label : '').padEnd(13)} ${printable(item)}`);
+}
+
+export function summaryText({
+  findings,
+  tried,
+  participants = [],
+  notTried,
+  notCompared,
+  excuses,
+  notes,
+  caveats,
+  acceptedFile,
+  verdict,
+  wallMs,
+}: RacesReport): string {
+  const open = findings.filter(({ accepted }) => accepted === undefined);
+  const errors = open.filter(({ level }) => level === 'error').length;
+  const counts = [
+    counted(errors, 'error'),
+    counted(open.length - errors, 'warning'),
+    ...(open.length < findings.length ? [`${findings.length - open.length} accepted`] : []),
+  ];
+  const some = (count: number, name: string): readonly string[] => (count === 0 ? [] : [counted(count, name)]);
+  const kinds = Object.entries(tried.kinds);
+  const work = [
+    counted(tried.pairs, 'pair'),
+    `${counted(tried.interleavings, 'interleaving')}${tried.onTwoInstances === 0 ? '' : ` (${tried.onTwoInstances} on two instances)`}`,
+    counted(tried.crashPoints, 'crash point'),
+    ...some(tried.lostResponses, 'lost response'),
+    ...some(tried.limits, 'limit'),
+    ...some(tried.triples, 'triple'),
+  ];
+  const lineOf = ({ id, level, alsoWith }: RaceFinding): string =>
+    `  ${level.padEnd(13)} ${printable(`${id}${alsoWith.length === 0 ? '' : `, also with ${alsoWith.join(', ')}`}`)}`;
+  return [
+    `${counts.join(', ')} in ${counted(tried.requests, 'request')}${verdict === 'unknown' ? ', and no result: see what was not tried' : ''}`,
+    ...open.map(lineOf),
+    ...listed('tried', [work.join(', '), kinds.flatMap(([kind, trials]) => some(trials, `${kind} trial`)).join(', ')].filter(Boolean)),
+    ...listed('participants', participants.map(participantText)),
+    ...listed('did not apply', [kinds.flatMap(([kind, trials]) => (trials === 0 ? [kind] : [])).join(', ')].filter(Boolean)),
+    ...listed('not tried', notTried),
+    ...listed('not compared', notCompared.length === 0 ? [] : folded(notCompared.join(', '), WIDTH - 16)),
+    ...listed('excused', excuses.map(excuseText)),
+    ...listed('note', notes),
+    ...listed(
+      'caveat',
+      caveats.map(({ text }) => text),
+    ),
+    ...listed('took', [
+      `${(wallMs / 1_000).toFixed(1)} s for ${counted(tried.runs, 'run')}, ${tried.runs - tried.warmRuns} of them in a newly started app`,
+    ]),
+    ...(open.length === 0
+      ? []
+      : [
+          '',
+          `To accept a finding, add its id and a reason to ${printable(acceptedFile)}: { ${printable(JSON.stringify(open.at(-1)?.exactId ?? open.at(-1)?.id))}: "why" }`,
+          'To accept all of them, so that only new ones fail, run again with --accept-all.',
+        ]),
+    '',
+  ].join('\n');
+}
+
+/** A failing test for each error, and one test for the search as a whole. */
+export function racesJunit(report: RacesReport): string {
+  const { findings, verdict, notTried, wallMs } = report;
+  const cases = findings.map((finding) => ({
+    name: finding.id,
+    failure: failsSearch(finding, report.failOn) ? { message: titleOf(finding), text: findingText(finding, false) } : undefined,
+  }));
+  const whole = {
+    name: `${report.file} is searched for races`,
+    failure: verdict === 'unknown' ? { message: 'no result', text: notTried.join('\n') } : undefined,
+  };
+  return junitSuite('races', [...cases, whole], wallMs);
+}

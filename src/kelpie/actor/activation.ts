@@ -1,0 +1,500 @@
+/**
+ * One actor on this node, from its claim to its release. Calls wait in its mailbox and run one at a time. If the activation ends early,
+ * because of a lost lease or an unresolved commit, the calls that took no effect are dispatched again.
+ */
+import type { Micros, NodeId } from '../../core/ports.js';
+import type { ActorMemory, LoadActor } from './actor-memory.js';
+import type { Actor, ActorType } from './actor.js';
+import { buggified, mayWait } from '../buggify.js';
+import { AGAIN, type Answer, type Call, type Delivery, failure, callPrefixOf, type SharingParts } from '../calls/call.js';
+import type { ClaimQueue } from '../ownership/claim-queue.js';
+import type { ClaimResult, HeldClaim } from '../ownership/claims.js';
+import type { Deadline } from '../primitives/deadlines.js';
+import { KelpieError } from '../values/errors.js';
+import { type ExecutionParts, Executor, runEndHook, type Task } from './execution.js';
+import type { ActorRef, RequestId } from '../values/ids.js';
+import type { MakeCall } from './invocation.js';
+import { copyOf } from '../values/json.js';
+import { refusalOf } from '../calls/keyed-request.js';
+import { ActorKeys } from '../storage/keys.js';
+import { type HeldLeases, type LeaseEnd, mayServe } from '../ownership/lease-renewal.js';
+import type { Releases } from '../ownership/releases.js';
+import { serveReminder } from '../reminders/serve-reminder.js';
+import type { Runtime } from '../runtime.js';
+
+export type ActivationPhase = 'activating' | 'active' | 'deactivating' | 'ended';
+export type DeactivationReason = 'idle' | 'shutdown' | 'asked' | 'migration';
+
+/** What an activation uses of its node. */
+export interface ActivationHost {
+  readonly claims: ClaimQueue;
+  readonly leases: HeldLeases;
+  readonly releases: Releases;
+  readonly makeCall: MakeCall;
+  /** A name that no other claim has. */
+  claimName(): string;
+  /** Chooses a node for an actor that no node owns. */
+  choose(actor: ActorRef): NodeId;
+  /** Another node for an actor that exceeds the capacity of this one; undefined when no other node is known to have room. */
+  fallback(actor: ActorRef): Promise<NodeId | undefined>;
+  /** The activation has ended. The actor may be activated again. */
+  ended(activation: Activation): void;
+}
+
+/** What the `deactivate` part may use. */
+export interface DeactivationAccess {
+  readonly runtime: Runtime;
+  readonly held: HeldClaim;
+  readonly memory: ActorMemory;
+  /** Runs `onDeactivate` as an invocation: buffered, committed and fenced like any other. `clean`: it wrote nothing. */
+  runHook(): Promise<'committed' | 'clean' | 'failed'>;
+}
+
+/** Saves what `onDeactivate` changes and nothing else: changes that an earlier invocation failed to commit stay undone. */
+export type SaveOnDeactivate = (access: DeactivationAccess) => Promise<'committed' | 'clean' | 'failed'>;
+
+export const saveOnDeactivate: SaveOnDeactivate = (access) => access.runHook();
+
+/** Releases the claim of an activation that failed. */
+export type ReleaseFailed = (host: ActivationHost, held: HeldClaim) => void;
+
+export const releaseFailed: ReleaseFailed = (host, held) => {
+  host.leases.remove(held);
+  void host.releases.release(held);
+};
+
+export interface ActivationParts extends ExecutionParts, SharingParts {
+  readonly load: LoadActor;
+  readonly releaseFailed: ReleaseFailed;
+  readonly deactivate: SaveOnDeactivate;
+}
+
+/** A claim that another node wrote for this one when it migrated the actor. */
+export interface Handover {
+  readonly claim: string;
+  /** A moment before that, on the clock of the lease term. The lease counts from then. */
+  readonly startMicros: Micros;
+  /** Number of commits that the source had made when it stopped the actor. */
+  readonly stateVersion: number;
+}
+
+interface Joined {
+  readonly call: Call;
+  readonly settle: (delivery: Delivery) => void;
+}
+
+interface Pending {
+  readonly call: Call;
+  readonly settle: (delivery: Delivery) => void;
+  /** Repetitions of the request that arrived while it was open. They share its answer. */
+  readonly joined: Joined[];
+  deadline: Deadline | undefined;
+  settled: boolean;
+}
+
+export class Activation {
+  readonly actor: ActorRef;
+  readonly keys: ActorKeys;
+  readonly #runtime: Runtime<ActivationParts>;
+  readonly #host: ActivationHost;
+  readonly #type: ActorType;
+  readonly #handover: Handover | undefined;
+  readonly #queue: Pending[] = [];
+  readonly #openRequests = new Map<RequestId, Pending>();
+  #phase: ActivationPhase = 'activating';
+  /** Another node chose this one for the actor, so placement is not asked again. */
+  #placedHere = false;
+  #held: HeldClaim | undefined;
+  #instance: Actor<unknown> | undefined;
+  #executor: Executor | undefined;
+  #serving: Pending | undefined;
+  /** The claim, after `retire`. */
+  #retired: HeldClaim | undefined;
+  /** Result for calls that arrived after deactivation had begun. */
+  #deliveryAfterEnd: Delivery = AGAIN;
+  #working = false;
+  #lastUsedMicros = 0;
+  #idle: Deadline | undefined;
+  /** Time without calls after which the actor is deactivated. */
+  #idleMicros: Micros = 0;
+  readonly #waiters: (() => void)[] = [];
+
+  constructor(runtime: Runtime<ActivationParts>, host: ActivationHost, type: ActorType, actor: ActorRef, handover?: Handover) {
+    this.#runtime = runtime;
+    this.#host = host;
+    this.#type = type;
+    this.#handover = handover;
+    this.actor = actor;
+    this.keys = new ActorKeys(actor.key);
+  }
+
+  get phase(): ActivationPhase {
+    return this.#phase;
+  }
+
+  /** Entries that it keeps for calls and for those who wait for it. */
+  get entries(): number {
+    return this.#queue.length + this.#openRequests.size + this.#waiters.length;
+  }
+
+  /** Fencing token of its claim; 0 before it has one. */
+  get token(): number {
+    return this.#held?.token ?? 0;
+  }
+
+  /** Number of commits of the actor; 0 before it is loaded. */
+  get stateVersion(): number {
+    return this.#executor?.stateVersion ?? 0;
+  }
+
+  /** Resolves when stopped code of the actor has ended; undefined when no such code runs. */
+  get codeEnded(): Promise<void> | undefined {
+    return this.#executor?.codeEnded;
+  }
+
+  /** Resolves with true when the actor is active, or with false when the activation ended before that. */
+  async whenActive(): Promise<boolean> {
+    while (this.#phase === 'activating') await this.#change();
+    return !this.#over;
+  }
+
+  /** Resolves when the activation has ended. */
+  async whenEnded(): Promise<void> {
+    while (!this.#over) await this.#change();
+  }
+
+  /** Puts a call into the mailbox. Resolves with its result; never rejects. */
+  deliver(call: Call): Promise<Delivery> {
+    if (this.#over) return Promise.resolve(AGAIN);
+    const same = this.#openRequests.get(call.request);
+    if (same !== undefined) {
+      const refusal = refusalOf(this.actor.key, call.request, same.call.keyed, call.keyed);
+      if (refusal !== undefined) return Promise.resolve({ kind: 'answer', answer: failure(refusal.toData()) });
+      this.#runtime.emitter.count('requests.duplicate');
+      this.#runtime.emitter.emit({ type: 'request.duplicate', actor: this.actor.key, request: call.request, how: 'joined' });
+      return new Promise((settle) => same.joined.push({ call, settle }));
+    }
+    if (call.place) this.#placedHere = true;
+    if (this.#phase === 'deactivating') return this.#deliverAfterEnd(call);
+    return new Promise((settle) => {
+      const pending: Pending = { call, settle, joined: [], deadline: undefined, settled: false };
+      pending.deadline = this.#runtime.deadlines.at(call.deadlineMicros, () => this.#timeOut(pending));
+      this.#openRequests.set(call.request, pending);
+      this.#queue.push(pending);
+      this.#idle?.clear();
+      this.#work();
+    });
+  }
+
+  /** Waits until the activation has ended, but not beyond the call's own deadline. */
+  #deliverAfterEnd(call: Call): Promise<Delivery> {
+    return new Promise((settle) => {
+      const deadline = this.#runtime.deadlines.at(call.deadlineMicros, () => settle(AGAIN));
+      void this.whenEnded().then(() => {
+        deadline.clear();
+        settle(this.#deliveryAfterEnd);
+      });
+    });
+  }
+
+  /** Claims, loads and activates the actor, then serves its mailbox. Never rejects. */
+  async start(): Promise<void> {
+    const { emitter } = this.#runtime;
+    const actor = this.actor.key;
+    const claim = this.#handover?.claim ?? this.#host.claimName();
+    emitter.emit({ type: 'activate.start', actor });
+    let result: ClaimResult;
+    try {
+      const request = { actor: this.actor, keys: this.keys, claim, startMicros: this.#handover?.startMicros, choose: () => this.#choose() };
+      result = await this.#host.claims.claim({ mayHaveLost: () => this.#host.releases.hasLost, ...request });
+    } catch (error) {
+      // The claim may have been applied, or may still be. A release finds it or makes it conflict.
+      void this.#host.releases.release({ actor: this.actor, keys: this.keys, claim });
+      emitter.emit({ type: 'claim.lost', actor, claim, why: 'failed', owner: null });
+      this.#failActivation(KelpieError.from(error));
+      return;
+    }
+    if (result.kind !== 'held') {
+      emitter.count('claims.lost');
+      const owner = result.kind === 'existing' ? result.owner : result.kind === 'elsewhere' ? result.node : null;
+      emitter.emit({ type: 'claim.lost', actor, claim, why: result.kind, owner });
+      const fallback = owner === null && !this.#placedHere ? await this.#host.fallback(this.actor) : undefined;
+      const node = owner ?? fallback;
+      if (node !== undefined) this.#end({ kind: 'elsewhere', node, place: result.kind !== 'existing' });
+      else this.#failActivation(new KelpieError('overloaded', `node ${this.#runtime.node} has no capacity for this actor`));
+      return;
+    }
+    this.#held = result.held;
+    this.#host.leases.add(result.held, (why) => this.#endAtOnce(why));
+    try {
+      await mayWait(this.#runtime.platform, 'activation/wait');
+      await this.#load(result.held);
+    } catch (error) {
+      if (this.#over) return;
+      this.#runtime.parts.releaseFailed(this.#host, result.held);
+      this.#failActivation(KelpieError.from(error));
+    }
+  }
+
+  /** Serves the mailbox, runs `onDeactivate` and releases the claim. Resolves when the activation has ended. */
+  async deactivate(reason: DeactivationReason): Promise<void> {
+    const held = await this.retire(reason);
+    if (held === undefined) return this.whenEnded();
+    this.#host.leases.remove(held);
+    void this.#host.releases.release(held);
+    this.#end(AGAIN);
+  }
+
+  /**
+   * Serves the mailbox and runs `onDeactivate`, but keeps the claim and its lease for a migration to move. Calls that arrive later wait
+   * until `deactivate` or `endRetired` ends the activation. Undefined when the activation has ended already or is being deactivated
+   * otherwise.
+   */
+  async retire(reason: DeactivationReason): Promise<HeldClaim | undefined> {
+    // An activation cannot be undone halfway, so it finishes first.
+    while (this.#phase === 'activating') await this.#change();
+    if (this.#phase === 'deactivating') return this.#retired;
+    if (this.#phase !== 'active') return undefined;
+    this.#phase = 'deactivating';
+    this.#idle?.clear();
+    const { emitter } = this.#runtime;
+    const held = this.#requireClaim();
+    const pending = this.#openRequests.size;
+    const idleMicros = reason === 'idle' ? this.#idleMicros : null;
+    emitter.emit({ type: 'deactivate.start', actor: this.actor.key, token: held.token, reason, pending, idleMicros });
+    while (this.#working) await this.#change();
+    if (this.#over) return undefined;
+    const outcome = await this.#runtime.parts.deactivate({
+      runtime: this.#runtime,
+      held,
+      memory: this.#requireExecutor().memory,
+      runHook: () => this.#runDeactivateHook(held),
+    });
+    if (this.#over) return undefined;
+    emitter.count('deactivations');
+    emitter.emit({ type: 'deactivate.done', actor: this.actor.key, token: held.token, outcome });
+    this.#retired = held;
+    return held;
+  }
+
+  /**
+   * Ends the activation after `retire` without releasing its claim. Waiting calls are sent to the node that the actor has moved to, or are
+   * dispatched again where it has not moved.
+   */
+  endRetired(movedTo?: NodeId): void {
+    if (this.#over || this.#retired === undefined) return;
+    this.#host.leases.remove(this.#retired);
+    this.#end(movedTo === undefined ? AGAIN : { kind: 'elsewhere', node: movedTo, place: false });
+  }
+
+  /** Answers waiting calls without running them, and stops the running one unless it is committing. Returns the number of these calls. */
+  abandon(answer: Answer): number {
+    const waiting = this.#queue.splice(0);
+    for (const pending of waiting) this.#settle(pending, { kind: 'answer', answer });
+    return waiting.length + (this.#executor?.stop('ended') === true ? 1 : 0);
+  }
+
+  #choose(): NodeId {
+    return this.#placedHere ? this.#runtime.node : this.#host.choose(this.actor);
+  }
+
+  get #over(): boolean {
+    return this.#phase === 'ended';
+  }
+
+  #requireClaim(): HeldClaim {
+    if (this.#held === undefined) throw new Error(`${this.actor.key} has no claim: it is ${this.#phase}`);
+    return this.#held;
+  }
+
+  #requireExecutor(): Executor {
+    if (this.#executor === undefined) throw new Error(`${this.actor.key} has not been loaded: it is ${this.#phase}`);
+    return this.#executor;
+  }
+
+  async #load(held: HeldClaim): Promise<void> {
+    const { parts, emitter, platform } = this.#runtime;
+    const loaded = await parts.load(this.#runtime, held);
+    if (this.#over) return;
+    emitter.emit({
+      type: 'activate.load',
+      actor: this.actor.key,
+      token: held.token,
+      stateVersion: loaded.head.version,
+      state: loaded.checksum,
+    });
+    const { stateVersion = 0 } = this.#handover ?? {};
+    if (loaded.head.version < stateVersion) {
+      const found = `has ${loaded.head.version} commits in the store, its source had made ${stateVersion}`;
+      throw new KelpieError('corrupted', `head of ${this.actor.key}: ${found}; it was left as it is`);
+    }
+    const instance = this.#type.create(this.actor);
+    this.#instance = instance;
+    const executor = new Executor(this.#runtime, {
+      held,
+      instance,
+      loaded,
+      type: this.#type,
+      leases: this.#host.leases,
+      makeCall: this.#host.makeCall,
+      unresolved: () => this.#endAtOnce('commit-unknown'),
+    });
+    this.#executor = executor;
+    const onActivate = instance.onActivate?.bind(instance);
+    if (onActivate !== undefined) {
+      const done = await executor.execute(this.#hook('onActivate', `${held.claim}.a`, onActivate));
+      if (done.kind === 'failed') throw done.error;
+      // The lease may have ended while the hook committed.
+      if (done.kind === 'ended' || this.#over) return;
+    }
+    if (!mayServe(this.#runtime, held)) {
+      // The process was paused, and the timer that ends the lease has not fired yet.
+      this.#host.leases.expire(held);
+      return;
+    }
+    this.#phase = 'active';
+    this.#lastUsedMicros = platform.clock.monotonicMicros();
+    emitter.count('activations');
+    const { idleMicros } = this.#type;
+    const own = idleMicros === undefined ? {} : { idleMicros };
+    emitter.emit({ type: 'activate.done', actor: this.actor.key, token: held.token, stateVersion: executor.stateVersion, ...own });
+    this.#wake();
+    if (this.#queue.length === 0) this.#watchIdle();
+    else this.#work();
+  }
+
+  #hook(operation: string, callPrefix: string, code: Task['code']): Task {
+    const { config, platform } = this.#runtime;
+    return { call: null, operation, callPrefix, deadlineMicros: platform.clock.monotonicMicros() + config.invocationMicros, code };
+  }
+
+  async #runDeactivateHook(held: HeldClaim): Promise<'committed' | 'clean' | 'failed'> {
+    const instance = this.#instance;
+    const onDeactivate = instance?.onDeactivate?.bind(instance);
+    if (onDeactivate === undefined) return 'clean';
+    const done = await this.#requireExecutor().execute(this.#hook('onDeactivate', `${held.claim}.d`, onDeactivate));
+    if (done.kind !== 'done') return 'failed';
+    return done.commit === null ? 'clean' : 'committed';
+  }
+
+  /** Serves the mailbox, unless that is under way. */
+  #work(): void {
+    if (this.#working || this.#queue.length === 0 || (this.#phase !== 'active' && this.#phase !== 'deactivating')) return;
+    this.#working = true;
+    void this.#serveMailbox();
+  }
+
+  async #serveMailbox(): Promise<void> {
+    for (;;) {
+      const pending = this.#queue.shift();
+      if (pending === undefined || this.#over) break;
+      if (pending.settled) continue;
+      this.#serving = pending;
+      await this.#serve(pending);
+      this.#serving = undefined;
+      // The caller has its answer, and the next call must not run beside code that was stopped and has not ended.
+      const { codeEnded } = this;
+      if (codeEnded !== undefined) await codeEnded;
+    }
+    this.#working = false;
+    this.#lastUsedMicros = this.#runtime.platform.clock.monotonicMicros();
+    this.#watchIdle();
+    this.#wake();
+  }
+
+  #watchIdle(): void {
+    if (this.#phase !== 'active') return;
+    const { config, platform } = this.#runtime;
+    this.#idleMicros = buggified(platform, 'actor/idle-now') ? 1 : (this.#type.idleMicros ?? config.idleMicros);
+    this.#idle?.clear();
+    this.#idle = this.#runtime.deadlines.at(this.#lastUsedMicros + this.#idleMicros, () => {
+      if (this.#phase === 'active' && !this.#working) void this.deactivate('idle');
+    });
+  }
+
+  async #serve(pending: Pending): Promise<void> {
+    const { call } = pending;
+    const instance = this.#instance;
+    if (instance === undefined) throw new Error(`${this.actor.key} serves a call before it was loaded`);
+    const executor = this.#requireExecutor();
+    const { operation, reminder: due } = call;
+    const callPrefix = callPrefixOf(call);
+    const task = { call, operation, callPrefix, deadlineMicros: call.deadlineMicros };
+    const done = await (due === undefined
+      ? // Each run gets a copy: an earlier run may have changed its argument.
+        executor.execute({ code: (ctx) => instance.invoke(ctx, operation, copyOf(call.payload)), ...task })
+      : serveReminder(this.#runtime, executor, instance, { due, task, hook: (code) => this.#hook(operation, callPrefix, code) }));
+    switch (done.kind) {
+      case 'done':
+        return this.#settle(pending, { kind: 'answer', answer: { ok: true, result: done.result, durable: done.durable } });
+      case 'failed':
+        return this.#settle(pending, { kind: 'answer', answer: failure(done.error.toData()) });
+      case 'ended':
+        return this.#settle(pending, { kind: 'again', called: done.called, started: true });
+    }
+  }
+
+  #timeOut(pending: Pending): void {
+    if (pending.settled) return;
+    if (this.#serving === pending) {
+      // A commit under way decides the answer itself. Between two attempts, the next one checks the deadline.
+      this.#executor?.stop('timeout');
+      return;
+    }
+    const message = `${pending.call.operation} of ${this.actor.key} waited in its mailbox until its deadline`;
+    this.#settle(pending, { kind: 'answer', answer: failure({ code: 'timeout', message }) });
+  }
+
+  #failActivation(error: KelpieError): void {
+    this.#runtime.emitter.count('activations.failed');
+    this.#runtime.emitter.emit({ type: 'activate.fail', actor: this.actor.key, code: error.code }, error.message);
+    this.#end({ kind: 'answer', answer: failure(error.toData()) });
+  }
+
+  /** Ends the activation without another write by the actor. */
+  #endAtOnce(why: LeaseEnd | 'commit-unknown'): void {
+    if (this.#over) return;
+    const held = this.#held;
+    const { codeEnded } = this;
+    if (held !== undefined) {
+      this.#host.leases.remove(held);
+      const codeRuns = codeEnded === undefined ? {} : { codeRuns: true as const };
+      this.#runtime.emitter.emit({ type: 'activate.drop', actor: this.actor.key, token: held.token, reason: why, ...codeRuns });
+    }
+    this.#end(AGAIN);
+    if (held === undefined || why === 'lease-lost') return;
+    // Another node may start the actor as soon as it is released.
+    const release = { ...held, lost: true } as const;
+    void (codeEnded ?? Promise.resolve()).then(() => this.#host.releases.release(release));
+  }
+
+  /** Ends the activation. Every waiting call gets this result. */
+  #end(delivery: Delivery): void {
+    this.#phase = 'ended';
+    this.#deliveryAfterEnd = delivery;
+    this.#idle?.clear();
+    this.#executor?.end();
+    runEndHook(this.#runtime.emitter, this.actor, this.#instance);
+    this.#host.ended(this);
+    for (const pending of this.#queue.splice(0)) this.#settle(pending, delivery);
+    this.#wake();
+  }
+
+  #settle(pending: Pending, delivery: Delivery): void {
+    if (pending.settled) return;
+    pending.settled = true;
+    pending.deadline?.clear();
+    if (this.#openRequests.get(pending.call.request) === pending) this.#openRequests.delete(pending.call.request);
+    pending.settle(delivery);
+    for (const { call, settle } of pending.joined) settle(this.#runtime.parts.shareDelivery(pending.call, call, delivery));
+  }
+
+  /** Resolves at the next change of the phase, or when the mailbox is empty. */
+  #change(): Promise<void> {
+    return new Promise((resolve) => this.#waiters.push(resolve));
+  }
+
+  #wake(): void {
+    for (const resolve of this.#waiters.splice(0)) resolve();
+  }
+}

@@ -1,0 +1,141 @@
+/** The state of an active actor, in memory and as it was last committed. */
+import type { Bytes } from '../../core/ports.js';
+import type { ActorType } from './actor.js';
+import type { HeldClaim } from '../ownership/claims.js';
+import { KelpieError } from '../values/errors.js';
+import { checkTextBytes, fromUtf8, toJsonText, utf8 } from '../values/json.js';
+import { STATE_BYTES_MAX } from '../settings/limits.js';
+import { EMPTY_HEAD, type Head, headRecord } from '../storage/records.js';
+import type { Runtime } from '../runtime.js';
+import { parseStored, type ReadParts, readSealed, type Sealed, seal } from '../storage/sealed.js';
+import { inTransaction } from '../storage/store.js';
+
+/** `state: () => DEFAULTS` returns the same objects to all actors. What is no plain object or array stays, and is judged when it is stored. */
+function unshared(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(unshared);
+  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, unshared(field)]));
+}
+
+export class ActorMemory {
+  /** The state that the actor's code reads and changes. */
+  state: unknown;
+  /** An activation reports only its first write of a field that the schema strips. */
+  hasReportedStripped = false;
+  readonly initial: () => unknown;
+  /** JSON text of the committed state; undefined when none is stored. */
+  #committed: string | undefined;
+  /** The same as the code reads it: a state of an earlier version is migrated. */
+  #current: string | undefined;
+
+  constructor(committed: string | undefined, initial: () => unknown, current = committed) {
+    this.initial = initial;
+    this.#committed = committed;
+    this.#current = current;
+    this.restore();
+  }
+
+  get committed(): string | undefined {
+    return this.#committed;
+  }
+
+  set committed(text: string | undefined) {
+    this.#committed = text;
+    this.#current = text;
+    // The next invocation must find what it would find after a new activation.
+    if (text === undefined) this.restore();
+  }
+
+  /** Restores the state that was last committed. */
+  restore(): void {
+    this.state = this.#current === undefined ? unshared(this.initial()) : JSON.parse(this.#current);
+  }
+
+  /**
+   * The state as JSON text if it differs from the committed one, with an undefined text if it is to be deleted. Errors: `invalid-argument`,
+   * `too-large`.
+   */
+  changed(actor: string): { readonly text: string | undefined } | 'unchanged' {
+    // An actor without a stored state may still have reminders, which end with the state.
+    if (this.state === undefined) {
+      return this.committed === undefined && this.initial() === undefined ? 'unchanged' : { text: undefined };
+    }
+    const text = toJsonText(this.state, `the state of ${actor}`);
+    if (text === this.#current) return 'unchanged';
+    // Reading the initial state is not a change.
+    if (this.committed === undefined && text === JSON.stringify(this.initial())) return 'unchanged';
+    checkTextBytes(text, STATE_BYTES_MAX, `the state of ${actor}`);
+    return { text };
+  }
+
+  /** Checksum of the current state; null for no state, -1 for one that cannot be stored. */
+  checksum(): number | null {
+    try {
+      const changed = this.changed('an actor');
+      const text = changed === 'unchanged' ? this.committed : changed.text;
+      return text === undefined ? null : sealState(text).checksum;
+    } catch (error) {
+      if (error instanceof KelpieError) return -1;
+      throw error;
+    }
+  }
+}
+
+/** Restores the state that was last committed. */
+export type Rollback = (memory: ActorMemory) => void;
+
+export const rollback: Rollback = (memory) => memory.restore();
+
+/** What an activation reads. */
+export interface LoadedActor {
+  readonly head: Head;
+  /** JSON text of the state; undefined when none is stored. */
+  readonly text: string | undefined;
+  readonly checksum: number | null;
+}
+
+/** Reads an actor from the database. Errors: `store-unavailable`, `corrupted`; both fail the activation. */
+export type LoadActor = (runtime: Runtime<ReadParts>, held: HeldClaim) => Promise<LoadedActor>;
+
+export const loadActor: LoadActor = async (runtime, held) => {
+  const { keys, actor } = held;
+  const { readValue } = runtime.parts;
+  const name = `state of ${actor.key}`;
+  const { value } = await inTransaction(runtime, `load of ${actor.key}`, async (transaction) => {
+    const [head, state] = await Promise.all([
+      readValue(transaction, keys.head),
+      readSealed(transaction, readValue, keys.state, () => keys.stateChunks, name),
+    ]);
+    return { head, state };
+  });
+  const head = headRecord.decode(value.head, actor.key) ?? EMPTY_HEAD;
+  if (value.state === undefined) return { head, text: undefined, checksum: null };
+  parseStored(value.state.value, name);
+  return { head, text: fromUtf8(value.state.value), checksum: value.state.checksum };
+};
+
+/**
+ * The stored state as JSON text that the code of this type reads. Errors: `node-unavailable` when newer code wrote it, `actor-error` when it
+ * cannot be migrated.
+ */
+export function currentText({ version = 0, migrate }: ActorType, actor: string, { head, text }: LoadedActor): string | undefined {
+  const { schemaVersion: stored = 0 } = head;
+  if (text === undefined || stored === version) return text;
+  const what = `the state of ${actor} has version ${stored}, and the code of this node has version ${version}`;
+  if (stored > version) throw new KelpieError('node-unavailable', `${what}; a node with newer code can serve it`);
+  if (migrate === undefined) throw new KelpieError('actor-error', `${what} and no \`migrate\``);
+  try {
+    const migrated: unknown = migrate(JSON.parse(text), stored);
+    // It would become null, and the next write would replace the stored state.
+    if (migrated === undefined) throw new Error('it returned undefined; return the new state');
+    return toJsonText(migrated, `the migrated state of ${actor}`);
+  } catch (error) {
+    throw new KelpieError('actor-error', `${what}; migrate failed: ${KelpieError.from(error).message}`, { cause: error });
+  }
+}
+
+/** Encodes a state for the database. */
+export const sealState = (text: string): Sealed => seal(utf8(text));
+
+/** Decodes the stored outcome of a request. Errors: `corrupted`. */
+export const parseOutcome = (bytes: Bytes, request: string): unknown => parseStored(bytes, `outcome of request ${request}`);

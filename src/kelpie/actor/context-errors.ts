@@ -1,0 +1,17 @@
+/**
+ * Errors that `ctx` gave to the code of an actor: failed calls, and uses after the operation has ended. If the code leaves one unhandled,
+ * the runtime is still intact, so a node need not end. The error is marked and not its promise, because code derives other promises from that.
+ */
+import { isObject } from '../../core/values.js';
+import type { ActorKey } from '../values/ids.js';
+
+const receivers = new WeakMap<object, ActorKey>();
+
+/** Marks the error, and returns it. */
+export function givenToCode<Thrown>(error: Thrown, actor: ActorKey): Thrown {
+  if (isObject(error)) receivers.set(error, actor);
+  return error;
+}
+
+/** The actor whose code got this error; undefined for any other error. */
+export const receiverOf = (error: unknown): ActorKey | undefined => (isObject(error) ? receivers.get(error) : undefined);

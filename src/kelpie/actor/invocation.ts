@@ -1,0 +1,290 @@
+/** One run of an actor's code: its context, its transaction, and the means to stop it. */
+import type { OptionNames } from '../../core/options.js';
+import type { Micros, Random } from '../../core/ports.js';
+import type { ActorMemory } from './actor-memory.js';
+import type { ActorContext, ActorKv, CallOptions } from './actor.js';
+import type { HeldClaim } from '../ownership/claims.js';
+import { givenToCode } from './context-errors.js';
+import { checkTimeout } from '../primitives/deadlines.js';
+import { KelpieError, checkCallOptions } from '../values/errors.js';
+import { type ActorKey, type ActorRef, completeRef, operationName, type RequestId, requestId } from '../values/ids.js';
+import type { Json } from '../values/json.js';
+import { type InvocationKv, type MakeKv, StoreView } from '../storage/kv.js';
+import { checkedPayload } from '../calls/call-messages.js';
+import type { InvocationReminderParts, InvocationReminders, MakeReminders, ReminderChanges } from '../reminders/invocation-reminders.js';
+import type { Runtime } from '../runtime.js';
+import type { ReadParts } from '../storage/sealed.js';
+import type { StripReporter } from './stripped-fields.js';
+
+/** A call that an actor makes to another one. */
+export interface OutgoingCall {
+  readonly target: ActorRef;
+  readonly request: RequestId;
+  readonly operation: string;
+  readonly payload: Json;
+  readonly chain: readonly ActorKey[];
+  readonly deadlineMicros: Micros;
+  readonly mayRepeat: boolean;
+}
+
+/** Makes calls for actors. Errors: any `KelpieError`. */
+export type MakeCall = (call: OutgoingCall) => Promise<Json>;
+
+export interface InvocationOptions {
+  readonly held: HeldClaim;
+  readonly memory: ActorMemory;
+  readonly request: RequestId | null;
+  /** Prefix of the request ids of its calls. */
+  readonly callPrefix: string;
+  /** The chain of calls that ends with this actor. */
+  readonly chain: readonly ActorKey[];
+  readonly deadlineMicros: Micros;
+  /** An earlier run may have made the same calls. */
+  readonly mayRepeat: boolean;
+  /** This is not the first run for the same call, and the calls of earlier runs were not rolled back. */
+  readonly again: boolean;
+  /** Open calls of all runs of this actor. */
+  readonly callsOpen: { count: number };
+  /** The actor has an `onReminder`. */
+  readonly servesReminders: boolean;
+  readonly makeCall: MakeCall;
+}
+
+/** How a run ended. */
+export type RunResult =
+  | { readonly kind: 'returned'; readonly value: unknown }
+  | { readonly kind: 'threw'; readonly error: unknown }
+  | { readonly kind: 'stopped'; readonly why: StopReason };
+
+/** `timeout`: the deadline has passed. `ended`: the activation has ended. */
+export type StopReason = 'timeout' | 'ended';
+
+export interface InvocationParts extends ReadParts, InvocationReminderParts {
+  readonly kv: MakeKv;
+  readonly reminders: MakeReminders;
+}
+
+const CALL_OPTIONS: OptionNames<CallOptions> = { timeoutMicros: true };
+
+export class Invocation implements ActorContext<unknown>, StripReporter {
+  readonly actor: ActorRef;
+  readonly request: RequestId | null;
+  readonly view: StoreView;
+  readonly #kv: InvocationKv;
+  readonly #reminders: InvocationReminders;
+  readonly #runtime: Runtime<InvocationParts>;
+  readonly #options: InvocationOptions;
+  /** Changes of reminders that are still under way. */
+  readonly #changing = new Set<Promise<unknown>>();
+  #over = false;
+  #calls = 0;
+  #hasCalled = false;
+  #stateUsed = false;
+  #settle: ((result: RunResult) => void) | undefined;
+  #stopped: StopReason | undefined;
+  #abort: AbortController | undefined;
+  #codeEnded: Promise<void> | undefined;
+  #codeRuns = false;
+
+  constructor(runtime: Runtime<InvocationParts>, options: InvocationOptions) {
+    this.#runtime = runtime;
+    this.#options = options;
+    this.actor = options.held.actor;
+    this.request = options.request;
+    this.view = new StoreView(runtime);
+    const { held, servesReminders: serves } = options;
+    const check = (): void => this.#check();
+    this.#kv = runtime.parts.kv(runtime, held, this.view, check);
+    this.#reminders = runtime.parts.reminders(runtime, { held, view: this.view, serves, check });
+  }
+
+  /** Runs the code, once. After that the context is unusable. */
+  run(code: (ctx: ActorContext<unknown>) => unknown): Promise<RunResult> {
+    if (this.#stopped !== undefined) return Promise.resolve({ kind: 'stopped', why: this.#stopped });
+    return new Promise((resolve) => {
+      this.#settle = resolve;
+      const end = (result: RunResult): void => {
+        this.#codeRuns = false;
+        this.#over = true;
+        // They fail now, and the code may not have awaited them.
+        for (const change of this.#changing) change.catch(() => undefined);
+        resolve(result);
+      };
+      const threw = (error: unknown): void => end({ kind: 'threw', error });
+      let pending: unknown;
+      try {
+        pending = code(this);
+      } catch (error) {
+        return threw(error);
+      }
+      this.#codeRuns = true;
+      this.#codeEnded = Promise.resolve(pending).then((value) => {
+        const returned = (): void => end({ kind: 'returned', value });
+        // Otherwise the state would commit without a change that the code has not awaited.
+        return this.#changing.size === 0 ? returned() : Promise.all(this.#changing).then(returned, threw);
+      }, threw);
+    });
+  }
+
+  /** Ends the run at once, even if the code has not returned. */
+  stop(why: StopReason): void {
+    this.#over = true;
+    this.#stopped = why;
+    this.#abort?.abort(this.#overError());
+    this.#settle?.({ kind: 'stopped', why });
+  }
+
+  /** Resolves when the code has ended, which may be long after `stop`; undefined when it has. */
+  get codeEnded(): Promise<void> | undefined {
+    return this.#codeRuns ? this.#codeEnded : undefined;
+  }
+
+  /** Keys that the run has written. */
+  get written(): InvocationKv {
+    return this.#kv;
+  }
+
+  /** Reminders that the run has changed. */
+  get reminderChanges(): ReminderChanges {
+    return this.#reminders.changes();
+  }
+
+  /** Whether the code has called other actors. Their effects are not rolled back with this run. */
+  get called(): boolean {
+    return this.#hasCalled;
+  }
+
+  /** Whether the code has used the state and so may have changed it. */
+  get stateUsed(): boolean {
+    return this.#stateUsed;
+  }
+
+  get state(): unknown {
+    this.#check();
+    this.#stateUsed = true;
+    return this.#options.memory.state;
+  }
+
+  set state(state: unknown) {
+    this.#check();
+    this.#stateUsed = true;
+    this.#options.memory.state = state;
+  }
+
+  get kv(): ActorKv {
+    return this.#kv;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#abort === undefined) {
+      this.#abort = new AbortController();
+      if (this.#over) this.#abort.abort(this.#overError());
+    }
+    return this.#abort.signal;
+  }
+
+  get reminders(): InvocationReminders {
+    const own = this.#reminders;
+    return {
+      set: (name, options) => this.#tracked(own.set(name, options)),
+      cancel: (name) => this.#tracked(own.cancel(name)),
+      list: () => own.list(),
+      changes: () => own.changes(),
+      take: (due) => own.take(due),
+      postpone: (due, error) => own.postpone(due, error),
+    };
+  }
+
+  get random(): Random {
+    return this.#runtime.platform.random;
+  }
+
+  wallMicros(): Micros {
+    return this.#runtime.platform.clock.wallMicros();
+  }
+
+  reportStripped(field: string, isLost: boolean): void {
+    const { memory } = this.#options;
+    if (memory.hasReportedStripped) return;
+    memory.hasReportedStripped = !isLost;
+    this.#runtime.emitter.emit({ type: 'state.stripped', actor: this.actor.key, field, isLost });
+  }
+
+  async call(address: ActorRef, operation: string, payload: Json, options: CallOptions = {}): Promise<Json> {
+    const { again, callsOpen, makeCall } = this.#options;
+    const { emitter } = this.#runtime;
+    let call: OutgoingCall;
+    try {
+      call = this.#nextCall(address, operation, payload, options);
+    } catch (error) {
+      throw givenToCode(error, this.actor.key);
+    }
+    callsOpen.count += 1;
+    const at = { actor: this.actor.key, request: call.request, target: call.target.key } as const;
+    emitter.count('calls');
+    emitter.emit({ type: 'call.start', ...at, depth: call.chain.length, inFlight: callsOpen.count });
+    let failed: KelpieError | undefined;
+    try {
+      return await makeCall(call);
+    } catch (error) {
+      failed = KelpieError.from(error);
+      // An earlier run may have got an answer to this call, so its failure now does not prove that it had no effect.
+      throw givenToCode(again ? failed.asUnsure() : error, this.actor.key);
+    } finally {
+      callsOpen.count -= 1;
+      emitter.emit({ type: 'call.end', ...at, outcome: failed?.code ?? 'ok' });
+      this.#check(failed);
+    }
+  }
+
+  /** Checks a call against the limits, and numbers it. */
+  #nextCall(address: ActorRef, operation: string, argument: Json, options: CallOptions): OutgoingCall {
+    this.#check();
+    const { chain, callPrefix, deadlineMicros, mayRepeat, callsOpen } = this.#options;
+    const { config, emitter, platform } = this.#runtime;
+    const target = completeRef(address);
+    operationName(operation);
+    checkCallOptions('ctx.call', options, CALL_OPTIONS);
+    const timeoutMicros = checkTimeout(options.timeoutMicros ?? config.invocationMicros);
+    const payload = checkedPayload(argument, 'the payload of a call');
+    if (chain.includes(target.key)) {
+      emitter.emit({ type: 'call.reject', actor: this.actor.key, target: target.key, chain });
+      throw new KelpieError('reentrant', `${[...chain, target.key].join(' -> ')}: ${target.key} waits in this chain of calls`, { chain });
+    }
+    if (chain.length > config.callDepth) {
+      throw new KelpieError(
+        'too-large',
+        `a chain of calls may be ${config.callDepth} deep, ${[...chain, target.key].join(' -> ')} is deeper`,
+      );
+    }
+    // Another attempt may not be overloaded here, and must give the same numbers to the calls after this one.
+    const request = requestId(`${callPrefix}/${this.#calls}`);
+    this.#calls += 1;
+    if (callsOpen.count >= config.callsInFlight) {
+      throw new KelpieError(
+        'overloaded',
+        `${this.actor.key} has ${callsOpen.count} calls open, at most ${config.callsInFlight} are allowed`,
+      );
+    }
+    this.#hasCalled = true;
+    const until = Math.min(deadlineMicros, platform.clock.monotonicMicros() + timeoutMicros);
+    return { target, request, operation, payload, chain, deadlineMicros: until, mayRepeat };
+  }
+
+  #tracked<T>(change: Promise<T>): Promise<T> {
+    const tracked = change.finally(() => this.#changing.delete(tracked));
+    this.#changing.add(tracked);
+    return tracked;
+  }
+
+  /** `cause` is the failure of a call that has outlived this run. */
+  #check(cause?: KelpieError): void {
+    if (this.#over) throw this.#overError(cause);
+  }
+
+  #overError(cause?: KelpieError): KelpieError {
+    const advice = this.#stopped === undefined ? '; await every call and every other use of ctx before the operation ends' : '';
+    const message = `this invocation of ${this.actor.key} is over: its context is now invalid${advice}`;
+    return givenToCode(new KelpieError('actor-deactivated', message, { cause }), this.actor.key);
+  }
+}

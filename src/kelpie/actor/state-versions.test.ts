@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest';
+import type { ActorType } from './actor.js';
+import { KelpieError } from '../values/errors.js';
+import { simulateCluster } from '../fixtures/simulated-cluster.js';
+import { actorRef } from '../values/ids.js';
+import { KelpieNode } from '../node.js';
+import { correctParts } from '../parts.js';
+
+type First = { count: number };
+type Second = { items: number[] };
+
+const first: ActorType<First> = {
+  namespace: 'cart',
+  idleMicros: 1,
+  create: () => ({
+    initialState: () => ({ count: 0 }),
+    invoke: (ctx, operation) => (operation === 'add' ? ++ctx.state.count : ctx.state.count),
+  }),
+};
+
+const second: ActorType<Second> = {
+  namespace: 'cart',
+  idleMicros: 1,
+  version: 2,
+  migrate: (state, from) => ({ items: Array.from({ length: (state as First).count }, () => from) }),
+  create: () => ({
+    initialState: () => ({ items: [] }),
+    async invoke(ctx, operation) {
+      if (operation === 'put') await ctx.kv.set('key', 1);
+      return operation === 'add' ? ctx.state.items.push(2) : [...ctx.state.items];
+    },
+  }),
+};
+
+test('newer code migrates a state, and older code leaves it alone from its first change on', async () => {
+  const nodes = new Map<string, KelpieNode>();
+  const { result } = await simulateCluster({
+    nodes: 2,
+    serve: (platform) => {
+      const actors = [platform.node === 'n1' ? first : second] as readonly ActorType[];
+      const node = new KelpieNode(platform, { parts: correctParts, actors, config: { placement: 'affinity' } });
+      nodes.set(platform.node, node);
+      return node.run();
+    },
+    script: async ({ platform }) => {
+      const answers: unknown[] = [];
+      for (const [node, operation] of [
+        ['n1', 'add'],
+        ['n1', 'add'],
+        ['n2', 'get'],
+        ['n2', 'put'],
+        ['n1', 'get'],
+        ['n2', 'add'],
+        ['n2', 'get'],
+        ['n1', 'get'],
+        ['n2', 'get'],
+      ] as const) {
+        const answer = nodes.get(node)?.invoke(actorRef('cart', 'c'), operation, null, { timeoutMicros: 2_000_000 });
+        answers.push(await answer?.catch((error: unknown) => KelpieError.from(error).message));
+        // The actor is released before the next call.
+        await platform.clock.sleep(1_000_000);
+      }
+      return answers;
+    },
+  });
+  const refused = 'the state of cart:c has version 2, and the code of this node has version 0; a node with newer code can serve it';
+  expect(result).toEqual([1, 2, [0, 0], [0, 0], 2, 3, [0, 0, 2], refused, [0, 0, 2]]);
+});

@@ -1,0 +1,37 @@
+/** What an active actor is asked to run, and how that ends. */
+import type { Micros } from '../../core/ports.js';
+import type { ActorContext } from './actor.js';
+import type { Call } from '../calls/call.js';
+import type { KelpieError } from '../values/errors.js';
+import type { Json } from '../values/json.js';
+
+/** Code of the actor to run: a call, a due reminder, or one of its hooks. */
+export interface Task {
+  /** Null for a hook. */
+  readonly call: Call | null;
+  readonly operation: string;
+  /** Prefix of the request ids of its calls to other actors. */
+  readonly callPrefix: string;
+  readonly deadlineMicros: Micros;
+  readonly code: (ctx: ActorContext<unknown>) => unknown;
+}
+
+/** How a task ended. */
+export type Execution =
+  /** `commit` is null when nothing was written. `durable`: the outcome is stored with the request. */
+  | { readonly kind: 'done'; readonly result: Json; readonly commit: string | null; readonly durable: boolean }
+  | { readonly kind: 'failed'; readonly error: KelpieError }
+  /** The activation ended first and nothing was written. `called`: the actor's code had called other actors. */
+  | { readonly kind: 'ended'; readonly called: boolean };
+
+/**
+ * Whether an earlier attempt may have stored the outcome of the task. That of a reminder is stored with the reminder itself, which ends or
+ * gets its next due time.
+ */
+export const mayHaveOutcome = ({ call }: Task): boolean => call?.mayRepeat === true && call.reminder === undefined;
+
+/** Marks a failure as uncertain if the code called other actors: their effects are not rolled back. */
+export function markUncertain(done: Execution, called: boolean): Execution {
+  if (!called || done.kind === 'done') return done;
+  return done.kind === 'ended' ? { kind: 'ended', called } : { kind: 'failed', error: done.error.asUnsure() };
+}

@@ -1,0 +1,121 @@
+/** `invoke` messages and their answers. Every field from the network is checked. */
+import type { Micros } from '../../core/ports.js';
+import type { Answer, Call, DueReminder } from './call.js';
+import { isKelpieErrorCode, KelpieError, type KelpieErrorData } from '../values/errors.js';
+import { type ActorKey, operationName, parseActorKey, reminderName, requestId } from '../values/ids.js';
+import { checkTextBytes, type Json, toJsonText } from '../values/json.js';
+import type { KeyedRequest } from './keyed-request.js';
+import { CALL_DEPTH_MAX, HOPS_MAX, INVOCATION_MICROS_MAX, MESSAGE_BYTES_MAX } from '../settings/limits.js';
+
+export const INVOKE = 'invoke';
+
+/** Operation of the calls that deliver reminders. */
+export const ON_REMINDER = 'onReminder';
+
+/** `timeoutMicros` is the time that the sender still waits, because nodes share no clock. */
+export function encodeCall(call: Call, timeoutMicros: Micros): Json {
+  const { reminder } = call;
+  return {
+    actor: call.actor.key,
+    request: call.request,
+    // Versions without reminders refuse a call without an operation. Any other one would reach the actor's code.
+    ...(reminder === undefined ? { operation: call.operation } : { operation: '', reminder: { ...reminder } }),
+    payload: call.payload,
+    chain: call.chain,
+    hops: call.hops,
+    timeoutMicros,
+    mayRepeat: call.mayRepeat,
+    place: call.place,
+    ...(call.keyed === undefined ? {} : { keyed: { ...call.keyed } }),
+    ...(call.chosenId === undefined ? {} : { chosenId: true }),
+  };
+}
+
+/** `fresh`: the message certainly came for the first time. Errors: `invalid-argument`, `too-large`. */
+export function decodeCall(body: unknown, fresh: boolean, nowMicros: Micros, invocationMicros = INVOCATION_MICROS_MAX): Call {
+  if (typeof body !== 'object' || body === null) throw new KelpieError('invalid-argument', 'an invoke message must be an object');
+  const { actor, request, operation, payload, chain, hops, timeoutMicros, mayRepeat, place, keyed, chosenId, reminder } = body as Readonly<
+    Record<string, unknown>
+  >;
+  if (!Array.isArray(chain) || chain.length > CALL_DEPTH_MAX) {
+    throw new KelpieError('invalid-argument', `chain must be a list of at most ${CALL_DEPTH_MAX} actors`);
+  }
+  const wait = integer('timeoutMicros', timeoutMicros, INVOCATION_MICROS_MAX);
+  return {
+    actor: parseActorKey(actor),
+    request: requestId(request),
+    operation: reminder === undefined ? operationName(operation) : ON_REMINDER,
+    payload: (payload === undefined ? null : payload) as Json,
+    chain: chain.map((waiting): ActorKey => parseActorKey(waiting).key),
+    hops: integer('hops', hops, HOPS_MAX),
+    deadlineMicros: nowMicros + Math.min(wait, invocationMicros),
+    mayRepeat: mayRepeat !== false || !fresh,
+    place: place === true,
+    ...(keyed === undefined ? {} : { keyed: keyedRequest(keyed) }),
+    ...(chosenId === true ? { chosenId } : {}),
+    ...(reminder === undefined ? {} : { reminder: dueReminder(reminder) }),
+  };
+}
+
+function keyedRequest(value: unknown): KeyedRequest {
+  const { digest, caller } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  if (typeof digest === 'string' && typeof caller === 'string') return { digest, caller };
+  throw new KelpieError('invalid-argument', 'keyed must have a digest and a caller');
+}
+
+function dueReminder(value: unknown): DueReminder {
+  const { name, plannedBy, failures } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  return {
+    name: reminderName(name),
+    plannedBy: integer('plannedBy', plannedBy, Number.MAX_SAFE_INTEGER),
+    failures: integer('failures', failures, Number.MAX_SAFE_INTEGER),
+  };
+}
+
+function integer(field: string, value: unknown, max: number): number {
+  if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0 || value > max) {
+    throw new KelpieError('invalid-argument', `${field} must be an integer from 0 to ${max}, is ${String(value)}`);
+  }
+  return value;
+}
+
+export const encodeAnswer = (answer: Answer): Json =>
+  answer.ok ? { ok: true, result: answer.result, durable: answer.durable } : { ok: false, error: encodeError(answer.error) };
+
+const encodeError = ({ code, message, chain, unsure, unserved }: KelpieErrorData): Json => ({
+  code,
+  message,
+  ...(chain === undefined ? {} : { chain }),
+  ...(unsure === undefined ? {} : { unsure }),
+  ...(unserved === undefined ? {} : { unserved }),
+});
+
+/** A malformed body becomes an error after which the call may have taken effect. */
+export function decodeAnswer(body: unknown): Answer {
+  const answer = typeof body === 'object' && body !== null ? (body as Readonly<Record<string, unknown>>) : {};
+  if (answer.ok === true) {
+    return { ok: true, result: (answer.result === undefined ? null : answer.result) as Json, durable: answer.durable === true };
+  }
+  const error = (typeof answer.error === 'object' && answer.error !== null ? answer.error : {}) as Readonly<Record<string, unknown>>;
+  const { code, message, chain, unsure, unserved } = error;
+  if (answer.ok !== false || typeof code !== 'string' || !isKelpieErrorCode(code) || typeof message !== 'string') {
+    return { ok: false, error: { code: 'node-unavailable', message: 'the response from the node is malformed', unsure: true } };
+  }
+  return {
+    ok: false,
+    error: {
+      code,
+      message,
+      ...(Array.isArray(chain) ? { chain: chain.filter((actor) => typeof actor === 'string') } : {}),
+      ...(unsure === true ? { unsure: true } : {}),
+      ...(unserved === true ? { unserved: true } : {}),
+    },
+  };
+}
+
+/** Returns a copy, because the caller may change its object while the call waits or is retried. Errors: `invalid-argument`, `too-large`. */
+export function checkedPayload(payload: Json, what = 'the payload'): Json {
+  const text = toJsonText(payload, what);
+  checkTextBytes(text, MESSAGE_BYTES_MAX, what);
+  return typeof payload === 'object' ? (JSON.parse(text) as Json) : payload;
+}

@@ -1,0 +1,91 @@
+/** A call to an actor, and its possible results. */
+import type { Micros } from '../../core/ports.js';
+import { digestOf } from '../agents/idempotency.js';
+import type { KelpieErrorData } from '../values/errors.js';
+import type { ActorKey, ActorRef, RequestId } from '../values/ids.js';
+import { copyOf, type Json } from '../values/json.js';
+import type { KeyedRequest } from './keyed-request.js';
+
+/** Names one attempt to serve one due time of a reminder. It is void when it no longer agrees with the stored reminder. */
+export interface DueReminder {
+  readonly name: string;
+  /** Number of the actor's commit that planned the due time. */
+  readonly plannedBy: number;
+  /** Earlier attempts, which failed. */
+  readonly failures: number;
+}
+
+export interface Call {
+  readonly actor: ActorRef;
+  readonly request: RequestId;
+  readonly operation: string;
+  readonly payload: Json;
+  /** The actors that wait for this call, outermost first. */
+  readonly chain: readonly ActorKey[];
+  /** How often nodes have forwarded the call. */
+  readonly hops: number;
+  /** On the monotonic clock of the node that has the call now. */
+  readonly deadlineMicros: Micros;
+  /** An earlier attempt may have served the request, so its stored outcome must be looked up before the actor runs. */
+  readonly mayRepeat: boolean;
+  /** The sender wants this node to claim the actor if no node owns it. */
+  readonly place: boolean;
+  /** Set when the call delivers a reminder to its actor, which has the payload. */
+  readonly reminder?: DueReminder;
+  /** Present when the id of the request is an idempotency key. */
+  readonly keyed?: KeyedRequest;
+  /** A program chose the id of the request, and may use the same one for other actors. */
+  readonly chosenId?: true;
+}
+
+/** Digits that tell apart the actors of one cluster. */
+const DIGITS = 16;
+
+/**
+ * What the ids of the calls begin with that an actor makes for this call. Two actors that serve requests with the same id must not call a third
+ * one under the same id, because it would take effect once.
+ */
+export const callPrefixOf = ({ actor, request, keyed, chosenId, reminder }: Call): string =>
+  keyed === undefined && chosenId === undefined && reminder === undefined ? request : `${request}/${digestOf(actor.key).slice(0, DIGITS)}`;
+
+/**
+ * `durable`: the outcome is stored with the request, so every repetition gets the same answer. Otherwise the answer holds only for the
+ * attempt that got it.
+ */
+export type Answer =
+  | { readonly ok: true; readonly result: Json; readonly durable: boolean }
+  | { readonly ok: false; readonly error: KelpieErrorData };
+
+export const failure = (error: KelpieErrorData): Answer => ({ ok: false, error });
+
+/** The result of one attempt to deliver a call to an activation. */
+export type Delivery =
+  | { readonly kind: 'answer'; readonly answer: Answer }
+  /** Another node owns the actor, or with `place` should claim it. */
+  | { readonly kind: 'elsewhere'; readonly node: string; readonly place: boolean }
+  /**
+   * The activation ended without serving the call, and the actor did not change. `called`: its code had called other actors, which may have
+   * taken effect. `started`: its code may have run.
+   */
+  | { readonly kind: 'again'; readonly called: boolean; readonly started: boolean };
+
+export const AGAIN: Delivery = { kind: 'again', called: false, started: false };
+
+/**
+ * Whether a repetition of a request may have the answer of the attempt that it joined. That attempt may have run without looking for the
+ * stored outcome of a third one. Its answer then holds for itself alone, unless it is stored.
+ */
+const mayShare = (served: Call, joined: Call, delivery: Delivery): boolean =>
+  served.mayRepeat || !joined.mayRepeat || delivery.kind !== 'answer' || (delivery.answer.ok && delivery.answer.durable);
+
+export interface SharingParts {
+  /** What a repetition of a request gets when the attempt that it joined has ended. */
+  readonly shareDelivery: (served: Call, joined: Call, delivery: Delivery) => Delivery;
+}
+
+export const shareDelivery: SharingParts['shareDelivery'] = (served, joined, delivery) => {
+  if (!mayShare(served, joined, delivery)) return AGAIN;
+  if (delivery.kind !== 'answer' || !delivery.answer.ok) return delivery;
+  // A caller on this node gets the object itself, and may change it.
+  return { kind: 'answer', answer: { ...delivery.answer, result: copyOf(delivery.answer.result) } };
+};

@@ -1,0 +1,291 @@
+/** Accepts the calls that reach a node, within its limits, and keeps the activations that serve them. */
+import type { NodeId } from '../../core/ports.js';
+import { Activation, type ActivationHost, type ActivationParts, type Handover } from '../actor/activation.js';
+import type { ActorType } from '../actor/actor.js';
+import { buggified } from '../buggify.js';
+import { type Answer, type Call, type Delivery, failure } from './call.js';
+import { type ClaimParts, ClaimQueue } from '../ownership/claim-queue.js';
+import { isTransient, KelpieError, type KelpieErrorData, shuttingDown, unserved } from '../values/errors.js';
+import type { ActorKey, ActorRef } from '../values/ids.js';
+import type { Admission, Intake } from './intake.js';
+import type { OutgoingCall } from '../actor/invocation.js';
+import type { Json } from '../values/json.js';
+import type { HeldLeases } from '../ownership/lease-renewal.js';
+import type { NodeList } from '../ownership/node-list.js';
+import { OwnerCache } from './owner-cache.js';
+import { findPlacement } from '../ownership/registry-reads.js';
+import type { Releases } from '../ownership/releases.js';
+import { pauseMicros } from '../primitives/retry.js';
+import { RoutedCall, type RoutingAccess, type RoutingParts } from './routed-call.js';
+import type { Rpc } from './rpc.js';
+import type { Runtime } from '../runtime.js';
+
+export interface DispatcherParts extends ActivationParts, ClaimParts, RoutingParts {}
+
+/** What a dispatcher uses of its node. */
+export interface DispatcherAccess {
+  readonly rpc: Rpc;
+  readonly nodes: NodeList;
+  readonly intake: Intake;
+  readonly admission: Admission;
+  readonly leases: HeldLeases;
+  readonly releases: Releases;
+}
+
+export class Dispatcher implements ActivationHost {
+  readonly claims: ClaimQueue;
+  readonly leases: HeldLeases;
+  readonly releases: Releases;
+  readonly makeCall = (call: OutgoingCall): Promise<Json> => this.#callOut(call);
+  readonly #runtime: Runtime<DispatcherParts>;
+  readonly #types: ReadonlyMap<string, ActorType>;
+  readonly #nodes: NodeList;
+  readonly #intake: Intake;
+  readonly #admission: Admission;
+  readonly #active = new Map<ActorKey, Activation>();
+  /** Code of ended activations that still runs. */
+  readonly #stoppedCode = new Map<ActorKey, Promise<void>>();
+  readonly #owners = new OwnerCache();
+  readonly #routing: RoutingAccess;
+  /** Calls that are accepted and not answered. */
+  readonly #open = new Set<RoutedCall>();
+  #claims = 0;
+  #ownCalls = 0;
+
+  /** `types` are the types of actors that this node serves, by namespace. */
+  constructor(runtime: Runtime<DispatcherParts>, types: ReadonlyMap<string, ActorType>, access: DispatcherAccess) {
+    this.#runtime = runtime;
+    this.#types = types;
+    this.#nodes = access.nodes;
+    this.#intake = access.intake;
+    this.#admission = access.admission;
+    this.claims = new ClaimQueue(runtime);
+    this.leases = access.leases;
+    this.releases = access.releases;
+    this.#routing = {
+      rpc: access.rpc,
+      nodes: access.nodes,
+      owners: this.#owners,
+      intake: access.intake,
+      isActive: (actor) => this.#active.has(actor),
+      deliver: (call) => this.#deliver(call),
+    };
+    const { emitter } = runtime;
+    emitter.gauge('open calls', 'work', () => this.#open.size + this.#intake.open + this.#stoppedCode.size);
+    emitter.gauge('places of calls', 'work', () => this.#admission.size ?? 0);
+    emitter.gauge('entries of mailboxes', 'work', () => this.activations.reduce((sum, { entries }) => sum + entries, 0));
+    emitter.gauge('unpaired leases and activations', 'work', () => Math.abs(this.leases.size - this.#active.size));
+    emitter.gauge('cached owners', 'actor', () => this.#owners.size);
+  }
+
+  /** Actors that are up on this node, coming up or going down. */
+  get activations(): readonly Activation[] {
+    return [...this.#active.values()];
+  }
+
+  /** Whether the node is stopping and accepts no more calls. */
+  get closed(): boolean {
+    return this.#intake.closed;
+  }
+
+  /** The node has ended, or an incarnation of it: the registry is asked where its actors are now. */
+  forgetRoutes(node: NodeId): void {
+    this.#owners.deleteNode(node);
+  }
+
+  activation(actor: ActorKey): Activation | undefined {
+    return this.#active.get(actor);
+  }
+
+  /** Whether this node has the actor's type. */
+  serves(actor: ActorRef): boolean {
+    return this.#types.has(actor.namespace);
+  }
+
+  /** Asks the type of an actor whether this node can take it over. Undefined if it takes every actor. Rejects with its refusal. */
+  accept(actor: ActorRef): Promise<void> | undefined {
+    return this.#types.get(actor.namespace)?.accept?.(actor);
+  }
+
+  /**
+   * Answers open calls with `shutting-down`, marked as ones that may still take effect: those that wait for another node, or all.
+   * Returns their number.
+   */
+  abandon(which: 'forwarded' | 'all'): number {
+    let abandoned = 0;
+    for (const call of [...this.#open]) {
+      if (which === 'forwarded' && !call.forwarded) continue;
+      call.abandon();
+      abandoned += 1;
+    }
+    return abandoned;
+  }
+
+  /**
+   * Activates an actor without a call, unless it is active already. Undefined when the node is stopping or does not have the actor's type.
+   * A failure shows in the activation.
+   */
+  activate(actor: ActorRef, handover?: Handover): Activation | undefined {
+    const up = this.#active.get(actor.key);
+    const type = this.#types.get(actor.namespace);
+    if (up !== undefined || type === undefined || this.#intake.closed) return up;
+    this.#owners.delete(actor.key);
+    const activation = new Activation(this.#runtime, this, type, actor, handover);
+    this.#active.set(actor.key, activation);
+    void this.#start(activation);
+    return activation;
+  }
+
+  /** Serves a call, on this node or another one. Never rejects. */
+  async dispatch(call: Call): Promise<Answer> {
+    const { emitter, config } = this.#runtime;
+    const { actor, request } = call;
+    const depth = call.chain.length;
+    const entered = this.#enter(call);
+    if (typeof entered !== 'number') {
+      emitter.count('requests.refused');
+      emitter.emit({ type: 'request.refuse', actor: actor.key, request, code: entered.code, depth }, entered.message);
+      return failure(entered);
+    }
+    emitter.count('pending');
+    emitter.emit({ type: 'request.accept', actor: actor.key, request, pending: entered, limit: config.pendingPerActor, depth });
+    const answer = await new Promise<Answer>((resolve) => {
+      const routed = new RoutedCall(this.#runtime, this.#routing, call, (settled) => {
+        this.#open.delete(routed);
+        resolve(settled);
+      });
+      this.#open.add(routed);
+      void routed.run();
+    });
+    emitter.count('pending', -1);
+    emitter.emit({ type: 'request.answer', actor: actor.key, request, outcome: answer.ok ? 'ok' : answer.error.code });
+    this.#admission.leave(actor.key);
+    this.#intake.leave(depth);
+    return answer;
+  }
+
+  /** Accepts the call and returns how many wait for its actor, or returns why it is refused. */
+  #enter(call: Call): number | KelpieErrorData {
+    const { actor } = call;
+    if (call.chain.includes(actor.key)) {
+      return {
+        code: 'reentrant',
+        message: `${[...call.chain, actor.key].join(' -> ')}: ${actor.key} waits in this chain of calls`,
+        chain: call.chain,
+      };
+    }
+    const depth = call.chain.length;
+    const entered = this.#intake.enter(depth);
+    if (entered === 'closed') return shuttingDown(this.#runtime.node).toData();
+    if (entered === 'full') return { code: 'overloaded', message: `node ${this.#runtime.node} is at its limit of open calls` };
+    const pending = this.#admission.enter(actor.key);
+    if (pending !== undefined) return pending;
+    this.#intake.leave(depth);
+    return { code: 'overloaded', message: `${this.#runtime.config.pendingPerActor} calls wait for ${actor.key} already` };
+  }
+
+  #deliver(call: Call): Promise<Delivery> {
+    const { actor } = call;
+    const active = this.#active.get(actor.key);
+    if (active !== undefined) return active.deliver(call);
+    const type = this.#types.get(actor.namespace);
+    if (type === undefined) return this.#findServer(actor);
+    const activation = new Activation(this.#runtime, this, type, actor);
+    this.#active.set(actor.key, activation);
+    const delivered = activation.deliver(call);
+    void this.#start(activation);
+    return delivered;
+  }
+
+  /** Finds a node for an actor whose type this node does not have: the owner, or one that can claim the actor. */
+  async #findServer(actor: ActorRef): Promise<Delivery> {
+    const nodes = this.#nodes;
+    await nodes.refresh();
+    try {
+      const owner = (await findPlacement(this.#runtime, actor))?.node;
+      // A silent owner is not asked: only a node that has the type can take the actor over.
+      if (owner !== undefined && owner !== this.#runtime.node && nodes.answers(owner, actor))
+        return { kind: 'elsewhere', node: owner, place: false };
+    } catch (error) {
+      return { kind: 'answer', answer: failure(KelpieError.from(error).toData()) };
+    }
+    let node = nodes.server(actor);
+    if (node === undefined) {
+      await nodes.refresh(true);
+      node = nodes.server(actor);
+    }
+    if (node === undefined) return { kind: 'answer', answer: failure(unserved(actor.namespace).toData()) };
+    return { kind: 'elsewhere', node, place: true };
+  }
+
+  async #start(activation: Activation): Promise<void> {
+    const { config, platform } = this.#runtime;
+    // Code of the activation before may still run.
+    const codeEnded = this.#stoppedCode.get(activation.actor.key);
+    if (codeEnded !== undefined) await codeEnded;
+    if (config.placement !== 'affinity' || buggified(platform, 'nodes/read-again')) await this.#nodes.refresh();
+    await activation.start();
+  }
+
+  /** A call that an actor on this node makes. Retriable failures are tried again until its deadline. */
+  async #callOut(outgoing: OutgoingCall): Promise<Json> {
+    const { platform } = this.#runtime;
+    let unsure = false;
+    for (let tries = 1; ; tries++) {
+      const answer = await this.dispatch({
+        actor: outgoing.target,
+        request: outgoing.request,
+        operation: outgoing.operation,
+        payload: outgoing.payload,
+        chain: outgoing.chain,
+        hops: 0,
+        deadlineMicros: outgoing.deadlineMicros,
+        mayRepeat: outgoing.mayRepeat || tries > 1,
+        place: false,
+      });
+      if (answer.ok) return answer.result;
+      const { error } = answer;
+      unsure ||= error.unsure === true;
+      const pause = pauseMicros(tries, platform.random);
+      if (!isTransient(error) || this.#intake.closed || platform.clock.monotonicMicros() + pause >= outgoing.deadlineMicros) {
+        throw KelpieError.fromData(unsure ? { ...error, unsure } : error);
+      }
+      await platform.clock.sleep(pause);
+    }
+  }
+
+  /**
+   * Names a call that starts on this node. All callers get their names here: if two calls had the same, the second would get the answer of the
+   * first and have no effect.
+   */
+  callName(): string {
+    this.#ownCalls += 1;
+    return `${this.#runtime.node}.${this.#runtime.incarnation}.own.${this.#ownCalls}`;
+  }
+
+  claimName(): string {
+    this.#claims += 1;
+    return `${this.#runtime.node}.${this.#runtime.incarnation}.${this.#claims}`;
+  }
+
+  choose(actor: ActorRef): NodeId {
+    const elsewhere = buggified(this.#runtime.platform, 'dispatch/elsewhere') ? this.#nodes.fallback(actor) : undefined;
+    if (elsewhere !== undefined) return elsewhere;
+    return this.#runtime.config.placement === 'affinity' ? this.#runtime.node : this.#nodes.choose(actor);
+  }
+
+  fallback(actor: ActorRef): Promise<NodeId | undefined> {
+    return this.#nodes.refresh().then(() => this.#nodes.fallback(actor));
+  }
+
+  ended(activation: Activation): void {
+    const { key } = activation.actor;
+    if (this.#active.get(key) === activation) this.#active.delete(key);
+    const { codeEnded } = activation;
+    if (codeEnded === undefined) return;
+    this.#stoppedCode.set(key, codeEnded);
+    void codeEnded.then(() => {
+      if (this.#stoppedCode.get(key) === codeEnded) this.#stoppedCode.delete(key);
+    });
+  }
+}

@@ -1,0 +1,99 @@
+/** Limits on the calls that a node accepts: in total, for one actor, and none after it has begun to stop. */
+import type { ActorKey } from '../values/ids.js';
+
+/**
+ * Limits the calls that the node has accepted and not answered, separately for each depth: 0 for calls from outside, 1 for calls that an
+ * actor makes while it serves one of those, and so on. Calls wait only for deeper ones. With a common limit, waiting calls could keep out
+ * the calls that they wait for.
+ */
+export interface Intake {
+  /**
+   * Accepts a call, unless the node is stopping (`closed`) or this depth is at its limit (`full`). Each `in` needs one `leave` of the same
+   * depth.
+   */
+  enter(depth: number): 'in' | 'closed' | 'full';
+  leave(depth: number): void;
+  readonly open: number;
+  /** Accepts no more calls. Resolves when the last accepted one has left. */
+  close(): Promise<void>;
+  readonly closed: boolean;
+}
+
+/** A limited number of places for each key. */
+class Places<Key> {
+  readonly #max: number;
+  readonly #taken = new Map<Key, number>();
+
+  constructor(max: number) {
+    this.#max = max;
+  }
+
+  get size(): number {
+    return this.#taken.size;
+  }
+
+  /** Takes a place. Returns how many are taken now, or undefined when there was none left. */
+  enter(key: Key): number | undefined {
+    const taken = (this.#taken.get(key) ?? 0) + 1;
+    if (taken > this.#max) return undefined;
+    this.#taken.set(key, taken);
+    return taken;
+  }
+
+  leave(key: Key): void {
+    const taken = (this.#taken.get(key) ?? 0) - 1;
+    if (taken > 0) this.#taken.set(key, taken);
+    else this.#taken.delete(key);
+  }
+}
+
+export class CountingIntake implements Intake {
+  /** By depth. */
+  readonly #places: Places<number>;
+  #open = 0;
+  #closed = false;
+  readonly #waiters: (() => void)[] = [];
+
+  constructor(max: number) {
+    this.#places = new Places(max);
+  }
+
+  get open(): number {
+    return this.#open;
+  }
+
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  enter(depth: number): 'in' | 'closed' | 'full' {
+    if (this.#closed) return 'closed';
+    if (this.#places.enter(depth) === undefined) return 'full';
+    this.#open += 1;
+    return 'in';
+  }
+
+  leave(depth: number): void {
+    this.#places.leave(depth);
+    this.#open -= 1;
+    if (this.#open > 0 || !this.#closed) return;
+    for (const resolve of this.#waiters.splice(0)) resolve();
+  }
+
+  close(): Promise<void> {
+    this.#closed = true;
+    if (this.#open === 0) return Promise.resolve();
+    return new Promise((resolve) => this.#waiters.push(resolve));
+  }
+}
+
+/** Limits the calls that wait for one actor. */
+export interface Admission {
+  /** Accepts a call for the actor. Returns how many wait for it now, or undefined at the limit. */
+  enter(actor: ActorKey): number | undefined;
+  leave(actor: ActorKey): void;
+  /** Actors that it keeps a count for. */
+  readonly size?: number;
+}
+
+export class CountingAdmission extends Places<ActorKey> implements Admission {}

@@ -1,0 +1,96 @@
+/**
+ * Calls actors from the program of a node, as `KelpieClient` does from outside. A call is repeated under the same request id until it is
+ * answered, so it takes effect at most once.
+ */
+import type { Micros } from '../../core/ports.js';
+import { digestOf } from '../agents/idempotency.js';
+import { checkedPayload } from './call-messages.js';
+import { type Answer, type Call, failure } from './call.js';
+import type { CallResult } from './client.js';
+import { checkTimeout } from '../primitives/deadlines.js';
+import { isTransient, KelpieError, type KelpieErrorData } from '../values/errors.js';
+import { type ActorRef, operationName, requestId } from '../values/ids.js';
+import type { Json } from '../values/json.js';
+import type { KeyedRequest } from './keyed-request.js';
+import { REQUEST_ID_BYTES_ROOT_MAX } from '../settings/limits.js';
+import type { NodeAccess } from '../node-service.js';
+import { pauseMicros } from '../primitives/retry.js';
+
+export interface LocalCallOptions {
+  /** Id of the request: calls with the same id take effect at most once, and get the same answer. Generated when absent. */
+  readonly requestId?: string;
+  /**
+   * Idempotency key: characters of a request id, at most 200 bytes. A request with the key of an earlier one gets its answer, for at least an
+   * hour. Errors of the call: `idempotency-mismatch` when the earlier request was another one, `in-progress` when it has not ended.
+   */
+  readonly key?: string;
+  /** Limit over all attempts. As long as an invocation may take when absent. */
+  readonly deadlineMicros?: Micros;
+}
+
+/** The runtime gets this long after a deadline to report the timeout itself, because it may know that nothing took effect. */
+const GRACE_MICROS: Micros = 20_000;
+
+export class LocalCaller {
+  readonly #access: NodeAccess;
+
+  constructor(access: NodeAccess) {
+    this.#access = access;
+  }
+
+  /** Failures of the cluster are results; only a call that can never be sent rejects. Errors: `invalid-argument`, `too-large`. */
+  async invoke(actor: ActorRef, operation: string, argument: Json, options: LocalCallOptions = {}): Promise<CallResult> {
+    const { dispatcher, runtime } = this.#access;
+    const { config, platform } = runtime;
+    const { clock, random } = platform;
+    const payload = checkedPayload(argument);
+    const micros = checkTimeout(options.deadlineMicros ?? config.invocationMicros, 'deadlineMicros');
+    const caller = dispatcher.callName();
+    const { key, requestId: given } = options;
+    const keyed: KeyedRequest | undefined = key === undefined ? undefined : { digest: digestOf({ operation, payload }), caller };
+    const call = {
+      actor,
+      request: requestId(key ?? given ?? caller, REQUEST_ID_BYTES_ROOT_MAX),
+      operation: operationName(operation),
+      payload,
+      chain: [],
+      hops: 0,
+      deadlineMicros: clock.monotonicMicros() + Math.min(micros, config.invocationMicros),
+      place: false,
+      ...(keyed === undefined ? {} : { keyed }),
+      ...(given === undefined ? {} : { chosenId: true as const }),
+    };
+    const mayRepeat = keyed !== undefined || given !== undefined;
+    let unsure = false;
+    let last: KelpieErrorData;
+    for (let tries = 1; ; tries++) {
+      const answer = await this.#attempt({ mayRepeat: mayRepeat || tries > 1, ...call });
+      if (answer.ok) return { kind: 'ok', result: answer.result };
+      last = answer.error;
+      // An attempt without a certain answer may take effect later, whatever later attempts return.
+      unsure ||= last.unsure === true;
+      const pause = pauseMicros(tries, random);
+      const over = dispatcher.closed || clock.monotonicMicros() + pause >= call.deadlineMicros;
+      // A caller learns at once that there is too much to do, so that it can slow down.
+      if (over || !isTransient(last) || last.code === 'overloaded') break;
+      await clock.sleep(pause);
+    }
+    return unsure
+      ? { kind: 'unknown', error: KelpieError.fromData(last).asUnsure() }
+      : { kind: 'error', error: KelpieError.fromData(last) };
+  }
+
+  /** A call with a chosen id may join an open call with that id, and would then wait until that call's deadline. */
+  #attempt(call: Call): Promise<Answer> {
+    const { dispatcher, runtime } = this.#access;
+    const answer = dispatcher.dispatch(call);
+    if (call.chosenId !== true || dispatcher.closed) return answer;
+    return new Promise((resolve, reject) => {
+      const late = runtime.deadlines.at(call.deadlineMicros + GRACE_MICROS, () => {
+        const message = `request ${call.request} of ${call.actor.key} has not ended in time; repeat it with the same id to get its result`;
+        resolve(failure({ code: 'timeout', message, unsure: true }));
+      });
+      answer.finally(() => late.clear()).then(resolve, reject);
+    });
+  }
+}

@@ -1,0 +1,217 @@
+/**
+ * The way of one accepted call: to the actor on this node, or to the node that owns it, and again where that fails. Whatever happens,
+ * the call is answered exactly once.
+ */
+import type { NodeId } from '../../core/ports.js';
+import { buggified } from '../buggify.js';
+import { decodeAnswer, encodeCall, INVOKE } from './call-messages.js';
+import { AGAIN, type Answer, type Call, type Delivery, failure } from './call.js';
+import { isFromNodeWithoutType, type KelpieErrorCode, shuttingDown } from '../values/errors.js';
+import type { ActorKey } from '../values/ids.js';
+import type { Intake } from './intake.js';
+import { FORWARDS_MAX } from '../settings/limits.js';
+import type { NodeList } from '../ownership/node-list.js';
+import type { OwnerCache } from './owner-cache.js';
+import type { Reply, Rpc } from './rpc.js';
+import type { Runtime } from '../runtime.js';
+
+/** A forward that brought no answer. */
+export interface FailedForward {
+  readonly actor: ActorKey;
+  readonly to: NodeId;
+  readonly why: 'timeout' | 'not-owner' | 'unsendable' | 'no-type';
+  /** Failed forwards of this call so far, this one included. */
+  readonly failed: number;
+}
+
+/** What follows: ask the registry for the owner again, send to the same node again, or fail the call. */
+export type AfterFailedForward = (forward: FailedForward) => 'look-again' | 'same-node' | 'give-up';
+
+export const afterFailedForward: AfterFailedForward = ({ failed }) => (failed < FORWARDS_MAX ? 'look-again' : 'give-up');
+
+export interface RoutingParts {
+  readonly afterFailedForward: AfterFailedForward;
+}
+
+/** What a routed call uses of its node. */
+export interface RoutingAccess {
+  readonly rpc: Rpc;
+  readonly nodes: NodeList;
+  readonly owners: OwnerCache;
+  readonly intake: Intake;
+  /** Whether the actor is up on this node, coming up or going down. */
+  isActive(actor: ActorKey): boolean;
+  /** Hands the call to the actor on this node, which is activated if need be. */
+  deliver(call: Call): Promise<Delivery>;
+}
+
+/** Activations that may end under one call before the call fails. */
+const ACTIVATIONS_MAX = 20;
+
+export class RoutedCall {
+  readonly #runtime: Runtime<RoutingParts>;
+  readonly #access: RoutingAccess;
+  readonly #answered: (answer: Answer) => void;
+  #call: Call;
+  #open = true;
+  #forwarded = false;
+  /** An attempt may have taken effect, or may still, so that no failure is certain. */
+  #unsure = false;
+
+  /** `answered` is called exactly once. */
+  constructor(runtime: Runtime<RoutingParts>, access: RoutingAccess, call: Call, answered: (answer: Answer) => void) {
+    this.#runtime = runtime;
+    this.#access = access;
+    this.#call = call;
+    this.#answered = answered;
+  }
+
+  /** Whether the call waits for the answer of another node. */
+  get forwarded(): boolean {
+    return this.#forwarded;
+  }
+
+  /** Answers the call with `shutting-down`, marked as one that may still take effect. */
+  abandon(): void {
+    this.#unsure = true;
+    this.#settle(failure(shuttingDown(this.#runtime.node).toData()));
+  }
+
+  /** Routes the call until it is answered. Never rejects. */
+  async run(): Promise<void> {
+    const { config, platform, parts, node } = this.#runtime;
+    const { intake, owners } = this.#access;
+    let ended = 0;
+    let failed = 0;
+    let sameNode: NodeId | undefined;
+    while (this.#open) {
+      const call = this.#call;
+      if (platform.clock.monotonicMicros() >= call.deadlineMicros) {
+        return this.#fail('timeout', `${call.operation} of ${call.actor.key} could not reach an owner in time`);
+      }
+      const delivery: Delivery = sameNode === undefined ? await this.#deliver(call) : { kind: 'elsewhere', node: sameNode, place: false };
+      // The answer to an earlier forward may have come meanwhile.
+      if (!this.#open) return;
+      switch (delivery.kind) {
+        case 'answer':
+          return this.#settle(delivery.answer);
+        case 'again':
+          // The actor's code will run again, and the calls that it made before may still take effect.
+          if (delivery.called) this.#noteEffect();
+          else if (delivery.started) this.#call = { ...call, mayRepeat: true };
+          if (intake.closed) return this.#settle(failure(shuttingDown(node).toData()));
+          ended += 1;
+          if (ended < ACTIVATIONS_MAX) continue;
+          return this.#fail('actor-deactivated', `${call.actor.key} was deactivated ${ended} times before it served the call`);
+        case 'elsewhere': {
+          if (call.hops >= config.hops) {
+            return this.#fail('not-owner', `${call.actor.key} is on ${delivery.node}, and the call has made ${call.hops} hops`);
+          }
+          // The deadline may have passed during the lookup. The next node would start the call as if it had time left.
+          if (platform.clock.monotonicMicros() >= call.deadlineMicros) continue;
+          this.#forwarded = true;
+          const forwarded = await this.#forward(call, delivery.node, delivery.place);
+          this.#forwarded = false;
+          if (!this.#open) return;
+          if (typeof forwarded === 'object') return this.#settle(forwarded);
+          // After a time-out the other node may have served the call, or may still.
+          if (forwarded === 'timeout') this.#noteEffect();
+          // Placement does not choose that node again, so every node is tried once.
+          if (forwarded === 'no-type' && delivery.place) continue;
+          failed += 1;
+          const next = parts.afterFailedForward({ actor: call.actor.key, to: delivery.node, why: forwarded, failed });
+          if (next === 'same-node') {
+            sameNode = delivery.node;
+            continue;
+          }
+          sameNode = undefined;
+          owners.delete(call.actor.key);
+          if (next === 'look-again') continue;
+          return this.#fail('node-unavailable', `${delivery.node}, which holds ${call.actor.key}, is unresponsive`);
+        }
+      }
+    }
+  }
+
+  #settle(answer: Answer): void {
+    if (!this.#open) return;
+    this.#open = false;
+    this.#answered(answer.ok || !this.#unsure ? answer : failure({ ...answer.error, unsure: true }));
+  }
+
+  #fail(code: KelpieErrorCode, message: string): void {
+    this.#settle(failure({ code, message }));
+  }
+
+  /** From now on the call may have taken effect: the next attempt must look for a stored outcome. */
+  #noteEffect(): void {
+    this.#unsure = true;
+    this.#call = { ...this.#call, mayRepeat: true };
+  }
+
+  /** Hands the call to the actor on this node, or finds out which node owns it. */
+  async #deliver(call: Call): Promise<Delivery> {
+    const { owners, intake } = this.#access;
+    const { key } = call.actor;
+    if (!this.#access.isActive(key)) {
+      const owner = owners.get(key);
+      // Another node forwarded the call by its own cache, so here only the registry can tell the owner.
+      const trusted = owner !== undefined && call.hops === 0 && !buggified(this.#runtime.platform, 'dispatch/forget-route');
+      if (trusted) return { kind: 'elsewhere', node: owner, place: false };
+      if (intake.closed) return AGAIN;
+    }
+    const delivery = await this.#access.deliver(call);
+    if (delivery.kind === 'elsewhere' && !delivery.place) owners.set(key, delivery.node);
+    return delivery;
+  }
+
+  /**
+   * Sends the call to a node and waits until it has answered, or has been silent for `forwardMicros`. A later answer still settles the call
+   * if it is a stored outcome: otherwise the callers of a slow node would start over again and again.
+   */
+  #forward(call: Call, to: NodeId, place: boolean): Promise<Answer | FailedForward['why']> {
+    const { config, platform, emitter } = this.#runtime;
+    const { rpc, nodes, owners } = this.#access;
+    const at = { actor: call.actor.key, request: call.request, to } as const;
+    const hops = call.hops + 1;
+    const now = platform.clock.monotonicMicros();
+    const left = Math.max(1, call.deadlineMicros - now);
+    emitter.count('forwards');
+    emitter.emit({ type: 'forward', ...at, hops, place });
+    return new Promise((resolve) => {
+      const failed = (why: FailedForward['why']): void => {
+        emitter.count('forwards.failed');
+        emitter.emit({ type: 'forward.fail', ...at, why });
+        resolve(why);
+      };
+      let waiting = true;
+      const giveUp = (): void => {
+        // A caller with little time says nothing about the node.
+        if (left >= config.forwardMicros) nodes.suspect(to);
+        if (!waiting) return;
+        waiting = false;
+        failed('timeout');
+      };
+      const replied = (reply: Reply): void => {
+        if (reply.kind === 'unsendable') nodes.suspect(to);
+        if (reply.kind !== 'reply') {
+          if (waiting) failed(reply.kind);
+          return;
+        }
+        nodes.trust(to);
+        const answer = decodeAnswer(reply.body);
+        // A stopping node releases its actors soon, so the next call asks the registry.
+        if (!answer.ok && answer.error.code === 'shutting-down') owners.delete(call.actor.key);
+        if (!waiting) {
+          if (answer.ok && answer.durable) this.#settle(answer);
+        } else if (!answer.ok && answer.error.code === 'not-owner' && answer.error.unsure !== true) failed('not-owner');
+        else if (!answer.ok && isFromNodeWithoutType(answer.error, call.actor.namespace, to)) {
+          nodes.refuses(to, call.actor);
+          failed('no-type');
+        } else resolve(answer);
+      };
+      const patience = { micros: Math.min(config.forwardMicros, left), over: giveUp };
+      void rpc.request(to, INVOKE, encodeCall({ ...call, hops, place }, left), left, patience).then(replied);
+    });
+  }
+}

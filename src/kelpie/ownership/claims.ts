@@ -1,0 +1,360 @@
+/**
+ * Claims: how a node becomes the owner of actors. One transaction reads the placements, the leases and the node's own record, decides, and
+ * writes all of them. It may run again after a commit whose result is unknown, so it first looks for its own earlier attempts.
+ */
+import type { ClaimDecision } from '../events/kelpie-events.js';
+import type { Micros, NodeId, Transaction } from '../../core/ports.js';
+import { KelpieError } from '../values/errors.js';
+import type { ActorRef } from '../values/ids.js';
+import { type ActorKeys, registryKeys } from '../storage/keys.js';
+import type { LeaseParts } from './lease-judge.js';
+import { HELD_RECORD, type Lease, leaseRecord, type NodeRecord, nodeRecord, type Placement, placementRecord } from '../storage/records.js';
+import { orDamage, readNode } from './registry-reads.js';
+import type { Runtime } from '../runtime.js';
+import { inTransaction } from '../storage/store.js';
+
+/** An actor that this node owns. */
+export interface HeldClaim {
+  readonly actor: ActorRef;
+  readonly keys: ActorKeys;
+  /** Name of the claim. */
+  readonly claim: string;
+  /** Fencing token. */
+  readonly token: number;
+  /** The placement record as stored while the claim holds; the fence of a commit compares its bytes. */
+  readonly placement: Uint8Array;
+  /**
+   * Which repeated calls go on trial (see `trials.ts`). `early`: an owner was lost, perhaps while it served one. `all`: one has failed its
+   * trial.
+   */
+  readonly trials: 'none' | 'early' | 'all';
+  /** When this node stops serving the actor, on the clock of the lease term. Renewals extend it. */
+  untilMicros: number;
+}
+
+export type ClaimResult =
+  | { readonly kind: 'held'; readonly held: HeldClaim }
+  /** Another node owns the actor. */
+  | { readonly kind: 'existing'; readonly owner: NodeId }
+  /** No node owns the actor, and placement chose another node for it. */
+  | { readonly kind: 'elsewhere'; readonly node: NodeId }
+  | { readonly kind: 'no-capacity' };
+
+export interface ClaimRequest {
+  readonly actor: ActorRef;
+  readonly keys: ActorKeys;
+  /** Name of the claim, unique and the same for all its attempts. */
+  readonly claim: string;
+  /**
+   * Set when another node may have written this claim already, as a migration does: a moment before that, on the clock of the lease term.
+   * The lease counts from then.
+   */
+  readonly startMicros?: Micros | undefined;
+  /** Chooses a node for an actor that no node owns. */
+  choose(): NodeId;
+  /** Whether this incarnation may have lost the actor without having recorded that yet. Assumed when absent. */
+  mayHaveLost?(): boolean;
+}
+
+/**
+ * Claims actors for this node in one transaction, each unless another node owns it. No two requests have the same actor. An actor with a
+ * damaged record has the error `corrupted` as its result. Errors: `store-unavailable` (the claims may have been applied), `node-unavailable`,
+ * `corrupted` for the record of this node.
+ */
+export type ClaimActors = (
+  runtime: Runtime<LeaseParts>,
+  requests: readonly ClaimRequest[],
+) => Promise<readonly (ClaimResult | KelpieError)[]>;
+
+/** The records that a claim read, and its decision. */
+export interface ClaimReading {
+  /** `mine`: an earlier attempt of this claim was applied. */
+  readonly decision: ClaimDecision | 'mine';
+  /** The owner, for `existing`; the node that placement chose, for `elsewhere`; else this node. */
+  readonly target: NodeId;
+  readonly placement: Placement | undefined;
+  /** The placement as stored. */
+  readonly placementBytes: Uint8Array | undefined;
+  readonly lease: Lease | undefined;
+  readonly ownRecord: NodeRecord;
+  /** Record of the node that loses the actor, where that node still counts it. */
+  readonly formerOwner: NodeRecord | undefined;
+}
+
+/** The records of nodes whose number of actors a transaction changes, with the new numbers. */
+export type NodeCounts = Map<NodeId, NodeRecord>;
+
+type Stored = Pick<ClaimReading, 'placement' | 'placementBytes' | 'lease'> & {
+  /** The lease of the owner has expired. */
+  readonly expired: boolean;
+  readonly formerOwner: NodeRecord | undefined;
+};
+
+/** Reads the records of an actor. `nodeRecordOf` reads the record of another node. Errors: `corrupted`. */
+async function readActor(
+  runtime: Runtime,
+  transaction: Transaction,
+  { actor, keys }: ClaimRequest,
+  nodeRecordOf: (node: NodeId) => Promise<NodeRecord | undefined>,
+): Promise<Stored> {
+  const [placementBytes, leaseBytes] = await Promise.all([transaction.get(keys.placement), transaction.get(keys.lease)]);
+  const placement = placementRecord.decode(placementBytes, actor.key);
+  const lease = leaseRecord.decode(leaseBytes, actor.key);
+  if (placement !== undefined && lease === undefined) {
+    throw new KelpieError('corrupted', `${actor.key} is placed on ${placement.node} but has no lease; both were left as they are`);
+  }
+  const stored = { placement, placementBytes, lease, expired: false, formerOwner: undefined };
+  if (placement === undefined || lease === undefined || placement.node === runtime.node) return stored;
+  const unchangedMicros = runtime.judge.expired(actor.key, lease);
+  if (unchangedMicros === undefined) return stored;
+  runtime.emitter.emit({
+    type: 'lease.judge-expired',
+    actor: actor.key,
+    token: lease.token,
+    holder: placement.node,
+    unchangedMicros,
+    leaseVersion: lease.version,
+    graceMicros: runtime.config.leaseGraceMicros,
+  });
+  const owner = await nodeRecordOf(placement.node);
+  return { ...stored, expired: true, formerOwner: owner?.life === placement.life ? owner : undefined };
+}
+
+/** Decides about one claim. `counts` has the changes of the claims before it in the same transaction. */
+function decideClaim(
+  runtime: Runtime,
+  request: ClaimRequest,
+  stored: Stored,
+  ownRecord: NodeRecord,
+  counts: NodeCounts,
+  readVersion: number,
+): ClaimReading {
+  const { placement, lease, expired } = stored;
+  const decide = (): readonly [ClaimReading['decision'], NodeId] => {
+    let whenFree: ClaimDecision = 'new';
+    if (placement !== undefined) {
+      if (placement.claim === request.claim && placement.life === runtime.incarnation) return ['mine', runtime.node];
+      if (placement.node !== runtime.node) {
+        if (!expired) return ['existing', placement.node];
+        whenFree = 'takeover';
+      } else if (placement.life === runtime.incarnation) {
+        // This node counts the actor already, so its capacity does not matter. No other node may have it before this one releases it.
+        return ['again', runtime.node];
+      } else {
+        whenFree = 'stale-life';
+      }
+    }
+    const chosen = request.choose();
+    if (chosen !== runtime.node) return ['elsewhere', chosen];
+    const { count } = counts.get(runtime.node) ?? ownRecord;
+    return [count >= ownRecord.capacity ? 'no-capacity' : whenFree, runtime.node];
+  };
+  const [decision, target] = decide();
+  runtime.emitter.emit({
+    type: 'claim.read',
+    actor: request.actor.key,
+    claim: request.claim,
+    readVersion,
+    owner: placement?.node ?? null,
+    ownerLife: placement?.life ?? 0,
+    token: lease?.token ?? 0,
+    leaseVersion: lease?.version ?? 0,
+    leaseMicros: lease?.micros ?? 0,
+    decision: decision === 'mine' ? 'again' : decision,
+  });
+  return { decision, target, ownRecord, ...stored };
+}
+
+/** Reads the records of one actor and decides. Writes nothing. */
+export async function readClaim(runtime: Runtime, transaction: Transaction, request: ClaimRequest): Promise<ClaimReading> {
+  const [ownRecord, stored] = await Promise.all([
+    readOwnRecord(runtime, transaction),
+    readActor(runtime, transaction, request, (node) => readNode(transaction, node)),
+  ]);
+  return decideClaim(runtime, request, stored, ownRecord, new Map(), await transaction.getReadVersion());
+}
+
+/** Writes a claim that was allowed, except for the number of actors of each node, which it changes in `counts`. */
+export function writeClaim(
+  runtime: Runtime<LeaseParts>,
+  transaction: Transaction,
+  request: ClaimRequest,
+  reading: ClaimReading,
+  startMicros: Micros,
+  counts: NodeCounts,
+): HeldClaim {
+  const { actor, keys } = request;
+  const token = (reading.lease?.token ?? 0) + 1;
+  const placement = placementRecord.encode({
+    node: runtime.node,
+    life: runtime.incarnation,
+    claim: request.claim,
+    generation: token,
+  });
+  transaction.set(keys.placement, placement);
+  const { lease, lease: { trials } = {} } = reading;
+  // An owner that gives an actor up in order leaves the lease without a holder. A migration leaves it with this incarnation.
+  const isOwn = lease?.holder === runtime.node && lease.life === runtime.incarnation;
+  const wasLost = lease !== undefined && (lease.lost === true || (isOwn ? request.mayHaveLost?.() !== false : lease.holder !== ''));
+  transaction.set(keys.lease, leaseRecord.encode({ ...newLease(runtime, token), ...(trials === undefined ? {} : { trials }) }));
+  transaction.set(registryKeys.held(runtime.node, actor.key), HELD_RECORD);
+  if (reading.decision !== 'again') changeCount(counts, reading.ownRecord, 1);
+  if (reading.placement !== undefined && reading.placement.node !== runtime.node) {
+    transaction.clear(registryKeys.held(reading.placement.node, actor.key));
+    if (reading.formerOwner !== undefined) changeCount(counts, reading.formerOwner, -1);
+  }
+  return heldClaim(runtime, request, token, placement, startMicros, trials !== undefined ? 'all' : wasLost ? 'early' : 'none');
+}
+
+function changeCount(counts: NodeCounts, record: NodeRecord, by: number): void {
+  const { count } = counts.get(record.node) ?? record;
+  counts.set(record.node, { ...record, count: count + by });
+}
+
+export function writeCounts(transaction: Transaction, counts: NodeCounts): void {
+  for (const [node, record] of counts) transaction.set(registryKeys.node(node), nodeRecord.encode(record));
+}
+
+export const claimActors: ClaimActors = async (runtime, requests) => {
+  const { leaseTerm } = runtime.parts;
+  const { clock } = runtime.platform;
+  const firstMicros = leaseTerm.now(clock);
+  const [first] = requests;
+  const what = requests.length === 1 && first !== undefined ? `claim of ${first.actor.key}` : `claim of ${requests.length} actors`;
+  const { value, version } = await inTransaction(runtime, what, async (transaction) => {
+    const startMicros = leaseTerm.now(clock);
+    const nodes = new Map<NodeId, Promise<NodeRecord | undefined>>();
+    const nodeRecordOf = (node: NodeId): Promise<NodeRecord | undefined> => {
+      const reading = nodes.get(node) ?? readNode(transaction, node);
+      nodes.set(node, reading);
+      return reading;
+    };
+    const [ownRecord, stored] = await Promise.all([
+      readOwnRecord(runtime, transaction),
+      Promise.all(
+        requests.map(async (request) => ({ request, found: await orDamage(readActor(runtime, transaction, request, nodeRecordOf)) })),
+      ),
+    ]);
+    const readVersion = await transaction.getReadVersion();
+    const counts: NodeCounts = new Map();
+    const carryOut = (request: ClaimRequest, reading: ClaimReading): ClaimResult => {
+      switch (reading.decision) {
+        case 'existing':
+          return { kind: 'existing', owner: reading.target };
+        case 'elsewhere':
+          return { kind: 'elsewhere', node: reading.target };
+        case 'no-capacity':
+          return { kind: 'no-capacity' };
+        case 'mine': {
+          // Which attempt was applied is unknown, so the lease counts from the first one.
+          const since = request.startMicros ?? firstMicros;
+          // A migration says whether an owner was lost before it. An earlier attempt has overwritten that.
+          const trials = request.startMicros === undefined || reading.lease?.lost === true ? 'early' : 'none';
+          const held = heldClaim(runtime, request, reading.lease?.token ?? 0, reading.placementBytes ?? NO_BYTES, since, trials);
+          return { kind: 'held', held };
+        }
+        case 'new':
+        case 'again':
+        case 'stale-life':
+        case 'takeover':
+          return { kind: 'held', held: writeClaim(runtime, transaction, request, reading, startMicros, counts) };
+      }
+    };
+    const claims = stored.map(({ request, found }) => {
+      if (found instanceof KelpieError) return { request, reading: undefined, result: found };
+      const reading = decideClaim(runtime, request, found, ownRecord, counts, readVersion);
+      return { request, reading, result: carryOut(request, reading) };
+    });
+    writeCounts(transaction, counts);
+    const held = claims.filter(({ result }) => !(result instanceof KelpieError) && result.kind === 'held');
+    const isWritten = held.some(({ reading }) => reading?.decision !== 'mine');
+    // An earlier attempt has stamped what it claimed, but the source of a migration has not.
+    if (isWritten || held.some(({ request }) => request.startMicros !== undefined)) {
+      runtime.termStamps.write(transaction, runtime.node, runtime.incarnation);
+    }
+    return { claims, isWritten, count: (counts.get(runtime.node) ?? ownRecord).count };
+  });
+  const claimedAt = value.isWritten ? version : -1;
+  return value.claims.map(({ request, reading, result }) => {
+    if (reading !== undefined && result.kind === 'held') emitClaimed(runtime, request, result.held, reading, value.count, claimedAt);
+    return result;
+  });
+};
+
+/** Emits that a claim has committed. `version` is that of the commit, `count` the node's number of actors after it. */
+export function emitClaimed(
+  runtime: Runtime,
+  request: ClaimRequest,
+  held: HeldClaim,
+  reading: ClaimReading,
+  count: number,
+  version: number,
+): void {
+  runtime.judge.forget(request.actor.key);
+  runtime.emitter.count('claims');
+  runtime.emitter.emit({
+    type: 'claim.commit',
+    actor: request.actor.key,
+    claim: request.claim,
+    token: held.token,
+    generation: held.token,
+    previous: reading.decision === 'mine' ? null : (reading.placement?.node ?? null),
+    version,
+    count,
+    capacity: reading.ownRecord.capacity,
+  });
+}
+
+const NO_BYTES = new Uint8Array(0);
+
+function newLease(runtime: Runtime, token: number): Lease {
+  const acquired = runtime.platform.clock.wallMicros();
+  return {
+    holder: runtime.node,
+    life: runtime.incarnation,
+    token,
+    version: 1,
+    micros: runtime.config.leaseMicros,
+    acquired,
+    expires: acquired + runtime.config.leaseMicros,
+  };
+}
+
+function heldClaim(
+  runtime: Runtime<LeaseParts>,
+  request: ClaimRequest,
+  token: number,
+  placement: Uint8Array,
+  startMicros: Micros,
+  trials: HeldClaim['trials'],
+): HeldClaim {
+  const untilMicros = runtime.parts.leaseTerm.until(startMicros, runtime.config);
+  return {
+    actor: request.actor,
+    keys: request.keys,
+    claim: request.claim,
+    token,
+    placement: new Uint8Array(placement),
+    trials,
+    untilMicros,
+  };
+}
+
+/** Errors: `node-unavailable` when this incarnation has been replaced or failed. */
+async function readOwnRecord(runtime: Runtime, transaction: Transaction): Promise<NodeRecord> {
+  const record = await readNode(transaction, runtime.node);
+  const { node, incarnation } = runtime;
+  if (record === undefined) {
+    throw new KelpieError('node-unavailable', `node ${node} has no record in the registry: somebody removed it; restart the node`);
+  }
+  if (record.life !== incarnation) {
+    throw new KelpieError(
+      'node-unavailable',
+      `node ${node} is incarnation ${incarnation}, but the registry has incarnation ${record.life}: another process now runs as this node`,
+    );
+  }
+  if (record.status === 'failed') {
+    throw new KelpieError('node-unavailable', `incarnation ${incarnation} of ${node} was failed by the cluster; try another node`);
+  }
+  return record;
+}

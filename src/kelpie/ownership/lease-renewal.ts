@@ -1,0 +1,265 @@
+/** Renews the leases of this node's claims in time, and ends the claims whose leases could not be renewed. */
+import type { Micros, Timer } from '../../core/ports.js';
+import { buggified } from '../buggify.js';
+import type { HeldClaim } from './claims.js';
+import type { Deadline } from '../primitives/deadlines.js';
+import { KelpieError } from '../values/errors.js';
+import type { LeaseParts } from './lease-judge.js';
+import { ACTORS_PER_TRANSACTION_MAX } from '../settings/limits.js';
+import { leaseRecord } from '../storage/records.js';
+import { hasEnded, orDamage, readNode } from './registry-reads.js';
+import type { Runtime } from '../runtime.js';
+import { inTransaction } from '../storage/store.js';
+import { type TrialParts, Trials } from '../actor/trials.js';
+
+/**
+ * `lost`: another claim holds the actor, or this incarnation has ended for the other members. `expired`: this node had stopped serving the
+ * actor before the renewal was sent. `damaged`: the record of the lease cannot be read and was left as it is.
+ */
+export type RenewalResult =
+  | { readonly kind: 'renewed' }
+  | { readonly kind: 'lost'; readonly newestToken: number }
+  | { readonly kind: 'expired' }
+  | { readonly kind: 'damaged' };
+
+/**
+ * Renews leases in one transaction, each only if the claim still holds it, and extends `untilMicros` of the renewed ones. Errors:
+ * `store-unavailable` (it may have been applied; `untilMicros` is unchanged), `corrupted` for the record of this node.
+ */
+export type RenewLeases = (runtime: Runtime<LeaseParts>, claims: readonly HeldClaim[]) => Promise<readonly RenewalResult[]>;
+
+export const renewLeases: RenewLeases = async (runtime, claims) => {
+  const { leaseTerm } = runtime.parts;
+  const { clock } = runtime.platform;
+  const { value, version } = await inTransaction(runtime, `renewal of ${claims.length} leases`, async (transaction) => {
+    // Read before the leases are: no other node can have seen the new versions earlier than this.
+    const startMicros = leaseTerm.now(clock);
+    const wallMicros = clock.wallMicros();
+    const [node, ...found] = await Promise.all([
+      // A snapshot read, which cannot conflict. If this node is failed at the same time, the next renewal notices, and failover only takes
+      // longer.
+      readNode(transaction.snapshot, runtime.node),
+      ...claims.map(({ keys, actor }) => orDamage(transaction.get(keys.lease).then((stored) => leaseRecord.decode(stored, actor.key)))),
+    ]);
+    // Failover relies on this: see `lease-judge.ts`.
+    const ended = node !== undefined && hasEnded(node, runtime.incarnation);
+    const results = claims.map((claim, index): RenewalResult & { readonly leaseVersion: number } => {
+      const lease = found[index];
+      if (lease instanceof KelpieError) return { kind: 'damaged', leaseVersion: 0 };
+      const held = lease?.token === claim.token && lease.holder === runtime.node && lease.life === runtime.incarnation;
+      if (lease === undefined || !held || ended) {
+        return { kind: 'lost', newestToken: lease?.token ?? 0, leaseVersion: 0 };
+      }
+      if (startMicros >= claim.untilMicros) return { kind: 'expired', leaseVersion: lease.version };
+      const leaseVersion = lease.version + 1;
+      transaction.set(claim.keys.lease, leaseRecord.encode({ ...lease, version: leaseVersion, expires: wallMicros + lease.micros }));
+      return { kind: 'renewed', leaseVersion };
+    });
+    if (results.some(({ kind }) => kind === 'renewed')) runtime.termStamps.write(transaction, runtime.node, runtime.incarnation);
+    return { results, untilMicros: leaseTerm.until(startMicros, runtime.config) };
+  });
+  value.results.forEach(({ kind, leaseVersion }, index) => {
+    const claim = claims[index];
+    if (claim === undefined || kind !== 'renewed') return;
+    claim.untilMicros = value.untilMicros;
+    runtime.emitter.count('lease.renewals');
+    runtime.emitter.emit({
+      type: 'lease.renew',
+      actor: claim.actor.key,
+      token: claim.token,
+      leaseVersion,
+      untilMicros: claim.untilMicros,
+      version,
+    });
+  });
+  return value.results;
+};
+
+/** Why a claim ended without a release. */
+export type LeaseEnd = 'lease-expired' | 'lease-lost';
+
+export interface RenewalParts extends LeaseParts, TrialParts {
+  readonly renew: RenewLeases;
+}
+
+interface Holding {
+  readonly ended: (why: LeaseEnd) => void;
+  deadline: Deadline;
+  /** When the lease should be renewed, on the monotonic clock. */
+  renewAtMicros: Micros;
+  renewal: Promise<void> | undefined;
+}
+
+/** Renewals under way at once. They write different leases, so they do not conflict. */
+const RENEWALS_MAX = 4;
+
+/** Time that this node may still serve the actor; 0 or less when it may not. */
+export const servesFor = (runtime: Runtime<LeaseParts>, held: HeldClaim): Micros =>
+  held.untilMicros - runtime.parts.leaseTerm.now(runtime.platform.clock);
+
+/** Whether this node may serve the actor now. Checked before an invocation, before a commit and before an answer. */
+export const mayServe = (runtime: Runtime<LeaseParts>, held: HeldClaim): boolean => servesFor(runtime, held) > 0;
+
+export class HeldLeases {
+  readonly trials: Trials;
+  readonly #runtime: Runtime<RenewalParts>;
+  readonly #held = new Map<HeldClaim, Holding>();
+  #timer: Timer | undefined;
+  /** When the timer fires, on the monotonic clock. */
+  #dueMicros: Micros = 0;
+  #renewing = false;
+  #closed = false;
+
+  constructor(runtime: Runtime<RenewalParts>) {
+    this.#runtime = runtime;
+    this.trials = new Trials(runtime, {
+      mayServe: (held) => mayServe(runtime, held),
+      renewal: (held) => this.#held.get(held)?.renewal,
+      isClosed: () => this.#closed,
+    });
+  }
+
+  get size(): number {
+    return this.#held.size;
+  }
+
+  /** Renews the lease from now on. `ended` is called at most once, and not after `remove`. */
+  add(held: HeldClaim, ended: (why: LeaseEnd) => void): void {
+    const renewAtMicros = this.#now() + this.#mayWait(held);
+    this.#held.set(held, { ended, deadline: this.#watch(held), renewAtMicros, renewal: undefined });
+    if (!this.#renewing) this.#schedule(renewAtMicros);
+  }
+
+  remove(held: HeldClaim): void {
+    this.#held.get(held)?.deadline.clear();
+    this.#held.delete(held);
+  }
+
+  /** Ends all renewals. The claims are not released. */
+  close(): void {
+    this.#closed = true;
+    this.#timer?.cancel();
+    for (const { deadline } of this.#held.values()) deadline.clear();
+    this.#held.clear();
+  }
+
+  /** Ends a claim after a commit or a renewal found another holder. */
+  lose(held: HeldClaim, newestToken: number): void {
+    const holding = this.#held.get(held);
+    if (holding === undefined) return;
+    this.remove(held);
+    this.#runtime.emitter.count('leases.lost');
+    this.#runtime.emitter.emit({ type: 'lease.lost', actor: held.actor.key, token: held.token, newestToken });
+    holding.ended('lease-lost');
+  }
+
+  /** Ends every claim, because other members failed this incarnation. Returns their number. */
+  loseAll(): number {
+    const claims = [...this.#held.keys()];
+    for (const held of claims) this.lose(held, held.token);
+    return claims.length;
+  }
+
+  /** Ends a claim whose lease is over on this node. */
+  expire(held: HeldClaim): void {
+    const holding = this.#held.get(held);
+    if (holding === undefined) return;
+    this.remove(held);
+    this.#runtime.emitter.count('leases.lost');
+    this.#runtime.emitter.emit({ type: 'lease.expire-local', actor: held.actor.key, token: held.token });
+    holding.ended('lease-expired');
+  }
+
+  #watch(held: HeldClaim): Deadline {
+    const { clock } = this.#runtime.platform;
+    const left = Math.max(0, held.untilMicros - this.#runtime.parts.leaseTerm.now(clock));
+    return this.#runtime.deadlines.at(clock.monotonicMicros() + left, () => this.#reached(held));
+  }
+
+  #reached(held: HeldClaim): void {
+    const holding = this.#held.get(held);
+    if (holding === undefined) return;
+    if (mayServe(this.#runtime, held)) {
+      holding.deadline = this.#watch(held);
+      return;
+    }
+    this.expire(held);
+  }
+
+  /**
+   * How long the renewal of a lease may wait: the usual interval, or half of the remaining time when a late answer has left less than that.
+   * A lease that is over is left to its deadline.
+   */
+  #mayWait(held: HeldClaim): Micros {
+    const { leaseRenewMicros } = this.#runtime.config;
+    const left = servesFor(this.#runtime, held);
+    return left > 0 ? Math.min(leaseRenewMicros, Math.ceil(left / 2)) : leaseRenewMicros;
+  }
+
+  /** Renews at this time, or earlier if that is planned already. */
+  #schedule(atMicros: Micros): void {
+    if (this.#closed || (this.#timer !== undefined && this.#dueMicros <= atMicros)) return;
+    this.#timer?.cancel();
+    this.#dueMicros = atMicros;
+    this.#timer = this.#runtime.platform.clock.after(Math.max(0, atMicros - this.#now()), () => {
+      this.#timer = undefined;
+      void this.#renewDue();
+    });
+  }
+
+  /** Renews the leases that are due, and those that would be soon, so that few transactions are needed. */
+  async #renewDue(): Promise<void> {
+    this.#renewing = true;
+    const { platform, config } = this.#runtime;
+    for (const held of [...this.#held.keys()]) if (buggified(platform, 'lease/give-up')) this.expire(held);
+    const dueMicros = this.#now() + Math.ceil(config.leaseRenewMicros / 2);
+    const due = [...this.#held].flatMap(([held, { renewAtMicros }]) => (renewAtMicros <= dueMicros ? [held] : []));
+    let taken = 0;
+    const renewBatches = async (): Promise<void> => {
+      while (taken < due.length && !this.#closed) {
+        const batch = due.slice(taken, taken + ACTORS_PER_TRANSACTION_MAX);
+        taken += batch.length;
+        const renewal = this.#renew(batch.filter((held) => this.#held.has(held)));
+        for (const held of batch) {
+          const holding = this.#held.get(held);
+          if (holding !== undefined) holding.renewal = renewal;
+        }
+        await renewal;
+      }
+    };
+    await Promise.all(Array.from({ length: RENEWALS_MAX }, renewBatches));
+    this.#renewing = false;
+    let nextMicros = Number.POSITIVE_INFINITY;
+    for (const { renewAtMicros } of this.#held.values()) nextMicros = Math.min(nextMicros, renewAtMicros);
+    if (this.#held.size > 0) this.#schedule(nextMicros);
+  }
+
+  async #renew(batch: readonly HeldClaim[]): Promise<void> {
+    if (batch.length === 0) return;
+    const { emitter, platform, config, parts } = this.#runtime;
+    // After a failure there is time for several more attempts before the leases end.
+    const earlyMicros = Math.ceil(config.leaseRenewMicros / 4);
+    let results: readonly (RenewalResult | undefined)[] = [];
+    try {
+      results = await parts.renew(this.#runtime, batch);
+    } catch {
+      // The leases keep their end. The next renewal extends them, or their deadlines end them.
+      emitter.count('lease.renewals.failed');
+    }
+    const early = results.length === 0 || buggified(platform, 'lease/renew-early');
+    batch.forEach((held, index) => {
+      const result = results[index];
+      if (result?.kind === 'lost') this.lose(held, result.newestToken);
+      const holding = this.#held.get(held);
+      if (holding === undefined) return;
+      // Without a hurry: the record of the lease is damaged until somebody repairs it.
+      const damaged = result?.kind === 'damaged';
+      if (damaged) emitter.emit({ type: 'lease.damaged', actor: held.actor.key, token: held.token });
+      holding.renewAtMicros = this.#now() + (early ? earlyMicros : damaged ? config.leaseRenewMicros : this.#mayWait(held));
+    });
+  }
+
+  #now(): Micros {
+    return this.#runtime.platform.clock.monotonicMicros();
+  }
+}

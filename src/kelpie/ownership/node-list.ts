@@ -1,0 +1,153 @@
+/**
+ * The nodes that placement chooses from: a recent copy of the registry, without nodes that show no life, did not answer lately or do not
+ * have the type of the actor.
+ */
+import type { Micros, NodeId } from '../../core/ports.js';
+import { buggified } from '../buggify.js';
+import type { ActorRef } from '../values/ids.js';
+import { NODES_MAX } from '../settings/limits.js';
+import { dropOldest } from '../primitives/oldest.js';
+import { type Candidate, type PlacementParts, placementStrategies } from './placement.js';
+import { signOf, SilenceJudge } from './presence.js';
+import { listNodes, type ListedNode } from './registry-reads.js';
+import type { Runtime } from '../runtime.js';
+
+export class NodeList {
+  readonly #runtime: Runtime<PlacementParts>;
+  /** Those that live, sorted by name. */
+  #nodes: readonly ListedNode[] = [];
+  readonly #silence: SilenceJudge;
+  #readMicros = Number.NEGATIVE_INFINITY;
+  #reading: Promise<void> | undefined;
+  readonly #suspects = new Map<NodeId, Micros>();
+  /** Namespaces that nodes without a stored list have refused, by node and incarnation. */
+  readonly #refused = new Map<string, Set<string>>();
+  /** Actors that this node has placed since the list was read. The counts in the list do not have them yet. */
+  readonly #placed = new Map<NodeId, number>();
+  #turn = 0;
+
+  constructor(runtime: Runtime<PlacementParts>) {
+    this.#runtime = runtime;
+    this.#silence = new SilenceJudge(runtime.platform.clock);
+    runtime.emitter.gauge('listed nodes', 'peer', () =>
+      Math.max(this.#nodes.length, this.#suspects.size, this.#refused.size, this.#placed.size),
+    );
+  }
+
+  /** Excludes a node that did not answer, for `suspectMicros`. */
+  suspect(node: NodeId): void {
+    const now = this.#now();
+    if ((this.#suspects.get(node) ?? now) <= now) this.#runtime.emitter.emit({ type: 'node.avoid', member: node });
+    this.#suspects.set(node, now + this.#runtime.config.suspectMicros);
+    dropOldest(this.#suspects, NODES_MAX);
+  }
+
+  /** Includes a node that has answered. */
+  trust(node: NodeId): void {
+    if (this.#suspects.delete(node)) this.#runtime.emitter.emit({ type: 'node.trust', member: node });
+  }
+
+  /** Excludes a node that does not have the type of the actor, for actors of this namespace. */
+  refuses(node: NodeId, { namespace }: ActorRef): void {
+    const listed = this.#nodes.find((one) => one.node === node);
+    if (listed === undefined) return;
+    const key = incarnationOf(listed);
+    this.#refused.set(key, (this.#refused.get(key) ?? new Set()).add(namespace));
+  }
+
+  /**
+   * Reads the list again when it is older than `nodeListMicros`, or in any case with `now`. Keeps the old list when the read fails; never
+   * rejects.
+   */
+  refresh(now = false): Promise<void> {
+    const { config, platform } = this.#runtime;
+    const fresh = !now && this.#now() - this.#readMicros < config.nodeListMicros;
+    if (fresh && !buggified(platform, 'nodes/read-again')) return Promise.resolve();
+    this.#reading ??= this.#read();
+    return this.#reading;
+  }
+
+  /** The node for an actor without an owner; this node when no other is known to have room. */
+  choose(actor: ActorRef): NodeId {
+    return this.#ask(actor, this.#answering(actor)) ?? this.#runtime.node;
+  }
+
+  /** Another node for an actor that exceeds the capacity of this one; undefined when no other has room. */
+  fallback(actor: ActorRef): NodeId | undefined {
+    return this.#place(placementStrategies['least-loaded'], actor, this.#answering(actor).filter(isNot(this.#runtime.node)));
+  }
+
+  /**
+   * Another node that has the actor's type, even if it did not answer lately or is full. Undefined when no node has the type. Needed where
+   * this node does not have it.
+   */
+  server(actor: ActorRef): NodeId | undefined {
+    const others = this.#answering(actor).filter(isNot(this.#runtime.node));
+    const all = this.#serving(actor).filter(isNot(this.#runtime.node));
+    return this.#ask(actor, others) ?? others[0]?.node ?? all[0]?.node;
+  }
+
+  /** Whether calls of the actor may be sent to this node: it has the type and is not known to be silent. */
+  answers(node: NodeId, actor: ActorRef): boolean {
+    return this.#answering(actor).some((candidate) => candidate.node === node);
+  }
+
+  #ask(actor: ActorRef, candidates: readonly Candidate[]): NodeId | undefined {
+    const { parts, config } = this.#runtime;
+    return this.#place(parts.place(config), actor, candidates);
+  }
+
+  #place(strategy: ReturnType<PlacementParts['place']>, actor: ActorRef, candidates: readonly Candidate[]): NodeId | undefined {
+    const { node: self, platform } = this.#runtime;
+    const chosen = strategy({ actor, self, candidates, random: platform.random, turn: this.#turn++ });
+    if (chosen !== undefined) this.#placed.set(chosen, (this.#placed.get(chosen) ?? 0) + 1);
+    return chosen;
+  }
+
+  #answering(actor: ActorRef): readonly Candidate[] {
+    const now = this.#now();
+    return this.#serving(actor).filter(({ node }) => (this.#suspects.get(node) ?? now) <= now);
+  }
+
+  /** Nodes that have the actor's type. Those of the version before store no list, so they count until they refuse a call. */
+  #serving({ namespace }: ActorRef): readonly Candidate[] {
+    return this.#nodes
+      .filter(
+        (listed) => listed.presence?.namespaces?.includes(namespace) ?? this.#refused.get(incarnationOf(listed))?.has(namespace) !== true,
+      )
+      .map(({ node, count, capacity }) => ({ node, capacity, count: count + (this.#placed.get(node) ?? 0) }));
+  }
+
+  async #read(): Promise<void> {
+    try {
+      const listed = await listNodes(this.#runtime);
+      this.#silence.keep(new Set(listed.map(({ node }) => node)));
+      this.#nodes = listed.filter((one) => one.status === 'active' && this.#lives(one));
+      this.#readMicros = this.#now();
+      this.#placed.clear();
+      const known = new Set(this.#nodes.map(incarnationOf));
+      for (const key of this.#refused.keys()) if (!known.has(key)) this.#refused.delete(key);
+    } catch {
+      // Placement works with an old list. The next refresh tries again. Nobody could show life meanwhile.
+      this.#silence.reset();
+    }
+    this.#runtime.emitter.emit({ type: 'node.list', nodes: this.#nodes.length });
+    this.#reading = undefined;
+  }
+
+  /** A node may die without being a member, and then nobody marks it as failed. */
+  #lives({ node, presence }: ListedNode): boolean {
+    return this.#silence.judge(node, presence && signOf(presence), 0) !== 'gone';
+  }
+
+  #now(): Micros {
+    return this.#runtime.platform.clock.monotonicMicros();
+  }
+}
+
+const incarnationOf = ({ node, life }: ListedNode): string => `${node}.${life}`;
+
+const isNot =
+  (self: NodeId) =>
+  ({ node }: Candidate): boolean =>
+    node !== self;

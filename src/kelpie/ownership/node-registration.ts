@@ -1,0 +1,56 @@
+/** How a node enters the registry under a new incarnation, and how it leaves. */
+import { KelpieError } from '../values/errors.js';
+import { type Remaining, removeGoneNodes } from './gone-nodes.js';
+import { registryKeys } from '../storage/keys.js';
+import { NODES_MAX } from '../settings/limits.js';
+import { encodePresence, type SilenceJudge } from './presence.js';
+import { nodeRecord, type NodeStatus } from '../storage/records.js';
+import { readNode } from './registry-reads.js';
+import type { Runtime } from '../runtime.js';
+import { inTransaction } from '../storage/store.js';
+
+/**
+ * Registers this node and returns the number of its new incarnation. `boot` names the registration, the same for all its attempts.
+ * `silence` keeps what the attempts have seen of other nodes. Errors: `store-unavailable`, `corrupted`, `overloaded` when the registry is
+ * full.
+ */
+export type RegisterNode = (runtime: Runtime, boot: string, silence: SilenceJudge) => Promise<number>;
+
+export const registerNode: RegisterNode = async (runtime, boot, silence) => {
+  const { node, emitter } = runtime;
+  const { capacity } = runtime.config;
+  let earlier: NodeStatus | null = null;
+  let remaining: Remaining | undefined;
+  const { value: incarnation, version } = await inTransaction(runtime, `registration of node ${node}`, async (transaction) => {
+    const record = await readNode(transaction, node);
+    if (record?.boot === boot) return record.life;
+    earlier = record?.status ?? null;
+    remaining = record === undefined ? await removeGoneNodes(runtime, transaction, silence) : undefined;
+    if (remaining !== undefined && remaining.nodes >= NODES_MAX) {
+      throw new KelpieError(
+        'overloaded',
+        `node ${node} cannot be registered: the registry has ${NODES_MAX} nodes, which is its limit, and none of them is known to be gone; ` +
+          'stop some, or wait until those that died have shown no life for the length of a lease',
+      );
+    }
+    const next = (record?.life ?? remaining?.incarnation ?? 0) + 1;
+    // Placements of earlier incarnations are void, so the count starts at 0.
+    transaction.set(registryKeys.node(node), nodeRecord.encode({ node, life: next, boot, status: 'active', capacity, count: 0 }));
+    transaction.set(registryKeys.presence(node), encodePresence(runtime, next, 0));
+    return next;
+  });
+  emitter.emit({ type: 'node.register', nodeLife: incarnation, capacity, version, earlier });
+  for (const removed of remaining?.removed ?? []) {
+    emitter.emit({ type: 'node.forget', member: removed.node, nodeLife: removed.life, version });
+  }
+  return incarnation;
+};
+
+/** Marks this incarnation as left, unless it was replaced or failed. Errors: `store-unavailable`, `corrupted`. */
+export async function leaveRegistry(runtime: Runtime): Promise<void> {
+  await inTransaction(runtime, `leave of node ${runtime.node}`, async (transaction) => {
+    const record = await readNode(transaction, runtime.node);
+    if (record === undefined || record.life !== runtime.incarnation || record.status === 'failed') return;
+    transaction.set(registryKeys.node(runtime.node), nodeRecord.encode({ ...record, status: 'left' }));
+  });
+}

@@ -1,0 +1,276 @@
+/**
+ * Commits of invocations. One transaction writes the state, the buffered keys, the outcome of the request and the head, and reads the
+ * placement as its fence. The placement names the claim and changes whenever the owner changes. Renewals do not change it, so they never
+ * conflict with commits.
+ */
+import { type Bytes, DatabaseError, type Micros, type ReadTransaction, type Transaction } from '../../core/ports.js';
+import { buggified } from '../buggify.js';
+import type { HeldClaim } from '../ownership/claims.js';
+import { KelpieError } from '../values/errors.js';
+import type { ActorRef, CommitId, RequestId } from '../values/ids.js';
+import { checkDigest, type KeyedRequest, writeDigest } from '../calls/keyed-request.js';
+import { join } from './keys.js';
+import type { WriteSet } from './kv.js';
+import type { LeaseParts } from '../ownership/lease-judge.js';
+import { mayServe } from '../ownership/lease-renewal.js';
+import { TRANSACTION_BYTES_MAX, TRANSACTION_KEYS_MAX } from '../settings/limits.js';
+import { appliedBy, EMPTY_HEAD, type Head, headAfter, headRecord, placementRecord } from './records.js';
+import type { ReminderChanges } from '../reminders/invocation-reminders.js';
+import { reminderBytes, type WriteReminders } from '../reminders/reminder-writes.js';
+import type { Runtime } from '../runtime.js';
+import { clearChunks, type ReadParts, readSealed, type Sealed, writeSealed } from './sealed.js';
+import { inTransaction, mayHaveCommitted } from './store.js';
+
+/** Everything that one commit writes. */
+export interface CommitPlan {
+  readonly held: HeldClaim;
+  readonly commit: CommitId;
+  readonly sequence: number;
+  /** Null for a hook. */
+  readonly request: RequestId | null;
+  /** Present when the id of the request is an idempotency key. */
+  readonly keyed: KeyedRequest | undefined;
+  readonly writes: WriteSet;
+  readonly reminders: ReminderChanges;
+  /** The new state, null to delete it, or `unchanged`. */
+  readonly state: Sealed | null | 'unchanged';
+  /** The answer for repetitions of the request. */
+  readonly outcome: Sealed | null;
+  /** The head before the commit, and after it. */
+  readonly before: Head;
+  readonly after: Head;
+  /** Epoch whose outcomes have been kept long enough and are deleted; null for none. */
+  readonly forgetEpoch: number | null;
+}
+
+export type CommitResult =
+  | { readonly kind: 'done'; readonly version: number }
+  /** Another claim holds the actor. Nothing was written. */
+  | { readonly kind: 'fenced'; readonly newestToken: number }
+  /** The request was served before. Nothing was written. */
+  | { readonly kind: 'duplicate'; readonly outcome: Bytes }
+  /** Nothing was written. */
+  | { readonly kind: 'conflict'; readonly error: DatabaseError }
+  | { readonly kind: 'unknown'; readonly error: DatabaseError };
+
+/** What `CommitWrites` uses. */
+export interface CommitParts extends LeaseParts, ReadParts {
+  readonly fence: ReadFence;
+  readonly outcomes: OutcomeLog;
+  readonly index: IndexState;
+  readonly writeReminders: WriteReminders;
+}
+
+/** Commits in the transaction that the invocation read in. Errors: `too-large` and `idempotency-mismatch`, with nothing written. */
+export type CommitWrites = (runtime: Runtime<CommitParts>, transaction: Transaction, plan: CommitPlan) => Promise<CommitResult>;
+
+/** Reads the placement in the committing transaction. Returns undefined if the claim still holds, else the newest token. */
+export type ReadFence = (transaction: Transaction, held: HeldClaim) => Promise<number | undefined>;
+
+export const readFence = async (transaction: ReadTransaction, held: HeldClaim): Promise<number | undefined> => {
+  const stored = await transaction.get(held.keys.placement);
+  if (stored !== undefined && sameBytes(stored, held.placement)) return undefined;
+  const placement = placementRecord.decode(stored, held.actor.key);
+  if (placement?.claim === held.claim) return undefined;
+  return placement?.generation ?? 0;
+};
+
+function sameBytes(a: Bytes, b: Bytes): boolean {
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
+  return true;
+}
+
+/** Stored outcomes of requests, which make a repetition take no second effect. */
+export interface OutcomeLog {
+  /**
+   * The stored outcome of the request. The read is part of the transaction's conflict set. Errors: `corrupted`, and `idempotency-mismatch`
+   * when the key was used for another request.
+   */
+  find(
+    runtime: Runtime<ReadParts>,
+    transaction: Transaction,
+    held: HeldClaim,
+    head: Head,
+    request: RequestId,
+    keyed?: KeyedRequest,
+  ): Promise<Bytes | undefined>;
+  /** Adds the outcome to the transaction that has the effect. */
+  write(transaction: Transaction, held: HeldClaim, head: Head, request: RequestId, outcome: Sealed, keyed?: KeyedRequest): void;
+}
+
+/** Adds index entries to the transaction that commits an actor's state. `state` is null when the state is deleted. */
+export type IndexState = (transaction: Transaction, actor: ActorRef, state: Sealed | null) => void;
+
+const NUL = Uint8Array.of(0);
+
+export const outcomeLog: OutcomeLog = {
+  async find(runtime, transaction, held, head, request, keyed) {
+    const inEpoch = async (epoch: number): Promise<Bytes | undefined> => {
+      const key = held.keys.outcome(epoch, request);
+      const name = `outcome of request ${request} of ${held.actor.key}`;
+      // Chunks follow their key, so one range covers an epoch. Request ids hold no zero byte.
+      const found = await readSealed(transaction, runtime.parts.readValue, key, () => join(key, NUL), name);
+      if (found !== undefined && keyed !== undefined) {
+        await checkDigest(transaction, runtime.parts.readValue, key, keyed, held.actor.key, request);
+      }
+      return found?.value;
+    };
+    const current = inEpoch(head.epoch);
+    if (head.epoch === 0) return current;
+    const [now, before] = await Promise.all([current, inEpoch(head.epoch - 1)]);
+    return now ?? before;
+  },
+  write(transaction, held, head, request, outcome, keyed) {
+    const key = held.keys.outcome(head.epoch, request);
+    writeSealed(transaction, key, () => join(key, NUL), outcome, false);
+    if (keyed !== undefined) writeDigest(transaction, key, keyed);
+  },
+};
+
+export const commitWrites: CommitWrites = async (runtime, transaction, plan) => {
+  const { held, request, after } = plan;
+  checkSize(plan);
+  let sent = false;
+  try {
+    const [newestToken, outcome] = await Promise.all([
+      runtime.parts.fence(transaction, held),
+      request === null ? undefined : runtime.parts.outcomes.find(runtime, transaction, held, plan.before, request, plan.keyed),
+      runtime.parts.writeReminders(runtime, transaction, plan),
+    ]);
+    if (newestToken !== undefined) return { kind: 'fenced', newestToken };
+    if (outcome !== undefined) return { kind: 'duplicate', outcome };
+    // If the result of this commit stays unknown, its resolution writes the head, and one of the two conflicts.
+    transaction.addReadConflictRange(held.keys.head, held.keys.headEnd);
+    writePlan(runtime, transaction, plan);
+    transaction.set(held.keys.head, headRecord.encode(after));
+    // The lease may have ended during the reads. Then nothing may be written, even where the fence still passes.
+    if (!mayServe(runtime, held)) return { kind: 'fenced', newestToken: held.token };
+    if (buggified(runtime.platform, 'commit/late')) await runtime.platform.clock.sleep(2 * runtime.config.leaseRenewMicros);
+    sent = true;
+    await transaction.commit();
+    return { kind: 'done', version: transaction.committedVersion() };
+  } catch (error) {
+    if (!(error instanceof DatabaseError)) throw error;
+    if (error.code === 2101) throw new KelpieError('too-large', `commit of ${held.actor.key}: ${error.message}`, { cause: error });
+    return sent && mayHaveCommitted(error) ? { kind: 'unknown', error } : { kind: 'conflict', error };
+  }
+};
+
+/** Writes the state, the keys, the index entries and the outcome. */
+function writePlan(runtime: Runtime<CommitParts>, transaction: Transaction, plan: CommitPlan): void {
+  const { held, writes, state, request, keyed, outcome, before } = plan;
+  const { keys } = held;
+  if (state === null) {
+    transaction.clear(keys.state);
+    if (before.chunked) clearChunks(transaction, keys.stateChunks);
+  } else if (state !== 'unchanged') {
+    writeSealed(transaction, keys.state, () => keys.stateChunks, state, before.chunked);
+  }
+  if (state !== 'unchanged') runtime.parts.index(transaction, held.actor, state);
+  writeKv(transaction, held, writes, before.chunked);
+  if (request !== null && outcome !== null) runtime.parts.outcomes.write(transaction, held, plan.after, request, outcome, keyed);
+  if (plan.forgetEpoch !== null) {
+    const { begin, end } = keys.outcomes(plan.forgetEpoch);
+    transaction.clearRange(begin, end);
+  }
+}
+
+/** Writes the buffered keys of an invocation. `chunked`: earlier values may have left chunks. */
+export function writeKv(transaction: Transaction, { keys }: HeldClaim, writes: WriteSet, chunked: boolean): void {
+  if (writes.cleared) {
+    transaction.clearRange(keys.kv.begin, keys.kv.end);
+    if (chunked) transaction.clearRange(keys.kvChunks.begin, keys.kvChunks.end);
+  }
+  for (const [name, sealed] of writes.entries) {
+    const key = keys.kvKey(name);
+    const chunks = (): Bytes => keys.kvChunksOf(name);
+    if (sealed !== null) {
+      writeSealed(transaction, key, chunks, sealed, chunked);
+    } else {
+      transaction.clear(key);
+      if (chunked) clearChunks(transaction, chunks());
+    }
+  }
+}
+
+/** Size of the write conflict range that each written key adds to a transaction. */
+const KEY_OVERHEAD_BYTES = 100;
+
+/** Errors: `too-large`. */
+function checkSize({ held, writes, reminders, state, outcome }: CommitPlan): void {
+  // A reminder has a record and an entry in the index.
+  let keys = 3 + writes.entries.size + 2 * reminders.size;
+  let bytes = writes.bytes + reminderBytes(reminders) + keys * KEY_OVERHEAD_BYTES;
+  for (const sealed of [state, outcome]) {
+    if (sealed === null || sealed === 'unchanged') continue;
+    keys += sealed.chunks.length;
+    bytes += sealed.bytes;
+  }
+  if (keys > TRANSACTION_KEYS_MAX) {
+    throw new KelpieError('too-large', `a commit of ${held.actor.key} has ${keys} keys, at most ${TRANSACTION_KEYS_MAX} are allowed`);
+  }
+  if (bytes > TRANSACTION_BYTES_MAX) {
+    throw new KelpieError('too-large', `a commit of ${held.actor.key} has ${bytes} bytes, at most ${TRANSACTION_BYTES_MAX} are allowed`);
+  }
+}
+
+/**
+ * Finds out whether a commit with an unknown result was applied. `lost`: it was not and never will be. `unknown`: the database did not
+ * answer in time, or too many commits have followed to tell. Errors: `corrupted`.
+ */
+export type ResolveCommit = (runtime: Runtime<LeaseParts>, plan: CommitPlan) => Promise<'applied' | 'lost' | 'unknown'>;
+
+export const resolveCommit: ResolveCommit = async (runtime, plan) => {
+  const { held, sequence } = plan;
+  do {
+    try {
+      const { value } = await inTransaction(runtime, `resolution of commit ${plan.commit} of ${held.actor.key}`, async (transaction) => {
+        const [stored, newestToken] = await Promise.all([transaction.get(held.keys.head), readFence(transaction, held)]);
+        const head = headRecord.decode(stored, held.actor.key);
+        const applied = appliedBy(head ?? EMPTY_HEAD, held.token, sequence);
+        if (applied !== 'no') return applied === 'yes' ? 'applied' : 'unknown';
+        // The commit may still be under way. Under another claim it conflicts on the placement; under this one, writing the head makes it
+        // conflict.
+        if (newestToken === undefined) {
+          if (stored === undefined) transaction.clear(held.keys.head);
+          else transaction.set(held.keys.head, stored);
+        }
+        return 'lost';
+      });
+      return value;
+    } catch (error) {
+      if (!(error instanceof KelpieError) || error.code !== 'store-unavailable') throw error;
+    }
+  } while (mayServe(runtime, held));
+  return 'unknown';
+};
+
+const epochBegan = (epoch: number, stamp: Micros | undefined): Pick<Head, 'epochBegan'> =>
+  stamp === undefined ? {} : { epochBegan: [epoch, stamp] };
+
+/** The head after the next commit of this claim, and the epoch of outcomes that the commit may delete. */
+export function nextHead(
+  runtime: Runtime,
+  head: Head,
+  token: number,
+  sequence: number,
+  activeMicros: number,
+  chunked: boolean,
+): { readonly after: Head; readonly forgetEpoch: number | null } {
+  const { clusterClock, config } = runtime;
+  const epochMicros = head.epochMicros + activeMicros;
+  const stamp = clusterClock.stamp();
+  const began = head.epochBegan?.[0] === head.epoch ? head.epochBegan[1] : undefined;
+  const after = headAfter(head, token, sequence);
+  const lasted = Math.max(epochMicros, began === undefined ? 0 : clusterClock.since(began));
+  if (lasted < config.outcomeKeptMicros) {
+    return { after: Object.assign(after, epochBegan(head.epoch, began ?? stamp), { epochMicros, chunked }), forgetEpoch: null };
+  }
+  // The outcomes of the epoch before have been kept for the whole length of this one.
+  const epoch = head.epoch + 1;
+  return {
+    after: { ...after, ...epochBegan(epoch, stamp), epoch, epochMicros: 0, chunked },
+    forgetEpoch: head.epoch === 0 ? null : head.epoch - 1,
+  };
+}

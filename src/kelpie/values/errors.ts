@@ -1,0 +1,156 @@
+/**
+ * Errors of Kelpie. Each has a code for callers to switch on, says whether a retry may succeed, and whether the call may have taken effect.
+ */
+import { checkOptions, wrongShape } from '../../core/options.js';
+import type { NodeId } from '../../core/ports.js';
+import { messageOf } from '../../core/values.js';
+
+/**
+ * `actor-error`: the actor's own code threw. `reentrant`: a chain of calls came back to an actor that waits in it. `store-unavailable`: the
+ * database did not answer in time. Used by the agent service: `already-exists`, `idempotency-mismatch` (the key was used with another body;
+ * 422 in HTTP) and `in-progress` (the request of this key is under way; 409).
+ */
+export const KELPIE_ERROR_CODES = [
+  'transaction-conflict',
+  'commit-unknown',
+  'node-unavailable',
+  'store-unavailable',
+  'timeout',
+  'not-owner',
+  'lease-lost',
+  'overloaded',
+  'actor-deactivated',
+  'actor-error',
+  'not-found',
+  'already-exists',
+  'idempotency-mismatch',
+  'in-progress',
+  'invalid-argument',
+  'reentrant',
+  'too-large',
+  'corrupted',
+  'shutting-down',
+] as const;
+export type KelpieErrorCode = (typeof KELPIE_ERROR_CODES)[number];
+
+const RETRIABLE: ReadonlySet<KelpieErrorCode> = new Set<KelpieErrorCode>([
+  'transaction-conflict',
+  'commit-unknown',
+  'node-unavailable',
+  'store-unavailable',
+  'timeout',
+  'not-owner',
+  'lease-lost',
+  'overloaded',
+  'actor-deactivated',
+  'shutting-down',
+]);
+
+/** An error as it is sent and stored. */
+export interface KelpieErrorData {
+  readonly code: KelpieErrorCode;
+  readonly message: string;
+  /** For `reentrant`: the actors that wait for each other, outermost first. */
+  readonly chain?: readonly string[];
+  /** The call may have taken effect although it failed, or may still. When absent it has not and never will. */
+  readonly unsure?: true;
+  /** No living node serves the namespace of the actor. A retry helps only after such a node was started, so nobody repeats the call unasked. */
+  readonly unserved?: true;
+}
+
+export interface KelpieErrorOptions {
+  readonly cause?: unknown;
+  readonly unserved?: boolean | undefined;
+  readonly chain?: readonly string[] | undefined;
+  readonly unsure?: boolean | undefined;
+}
+
+/**
+ * The failure of a call. Actors throw it to reject one.
+ * @example
+ * throw new KelpieError('invalid-argument', 'the count must be positive');
+ */
+export class KelpieError extends Error {
+  override readonly name = 'KelpieError';
+  readonly chain: readonly string[] | undefined;
+  /** The call may have taken effect although it failed, or may still. */
+  readonly unsure: boolean;
+  /** No living node serves the namespace of the actor. */
+  readonly unserved: boolean;
+
+  constructor(
+    readonly code: KelpieErrorCode,
+    message: string,
+    options: KelpieErrorOptions = {},
+  ) {
+    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    this.chain = options.chain;
+    this.unsure = options.unsure === true || code === 'commit-unknown';
+    this.unserved = options.unserved === true;
+  }
+
+  /** Whether the same request, with the same request id, may succeed later. */
+  get retriable(): boolean {
+    return RETRIABLE.has(this.code);
+  }
+
+  toData(): KelpieErrorData {
+    return {
+      code: this.code,
+      message: this.message,
+      ...(this.chain === undefined ? {} : { chain: this.chain }),
+      ...(this.unsure ? { unsure: true } : {}),
+      ...(this.unserved ? { unserved: true } : {}),
+    };
+  }
+
+  static fromData(data: KelpieErrorData): KelpieError {
+    return new KelpieError(data.code, data.message, { chain: data.chain, unsure: data.unsure, unserved: data.unserved });
+  }
+
+  /** The same error, marked as one after which the call may have taken effect. */
+  asUnsure(): KelpieError {
+    const { cause, chain, unserved } = this;
+    return this.unsure ? this : new KelpieError(this.code, this.message, { cause, chain, unserved, unsure: true });
+  }
+
+  /** Converts anything thrown. Errors and codes from outside of Kelpie become `actor-error`, because only actor code may throw them. */
+  static from(error: unknown): KelpieError {
+    if (!(error instanceof KelpieError)) return new KelpieError('actor-error', messageOf(error), { cause: error });
+    // JavaScript accepts any code. Other nodes would reject the response as malformed, and repeat the call.
+    const code: string = error.code;
+    return isKelpieErrorCode(code) ? error : new KelpieError('actor-error', `${code}: ${error.message}`, { cause: error });
+  }
+}
+
+/** Reports unknown options. Errors: `invalid-argument` for null. */
+export const checkCallOptions: typeof checkOptions = (owner, given, known, tolerated) => {
+  const wrong = given === null ? wrongShape(owner, given, known) : undefined;
+  if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
+  checkOptions(owner, given, known, tolerated);
+};
+
+/** Whether a retry with the same request id may succeed. */
+export const isRetriable = (code: KelpieErrorCode): boolean => RETRIABLE.has(code);
+
+/** Whether a caller should repeat the request by itself, because it may succeed soon. */
+export const isTransient = ({ code, unserved: nobodyServes }: KelpieErrorData): boolean => isRetriable(code) && nobodyServes !== true;
+
+/** Why a call of an actor fails whose type no node has. */
+export const unserved = (namespace: string): KelpieError =>
+  new KelpieError('node-unavailable', `no living node has the actors of namespace ${namespace}; start one that has them`, {
+    unserved: true,
+  });
+
+/** What nodes of the version before answer when they do not have the type of an actor. */
+export const isFromNodeWithoutType = ({ code, message }: KelpieErrorData, namespace: string, node: NodeId): boolean =>
+  code === 'not-found' && message === `there are no actors in namespace ${namespace} on node ${node}`;
+
+/** Why a stopping node refuses a call. */
+export const shuttingDown = (node: NodeId): KelpieError =>
+  new KelpieError('shutting-down', `node ${node} is shutting down; try another one`);
+
+const CODES: ReadonlySet<string> = new Set(KELPIE_ERROR_CODES);
+
+/** Whether a text from the network is an error code. */
+export const isKelpieErrorCode = (text: string): text is KelpieErrorCode => CODES.has(text);

@@ -1,0 +1,170 @@
+/** Decides what follows when a program fails: a handler of its own takes the error, its supervisor restarts it, or the run ends. */
+import type { Micros, NodeId } from '../../core/ports.js';
+import { refusalIn } from '../../core/refusal.js';
+import type { Caveat } from '../../core/run.js';
+import type { Scenario } from '../../core/scenario.js';
+import type { TraceListener } from '../../core/trace.js';
+import { UsageError } from '../../core/usage-error.js';
+import type { Ledger } from '../audit/ledger.js';
+import { crashOf, FailedStarts } from './crashes.js';
+import { textOf } from './error-text.js';
+import type { FaultPlan } from '../injection/fault-plan.js';
+import { type AmbientUse, REFUSED_IMPORT } from '../guard/gate.js';
+import type { HostControl } from './hosts.js';
+import type { Kernel } from '../kernel/kernel.js';
+import type { Machine } from './machine.js';
+import type { Process } from '../kernel/process.js';
+import { failedExit, restarted, UncaughtErrors } from './restart-caveats.js';
+import { type Ignored, isOn, strictError } from '../../core/ignored-input.js';
+
+export interface FailuresOptions {
+  readonly kernel: Kernel;
+  readonly hosts: HostControl;
+  readonly plan: FaultPlan;
+  readonly scenario: Pick<Scenario, 'strict' | 'judgesRestarts' | 'failsOnCrash'>;
+  readonly ledger: Ledger | undefined;
+  readonly machines: ReadonlyMap<NodeId, Machine>;
+  readonly caveat: (caveat: Caveat) => void;
+  /** Ends the run with the verdict `crash`. */
+  readonly failRun: (reason: string) => void;
+}
+
+/** An error of a check reaches the program that emitted the event. If that caught it or was restarted, the run would pass unchecked. */
+export function failingOnError(check: TraceListener, failRun: FailuresOptions['failRun']): TraceListener {
+  return (event) => {
+    try {
+      check(event);
+    } catch (error) {
+      failRun(`a check of the event '${event.body.type}' threw: ${crashOf(error).whole}`);
+      throw error;
+    }
+  };
+}
+
+/** A printed error has its message above its stack and its properties. */
+const PRINTED_ERROR_LINES_MAX = 30;
+/** A handler of uncaught errors may flush logs and drain connections before it exits. A later exit has another cause. */
+const SHUTDOWN_MICROS_MAX = 30_000_000;
+
+export class Failures {
+  /** The message of a refused function, if a program has died of it. */
+  refusal: string | undefined;
+  /** The message of a server that cannot start with what it was given, or of a refused `import()`. */
+  #badInput: string | undefined;
+  /** The message of any other UsageError that has ended the run. */
+  #misuse: string | undefined;
+  readonly #options: FailuresOptions;
+  readonly #failedStarts = new FailedStarts();
+  readonly #uncaught = new UncaughtErrors();
+  /** The latest error that a process has got in a handler such as `uncaughtException`, which often logs it and exits. */
+  readonly #handled = new WeakMap<Process, { readonly text: string; readonly at: Micros }>();
+
+  constructor(options: FailuresOptions) {
+    this.#options = options;
+  }
+
+  /** @param includesMisuse false for a seed, where a wrong argument may follow from a bug that a fault has exposed. */
+  badInput(includesMisuse: boolean): string | undefined {
+    return this.#badInput ?? (includesMisuse ? this.#misuse : undefined);
+  }
+
+  /** Nothing has caught an error. That of a dead process is ignored, unless it comes from the step in which its function returned. */
+  crashed(process: Process, thrown: unknown, rejected?: Promise<unknown>): void {
+    const { kernel, hosts, machines, failRun } = this.#options;
+    let error = thrown;
+    this.#handled.set(process, { text: textOf(thrown), at: kernel.now() });
+    try {
+      if (process.alive && process.uncaught?.(thrown, rejected) === true) return;
+    } catch (fromHandler) {
+      error = fromHandler;
+    }
+    if (!process.alive && (!process.hasReturned || hosts.isSupervised(process.node))) return;
+    const { event, text, whole } = crashOf(error);
+    kernel.emit(process, event, () => ({ error: text }));
+    this.#options.ledger?.failed(process, whole);
+    const machine = machines.get(process.node);
+    this.refusal ??= refusalIn(text);
+    if (this.refusal === undefined && machine !== undefined && hosts.failed(process, machine)) {
+      if (this.#reportUncaught(process, text, whole)) this.#restarts(process, whole);
+      return;
+    }
+    if (process.failsRun && error instanceof UsageError) this.#badInput = error.message;
+    // A Node program has no `sim`, so its errors are those of the system.
+    else if (error instanceof UsageError && process.idle === undefined) this.#misuse ??= error.message;
+    failRun(`${process.node} crashed: ${whole}`);
+  }
+
+  /** A program has used something real. */
+  refused({ node, api, remedy, stack }: AmbientUse): void {
+    const message = `${node} used ${api}, which no simulation can repeat; ${remedy}`;
+    // Node remembers a failed import. Later runs would get its error without a refusal, and could catch it and pass.
+    if (api === REFUSED_IMPORT.api) this.#badInput = message;
+    this.#options.failRun(`${message}\n${stack}`);
+  }
+
+  /** A call got input that has no effect. Returns false if no process made it. A strict run fails even if the program catches the error. */
+  ignored(input: Ignored): boolean {
+    const { kernel, scenario, caveat, failRun } = this.#options;
+    if (kernel.current === undefined) return false;
+    if (isOn(scenario.strict)) {
+      const error = strictError(input);
+      this.#badInput = error.message;
+      failRun(error.message);
+      throw error;
+    }
+    caveat(input);
+    return true;
+  }
+
+  /** A program has ended itself. Returns false if it starts again. */
+  exited(process: Process, machine: Machine, code: number): boolean {
+    const staysDown = this.#options.hosts.exited(process, machine, code);
+    if (code === 0) {
+      // A handler may shut down gracefully, as it does for a signal.
+      const handled = process.stopping || !this.#options.hosts.alwaysRestarts(process.node) ? undefined : this.#lastUncaught(process);
+      if (handled !== undefined) this.#reportUncaught(process, handled);
+      return staysDown;
+    }
+    const why = `exit code ${code}, after printing ${JSON.stringify(machine.logs.at(-1) ?? '')}`;
+    if (!process.stopping) this.#options.ledger?.failed(process, why);
+    if (!staysDown) this.#restartsAfterExit(process, machine, why);
+    else if (!process.stopping) this.#options.caveat(failedExit(process.node));
+    return staysDown;
+  }
+
+  #restartsAfterExit(process: Process, { logs }: Machine, why: string): void {
+    const handled = this.#lastUncaught(process);
+    // A program may print a refusal and do without the function. It has died of one only if it exits in the same step.
+    const printed = process.refusedInStep === process.steps ? logs.slice(-PRINTED_ERROR_LINES_MAX) : [];
+    this.refusal ??= refusalIn([handled ?? '', ...printed].join('\n'));
+    if (this.refusal !== undefined) this.#options.failRun(`${process.node} ended with ${why}`);
+    else if (handled === undefined || this.#reportUncaught(process, handled)) this.#restarts(process, why);
+  }
+
+  /** The error for which a handler ends the process now, if any. */
+  #lastUncaught(process: Process): string | undefined {
+    const handled = this.#handled.get(process);
+    return handled !== undefined && this.#options.kernel.now() - handled.at <= SHUTDOWN_MICROS_MAX ? handled.text : undefined;
+  }
+
+  /** A process that is restarted has died of this error. Returns whether the run goes on. @param whole with its stack */
+  #reportUncaught({ node }: Process, error: string, whole = error): boolean {
+    const { scenario, caveat, failRun } = this.#options;
+    if (scenario.judgesRestarts === true) return true;
+    if (isOn(scenario.strict) || scenario.failsOnCrash === true) {
+      const remedy = isOn(scenario.strict) ? '' : "\nIf its program is meant to crash and restart, set the option 'mayCrash'.";
+      failRun(`${node} crashed: ${whole}${remedy}`);
+      return false;
+    }
+    const named = this.#uncaught.caveatOf(node, error);
+    if (named !== undefined) caveat(named);
+    return true;
+  }
+
+  #restarts(process: Process, why: string): void {
+    const { plan, caveat, failRun } = this.#options;
+    if (!plan.hasFired) caveat(restarted(process.node));
+    const reason = plan.actsOn('disk') ? undefined : this.#failedStarts.add(process, why);
+    if (reason !== undefined) failRun(reason);
+  }
+}

@@ -1,0 +1,309 @@
+/** Machines that the programs of a scenario start, stop, crash and partition during a run. */
+import { Attached } from '../../core/attached.js';
+import type { Micros, NodeId, Platform, Random } from '../../core/ports.js';
+import { UsageError } from '../../core/usage-error.js';
+import type { RunningProcess } from '../../core/environment.js';
+import type { Hardware } from './hardware.js';
+import type { Kernel } from '../kernel/kernel.js';
+import type { Machine } from './machine.js';
+import type { Network } from '../network/network.js';
+import type { Process } from '../kernel/process.js';
+import { resume } from '../injection/world.js';
+import type { HostGroup, LinkChange, RestartPolicy, HostOptions, HostHandle, HostStart, Hosts } from '../../core/hosts.js';
+
+export interface HostControlOptions {
+  readonly kernel: Kernel;
+  readonly network: Network;
+  /** Machines that faults may act on. New hosts join them. */
+  readonly servers: Machine[];
+  readonly random: Random;
+  readonly machine: (node: NodeId, program: HostStart<void>, random: Random, on: Machine | undefined) => Machine;
+  readonly isKnown: (node: NodeId) => boolean;
+}
+
+/** Time between the end of a process and its next start. */
+const RESTART_MICROS_MIN: Micros = 50_000;
+const RESTART_MICROS_MAX: Micros = 3_000_000;
+/** Between the first instructions of two hosts that are started together. */
+const BOOT_GAP_MICROS: Micros = 10;
+/** The last lines of a program's output say why it has ended. */
+const LOG_LINES_SHOWN = 5;
+
+/** Throws UsageError. */
+function stopBoundOf(killAfterMs: number | undefined): Micros | undefined {
+  if (killAfterMs === undefined) return undefined;
+  if (Number.isFinite(killAfterMs) && killAfterMs > 0) return Math.ceil(killAfterMs * 1_000);
+  throw new UsageError(`stop: 'killAfterMs' must be a number above 0, not ${killAfterMs}`);
+}
+const NAME = /^[a-z0-9](?:[a-z0-9.-]{0,61}[a-z0-9])?$/i;
+
+export class HostControl implements Hosts {
+  readonly #options: HostControlOptions;
+  readonly #policies = new Map<NodeId, RestartPolicy>();
+  readonly #started = new Map<NodeId, Machine>();
+  readonly #outside = new Set<NodeId>();
+  /** The machines that several hosts share, by the name of the first host. */
+  readonly shared = new Map<NodeId, Hardware>();
+  readonly #down = new Map<NodeId, (() => void)[]>();
+  /** Calls of `listening` that wait. Each returns whether it has ended. */
+  readonly #waiting = new Map<NodeId, (() => boolean)[]>();
+  readonly #ended = new Set<NodeId>();
+  /** Hosts that the scenario has stopped or crashed, or that have ended. Healing does not restart them. */
+  readonly #leftDown = new Set<NodeId>();
+  /** Hosts with `restart: 'always'` whose last process has ended by itself. */
+  readonly #repeating = new Set<NodeId>();
+  /** When the program of the host that was started last begins. */
+  #begins: Micros = 0;
+  /** Hosts that the scenario has paused. */
+  readonly #paused = new Set<Machine>();
+  #interventions = 0;
+  /** Undefined while the scenario keeps a host down or paused, or a link disturbed. Each time between such periods has its own number. */
+  calmPeriod: number | undefined = 0;
+
+  constructor(options: HostControlOptions) {
+    this.#options = options;
+  }
+
+  start<T>(name: NodeId, program: HostStart<T>, options: HostOptions = {}): HostHandle<T> {
+    const { kernel, servers, machine: make, random, isKnown } = this.#options;
+    if (typeof name !== 'string' || !NAME.test(name)) {
+      throw new UsageError(`a host cannot be called '${name}': use letters, digits, '-' and '.', as in a DNS name`);
+    }
+    if (typeof program !== 'function') throw new UsageError(`host '${name}' needs a function as its program, not ${typeof program}`);
+    if (isKnown(name)) throw new UsageError(`there is a host '${name}' already; give each host a name of its own`);
+    const caller = kernel.current;
+    let finish: (value: T) => void = () => undefined;
+    const finished = new Promise<T>((resolve) => {
+      finish = resolve;
+    });
+    const run = async (platform: Platform, process: RunningProcess): Promise<void> => {
+      const value = await program(platform, process);
+      // Runs in an event of the caller, because the code that awaits the value belongs to the caller.
+      kernel.after(0, caller, 'finished', () => finish(value));
+    };
+    const machine = make(name, run, random, this.#sharedBy(name, options));
+    this.supervise(name, options.restart ?? 'never');
+    if (options.outside === true) this.#outside.add(name);
+    else servers.push(machine);
+    this.#started.set(name, machine);
+    if (options.machine !== undefined) {
+      this.shared.set(machine.hardware.name, machine.hardware);
+      this.#options.network.links.copy(options.machine, name);
+    }
+    // In the order of their starts: a client finds the servers that were started before it.
+    const now = kernel.now();
+    this.#begins = now + machine.boot('start', this.#begins + BOOT_GAP_MICROS - now);
+    return this.#handle(machine, finished);
+  }
+
+  /** The host whose machine a new one shares. */
+  #sharedBy(name: NodeId, { machine, outside = false }: HostOptions): Machine | undefined {
+    if (machine === undefined) return undefined;
+    const other = this.#started.get(machine);
+    if (other === undefined) {
+      throw new UsageError(`host '${name}': machine must name a host that was started before, not ${JSON.stringify(machine)}`);
+    }
+    if (outside === this.#outside.has(machine)) return other;
+    throw new UsageError(`hosts '${name}' and '${machine}' share a machine, so set 'outside' for both or for neither`);
+  }
+
+  partition(a: HostGroup, b: HostGroup): void {
+    this.changeLinks(a, b, { isCut: true });
+    this.changeLinks(b, a, { isCut: true });
+  }
+
+  heal(): void {
+    this.#options.network.links.changeAll({ isCut: false });
+    this.#intervened();
+  }
+
+  changeLinks(from: HostGroup, to: HostGroup, change: LinkChange): void {
+    const unknown = [from, to].flat().find((name) => !this.#options.isKnown(name));
+    if (unknown !== undefined) throw new UsageError(`there is no host '${unknown}' to cut off or to change a link of; start it first`);
+    // Links are between machines.
+    const hostsWith = (node: NodeId): NodeId[] => this.#started.get(node)?.hardware.hosts.map((host) => host.node) ?? [node];
+    for (const one of [from].flat()) {
+      for (const other of [to].flat()) {
+        if (one !== other && hostsWith(one).includes(other)) {
+          throw new UsageError(`hosts '${one}' and '${other}' share a machine, so there is no link between them to cut or to change`);
+        }
+        for (const a of hostsWith(one)) for (const b of hostsWith(other)) this.#options.network.links.change(a, b, change);
+      }
+    }
+    this.#intervened();
+  }
+
+  #intervened(): void {
+    const isOut = (machine: Machine): boolean => machine.isHalted || (this.#paused.has(machine) && machine.process?.paused === true);
+    const isDisturbed = this.#options.network.links.isDisturbed || [...this.#started.values()].some(isOut);
+    this.calmPeriod = isDisturbed ? undefined : (this.calmPeriod ?? ++this.#interventions);
+  }
+
+  buggify(point: string): boolean {
+    return this.#options.kernel.current?.running?.platform.buggify(point) ?? false;
+  }
+
+  /** Whether faults may change the responses of this host: `unmarked` if only faults that the user named may. */
+  serviceKind(node: NodeId): 'outside' | 'unmarked' | undefined {
+    if (this.#outside.size === 0) return 'unmarked';
+    return this.#outside.has(node) ? 'outside' : undefined;
+  }
+
+  supervise(node: NodeId, policy: RestartPolicy): void {
+    this.#policies.set(node, policy);
+  }
+
+  policyOf(node: NodeId): RestartPolicy {
+    return this.#policies.get(node) ?? 'never';
+  }
+
+  isSupervised(node: NodeId): boolean {
+    return this.policyOf(node) !== 'never';
+  }
+
+  /** Whether its program is about to run for the first time, or again after a normal end. */
+  isStarting({ node, process }: Machine): boolean {
+    return process?.booted !== true && (process?.incarnation === 1 || this.#repeating.has(node));
+  }
+
+  /** Whether healing restarts this machine if it is down. */
+  startsAgain({ node }: Machine): boolean {
+    return !this.#leftDown.has(node);
+  }
+
+  /** Called when a program threw. Returns false if that fails the run. */
+  failed(process: Process, machine: Machine): boolean {
+    const policy = this.#policies.get(process.node) ?? 'never';
+    if (policy === 'never' || process.failsRun) return false;
+    machine.end(process.main(), 'crash');
+    this.#startLater(machine);
+    return true;
+  }
+
+  /** Called when a program has ended itself. Returns false if it starts again. */
+  exited(process: Process, machine: Machine, code: number): boolean {
+    const restarts = code !== 0 && !process.stopping && (this.#policies.get(process.node) ?? 'never') !== 'never';
+    machine.end(process, restarts ? 'crash' : 'exit', code);
+    if (restarts) this.#startLater(machine);
+    // A fault that stops a host also starts it again.
+    return !restarts && (!process.stopping || this.#leftDown.has(process.node));
+  }
+
+  alwaysRestarts(node: NodeId): boolean {
+    return this.#policies.get(node) === 'always';
+  }
+
+  /** Called when a process has ended for any reason. */
+  ended(process: Process, machine: Machine, how: 'exit' | 'kill' | 'crash'): void {
+    this.#repeating.delete(process.node);
+    if (how === 'exit' && !process.stopping) {
+      if (this.alwaysRestarts(process.node)) {
+        this.#repeating.add(process.node);
+        this.#startLater(machine);
+      } else if (this.#started.has(process.node)) {
+        this.#leftDown.add(process.node);
+        this.#ended.add(process.node);
+        this.changed(process.node);
+      }
+    }
+    for (const resolve of this.#down.get(process.node) ?? []) resolve();
+    this.#down.delete(process.node);
+  }
+
+  /** Called when a host has begun to listen, or has ended. */
+  changed(node: NodeId): void {
+    const waiting = this.#waiting.get(node);
+    if (waiting !== undefined)
+      this.#waiting.set(
+        node,
+        waiting.filter((hasEnded) => !hasEnded()),
+      );
+  }
+
+  #listening(machine: Machine, port: number | undefined): Promise<void> {
+    const { kernel } = this.#options;
+    const { node } = machine;
+    if (port !== undefined && !Number.isInteger(port)) {
+      throw new UsageError(`listening of host '${node}' takes the number of a port, not ${JSON.stringify(port)}`);
+    }
+    const caller = kernel.current;
+    const isListening = ({ tcp, udp }: RunningProcess): boolean => tcp.isListening(port) || udp.isListening(port);
+    return new Promise((resolve, reject) => {
+      const look = (): boolean => {
+        const listens = machine.process?.family().some(({ running }) => running !== undefined && isListening(running)) === true;
+        if (!listens && !this.#ended.has(node)) return false;
+        const output = machine.logs.slice(-LOG_LINES_SHOWN).map((line) => `\n  ${line}`);
+        const message = `host '${node}' has ended, and does not listen${port === undefined ? '' : ` on port ${port}`}${output.join('')}`;
+        kernel.after(0, caller, 'listening', () => (listens ? resolve() : reject(new Error(message))));
+        return true;
+      };
+      if (!look()) this.#waiting.set(node, [...(this.#waiting.get(node) ?? []), look]);
+    });
+  }
+
+  #startLater(machine: Machine): void {
+    const { kernel } = this.#options;
+    const micros = kernel.random(`supervisor/${machine.node}/${machine.incarnations}`).between(RESTART_MICROS_MIN, RESTART_MICROS_MAX);
+    kernel.after(micros, undefined, 'supervisor', () => void machine.restart());
+  }
+
+  #handle<T>(machine: Machine, finished: Promise<T>): HostHandle<T> {
+    const { kernel } = this.#options;
+    const halt = (): void => {
+      machine.isHalted = true;
+      this.#leftDown.add(machine.node);
+      this.#intervened();
+    };
+    const handle: Omit<HostHandle<T>, 'isUp'> = {
+      name: machine.node,
+      finished,
+      logs: machine.logs,
+      listening: (port) => this.#listening(machine, port),
+      stop: (options) => {
+        const boundMicros = stopBoundOf(options?.killAfterMs);
+        const caller = kernel.current;
+        halt();
+        if (machine.process === undefined) return Promise.resolve();
+        const ended = new Promise<void>((resolve) => {
+          const waiting = this.#down.get(machine.node) ?? [];
+          this.#down.set(machine.node, [...waiting, () => kernel.after(0, caller, 'stopped', resolve)]);
+        });
+        machine.stop(boundMicros);
+        return ended;
+      },
+      crash: () => {
+        halt();
+        if (machine.process !== undefined) kernel.kill(machine.process, 'crashed by the scenario');
+      },
+      restart: () => {
+        machine.isHalted = false;
+        this.#leftDown.delete(machine.node);
+        this.#ended.delete(machine.node);
+        machine.restart();
+        this.#intervened();
+      },
+      pause: () => {
+        const { process } = machine;
+        if (process === undefined || process.paused) return;
+        kernel.emit(process, { type: 'pause' });
+        kernel.pause(process);
+        this.#paused.add(machine);
+        this.#intervened();
+      },
+      resume: () => {
+        if (machine.process?.paused === true) resume(kernel, machine);
+        this.#paused.delete(machine);
+        this.#intervened();
+      },
+    };
+    machines.set(handle, machine);
+    return Object.defineProperty(handle, 'isUp', { get: isUp, enumerable: true, configurable: true }) as HostHandle<T>;
+  }
+}
+
+const machines = new Attached<object, Machine>();
+
+/** One getter for all handles. V8 would keep a getter for each, and with it the whole run, until a full collection. */
+function isUp(this: object): boolean {
+  return machines.get(this)?.isUp === true;
+}

@@ -1,0 +1,142 @@
+/**
+ * The simulated world that faults can change: servers that may go down within the budget, their clocks and disks, the network, the
+ * database.
+ */
+import type { Micros, NodeId } from '../../core/ports.js';
+import type { SimCluster } from '../database/cluster.js';
+import type { SharedWorld } from './fault-plan.js';
+import type { Hardware } from '../hosts/hardware.js';
+import type { Kernel } from '../kernel/kernel.js';
+import type { Machine } from '../hosts/machine.js';
+import type { Network } from '../network/network.js';
+import type { Caveat } from '../../core/run.js';
+import type { Budget } from '../../core/seams.js';
+
+export interface WorldOptions {
+  readonly kernel: Kernel;
+  readonly network: Network;
+  readonly cluster: SimCluster;
+  readonly servers: readonly Machine[];
+  /** See `HostControl.shared`. */
+  readonly shared: ReadonlyMap<NodeId, Hardware>;
+  readonly budget: Budget;
+  /** Whether a machine that is not up uses none of the budget. */
+  readonly isExcused: (machine: Machine) => boolean;
+  /** False if faults may take down more servers than the budget allows. */
+  readonly withinBudget: boolean;
+  readonly variants: Readonly<Record<string, Readonly<Record<string, number>>>>;
+  readonly role: (name: string) => NodeId | undefined;
+  readonly caveat: (caveat: Caveat) => void;
+}
+
+const leftDown = (node: NodeId): Caveat => ({
+  id: `left-down/${node}`,
+  text: `Faults could not kill or pause other hosts while the simulation had '${node}' stopped, because it counts as down. Raise 'crashesMax' if the system must survive both.`,
+});
+
+export function simulatedWorld(options: WorldOptions): SharedWorld {
+  const { kernel, network, cluster, servers, budget, withinBudget, variants } = options;
+  const server = (node: NodeId): Machine | undefined => servers.find((machine) => machine.node === node);
+  const mayFell = (machine: Machine | undefined): machine is Machine => {
+    if (machine?.isUp !== true) return false;
+    // A server that shuts down will be down without a further decision.
+    const isDown = (other: Machine): boolean => !other.isUp || (other !== machine && other.process?.stopping === true);
+    const down = servers.filter((other) => isDown(other) && !options.isExcused(other));
+    if (!withinBudget || down.length < budget.downMax) return true;
+    const halted = down.filter(({ isHalted }) => isHalted);
+    if (budget.downMax > 0 && halted.length >= budget.downMax) for (const { node } of halted) options.caveat(leftDown(node));
+    return false;
+  };
+  const targetOf = (machine: NodeId, named?: unknown): NodeId => {
+    const hosts = options.shared.get(machine)?.hosts;
+    if (hosts === undefined) return machine;
+    const among = (nodes: unknown): NodeId | undefined => hosts.find(({ node }) => Array.isArray(nodes) && nodes.includes(node))?.node;
+    return among(named) ?? among(budget.nodes) ?? machine;
+  };
+  const now = (): Micros => kernel.now();
+  const adjustClock = (machine: Machine | undefined, change: string, micros: Micros, apply: (machine: Machine) => void): boolean => {
+    // Hosts that share a machine would add up their skews beyond the budget.
+    if (machine === undefined || machine.node !== targetOf(machine.hardware.name)) return false;
+    apply(machine);
+    kernel.emit(machine.process, { type: 'clock', change, micros });
+    return true;
+  };
+  return {
+    now,
+    nodes: budget.nodes,
+    role: options.role,
+    targetOf,
+    isUp: (node) => server(node)?.isUp === true,
+    mayFall: (node) => mayFell(server(node)),
+    kill: (node, reason, lost = 'process') => {
+      const machine = server(node);
+      if (!mayFell(machine) || machine.process === undefined) return false;
+      if (lost === 'power') machine.hardware.hasPower = false;
+      machine.keepsUnsynced = lost === 'memory';
+      kernel.kill(machine.process, reason);
+      return true;
+    },
+    stop: (node) => {
+      const machine = server(node);
+      return mayFell(machine) && machine.stop();
+    },
+    restart: (node) => server(node)?.restart() ?? false,
+    pause: (node) => {
+      const machine = server(node);
+      if (!mayFell(machine) || machine.process === undefined) return false;
+      kernel.emit(machine.process, { type: 'pause' });
+      kernel.pause(machine.process);
+      return true;
+    },
+    resume: (node) => {
+      const machine = server(node);
+      if (machine?.process?.paused !== true) return false;
+      resume(kernel, machine);
+      return true;
+    },
+    reconfigure: (node, variant) => {
+      const machine = server(node);
+      if (machine === undefined || (variant !== undefined && variants[variant] === undefined)) return false;
+      machine.variant = variant;
+      return true;
+    },
+    clock: {
+      jump: (node, micros) => adjustClock(server(node), 'jump', micros, (machine) => machine.clock.jumpWall(now(), micros)),
+      drift: (node, ppm) => adjustClock(server(node), 'drift', ppm, (machine) => machine.clock.setDrift(now(), ppm)),
+      freeze: (node, frozen) =>
+        adjustClock(server(node), frozen ? 'freeze' : 'thaw', 0, (machine) => machine.clock.setWallFrozen(now(), frozen)),
+    },
+    disk: {
+      rot: (node, bitFlips, random) => server(node)?.disk.rot(bitFlips, random) ?? false,
+      wipe: (node) => {
+        const machine = server(node);
+        return machine !== undefined && machine.process === undefined && machine.disk.wipe();
+      },
+      swap: (a, b) => {
+        const one = server(a);
+        const other = server(b);
+        if (one === undefined || other === undefined || one === other) return false;
+        if (one.process !== undefined || other.process !== undefined) return false;
+        return one.disk.swap(other.disk);
+      },
+      usedBytes: (node) => server(node)?.disk.usedBytes() ?? 0,
+      limit: (node, bytesMax) => server(node)?.disk.limit(bytesMax) ?? false,
+      crashBehaviour: (node, behaviour) => server(node)?.disk.setCrashBehaviour(behaviour) ?? false,
+    },
+    network: {
+      limitConnections: (node, max) => {
+        network.limitConnections(node, max);
+        return true;
+      },
+      stray: (node) => network.stray(node),
+    },
+    database: cluster,
+  };
+}
+
+/** Resumes a paused process. */
+export function resume(kernel: Kernel, { process }: Machine): void {
+  if (process === undefined) return;
+  kernel.resume(process);
+  kernel.emit(process, { type: 'resume' });
+}

@@ -1,0 +1,80 @@
+/** Assembles the result of a run. */
+import { type Case, type Caveat, type FaultReport, type Run, type Verdict } from '../../core/run.js';
+import type { InvariantChecker } from '../trace/invariant-checker.js';
+import type { Kernel } from '../kernel/kernel.js';
+import type { RunConformance } from '../simulate-options.js';
+import { WITHOUT_FAULTS } from '../../core/invariant.js';
+
+export interface ResultInput {
+  readonly run: Case;
+  readonly withinBudget: boolean;
+  /** Why the run ended early, if it did. */
+  readonly ended: { readonly verdict: Verdict; readonly reason: string } | undefined;
+  readonly pending: readonly string[];
+  readonly tcp: { waiting(): readonly string[]; halfOpen(): readonly { readonly node: string; readonly to: string }[] };
+  readonly invariants: InvariantChecker;
+  readonly conformance: RunConformance | undefined;
+  readonly kernel: Kernel;
+  readonly counts: readonly (readonly [name: string, count: number])[];
+  readonly faults: readonly FaultReport[];
+  readonly sometimes: Readonly<Record<string, number>>;
+  readonly caveats: readonly Caveat[];
+  readonly files: ReadonlyMap<string, string>;
+  readonly outputHash: string | undefined;
+  /** Replaces the buggify points of the case. */
+  readonly choices: Case['choices'] | undefined;
+  readonly recorded: boolean;
+}
+
+/**
+ * A violated invariant determines the verdict before a divergence from a spec, because users notice the violation. The divergence often
+ * explains it.
+ */
+export function resultOf(input: ResultInput): Run {
+  const undecided = input.invariants.undecided();
+  const ended = input.ended ?? (undecided === undefined ? undefined : { verdict: 'unknown' as const, reason: undecided });
+  const { run, invariants, conformance, kernel } = input;
+  const diverged = conformance?.violations() ?? [];
+  const wouldPass = diverged.length === 0 && invariants.violations.length === 0 && (ended?.verdict ?? 'pass') === 'pass';
+  const divergences = wouldPass ? (conformance?.unexercised?.() ?? []) : diverged;
+  const violations = [...invariants.violations, ...divergences];
+  const verdict = invariants.violations.length > 0 ? 'violation' : divergences.length > 0 ? 'spec-divergence' : (ended?.verdict ?? 'pass');
+  const [stuck] = verdict === 'liveness' ? input.tcp.halfOpen() : [];
+  const hang = stuck && `${stuck.node} did not exit, and its connection to ${stuck.to} is half-open`;
+  const cause = hang === undefined ? ended?.reason : ended?.reason?.replace(/client \S+ has not completed its operations/, hang);
+  const reason = violations.length > 0 ? undefined : cause;
+  const isLate = (verdict !== 'pass' && input.pending.length > 0) || violations.some(({ expected }) => expected.endsWith(WITHOUT_FAULTS));
+  const waiting = isLate
+    ? [...input.tcp.waiting(), ...(hang === undefined ? [] : [`${hang}: its peer is gone, and only keep-alive or a timeout would end it`])]
+    : [];
+  const idleInvariants = invariants.idle();
+  const unexercised = invariants.unexercised();
+  return {
+    seed: run.seed,
+    scenario: run.scenario,
+    case: input.choices === undefined ? run : { ...run, choices: input.choices },
+    verdict,
+    withinBudget: input.withinBudget,
+    ...(reason === undefined ? {} : { reason }),
+    violations,
+    pending: input.pending,
+    ...(waiting.length === 0 ? {} : { waiting }),
+    judgements: invariants.judgements(),
+    ...(unexercised.length === 0 ? {} : { unexercised }),
+    ...(invariants.statedChecks.size === 0 ? {} : { statedChecks: Object.fromEntries(invariants.statedChecks) }),
+    ...(idleInvariants.length === 0 ? {} : { idleInvariants }),
+    ...(invariants.seenTypes === undefined ? {} : { eventTypes: [...invariants.seenTypes] }),
+    simMicros: kernel.now(),
+    events: kernel.eventsRun,
+    traceEvents: kernel.traceEvents,
+    traceHash: kernel.traceHash(),
+    ...(input.outputHash === undefined ? {} : { outputHash: input.outputHash }),
+    counts: Object.fromEntries([...input.counts].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))),
+    faults: input.faults,
+    sometimes: input.sometimes,
+    spec: conformance?.report() ?? {},
+    ...(input.files.size === 0 ? {} : { files: Object.fromEntries(input.files) }),
+    ...(input.caveats.length === 0 ? {} : { caveats: input.caveats.toSorted((a, b) => (a.id < b.id ? -1 : 1)) }),
+    ...(input.recorded ? { decisions: kernel.decisions } : {}),
+  };
+}

@@ -1,0 +1,497 @@
+/**
+ * The phases of one run: set-up without faults, chaos with workload and faults, healing with convergence within a limit, and verification.
+ */
+import type { GoalPredicate, RunnableScenario, Stage } from '../../core/scenario.js';
+import type { Micros, NodeId, Platform, Random } from '../../core/ports.js';
+import { ServersOfRun } from '../../core/real-servers.js';
+import type { Case, Caveat, Operation, Run, Verdict } from '../../core/run.js';
+import { toEach, type TraceEvent, type TraceListener } from '../../core/trace.js';
+import { Audit } from '../audit/audit.js';
+import { SimCalendar } from './calendar.js';
+import { SimCluster } from '../database/cluster.js';
+import { correctCauses } from '../trace/causes.js';
+import { failingOnError, Failures } from '../hosts/failures.js';
+import { checkBudget, checkInput, ignoredParts } from './check-input.js';
+import { FaultPlan } from '../injection/fault-plan.js';
+import { startOf } from '../injection/fault-start.js';
+import { Goals } from '../trace/goals.js';
+import { Guard } from '../guard/guard.js';
+import { HostNames } from '../network/host-names.js';
+import { HostControl } from '../hosts/hosts.js';
+import { InvariantChecker, messageMicrosOf } from '../trace/invariant-checker.js';
+import { type Ending, Kernel } from '../kernel/kernel.js';
+import { Machine, type MachineOptions } from '../hosts/machine.js';
+import { Network } from '../network/network.js';
+import { CONVERGENCE_TICK_MICROS, OBSERVER, type Phase, phaseControl, UNFINISHED, verdictOfEnding } from './phases.js';
+import { randomOf, redrawnRandomOf } from '../random.js';
+import { Recording } from '../trace/recording.js';
+import { RejectionCatcher } from '../kernel/rejections.js';
+import { resultOf } from './run-result.js';
+import type { Budget } from '../../core/seams.js';
+import { SimServices } from '../services/services.js';
+import { SimTcp } from '../network/tcp/tcp.js';
+import { resume, simulatedWorld } from '../injection/world.js';
+import { OutputHash } from '../../core/printed-output.js';
+import type { Simulated, SimulateOptions, Tracking } from '../simulate-options.js';
+import type { Watching } from '../../core/watching.js';
+import { BuggifyPoints } from '../injection/buggify-points.js';
+import { listenForIgnored } from '../../core/ignored-input.js';
+
+export class Simulation<Parts> {
+  readonly #case: Case;
+  readonly #scenario: RunnableScenario<Parts>;
+  readonly #options: SimulateOptions<Parts> & Tracking;
+  readonly #random: Random;
+  readonly #kernel: Kernel;
+  readonly #calendar: SimCalendar;
+  readonly #network: Network;
+  readonly #cluster: SimCluster;
+  readonly #services: SimServices;
+  readonly #tcp: SimTcp;
+  readonly #names = new HostNames();
+  readonly #plan: FaultPlan;
+  readonly #guard: Guard;
+  readonly #rejections: RejectionCatcher;
+  readonly #machines = new Map<NodeId, Machine>();
+  readonly #servers: Machine[];
+  readonly #hosts: HostControl;
+  readonly #budget: Budget;
+  readonly #withinBudget: boolean;
+  readonly #stage: Stage<Parts>;
+  readonly #invariants: InvariantChecker;
+  readonly #convergence: ReturnType<NonNullable<RunnableScenario['convergence']>> | undefined;
+  readonly #recording: Recording | undefined;
+  readonly #goals: Goals;
+  readonly #endsAt: GoalPredicate | undefined;
+  readonly #caveats = new Map<string, Caveat>();
+  readonly #output = new OutputHash();
+  readonly #realServers = new ServersOfRun(() => this.#kernel.stop());
+  readonly #counts = new Map<string, number>();
+  readonly #buggify: BuggifyPoints;
+  readonly #busyClients = new Set<NodeId>();
+  readonly #failures: Failures;
+  readonly #audit: Audit | undefined;
+  #phase: Phase = 'setup';
+  #isCut = false;
+  #verdict: { verdict: Verdict; reason: string } | undefined;
+  #pending: readonly string[] = [];
+
+  constructor(run: Case, options: SimulateOptions<Parts> & Watching & Tracking) {
+    const { scenario } = options;
+    if (run.scenario !== scenario.id) throw new RangeError(`the case is for scenario '${run.scenario}', not '${scenario.id}'`);
+    checkInput(run, scenario, options.faults);
+    this.#case = run;
+    this.#options = options;
+    this.#scenario = scenario;
+    const { redraw } = options;
+    const isRedrawn = redraw === undefined ? undefined : (): boolean => this.#now() > redraw.afterMicros;
+    const random = redraw === undefined || isRedrawn === undefined ? randomOf(run.seed) : redrawnRandomOf(run.seed, isRedrawn, redraw.nth);
+    this.#random = random;
+    this.#buggify = new BuggifyPoints(run.choices ?? {}, random.fork('buggify'));
+    this.#invariants = new InvariantChecker(scenario.invariants, run.knobs, options.invariantBatch, messageMicrosOf(run));
+    this.#convergence = scenario.convergence?.();
+    this.#goals = new Goals(scenario.sometimes ?? {});
+    this.#endsAt = scenario.endsAt?.();
+    this.#recording = options.record === true ? new Recording() : undefined;
+    const recorders: TraceListener[] = options.record === true ? [(event) => this.#recording?.trace.push(event)] : [];
+    if (options.recorder !== undefined) recorders.push(options.recorder);
+    this.#kernel = new Kernel({
+      random,
+      strategy: run.strategy,
+      ...(isRedrawn === undefined ? {} : { isRedrawn }),
+      quantumMicros: run.quantumMicros,
+      limits: run.limits,
+      forgetsDecisions: options.record !== true,
+      ...(options.drain === undefined ? {} : { drain: options.drain }),
+      ...(options.onProgress === undefined ? {} : { onProgress: options.onProgress }),
+      ...(options.explorer === undefined ? {} : { explorer: options.explorer }),
+      ...(options.macrotask === undefined ? {} : { macrotask: options.macrotask }),
+      beforeTurn: () => this.#checkGuards(),
+      ...(recorders.length === 0 ? {} : { recorder: toEach(recorders) }),
+      listeners: [failingOnError(this.#observe.bind(this), this.#crash.bind(this)), ...(options.listeners ?? [])],
+      onCrash: (process, error) => this.#failures.crashed(process, error),
+      onKill: (process) => this.#machines.get(process.node)?.died(process, 'machine'),
+      ...(scenario.settled === undefined ? {} : { settled: () => scenario.settled?.(this.#stage) }),
+    });
+    this.#calendar = new SimCalendar(this.#kernel);
+    this.#network = new Network(this.#kernel, run.network, scenario.topicOf?.bind(scenario));
+    // V8 allocates a function literal that is assigned to a property among the old objects, where it would keep the run alive.
+    const onBind = (node: string): void => this.#hosts.changed(node);
+    this.#network.udp.onBind = onBind;
+    this.#cluster = new SimCluster(this.#kernel, this.#network);
+    this.#services = new SimServices(this.#kernel, this.#network, scenario.peers ?? {});
+    this.#tcp = new SimTcp({
+      host: this.#kernel,
+      link: this.#network,
+      timeoutMicros: run.network.tcpTimeoutMicros,
+      hasPower: (node) => this.#machines.get(node)?.hardware.hasPower === true,
+      onListen: (node) => {
+        this.#plan.wakeUps?.learn(node, 'serves');
+        this.#hosts.changed(node);
+      },
+    });
+    this.#plan = new FaultPlan(this.#kernel, run.faults, options.faults, options.disabled, (fault) =>
+      startOf(fault, run, redraw, this.#now()),
+    );
+    this.#kernel.judge = this.#plan;
+    this.#kernel.calls = options.calls;
+    this.#kernel.steps = this.#plan.watchSteps(options.onStep, scenario.environment?.callSite);
+    this.#budget = scenario.budget(run.workload, run.chaosMicros);
+    checkBudget(run, scenario, this.#budget.nodes);
+    for (const input of ignoredParts(run, options, this.#budget)) this.#caveats.set(input.id, input);
+    this.#withinBudget = run.profile !== 'beyond-budget';
+    const machines = random.fork('machines');
+    this.#servers = [];
+    this.#hosts = new HostControl({
+      kernel: this.#kernel,
+      network: this.#network,
+      servers: this.#servers,
+      random: machines,
+      machine: (node, program, own, on) => this.#machine(node, (platform, _variant, process) => program(platform, process), own, on),
+      isKnown: (node) => this.#machines.has(node),
+    });
+    const parts = { kernel: this.#kernel, hosts: this.#hosts, machines: this.#machines };
+    this.#audit = scenario.auditBaseline === undefined ? undefined : new Audit({ ...parts, names: this.#names });
+    this.#failures = new Failures({
+      ...parts,
+      plan: this.#plan,
+      scenario,
+      ledger: this.#audit?.ledger,
+      caveat: (caveat) => this.#stage.caveat(caveat),
+      failRun: (reason) => this.#crash(reason),
+    });
+    this.#stage = {
+      workload: run.workload,
+      knobs: run.knobs,
+      parts: options.parts ?? scenario.parts,
+      hosts: this.#hosts,
+      calendar: this.#calendar,
+      ...(scenario.leadsPhases === true && {
+        phases: phaseControl(this.#kernel, { chaos: () => this.#chaos(), heal: () => this.#heal() }),
+      }),
+      quietSinceMicros: () => this.#plan.quietSinceMicros,
+      caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
+      held: (name, times) => this.#invariants.held(name, times),
+    };
+    // Hosts that the scenario starts itself do not exist yet.
+    for (const node of scenario.startsHosts === true ? [] : this.#budget.nodes) {
+      this.#servers.push(this.#machine(node, (platform, variant) => scenario.serve(platform, this.#stageOf(variant)), machines));
+      this.#hosts.supervise(node, scenario.restart ?? 'never');
+    }
+    this.#guard = new Guard({
+      mode: scenario.ambient ?? 'strict',
+      current: () => {
+        const process = this.#kernel.current;
+        return process === undefined ? undefined : this.#machines.get(process.node)?.ambient(process);
+      },
+      refused: (use) => this.#failures.refused(use),
+      wasTerminated: options.wasTerminated,
+    });
+    this.#rejections = new RejectionCatcher((reason, promise) => {
+      const process = this.#kernel.current;
+      if (process === undefined) return false;
+      this.#failures.crashed(process, reason, promise);
+      return true;
+    }, options.wasTerminated);
+  }
+
+  async run(): Promise<Simulated> {
+    this.#kernel.after(0, undefined, 'set up', () => this.#setUp());
+    for (const link of this.#options.heldLinks ?? []) this.#network.links.holdFor(link);
+    let ending: Ending;
+    let badInput: string | undefined;
+    this.#rejections.install();
+    listenForIgnored((input) => this.#failures.ignored(input));
+    try {
+      this.#options.calls?.begin();
+      this.#guard.install();
+      try {
+        ending = await this.#untilEnd();
+        badInput = this.#failures.badInput(this.#options.learning !== undefined && this.#invariants.violations.length === 0);
+        if (this.#audit !== undefined) await this.#auditWorkload(this.#audit);
+      } finally {
+        this.#kernel.presences.endRun();
+        this.#guard.uninstall();
+      }
+    } finally {
+      listenForIgnored(undefined);
+      this.#options.calls?.end();
+      this.#rejections.uninstall();
+    }
+    this.#realServers.throwIfAborted();
+    const timeouts = this.#options.onStep && this.#kernel.steps?.timeouts();
+    return {
+      ...this.#realServers.withAnswers(this.#result(ending), this.#options.record === true, this.#scenario.preparedAnswers?.()),
+      trace: correctCauses(this.#recording?.trace ?? []),
+      ...(timeouts && { timeouts }),
+      ...(badInput !== undefined && { badInput }),
+      ...(this.#failures.refusal !== undefined && { refusal: this.#failures.refusal }),
+    };
+  }
+
+  async #auditWorkload(audit: Audit): Promise<void> {
+    const baseline = this.#scenario.auditBaseline?.();
+    if (baseline === undefined || this.#invariants.violations.length > 0) return;
+    const { learning } = this.#options;
+    if (this.#verdict?.verdict === 'crash') return learning?.learned(audit.baselineOfCrash());
+    if (this.#phase !== 'end') return;
+    if (learning !== undefined) {
+      learning.ended();
+      return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, () => this.#untilEnd()));
+    }
+    const { caveats, failure } = audit.judge(baseline, this.#plan.hasFired);
+    for (const caveat of caveats) this.#stage.caveat(caveat);
+    if (failure !== undefined) this.#decide('crash', failure);
+  }
+
+  #checkGuards(): void {
+    this.#guard.check();
+    this.#rejections.check();
+  }
+
+  #untilEnd(): Promise<Ending> {
+    const { hung } = this.#options;
+    const ending = this.#kernel.run();
+    if (hung === undefined) return ending;
+    return Promise.race([
+      ending,
+      hung.then((reason): Ending => {
+        this.#kernel.current = undefined;
+        return { kind: 'hung', reason };
+      }),
+    ]);
+  }
+
+  /** Zero while the kernel is being created. */
+  #now(): Micros {
+    return (this.#kernel as Kernel | undefined)?.now() ?? 0;
+  }
+
+  #setUp(): void {
+    this.#enter('setup');
+    for (const machine of this.#servers) machine.boot('start');
+    const { setUp } = this.#scenario;
+    const begin = (): void => void this.#kernel.after(0, undefined, 'chaos', () => this.#chaos());
+    if (this.#scenario.leadsPhases === true) this.#startClient(1, this.#case.workload.operations);
+    else if (setUp === undefined) begin();
+    else this.#asClient(OBSERVER, 'set up', (platform) => setUp.call(this.#scenario, platform, this.#stage), begin);
+    this.#calendar.limit(this.#scenario.convergenceMicros, 'setup bound', () => {
+      if (this.#phase === 'setup') this.#endPending(['set-up has not completed']);
+    });
+  }
+
+  #chaos(): void {
+    this.#enter('chaos');
+    this.#plan.begin(
+      simulatedWorld({
+        kernel: this.#kernel,
+        network: this.#network,
+        cluster: this.#cluster,
+        servers: this.#servers,
+        shared: this.#hosts.shared,
+        budget: this.#budget,
+        // Clients end by themselves, and a host that the scenario is just starting has not gone down.
+        isExcused: (machine) =>
+          this.#scenario.clientHosts?.includes(machine.node) === true ||
+          (this.#scenario.startsHosts === true && this.#hosts.isStarting(machine)),
+        withinBudget: this.#withinBudget,
+        variants: this.#scenario.variants ?? {},
+        role: (name) => this.#convergence?.role?.(name),
+        caveat: (caveat) => this.#stage.caveat(caveat),
+      }),
+      this.#budget.clients,
+    );
+    const { clients, operations } = this.#case.workload;
+    for (let client = 1; client <= clients && this.#scenario.leadsPhases !== true; client++) {
+      const own = operations.filter((operation) => operation.client === client);
+      this.#startClient(client, own);
+    }
+    this.#kernel.after(this.#case.chaosMicros, undefined, 'heal', () => this.#heal());
+  }
+
+  #startClient(client: number, operations: readonly Operation[]): void {
+    const node = this.#scenario.clientName?.(client) ?? `c${client}`;
+    const done = (): void => {
+      this.#busyClients.delete(node);
+      if (this.#scenario.endsWithClients !== true || this.#busyClients.size > 0) return;
+      if (this.#phase === 'chaos') this.#heal();
+      else this.#plan.healAll();
+    };
+    this.#busyClients.add(node);
+    this.#asClient(node, 'client', (platform) => this.#scenario.client(platform, this.#stage, operations), done);
+  }
+
+  #heal(): void {
+    if (this.#phase !== 'chaos') return;
+    this.#enter('heal');
+    const mayWakeLate = this.#busyClients.size > 0 && this.#scenario.leadsPhases !== true;
+    this.#plan.healAll(mayWakeLate ? this.#scenario.convergenceMicros / 2 : 0);
+    for (const machine of this.#servers) {
+      if (machine.process?.paused === true) resume(this.#kernel, machine);
+      machine.variant = undefined;
+      // An orderly restart returns to the drawn settings.
+      if (machine.runningVariant !== undefined) machine.stop();
+      if (this.#hosts.startsAgain(machine)) machine.restart();
+    }
+    const bound = this.#kernel.now() + this.#scenario.convergenceMicros;
+    const look = (): void => {
+      if (this.#phase !== 'heal') return;
+      const pending = this.#pendingNow();
+      if (pending.length === 0) this.#verify(bound);
+      else if (this.#kernel.now() >= bound && this.#isQuietForLong()) this.#endPending(pending);
+      else this.#kernel.after(CONVERGENCE_TICK_MICROS, undefined, 'convergence', look);
+    };
+    look();
+  }
+
+  /** A fault that woke after healing starts the time to converge again. */
+  #isQuietForLong(): boolean {
+    const since = this.#plan.quietSinceMicros;
+    return since !== undefined && this.#kernel.now() >= since + this.#scenario.convergenceMicros;
+  }
+
+  #verify(bound: Micros): void {
+    this.#enter('verify');
+    const { verify } = this.#scenario;
+    const end = (): void => {
+      this.#enter('end');
+      this.#kernel.stop();
+    };
+    if (verify === undefined) return end();
+    this.#asClient(OBSERVER, 'verify', (platform) => verify.call(this.#scenario, platform, this.#stage), end);
+    // Reading back has the same time limit as converging, from here on.
+    const verifyBound = Math.max(bound, this.#kernel.now() + this.#scenario.convergenceMicros);
+    this.#calendar.limit(verifyBound - this.#kernel.now(), 'verify bound', () => {
+      if (this.#phase === 'verify') this.#endPending(['reading everything back after healing has not completed']);
+    });
+  }
+
+  #pendingNow(): string[] {
+    const clients = [...this.#busyClients].map((node) => `client ${node} has not completed its operations`);
+    // A process that does not stop by itself is killed at its time limit. The run must last until then, even if nothing else is pending.
+    const stopping = this.#servers.filter(({ process }) => process?.stopping === true);
+    const stops = stopping.map(({ node }) => `${node} was asked to stop and has not ended`);
+    return [...clients, ...stops, ...(this.#convergence?.pending() ?? [])];
+  }
+
+  /** Ends the run because it has not converged in time. */
+  #endPending(pending: readonly string[]): void {
+    this.#pending = pending;
+    // No fault acts during setup, so no profile excuses it.
+    if (this.#withinBudget || this.#phase === 'setup') {
+      const seconds = this.#scenario.convergenceMicros / 1_000_000;
+      this.#decide('liveness', `not converged within ${seconds} s of simulated time: ${pending[0] ?? ''}`);
+    } else this.#stage.caveat(UNFINISHED);
+    this.#kernel.stop();
+  }
+
+  #enter(phase: Phase): void {
+    this.#phase = phase;
+    this.#kernel.emit(undefined, { type: 'phase', phase });
+  }
+
+  #observe(event: TraceEvent): void {
+    this.#isCut ||= this.#endsAt?.(event) === true;
+    if (this.#isCut) return this.#kernel.stop();
+    this.#convergence?.observe(event);
+    this.#goals.observe(event);
+    this.#calendar.notify(event);
+    if (this.#scenario.isOpenEnded === true) this.#learn(event);
+    this.#invariants.observe(event);
+    this.#options.conformance?.observe(event);
+    if (this.#invariants.violations.length > 0 || this.#options.endsAt?.(event) === true) this.#kernel.stop();
+  }
+
+  /** Notes the goals and hosts that appear only while the program runs. */
+  #learn({ node, body }: TraceEvent): void {
+    this.#goals.learn(body);
+    if (body.type === 'boot') this.#plan.wakeUps?.learn(node, 'boots');
+    if (body.type === 'handle' || (body.type === 'boot' && this.#hosts.isSupervised(node))) this.#plan.wakeUps?.learn(node, 'serves');
+  }
+
+  #asClient(node: NodeId, what: string, program: (platform: Platform) => Promise<void>, done: () => void): void {
+    const machine = this.#machine(node, (platform) => program(platform).then(done), this.#random.fork(`machines/${what}`));
+    machine.boot('start');
+  }
+
+  /** The stage with the knobs of a variant. They replace the drawn ones. */
+  #stageOf(variant: string | undefined): Stage<Parts> {
+    const knobs = variant === undefined ? undefined : this.#scenario.variants?.[variant];
+    return knobs === undefined ? this.#stage : { ...this.#stage, knobs: { ...this.#stage.knobs, ...knobs } };
+  }
+
+  #machine(node: NodeId, program: MachineOptions['program'], random: Random, on?: Machine): Machine {
+    const machine = new Machine({
+      node,
+      hardware: on?.hardware,
+      hasEventLoop: this.#scenario.startsHosts === true,
+      kernel: this.#kernel,
+      network: this.#network,
+      cluster: this.#cluster,
+      services: this.#services,
+      tcp: this.#tcp,
+      names: this.#names,
+      ledger: this.#audit?.ledger,
+      environment: this.#scenario.environment,
+      random: random.fork(node),
+      program,
+      logs:
+        this.#scenario.startsHosts === true || this.#scenario.keepsLogs === true
+          ? this.#options.prints === true
+            ? 'kept and printed'
+            : 'kept'
+          : 'printed',
+      output: this.#output,
+      unfinishedLine: this.#options.record === true ? (text) => this.#recording?.keepUnfinishedLine(node, text) : undefined,
+      serviceKind: () => this.#hosts.serviceKind(node),
+      isClient: (other) => this.#budget.clients?.includes(other) === true,
+      // Like faults, buggify points are active only in the chaos phase.
+      buggifyOneIn: (point) => (this.#phase === 'chaos' ? this.#buggify.oneIn(point) : undefined),
+      count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),
+      caveat: (caveat) => this.#stage.caveat(caveat),
+      reads: (path, digest) => this.#recording?.read(path, digest()),
+      realServers: this.#realServers,
+      crashed: (process, error) => this.#failures.crashed(process, error),
+      exited: (process, code) => this.#failures.exited(process, machine, code),
+      ended: (process, how) => this.#hosts.ended(process, machine, how),
+    });
+    this.#machines.set(node, machine);
+    this.#calendar.add(machine.hardware.clock);
+    this.#names.add(node, machine.hardware.name);
+    return machine;
+  }
+
+  #crash(reason: string): void {
+    this.#decide('crash', reason);
+    this.#kernel.stop();
+  }
+
+  #decide(verdict: Verdict, reason: string): void {
+    this.#verdict ??= { verdict, reason };
+  }
+
+  #result(ending: Ending): Run {
+    if (ending.kind !== 'stopped') this.#pending = this.#pendingNow();
+    this.#verdict ??= verdictOfEnding(ending, this.#phase, this.#pending, this.#case.limits);
+    this.#invariants.catchUp();
+    if (this.#invariants.violations.length === 0) this.#invariants.finish(this.#withinBudget && this.#phase === 'end');
+    return resultOf({
+      run: this.#plan.changesCase ? { ...this.#case, faults: this.#plan.awake() } : this.#case,
+      withinBudget: this.#withinBudget,
+      ended: this.#verdict,
+      pending: this.#pending,
+      tcp: this.#tcp,
+      invariants: this.#invariants,
+      conformance: this.#options.conformance,
+      kernel: this.#kernel,
+      counts: [...this.#counts, ...[...this.#network.counts].map(([name, count]) => [`network.${name}`, count] as const)],
+      faults: this.#plan.reports(),
+      sometimes: this.#goals.counts(),
+      caveats: [...this.#caveats.values(), ...this.#invariants.caveats(), ...this.#names.caveats(), ...this.#tcp.closedPorts.caveats()],
+      files: this.#recording?.files() ?? new Map(),
+      outputHash: this.#output.digest(),
+      choices: this.#buggify.named(),
+      recorded: this.#options.record === true,
+    });
+  }
+}

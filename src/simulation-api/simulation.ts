@@ -1,0 +1,243 @@
+/** `simulation()`: a scenario whose one client is the user's function, which starts the hosts itself. */
+import { Attached } from '../core/attached.js';
+import type { Scenario, Stage } from '../core/scenario.js';
+import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
+import type { Operation, Workload } from '../core/run.js';
+import type { Capability } from '../core/seams.js';
+import { UsageError } from '../core/usage-error.js';
+import { NO_BASELINE } from '../core/workload-audit.js';
+import { Checks } from './running-checks.js';
+import { statedChecks, statedGoal } from './checks.js';
+import { discover, type Discovery, LATENCY_MICROS } from './discovery.js';
+import { idOf } from './id.js';
+import { topicOfMessage } from './host-context.js';
+import { hostStarter } from './host-starter.js';
+import { addedMicros, NO_PACE } from './pace.js';
+import { repeatingRandom } from './repeating-random.js';
+import { micros, type Sim, type SimulationOptions, type SimulationProgram } from './sim.js';
+import { Callers } from './callers.js';
+import { drawValue, FIRST_VALUE, type ValuePath } from './values.js';
+import { checkOptions, type OptionNames, unknownOptions } from '../core/options.js';
+import { lateOptions, SIMULATION_OPTIONS, withSettings } from './settings.js';
+import { ANY_POINT } from '../sim/injection/buggify-points.js';
+import { linkControl } from './links.js';
+import { randomOf } from '../sim/random.js';
+import { type Ignored, keepIgnored } from '../core/ignored-input.js';
+
+/** The machine on which the user's function runs. Faults never act on it. */
+const TEST_HOST: NodeId = 'test';
+const TIMEOUT_MS = 60_000;
+/** Chaos phases to draw from, as multiples of how long the function takes without faults. */
+const CHAOS_FACTORS: readonly number[] = [1, 1, 2, 4];
+const CHAOS_MICROS_MIN: Micros = 100_000;
+const SKEW_MICROS_MAX: Micros = 500_000;
+const DRIFT_PPM_MAX = 500;
+
+const EVENTUALLY_OPTIONS: OptionNames<Parameters<Sim['eventually']>[2]> = { withinMs: true, intervalMs: true };
+
+export interface SimulationParts {
+  readonly program: SimulationProgram;
+}
+
+export interface Simulation extends Scenario<SimulationParts> {
+  readonly name: string;
+}
+
+interface SimulationWorkload extends Workload {
+  /** Hosts that faults may act on, in the order in which they are started. */
+  readonly hosts: readonly NodeId[];
+  /** Which value each `sim.draw` returns, by the number of the draw. Shrinking replaces them with simpler ones. */
+  readonly values: Readonly<Record<string, ValuePath>>;
+}
+
+/** One run, as a driver sees it. */
+export interface Running {
+  readonly sim: Sim;
+  readonly checks: Checks;
+  readonly stage: Stage<unknown>;
+}
+
+/** Continues where the user's function returns, with generated operations and its own phases. */
+interface Driver {
+  readonly clients: number;
+  readonly clientHosts: readonly NodeId[];
+  /** Lengths of the chaos phase to draw from. */
+  readonly chaosMicros: readonly Micros[];
+  draw(random: Random, chaosMicros: Micros): readonly Operation[];
+  run(running: Running, returned: unknown): Promise<void>;
+}
+
+interface Definition {
+  /** Names it in messages. */
+  readonly owner: string;
+  readonly name: string;
+  readonly options: SimulationOptions;
+  readonly ignored: readonly Ignored[];
+  readonly program: (sim: Sim) => unknown;
+  readonly driver?: Driver;
+}
+
+/** Of a driver's operations, `explore` takes only the first few. */
+const EXPLORED_OPERATIONS = 4;
+
+const chaosLengths = (workloadMicros: Micros): readonly Micros[] =>
+  CHAOS_FACTORS.map((factor) => Math.max(CHAOS_MICROS_MIN, factor * workloadMicros));
+
+const workloadOf = ({ workload }: Pick<Stage<unknown>, 'workload'>): SimulationWorkload => workload as SimulationWorkload;
+
+export function simulation(name: string, program: SimulationProgram): Simulation;
+export function simulation(name: string, options: SimulationOptions, program: SimulationProgram): Simulation;
+export function simulation(name: string, first: SimulationOptions | SimulationProgram, second?: SimulationProgram): Simulation {
+  const [options, program] = typeof first === 'function' ? [{}, first] : [first, second];
+  if (typeof program !== 'function')
+    throw new UsageError(`simulation '${name}' needs a function, as in simulation('${name}', async (sim) => { ... })`);
+  const owner = `simulation '${name}'`;
+  const ignored =
+    typeof first === 'function' ? lateOptions('simulation', name, second) : unknownOptions(owner, options, SIMULATION_OPTIONS);
+  return simulationOf({ owner, name, options: options ?? {}, ignored, program });
+}
+
+export function simulationOf({ owner, name, options, ignored, program, driver }: Definition): Simulation {
+  const id = idOf(name);
+  let discovery: Discovery = {
+    hosts: [],
+    clients: [],
+    outside: [],
+    goals: [],
+    offers: [],
+    sendsDatagrams: true,
+    micros: 0,
+    pace: NO_PACE,
+    baseline: NO_BASELINE,
+  };
+  const checks = new Attached<object, Checks>();
+  /** Hosts with `restart: 'always'`. The trace does not show that. */
+  const repeating = new Set<NodeId>();
+
+  const workloadNow = (operations: readonly Operation[] = []): SimulationWorkload => ({
+    nodes: discovery.hosts.length,
+    clients: driver?.clients ?? 1,
+    operations,
+    hosts: discovery.hosts,
+    values: {},
+  });
+
+  const sample = (): readonly Operation[] => driver?.draw(randomOf(0), Math.min(...driver.chaosMicros)) ?? [];
+
+  async function runTestFunction(platform: Platform, stage: Stage<SimulationParts>): Promise<void> {
+    const running = new Checks(platform, stage, scenario.environment);
+    checks.set(stage, running);
+    const callers = new Callers(platform, runTestFunction.name);
+    const host = hostStarter(stage.hosts, scenario.environment, callers, (node, { restart }) => {
+      if (restart === 'always') repeating.add(node);
+    });
+    const sim = simOf(platform, stage, running, callers, host);
+    const returned: unknown = await stage.parts.program(sim);
+    if (driver !== undefined) await driver.run({ sim, checks: running, stage }, returned);
+    running.ended();
+  }
+
+  const defaults: Simulation = {
+    id,
+    name,
+    summary: name,
+    get offers(): readonly Capability[] {
+      return discovery.offers;
+    },
+    get sendsDatagrams(): boolean {
+      return discovery.sendsDatagrams;
+    },
+    get clientHosts(): readonly NodeId[] {
+      return discovery.clients;
+    },
+    invariants: [statedChecks],
+    get sometimes() {
+      return Object.fromEntries(discovery.goals.map((goal) => [goal, statedGoal(goal)]));
+    },
+    get chaosMicros() {
+      return driver?.chaosMicros ?? chaosLengths(discovery.micros);
+    },
+    chaosMicrosOn: (network, quantumMicros) =>
+      driver?.chaosMicros ?? chaosLengths(discovery.micros + addedMicros(discovery.pace, network, quantumMicros, LATENCY_MICROS)),
+    parts: { program: program as SimulationProgram },
+    ...(driver && { leadsPhases: true }),
+    faults: 'none',
+    buggify: { [ANY_POINT]: 'every point that the program names' },
+    ambient: 'adopt',
+    startsHosts: true,
+    isOpenEnded: true,
+    auditBaseline: () => discovery.baseline,
+    preparedAnswers: () => discovery.serverAnswers,
+    endsWithClients: true,
+    convergenceMicros: micros(TIMEOUT_MS),
+    async prepare(watching, discovered = {}) {
+      repeating.clear();
+      const driven = driver && { workload: workloadNow(sample()), clientHosts: driver.clientHosts };
+      discovered.value ??= await discover(this, watching, repeating, driven);
+      discovery = discovered.value as Discovery;
+    },
+    topicOf: topicOfMessage,
+    clientName: () => TEST_HOST,
+    // Cases that were saved without `slowsPolling` keep their pace, and so their trace.
+    draw: (random, chaosMicros) => ({ ...workloadNow(driver?.draw(random, chaosMicros)), slowsPolling: true }),
+    // Only the chaos phase is searched. It ends when the function does.
+    small: () => ({
+      workload: workloadNow(sample().slice(0, EXPLORED_OPERATIONS)),
+      chaosMicros: scenario.convergenceMicros,
+      readyMicros: 0,
+      seed: 0,
+    }),
+    budget: (workload, chaosMicros) => ({
+      nodes: workloadOf({ workload }).hosts,
+      // Like the test, outside services may be cut off but are never killed.
+      clients: [TEST_HOST, ...discovery.outside],
+      clientHosts: discovery.clients,
+      outside: discovery.outside,
+      usesDatabase: discovery.offers.includes('database'),
+      downMax: 1,
+      lyingDisksMax: 0,
+      clockSkewMicrosMax: SKEW_MICROS_MAX,
+      clockDriftPpmMax: DRIFT_PPM_MAX,
+      steps: discovery.pace.steps,
+      chaosMicros,
+    }),
+    serve: () => Promise.reject(new Error('a simulation starts its hosts itself')),
+    client: runTestFunction,
+    settled: (stage) => checks.get(stage)?.step(),
+  };
+  const scenario = withSettings(owner, keepIgnored(defaults, ignored), options);
+  return scenario;
+}
+
+function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks, callers: Callers, host: Sim['host']): Sim {
+  const { clock, random, tracer } = platform;
+  const { hosts } = stage;
+  const begun = clock.monotonicMicros();
+  const values = random.fork('values');
+  let drawn = 0;
+  return {
+    host,
+    ...linkControl(hosts),
+    buggify: (name) => hosts.buggify(name),
+    sleep: (ms) => callers.sleep(ms),
+    now: () => (clock.monotonicMicros() - begun) / 1_000,
+    random: repeatingRandom(random),
+    draw(arbitrary) {
+      const number = String(drawn++);
+      const { value, text } = drawValue(arbitrary, values.fork(number), workloadOf(stage).values[number] ?? FIRST_VALUE);
+      tracer.emit({ type: 'drawn', number, value: text });
+      return value;
+    },
+    assert: (condition, message) => checks.assert(condition, message),
+    always: (name, check) => checks.always(name, check),
+    eventually(name, check, options) {
+      checkOptions('sim.eventually', options, EVENTUALLY_OPTIONS);
+      const intervalMicros = options?.intervalMs === undefined ? undefined : micros(options.intervalMs);
+      const polling = { withinMicros: micros(options?.withinMs), intervalMicros, slows: workloadOf(stage)['slowsPolling'] === true };
+      return checks.eventually(name, check, polling, callers.pauser());
+    },
+    history: (model, options) => checks.history(model, options),
+    // `a?.b` may be undefined, which is no omitted condition.
+    sometimes: (name, ...condition) => checks.sometimes(name, condition.length === 0 || condition[0]),
+  };
+}
