@@ -20,8 +20,8 @@ test('storm --coverage writes lcov, and lists the catch blocks that no seed reac
     const record = records.find((one) => one.includes(`SF:${file}\n`)) ?? '';
     expect(record.match(/(?<=^DA:)\d+(?=,0$)/gm)?.map(Number), file).toEqual([9, 10, 28, 34, 38]);
     expect(record.match(/(?<=^FNDA:0,).*/gm), file).toEqual(['never', 'unused']);
-    // Two calls in each of three seeds, and in the run without faults that comes before them.
-    expect(record, file).toContain('DA:7,8\n');
+    // Two calls in each of three seeds. The run that prepares the simulation is no seed, and does not count.
+    expect(record, file).toContain('DA:7,6\n');
   }
 });
 
