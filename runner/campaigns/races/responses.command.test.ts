@@ -63,3 +63,14 @@ test.each([
   expect(output).toContain("request 'dump': the response has more than 50 MB");
   expect(code).toBe(2);
 });
+
+test('setUp gets a response above the limit, since that one is never compared', () => {
+  project.write({
+    'export.js': `import http from 'node:http'; import zlib from 'node:zlib';
+      const body = zlib.gzipSync(Buffer.alloc(50_000_001, 'a'), { level: 1 });
+      http.createServer((request, response) => response.setHeader('content-encoding', 'gzip').end(body)).listen(80);`,
+    'export.races.js': `export default { app: './export.js', instances: 1, requests: { dump: ['POST', '/'] },
+      async setUp(send) { throw new Error('got ' + (await send(['GET', '/'])).body.length); } };`,
+  });
+  expect(project.shell('npx kelpie-dst races export.races.js --workers 1 2>&1').output).toContain('got 50000001');
+});

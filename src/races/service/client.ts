@@ -1,4 +1,5 @@
 /** Sends one request to the service, on a connection of its own. */
+import { constants } from 'node:buffer';
 import http from 'node:http';
 import { noteSecrets } from '../../core/secrets/known-secrets.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
@@ -39,11 +40,17 @@ export interface Exchange {
   disconnect(): void;
 }
 
+interface Manner extends Pick<Sent, 'isCut' | 'timeoutMs'> {
+  /** A response that is not compared may be as long as a string. */
+  readonly isCompared?: boolean;
+}
+
 export function send(
   url: URL,
   [method, path, given, headers]: RaceRequest,
-  { isCut, timeoutMs = RESPONSE_TIMEOUT_MS }: Pick<Sent, 'isCut' | 'timeoutMs'> = {},
+  { isCut, timeoutMs = RESPONSE_TIMEOUT_MS, isCompared = true }: Manner = {},
 ): Exchange {
+  const bytesMax = isCompared ? RESPONSE_BYTES_MAX : constants.MAX_STRING_LENGTH;
   noteSecrets('', path);
   for (const [name, value] of Object.entries(plainHeaders(headers))) noteSecrets(name, value);
   const request = http.request({
@@ -64,12 +71,12 @@ export function send(
       message.on('data', (part: Buffer) => {
         parts.push(part);
         bytes += part.length;
-        if (Math.max(bytes, Number(message.headers['content-length']) || 0) <= RESPONSE_BYTES_MAX) return;
+        if (Math.max(bytes, Number(message.headers['content-length']) || 0) <= bytesMax) return;
         failed(new Error(TOO_LARGE));
         request.destroy();
       });
       message.on('error', failed).on('end', () => {
-        const text = decodedWithin(RESPONSE_BYTES_MAX, Buffer.concat(parts), message.headers['content-encoding']);
+        const text = decodedWithin(bytesMax, Buffer.concat(parts), message.headers['content-encoding']);
         if (text === undefined) return failed(new Error(TOO_LARGE));
         resolve({ status: message.statusCode ?? 0, headers: message.headers, body: structured(text, message.headers['content-type']) });
       });

@@ -292,7 +292,7 @@ export class Service {
     let last = '';
     const sendOne = async (request: RaceRequest): Promise<RaceResponse> => {
       if (this.setupMessages.push(this.tap.begin()) === this.tap.habits.setupPoint) this.#earlier = this.#data();
-      const response = await send(this.hosts.urlOf(0), checkRequest('a request of setUp', request)).response;
+      const response = await send(this.hosts.urlOf(0), checkRequest('a request of setUp', request), { isCompared: false }).response;
       last = `${request[0]} ${request[1]} -> ${response.status} ${JSON.stringify(response.body)}`.slice(0, RESPONSE_LENGTH_MAX);
       if (response.status === 0 || response.status >= firstFailure) throw new Error('a request has failed');
       if (response.status >= 400) this.rejectedInSetup.push(last);
