@@ -4,7 +4,7 @@ import type { Row } from '../contract.js';
 import { COMMAND, commandOf, MARK, messageLength, packetsOf, payloadOf } from '../packets.js';
 import { type Login, loginAsRoot, OWN_LOGIN, threadIn } from './login.js';
 import { type Failure, failureOf, readResponse, type Response } from './results.js';
-import { rowsOf } from './values.js';
+import { type EncodedRows, rowsOf } from './values.js';
 
 const SQL_SHOWN_MAX = 200;
 export const LOCK_WAIT_TIMEOUT = 1_205;
@@ -20,10 +20,11 @@ export class StatementError extends Error {
   }
 }
 
-export function lastRowsOf({ results }: Response): readonly Row[] {
-  const table = results.findLast((result) => result.kind === 'table');
-  return table === undefined ? [] : rowsOf(table);
-}
+const NO_ROWS: EncodedRows = { columns: [], rows: [] };
+
+const lastTableOf = ({ results }: Response): EncodedRows => results.findLast((result) => result.kind === 'table') ?? NO_ROWS;
+
+export const lastRowsOf = (response: Response): readonly Row[] => rowsOf(lastTableOf(response));
 
 export class Connection {
   readonly greeting: Buffer;
@@ -80,10 +81,15 @@ export class Connection {
 
   /** Resolves to the rows of the last statement that has any. Rejects with `StatementError`. */
   async run<Own = Row>(sql: string): Promise<readonly Own[]> {
+    return rowsOf(await this.table(sql)) as readonly Own[];
+  }
+
+  /** Like `run`, without decoding the rows. */
+  async table(sql: string): Promise<EncodedRows> {
     const response = await this.exchange(commandOf(COMMAND.query, sql));
     const failure = failureOf(response);
     if (failure !== undefined) throw new StatementError(failure, sql);
-    return lastRowsOf(response) as readonly Own[];
+    return lastTableOf(response);
   }
 
   close(): void {

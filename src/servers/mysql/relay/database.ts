@@ -1,6 +1,6 @@
 /**
- * One real database, and what it is known to contain. To load an image changes only what differs. A table is always emptied with TRUNCATE and
- * filled again, so that its pages, its statistics and the gaps in its indexes do not depend on earlier runs.
+ * One real database, and what it is known to contain. To load an image changes only what differs. A written table is always replaced
+ * as a whole, so that its pages, its statistics and the gaps in its indexes do not depend on earlier runs.
  */
 import type { DatabaseImage, Definition, TableImage } from '../contract.js';
 import { codeOf, identifier, replaceInCode, unquoted } from '../sql-text.js';
@@ -8,6 +8,7 @@ import { type Connection, StatementError } from './connection.js';
 import { TableContents } from './contents.js';
 import { nextIdOf, pathOf, readInserts, readStructure, type Structure, structureOf } from './dump.js';
 import { PAUSE } from './functions.js';
+import { Tablespace } from './tablespace.js';
 
 /** Rows may have the id 0, or dates that a strict mode rejects. */
 export const LOADING_MODE = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES';
@@ -21,6 +22,7 @@ interface Known {
   /** Its counter is in the range of `spreadIds`. */
   isSpread?: boolean;
   contents?: TableContents | undefined;
+  readonly tablespace: Tablespace | undefined;
 }
 
 const isSame = (a: readonly string[], b: readonly string[]): boolean => a.length === b.length && a.every((one, at) => one === b[at]);
@@ -108,7 +110,8 @@ export class Database {
 
   async contentsOf(table: string): Promise<TableContents> {
     const known = this.#known.get(table);
-    const contents = known?.contents ?? new TableContents(await this.#admin.run(`select * from ${pathOf(this.name, table)} use index ()`));
+    const contents =
+      known?.contents ?? new TableContents(await this.#admin.table(`select * from ${pathOf(this.name, table)} use index ()`));
     if (known !== undefined) known.contents = contents;
     return contents;
   }
@@ -160,7 +163,22 @@ export class Database {
   }
 
   /** @param isUsed false for a table that was just created, and has no triggers yet */
-  async #fill({ name, inserts, triggers, nextId }: TableImage, isUsed: boolean): Promise<void> {
+  async #fill(table: TableImage, isUsed: boolean): Promise<void> {
+    const { name, inserts, nextId } = table;
+    const last = this.#filled.get(name);
+    const same = last !== undefined && isSame(last.inserts, inserts) ? last : undefined;
+    if (same?.tablespace === undefined) await this.#insertRows(table, isUsed);
+    const tablespace = same === undefined ? await Tablespace.export(this.#admin, this.name, table) : same.tablespace;
+    // Even after the inserts, so that the first run of a thread begins like the later ones.
+    await tablespace?.import();
+
+    const known: Known = { inserts, tablespace, contents: same?.contents, nextId: await nextIdOf(this.#admin, this.name, name) };
+    this.#known.set(name, known);
+    this.#filled.set(name, known);
+    if (known.nextId !== nextId) await this.#setCounter(name, nextId);
+  }
+
+  async #insertRows({ name, inserts, triggers }: TableImage, isUsed: boolean): Promise<void> {
     const table = identifier(name);
     // The triggers have acted already.
     const suspended = isUsed && inserts.length === 0 ? [] : triggers;
@@ -168,13 +186,6 @@ export class Database {
     for (const insert of inserts) await this.#admin.run(insert);
     if (inserts.length > 0) await this.#admin.run(`analyze table ${table}`);
     for (const trigger of suspended) await this.#define(trigger);
-
-    const last = this.#filled.get(name);
-    const contents = last !== undefined && isSame(last.inserts, inserts) ? last.contents : undefined;
-    const known: Known = { inserts, contents, nextId: await nextIdOf(this.#admin, this.name, name) };
-    this.#known.set(name, known);
-    this.#filled.set(name, known);
-    if (this.#known.get(name)?.nextId !== nextId) await this.#setCounter(name, nextId);
   }
 
   /** That raises the counter too, and is much quicker than ALTER TABLE. False if a constraint rejects the row. */

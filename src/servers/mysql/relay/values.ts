@@ -77,8 +77,10 @@ function valueOf(bytes: Buffer | null, { type, isBinary }: ValueType): JsonValue
   return isBinary && type !== TYPE.time && !DATE_TYPES.includes(type) ? hexOf(bytes) : bytes.toString();
 }
 
-/** Of a result in the text protocol. */
-export function rowsOf({ columns, rows }: Table): readonly Row[] {
+/** A result in the text protocol. */
+export type EncodedRows = Pick<Table, 'columns' | 'rows'>;
+
+export function rowsOf({ columns, rows }: EncodedRows): readonly Row[] {
   const parsed = columns.map(columnIn);
   return rows.map((row) => {
     const values = textValuesIn(row);
