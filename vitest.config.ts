@@ -1,8 +1,7 @@
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type TestProjectConfiguration } from 'vitest/config';
 import { BUSY_PROCESS_FLAGS, YOUNG_MB } from './runner/runs/engine-flags.js';
-import { LongestFirst, OnlySamples } from './tools/suite/sequencer.js';
 import { NoSkips } from './tools/suite/skips.js';
-import { SWEEPS } from './tools/suite/sweeps.js';
+import { mayHaveTests, testFiles, type Tier, tierOfFile } from './tools/suite/tiers.js';
 import { writerThreadPlugin } from './tools/suite/writer-thread-plugin.js';
 
 /** They use `dist/` as a user's project does, and read what a user would see. */
@@ -29,22 +28,34 @@ const ISOLATED_TESTS = [
 /** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */
 const REAL_TESTS = ['{src/real,src/fixtures/database/recorded,src/kelpie/hosting,runner/real-node}/**/*.test.ts'];
 
-const NOT_QUICK = ['**/node_modules/**', 'dist/**', ...Object.keys(SWEEPS), ...RELEASE_TESTS];
+const FILES = testFiles(import.meta.dirname);
+const SLOW_FILES = FILES.filter(({ source }) => tierOfFile(source) !== 'quick').map(({ path }) => path);
+/** Any other mode runs all tests. */
+const MODES: Readonly<Record<string, { tier: Tier; tagsFilter: string[] }>> = {
+  quick: { tier: 'quick', tagsFilter: ['!slow && !full'] },
+  samples: { tier: 'slow', tagsFilter: ['slow && !full'] },
+};
+
 const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000, hookTimeout: 600_000 };
+/** A file belongs to the first project that includes it. Projects start in alphabetical order, so the shortest files come last. */
 const PROJECTS = [
-  { name: 'quick-built', include: BUILT_TESTS, exclude: NOT_QUICK, ...BUILT },
-  { name: 'quick-isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS], exclude: [...NOT_QUICK, ...BUILT_TESTS] },
-  {
-    name: 'quick-shared',
-    include: ['**/*.test.ts'],
-    exclude: [...NOT_QUICK, ...BUILT_TESTS, ...ISOLATED_TESTS, ...REAL_TESTS],
-    isolate: false,
-    setupFiles: ['./tools/suite/shared-process.ts'],
-  },
   { name: 'releases', include: RELEASE_TESTS, ...BUILT },
-  { name: 'sweeps', include: Object.keys(SWEEPS), exclude: [BENCH_TEST], ...BUILT },
-  { name: 'sweeps-last', include: [BENCH_TEST], sequence: { groupOrder: 1 }, ...BUILT },
+  { name: 'last', include: [BENCH_TEST], sequence: { groupOrder: 1 }, ...BUILT },
+  { name: 'built', include: [...BUILT_TESTS, ...SLOW_FILES], ...BUILT },
+  { name: 'isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS] },
+  { name: 'shared', include: ['**/*.test.ts'], isolate: false, setupFiles: ['./tools/suite/shared-process.ts'] },
 ];
+
+function projectsOf(mode: string): TestProjectConfiguration[] {
+  const { tier, ...selection } = MODES[mode] ?? {};
+  const otherTiers = tier ? [...RELEASE_TESTS, ...FILES.filter(({ source }) => !mayHaveTests(source, tier)).map(({ path }) => path)] : [];
+  const env = { KELPIE_DST_FULL: mode === 'full' ? '1' : '', KELPIE_DST_TIER: tier ?? '' };
+  return PROJECTS.map((project, nth) => {
+    const taken = PROJECTS.slice(0, nth).flatMap(({ include }) => include);
+    return { extends: true, test: { ...project, ...selection, env, exclude: ['**/node_modules/**', 'dist/**', ...otherTiers, ...taken] } };
+  });
+}
+
 const forbidsSkips = process.env['KELPIE_DST_NO_SKIPS'] === '1';
 
 export default defineConfig(({ mode }) => ({
@@ -60,8 +71,8 @@ export default defineConfig(({ mode }) => ({
     // Tests are bounded by seeds. This only ends one that hangs.
     testTimeout: 120_000,
     hookTimeout: 120_000,
-    sequence: { sequencer: mode === 'samples' ? OnlySamples : LongestFirst },
-    reporters: ['default', ...(forbidsSkips ? [new NoSkips(mode === 'samples')] : []), './tools/suite/closing-line.ts'],
-    projects: PROJECTS.map((test) => ({ extends: true, test: { ...test, env: { KELPIE_DST_FULL: mode === 'full' ? '1' : '' } } })),
+    tags: [{ name: 'slow' }, { name: 'full' }],
+    reporters: ['default', ...(forbidsSkips ? [new NoSkips(MODES[mode]?.tier)] : []), './tools/suite/closing-line.ts'],
+    projects: projectsOf(mode),
   },
 }));

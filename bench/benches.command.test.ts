@@ -1,4 +1,5 @@
 /** The benchmarks still run. Their times are not judged here. */
+// @module-tag full
 import { execFileSync } from 'node:child_process';
 import { beforeAll, expect, test } from 'vitest';
 

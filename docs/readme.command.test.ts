@@ -1,9 +1,11 @@
 /** Runs the commands and programs that the pages show, and compares their output. CONTRIBUTING.md describes the notation. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { fullUnless } from '../src/fixtures/effort.js';
 import { findProgram, MONGOD, MYSQLD } from '../src/servers/lockstep/programs.js';
 import { allPages, writtenPages } from '../tools/reference/manual.js';
 import { blocksOf, type Step, stepsOf } from './fixtures/page-steps.js';
@@ -85,11 +87,25 @@ function take(step: Step, cwd: string): void {
   writeFileSync(path, parts.join(step.after));
 }
 
+/** CI does not run the commands of these pages. */
+const FULL_ONLY = [
+  'docs/races/findings.md',
+  'docs/races/production-trials.md',
+  'docs/simulations/assertions.md',
+  'docs/simulations/crashes.md',
+  'docs/simulations/workloads.md',
+  'docs/stores/foundationdb.md',
+  'docs/stores/mongodb.md',
+  'docs/stores/mysql.md',
+  'docs/stores/postgres.md',
+  'docs/stores/redis.md',
+];
+
 describe('sessions', () => {
   for (const page of pages) {
     const steps = stepsOf(join(root, page));
     if (!steps.some(({ kind }) => kind === 'command')) continue;
-    test.skipIf(lacksServer.has(page))(page, { timeout: SESSION_MILLIS_MAX }, () => {
+    test.skipIf(lacksServer.has(page))(page, { timeout: SESSION_MILLIS_MAX, tags: fullUnless(!FULL_ONLY.includes(page)) }, () => {
       const cwd = makeProject();
       try {
         for (const step of steps) take(step, cwd);

@@ -2,6 +2,7 @@
  * Every fault has an effect that a program can see. The test program uses every port: files, database, external services, messages and
  * clocks. Its events must differ from those of the same run with the fault disabled, and must be the same in every repetition.
  */
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { draw } from '../runner/cases/draw.js';
 import type { Scenario, Stage } from '../src/core/scenario.js';
@@ -9,6 +10,7 @@ import { serverIds } from '../src/core/scenario.js';
 import { DatabaseError, type Platform, PortError, type Sandbox, SandboxError, ServiceError, transact } from '../src/core/ports.js';
 import type { Case, FaultReport } from '../src/core/run.js';
 import { CAPABILITIES } from '../src/core/seams.js';
+import { fullUnless } from '../src/fixtures/effort.js';
 import { randomOf } from '../src/sim/random.js';
 import { simulate } from '../src/sim/simulate.js';
 import { RollingHash } from '../src/core/trace.js';
@@ -215,39 +217,40 @@ function scripted(seed: number, fault: Fault): Case {
 /** The others need Node programs: `src/node/http/service-faults.test.ts` and `src/servers/postgres/server.test.ts` show their effects. */
 const onPorts = faults.filter(({ needs }) => !needs.includes('connections') && !needs.includes('postgres'));
 
+const SAMPLE = ['network/loss', 'disk/torn-write', 'crash/kill', 'clock/skew', 'database/outage'];
+
 describe.each(onPorts.map((fault) => [fault.id, fault] as const))('%s', (id, fault) => {
-  it(
-    'changes what programs see, in the same way in every repetition',
-    async () => {
-      expect(fault.needs.filter((need) => !workbench.offers.includes(need))).toEqual([]);
-      const tried: string[] = [];
-      for (let seed = 1; seed <= SEEDS_MAX; seed++) {
-        // Damage on a disk shows only after the page cache is gone, so disk faults run together with crashes, which stay enabled.
-        const only = id.startsWith('disk/') ? [id, CRASHES] : [id];
-        // The chaos phase is too short for a seed to draw an outage.
-        const isScripted = fault.scripted === true || id === 'database/outage';
-        const run = isScripted ? scripted(seed, fault) : draw(seed, workbench, { faults, only, chaosMicros: CHAOS_MICROS });
-        const own = run.faults.filter((one) => one.id === id).map(({ label }) => label);
-        const struck = await seenIn(run, []);
-        expect(struck.verdict).toBe('pass');
-        const firedOf = ({ reports }: { readonly reports: readonly FaultReport[] }): number =>
-          reports.find((one) => one.id === id || fault.chooseSteps !== undefined)?.fired ?? 0;
-        const fired = firedOf(struck);
-        if (fired === 0) {
-          tried.push(`seed ${seed}: did not fire`);
-          continue;
-        }
-        const disabled = await seenIn(run, own);
-        expect(firedOf(disabled)).toBe(0);
-        if (disabled.seen === struck.seen) {
-          tried.push(`seed ${seed}: fired ${fired} times without effect`);
-          continue;
-        }
-        expect(await seenIn(run, [])).toEqual(struck);
-        return;
+  it('changes what programs see, in the same way in every repetition', {
+    tags: fullUnless(SAMPLE.includes(id)),
+    timeout: TIMEOUT_MS,
+  }, async () => {
+    expect(fault.needs.filter((need) => !workbench.offers.includes(need))).toEqual([]);
+    const tried: string[] = [];
+    for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+      // Damage on a disk shows only after the page cache is gone, so disk faults run together with crashes, which stay enabled.
+      const only = id.startsWith('disk/') ? [id, CRASHES] : [id];
+      // The chaos phase is too short for a seed to draw an outage.
+      const isScripted = fault.scripted === true || id === 'database/outage';
+      const run = isScripted ? scripted(seed, fault) : draw(seed, workbench, { faults, only, chaosMicros: CHAOS_MICROS });
+      const own = run.faults.filter((one) => one.id === id).map(({ label }) => label);
+      const struck = await seenIn(run, []);
+      expect(struck.verdict).toBe('pass');
+      const firedOf = ({ reports }: { readonly reports: readonly FaultReport[] }): number =>
+        reports.find((one) => one.id === id || fault.chooseSteps !== undefined)?.fired ?? 0;
+      const fired = firedOf(struck);
+      if (fired === 0) {
+        tried.push(`seed ${seed}: did not fire`);
+        continue;
       }
-      expect.fail(`${id} had no effect: ${tried.join('; ')}`);
-    },
-    TIMEOUT_MS,
-  );
+      const disabled = await seenIn(run, own);
+      expect(firedOf(disabled)).toBe(0);
+      if (disabled.seen === struck.seen) {
+        tried.push(`seed ${seed}: fired ${fired} times without effect`);
+        continue;
+      }
+      expect(await seenIn(run, [])).toEqual(struck);
+      return;
+    }
+    expect.fail(`${id} had no effect: ${tried.join('; ')}`);
+  });
 });

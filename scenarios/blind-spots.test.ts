@@ -1,8 +1,10 @@
 /** Defects of the kinds that give right answers, or that a safeguard hides, are planted in real runs. */
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { faults } from '../faults/index.js';
 import { find } from '../runner/cases/catalogue.js';
 import { draw, type DrawOptions } from '../runner/cases/draw.js';
+import { fullOnly } from '../src/fixtures/effort.js';
 import { commitWrites, readFence } from '../src/kelpie/storage/commit.js';
 import { PLACEMENT_STRATEGIES } from '../src/kelpie/settings/config.js';
 import { KelpieError } from '../src/kelpie/values/errors.js';
@@ -53,26 +55,28 @@ const ignoring = (id: string, setting: string, factor: number): Scenario<KelpieP
 test.each([
   ['invocationMicros', 1 / 4, 'slow-calls', NONE],
   ['forwardMicros', 1 / 4, 'forwarding', only('crash/kill', 'network/isolate')],
-  ['storeMicros', 1 / 4, 'placement', only('database/stuck-commits')],
-  ['idleMicros', 1 / 2, 'idle-deactivation', NONE],
-  ['idleMicros', 4, 'idle-deactivation', NONE],
-  ['migrationStepMicros', 1 / 2, 'migration', only('network/loss')],
-  ['agents.peerMicros', 1 / 2, 'agent-loop', {}],
-  ['drainMicros', 4, 'shutdown-restart', {}],
-  ['suspectMicros', 4, 'placement', only('network/isolate', 'crash/kill')],
-  ['heartbeatMicros', 2, 'heartbeat-failover', only('crash/kill')],
-  ['heartbeatsMissedSuspect', 2, 'heartbeat-failover', only('crash/kill')],
-  ['outcomeKeptMicros', 2, 'retention', NONE],
-  ['agents.keptMicros', 2, 'retention', NONE],
-  ['agents.journalKeptMicros', 2, 'retention', NONE],
-  ['agents.takeOverMicros', 2, 'retention', only('crash/late-return', 'crash/kill-after-write')],
-  ['agents.peerTries', 1 / 4, 'agent-loop', {}],
-  ['mailbox', 1 / 2, 'backpressure', NONE],
-  ['mailbox', 2, 'backpressure', NONE],
-  ['leaseRenewMicros', 4, 'lease-handover', NONE],
-  ['leaseGraceMicros', 2, 'lease-handover', NONE],
-  ['nodeListMicros', 1 / 4, 'placement', NONE],
-  ['reminderPollMicros', 1 / 8, 'reminders', NONE],
+  ...fullOnly(
+    ['storeMicros', 1 / 4, 'placement', only('database/stuck-commits')],
+    ['idleMicros', 1 / 2, 'idle-deactivation', NONE],
+    ['idleMicros', 4, 'idle-deactivation', NONE],
+    ['migrationStepMicros', 1 / 2, 'migration', only('network/loss')],
+    ['agents.peerMicros', 1 / 2, 'agent-loop', {}],
+    ['drainMicros', 4, 'shutdown-restart', {}],
+    ['suspectMicros', 4, 'placement', only('network/isolate', 'crash/kill')],
+    ['heartbeatMicros', 2, 'heartbeat-failover', only('crash/kill')],
+    ['heartbeatsMissedSuspect', 2, 'heartbeat-failover', only('crash/kill')],
+    ['outcomeKeptMicros', 2, 'retention', NONE],
+    ['agents.keptMicros', 2, 'retention', NONE],
+    ['agents.journalKeptMicros', 2, 'retention', NONE],
+    ['agents.takeOverMicros', 2, 'retention', only('crash/late-return', 'crash/kill-after-write')],
+    ['agents.peerTries', 1 / 4, 'agent-loop', {}],
+    ['mailbox', 1 / 2, 'backpressure', NONE],
+    ['mailbox', 2, 'backpressure', NONE],
+    ['leaseRenewMicros', 4, 'lease-handover', NONE],
+    ['leaseGraceMicros', 2, 'lease-handover', NONE],
+    ['nodeListMicros', 1 / 4, 'placement', NONE],
+    ['reminderPollMicros', 1 / 8, 'reminders', NONE],
+  ),
 ])('a node that ignores %s, by a factor of %d, fails %s', async (setting, factor, id, options) => {
   expect((await firstViolation(ignoring(id, setting, factor), options))?.seen).toContain(`it ignores ${setting}`);
 });
@@ -81,7 +85,7 @@ test.each([
   ['forward', 'hops', 'forwarding', {}],
   ['call.start', 'depth', 'forwarding', NONE],
   ['invoke.start', 'tries', 'ledger', only('database/conflict')],
-])('a node whose counter in %s stays at 1 (%s) fails %s', async (type, field, id, options) => {
+])('a node whose counter in %s stays at 1 (%s) fails %s', { tags: 'full' }, async (type, field, id, options) => {
   const scenario = reporting(id, (event) => (event.type === type ? { ...event, [field]: 1 } : event));
   expect(await firstViolation(scenario, options)).toMatchObject({ invariant: 'counters-are-true' });
 });
@@ -89,7 +93,7 @@ test.each([
 describe('while faults are active, a node fails', () => {
   const conflicts = only('database/conflict');
 
-  test('if it pauses for 15 s after a conflict', async () => {
+  test('if it pauses for 15 s after a conflict', { tags: 'full' }, async () => {
     const commit: KelpieParts['commit'] = async (runtime, ...rest) => {
       const result = await commitWrites(runtime, ...rest);
       if (result.kind === 'conflict') await runtime.platform.clock.sleep(15_000_000);
@@ -98,7 +102,7 @@ describe('while faults are active, a node fails', () => {
     expect(await firstViolation(withParts('ledger', { commit }), conflicts)).toMatchObject({ invariant: 'waits-end-under-faults' });
   });
 
-  test('if it takes a conflict for an unknown result', async () => {
+  test('if it takes a conflict for an unknown result', { tags: 'full' }, async () => {
     const commit: KelpieParts['commit'] = async (...given) => {
       const result = await commitWrites(...given);
       return result.kind === 'conflict'
@@ -109,7 +113,7 @@ describe('while faults are active, a node fails', () => {
   });
 });
 
-test('a node that replaces the transaction of a call at once fails', async () => {
+test('a node that replaces the transaction of a call at once fails', { tags: 'full' }, async () => {
   const kv: KelpieParts['kv'] = (runtime, held, view, check) => {
     Object.defineProperty(view, 'isRenewed', { value: true });
     return correctParts.kv(runtime, held, new StoreView(runtime), check);
@@ -118,19 +122,19 @@ test('a node that replaces the transaction of a call at once fails', async () =>
 });
 
 describe('a node that leaves something behind', () => {
-  test('with each call fails at the end of the run', async () => {
+  test('with each call fails at the end of the run', { tags: 'full' }, async () => {
     const admission = () => Object.assign(new CountingAdmission(1_000), { leave() {} });
     expect(await firstViolation(withParts('placement', { admission }), NONE)).toMatchObject({ invariant: 'memory-returns' });
   });
 
-  test('and so loses places fails at its first needless refusal', async () => {
+  test('and so loses places fails at its first needless refusal', { tags: 'full' }, async () => {
     const scenario = withParts('backpressure', { intake: ({ mailbox }) => new CountingIntake(mailbox - 1) });
     expect(await firstViolation(scenario, NONE)).toMatchObject({ invariant: 'counts-match-settings' });
   });
 });
 
 describe('a node whose answers are right fails', () => {
-  test('if it trusts none of its commits', async () => {
+  test('if it trusts none of its commits', { tags: 'full' }, async () => {
     const commit: KelpieParts['commit'] = async (...given) => {
       const result = await commitWrites(...given);
       return result.kind === 'done'
@@ -140,26 +144,26 @@ describe('a node whose answers are right fails', () => {
     expect(await firstViolation(withParts('ledger', { commit }), NONE)).toMatchObject({ invariant: 'failures-have-a-cause' });
   });
 
-  test.each(['load', 'release', 'movePlacement'] as const)('if its part %s waits for a second', async (part) => {
+  test.each(['load', 'release', 'movePlacement'] as const)('if its part %s waits for a second', { tags: 'full' }, async (part) => {
     const slow = (runtime, ...rest) => runtime.platform.clock.sleep(1_000_000).then(() => correctParts[part](runtime, ...rest));
     const scenario = withParts(part === 'release' ? 'idle-deactivation' : 'migration', { [part]: slow });
     expect(await firstViolation(scenario, NONE)).toMatchObject({ invariant: 'steps-are-prompt' });
   });
 
-  test('if it moves no actor', async () => {
+  test('if it moves no actor', { tags: 'full' }, async () => {
     const migrate: KelpieParts['migrate'] = (steps) =>
       correctParts.migrate({ ...steps, prepare: () => Promise.reject(new KelpieError('overloaded', 'the target is busy')) });
     expect(await firstViolation(withParts('migration', { migrate }), NONE)).toMatchObject({ invariant: 'failures-have-a-cause' });
   });
 
-  test('if only the commit of a repeated call looks for its outcome', async () => {
+  test('if only the commit of a repeated call looks for its outcome', { tags: 'full' }, async () => {
     const commit: KelpieParts['commit'] = (runtime, ...rest) => commitWrites({ ...runtime, parts: correctParts }, ...rest);
     const outcomes = { ...correctParts.outcomes, find: () => Promise.resolve(undefined) };
     const violation = await firstViolation(withParts('ledger', { commit, outcomes }), only('network/loss'));
     expect(violation).toMatchObject({ invariant: 'served-calls-do-not-run-again' });
   });
 
-  test('if it keeps every actor, although its placement is round-robin', async () => {
+  test('if it keeps every actor, although its placement is round-robin', { tags: 'full' }, async () => {
     const scenario = withParts('kelpie-cluster', {
       place:
         () =>
@@ -175,17 +179,17 @@ describe('a node whose answers are right fails', () => {
 describe('a broken safeguard shows when another one is off', () => {
   const pauses = only('cluster/lease-expiry-in-pause');
 
-  test('a fence that refuses nothing, without the check of the lease', async () => {
+  test('a fence that refuses nothing, without the check of the lease', { tags: 'full' }, async () => {
     const fence: KelpieParts['fence'] = (transaction, held) => readFence(transaction, held).then(() => undefined);
     expect(await firstViolation(withParts('without-lease-check', { fence }), pauses)).toBeDefined();
   });
 
-  test('a fence that causes no conflict, without the other conflicts', async () => {
+  test('a fence that causes no conflict, without the other conflicts', { tags: 'full' }, async () => {
     const fence: KelpieParts['fence'] = (transaction, held) => readFence(transaction.snapshot, held);
     expect(await firstViolation(withParts('without-conflicts', { fence }), only())).toBeDefined();
   });
 
-  test('a lease that never ends lets a deposed node write, without the fence', async () => {
+  test('a lease that never ends lets a deposed node write, without the fence', { tags: 'full' }, async () => {
     const scenario = withParts('without-fence', { leaseTerm: named('without-lease-check').parts.leaseTerm });
     const invariants = scenario.invariants.filter(({ id }) => id === 'no-zombie-write');
     expect(await firstViolation({ ...scenario, invariants }, pauses)).toBeDefined();

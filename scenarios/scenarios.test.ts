@@ -2,11 +2,13 @@
  * The contract of the catalogue, checked for every scenario: its cases are valid, its first seeds pass, and the faults that it offers can
  * fire.
  */
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { faults } from '../faults/index.js';
 import { draw } from '../runner/cases/draw.js';
 import type { Case, Run } from '../src/core/run.js';
 import type { Capability } from '../src/core/seams.js';
+import { fullUnless } from '../src/fixtures/effort.js';
 import { simulate } from '../src/sim/simulate.js';
 import { canonical } from '../src/core/trace.js';
 import { scenarios } from './index.js';
@@ -111,7 +113,9 @@ const runOf = async (run: Case, scenario: Scenario): Promise<Run> => (await simu
 const drawn = (seed: number, scenario: Scenario): Case => draw(seed, scenario, { faults });
 
 describe.each(scenarios.map((scenario) => [scenario.id, scenario] as const))('%s', (id, scenario) => {
-  it('draws equal plain data for equal seeds, with unique operations', () => {
+  const sampled = { tags: fullUnless(id === 'actor-lifecycle'), timeout: TIMEOUT_MS };
+
+  it('draws equal plain data for equal seeds, with unique operations', sampled, () => {
     const cases = seeds(SEEDS_DRAWN).map((seed) => drawn(seed, scenario));
     for (const [seed, one] of cases.entries()) {
       expect(drawn(seed, scenario)).toEqual(one);
@@ -130,34 +134,26 @@ describe.each(scenarios.map((scenario) => [scenario.id, scenario] as const))('%s
     expect(new Set(cases.map((one) => canonical(one.workload))).size).toBe(SEEDS_DRAWN);
   });
 
-  it(
-    'passes its first seeds reproducibly, judges every invariant and reaches the common goals',
-    async () => {
-      const runs: Run[] = [];
-      for (const seed of seeds(/cluster|failing|aimed/.test(id) ? SEEDS_OF_KELPIE_CLUSTER : SEEDS)) {
-        const run = await runOf(drawn(seed, scenario), scenario);
-        const { verdict, reason, violations, pending, traceHash } = run;
-        expect({ seed, verdict, reason, violations, pending }).toEqual({ seed, verdict: 'pass', violations: [], pending: [] });
-        if (seed < SEEDS_REPEATED) expect((await runOf(drawn(seed, scenario), scenario)).traceHash).toBe(traceHash);
-        runs.push(run);
-      }
-      const judged = scenario.invariants.filter((invariant) => runs.some(({ judgements }) => judgements[invariant.id] === 'holds'));
-      expect(scenario.invariants.filter((invariant) => !judged.includes(invariant)).map((invariant) => invariant.id)).toEqual([]);
-      const common = COMMON_GOALS[id] ?? [];
-      expect(common.filter((goal) => !runs.some(({ sometimes }) => (sometimes[goal] ?? 0) > 0))).toEqual([]);
-    },
-    TIMEOUT_MS,
-  );
+  it('passes its first seeds reproducibly, judges every invariant and reaches the common goals', sampled, async () => {
+    const runs: Run[] = [];
+    for (const seed of seeds(/cluster|failing|aimed/.test(id) ? SEEDS_OF_KELPIE_CLUSTER : SEEDS)) {
+      const run = await runOf(drawn(seed, scenario), scenario);
+      const { verdict, reason, violations, pending, traceHash } = run;
+      expect({ seed, verdict, reason, violations, pending }).toEqual({ seed, verdict: 'pass', violations: [], pending: [] });
+      if (seed < SEEDS_REPEATED) expect((await runOf(drawn(seed, scenario), scenario)).traceHash).toBe(traceHash);
+      runs.push(run);
+    }
+    const judged = scenario.invariants.filter((invariant) => runs.some(({ judgements }) => judgements[invariant.id] === 'holds'));
+    expect(scenario.invariants.filter((invariant) => !judged.includes(invariant)).map((invariant) => invariant.id)).toEqual([]);
+    const common = COMMON_GOALS[id] ?? [];
+    expect(common.filter((goal) => !runs.some(({ sometimes }) => (sometimes[goal] ?? 0) > 0))).toEqual([]);
+  });
 
-  it(
-    'offers only capabilities for which a fault can fire',
-    async () => {
-      const missing: Capability[] = [];
-      for (const capability of scenario.offers) if (!(await canFire(scenario, capability))) missing.push(capability);
-      expect(missing).toEqual([]);
-    },
-    TIMEOUT_MS,
-  );
+  it('offers only capabilities for which a fault can fire', sampled, async () => {
+    const missing: Capability[] = [];
+    for (const capability of scenario.offers) if (!(await canFire(scenario, capability))) missing.push(capability);
+    expect(missing).toEqual([]);
+  });
 });
 
 /** Whether a fault that needs the capability fires within a few seeds that draw only such faults. */

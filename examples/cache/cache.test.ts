@@ -1,3 +1,4 @@
+// @module-tag slow
 import { simTest } from 'kelpie-dst/vitest';
 import { expect, test } from 'vitest';
 import { stormWithBug } from '../storm-with-bug.js';
@@ -5,6 +6,6 @@ import cache from './cache.sim.js';
 
 simTest(cache, { seeds: 100 });
 
-test('200 seeds find the bug', () => {
+test('200 seeds find the bug', { tags: 'full' }, () => {
   expect(stormWithBug('cache')).toContain('the cache still answers 1 after 2 was written');
 });

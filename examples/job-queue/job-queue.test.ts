@@ -1,3 +1,4 @@
+// @module-tag slow
 import { simTest } from 'kelpie-dst/vitest';
 import { expect, test } from 'vitest';
 import { stormWithBug } from '../storm-with-bug.js';
@@ -5,6 +6,6 @@ import jobQueue from './job-queue.sim.js';
 
 simTest(jobQueue, { seeds: 50 });
 
-test('200 seeds find the bug', () => {
+test('200 seeds find the bug', { tags: 'full' }, () => {
   expect(stormWithBug('job-queue')).toContain('no acknowledged job is lost');
 });

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { simTest } from 'kelpie-dst/vitest';
 import { expect, test } from 'vitest';
 import { stormWithBug } from '../storm-with-bug.js';
@@ -5,6 +6,6 @@ import orders from './orders.sim.js';
 
 simTest(orders, { seeds: 20, timeout: 600_000 });
 
-test('200 seeds find the bug', () => {
+test('200 seeds find the bug', { tags: 'full' }, () => {
   expect(stormWithBug('orders')).toContain('the service counts');
 });

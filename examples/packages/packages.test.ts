@@ -1,4 +1,5 @@
 /** Each simulation finds a race in the broken version of a package, and nothing in the version that repaired it. */
+// @module-tag slow
 import { draw, type Simulation, simulate } from 'kelpie-dst';
 import { simTest } from 'kelpie-dst/vitest';
 import { LRUCache as BrokenCache } from 'lru-cache-broken';
@@ -24,7 +25,7 @@ test.each([
   ['p-queue 8.1.1', oneTaskPerInterval(BrokenQueue), /^one task may start every 20 ms; they started at [\d, ]+ ms$/],
   ['tarn 3.0.1', everyConnectionComesBack(BrokenPool), /^all jobs are done, and the pool counts [12] connections as used$/],
   ['lru-cache 11.2.1', fetchedValueIsKept(BrokenCache), /^'a' was fetched, and the cache has undefined$/],
-])('one of 200 seeds breaks %s', async (_, scenario, message) => {
+])('one of 200 seeds breaks %s', { tags: 'full' }, async (_, scenario, message) => {
   expect(await firstFailure(scenario, 200)).toMatch(message);
 });
 

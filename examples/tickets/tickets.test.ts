@@ -1,3 +1,4 @@
+// @module-tag slow
 import { simTest } from 'kelpie-dst/vitest';
 import { expect, test, vi } from 'vitest';
 import { runWithBug, stormWithBug } from '../storm-with-bug.js';
@@ -6,7 +7,7 @@ import tickets from './tickets.sim.js';
 // In seed 338, the deadline of a call passes while a node looks up the owner of its actor.
 simTest(tickets, { seeds: 20, keep: [338] });
 
-test('200 seeds find the bug, and its line', () => {
+test('200 seeds find the bug, and its line', { tags: 'full' }, () => {
   const storm = stormWithBug('tickets');
   expect(storm).toContain('but the model returns');
   const [, seed = ''] = /--seed (\d+)/.exec(storm) ?? [];

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { simTest } from 'kelpie-dst/vitest';
 import { describe, expect, test } from 'vitest';
@@ -9,7 +10,7 @@ const hasServer = spawnSync(process.env['KELPIE_DST_MONGOD'] ?? 'mongod', ['--ve
 describe.skipIf(!hasServer)('with MongoDB', () => {
   simTest(wallets, { keep: [61], seeds: 3, timeout: 600_000 });
 
-  test('200 seeds find the bug', () => {
+  test('200 seeds find the bug', { tags: 'full' }, () => {
     expect(stormWithBug('wallets')).toContain('the wallet still has');
   });
 });

@@ -1,5 +1,7 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { kelpieCluster } from '../../scenarios/kelpie-cluster.js';
+import { fullUnless } from '../../src/fixtures/effort.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
 import type { Case, Run } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
@@ -18,57 +20,44 @@ const runOf = async (seed: number, choices: Case['choices']): Promise<Run> => {
 };
 
 describe.each(Object.keys(BUGGIFY_POINTS))('%s', (point) => {
-  test(
-    'is reached, changes the run, and breaks no invariant',
-    async () => {
-      // Calls go on trial only after an owner was lost.
-      const others: Case['choices'] = point === 'trial/long' ? { 'lease/give-up': ONE_IN } : {};
-      for (let seed = 1; seed <= SEEDS_MAX; seed++) {
-        const run = await runOf(seed, { ...others, [point]: ONE_IN });
-        expect(`${run.verdict} ${run.reason ?? run.violations[0]?.seen ?? ''}`.trim()).toBe('pass');
-        if (run.counts[`choice.${point}`] === undefined) continue;
-        expect(run.traceHash).not.toBe((await runOf(seed, others)).traceHash);
-        return;
-      }
-      expect.fail(`no seed up to ${SEEDS_MAX} reaches it`);
-    },
-    TIMEOUT_MS,
-  );
+  test('is reached, changes the run, and breaks no invariant', {
+    tags: fullUnless(point === 'claim/wait'),
+    timeout: TIMEOUT_MS,
+  }, async () => {
+    // Calls go on trial only after an owner was lost.
+    const others: Case['choices'] = point === 'trial/long' ? { 'lease/give-up': ONE_IN } : {};
+    for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+      const run = await runOf(seed, { ...others, [point]: ONE_IN });
+      expect(`${run.verdict} ${run.reason ?? run.violations[0]?.seen ?? ''}`.trim()).toBe('pass');
+      if (run.counts[`choice.${point}`] === undefined) continue;
+      expect(run.traceHash).not.toBe((await runOf(seed, others)).traceHash);
+      return;
+    }
+    expect.fail(`no seed up to ${SEEDS_MAX} reaches it`);
+  });
 });
 
-test(
-  'all buggify points together break no invariant',
-  async () => {
-    const all = Object.fromEntries(Object.keys(BUGGIFY_POINTS).map((point) => [point, 4]));
-    for (let seed = 1; seed <= 10; seed++) expect((await runOf(seed, all)).violations).toEqual([]);
-  },
-  TIMEOUT_MS,
-);
+test('all buggify points together break no invariant', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
+  const all = Object.fromEntries(Object.keys(BUGGIFY_POINTS).map((point) => [point, 4]));
+  for (let seed = 1; seed <= 10; seed++) expect((await runOf(seed, all)).violations).toEqual([]);
+});
 
-test(
-  'none is active while the cluster is set up, heals or is read back',
-  async () => {
-    const all = Object.fromEntries(Object.keys(BUGGIFY_POINTS).map((point) => [point, 1]));
-    let phase = '';
-    const phases = new Set<string>();
-    const listener = ({ body }: TraceEvent<WorldEvent>): void => {
-      if (body.type === 'phase') phase = body.phase;
-      if (body.type === 'choice') phases.add(phase);
-    };
-    const drawn = draw(1, kelpieCluster, { faults: [], profile: 'none' });
-    await simulate({ ...drawn, choices: all }, { scenario: kelpieCluster, faults: [], listeners: [listener as TraceListener] });
-    expect([...phases]).toEqual(['chaos']);
-  },
-  TIMEOUT_MS,
-);
+test('none is active while the cluster is set up, heals or is read back', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
+  const all = Object.fromEntries(Object.keys(BUGGIFY_POINTS).map((point) => [point, 1]));
+  let phase = '';
+  const phases = new Set<string>();
+  const listener = ({ body }: TraceEvent<WorldEvent>): void => {
+    if (body.type === 'phase') phase = body.phase;
+    if (body.type === 'choice') phases.add(phase);
+  };
+  const drawn = draw(1, kelpieCluster, { faults: [], profile: 'none' });
+  await simulate({ ...drawn, choices: all }, { scenario: kelpieCluster, faults: [], listeners: [listener as TraceListener] });
+  expect([...phases]).toEqual(['chaos']);
+});
 
-test(
-  'a case without the field runs like one without active points',
-  async () => {
-    const { choices, ...drawn } = draw(1, kelpieCluster, { faults: [], profile: 'none' });
-    expect(choices).toEqual({});
-    const { run } = await simulate(drawn, { scenario: kelpieCluster, faults: [] });
-    expect(run.traceHash).toBe((await runOf(1, {})).traceHash);
-  },
-  TIMEOUT_MS,
-);
+test('a case without the field runs like one without active points', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
+  const { choices, ...drawn } = draw(1, kelpieCluster, { faults: [], profile: 'none' });
+  expect(choices).toEqual({});
+  const { run } = await simulate(drawn, { scenario: kelpieCluster, faults: [] });
+  expect(run.traceHash).toBe((await runOf(1, {})).traceHash);
+});

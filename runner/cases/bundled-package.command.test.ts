@@ -1,3 +1,4 @@
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
@@ -14,7 +15,7 @@ it('an error in the bundled code has a stack that names source files', () => {
   expect(places(withSourceFiles(stack()))).toEqual(places(stack('--enable-source-maps')) ?? 'frames of draw.ts');
 });
 
-it('the package has its manual and the sources of its maps, and no test support', () => {
+it('the package has its manual and the sources of its maps, and no test support', { tags: 'full' }, () => {
   const root = join(dirname(bin), '..', '..');
   const { stdout } = spawnSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
     cwd: root,
@@ -32,11 +33,15 @@ it('the package has its manual and the sources of its maps, and no test support'
   expect([...files].filter((path) => /\.test[.-]|\.sim\.|fixtures\/|^(?:dist\/)?(?:tools|bench)\//.test(path))).toEqual([]);
 });
 
-it.each(['index', 'real', 'kelpie', 'kelpie-simulation'])('bundling renames no function or class of the entry %s', async (entry) => {
-  const exported = Object.values(await import(built(`runner/entries/${entry}.js`))).filter((one) => typeof one === 'function');
-  expect(exported.length).toBeGreaterThan(0);
-  expect(exported.map(({ name }) => name).filter((name) => /\d$/.test(name))).toEqual([]);
-});
+it.each(['index', 'real', 'kelpie', 'kelpie-simulation'])(
+  'bundling renames no function or class of the entry %s',
+  { tags: 'full' },
+  async (entry) => {
+    const exported = Object.values(await import(built(`runner/entries/${entry}.js`))).filter((one) => typeof one === 'function');
+    expect(exported.length).toBeGreaterThan(0);
+    expect(exported.map(({ name }) => name).filter((name) => /\d$/.test(name))).toEqual([]);
+  },
+);
 
 const script = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
 const NAMES_MODULES = script(`import { writeSync } from 'node:fs';

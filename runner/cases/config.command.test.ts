@@ -1,4 +1,5 @@
 /** A user's config supplies what Kelpie's catalogue does: invariants, specs, known bugs and descriptions of events. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -59,7 +60,7 @@ const kelpie = (...args: string[]) =>
   });
 const run = (id: string, ...more: string[]) => kelpie('run', '--scenario', `./doors.sim.js#${id}`, '--seed', '1', ...more);
 
-test('a spec checks the scenarios that it names, and fails one in which it sees nothing', () => {
+test('a spec checks the scenarios that it names, and fails one in which it sees nothing', { tags: 'full' }, () => {
   expect(JSON.parse(run('doors', '--json').stdout)).toMatchObject({ verdict: 'pass', spec: { Door: { steps: 2 } } });
   expect(run('quiet').status).toBe(0);
   expect(run('silent')).toMatchObject({ status: 1, stdout: expect.stringContaining('the mapping observed nothing') });
@@ -72,12 +73,12 @@ test('a known bug diverges from the spec, and the report follows its subject in 
   expect(stdout.match(/\w+s the \w+ door/g)).toEqual(['opens the front door', 'closes the front door']);
 });
 
-test('bugs measures the known bugs of the project', () => {
+test('bugs measures the known bugs of the project', { tags: 'full' }, () => {
   const { status, stdout } = kelpie('bugs', '--scenario', 'doors', '--storms', '1', '--seeds', '2', '--workers', '1');
   expect([status, stdout]).toEqual([0, expect.stringContaining('closes-twice')]);
 });
 
-test('an invariant is checked in every simulation, and those of Kelpie are not loaded', () => {
+test('an invariant is checked in every simulation, and those of Kelpie are not loaded', { tags: 'full' }, () => {
   expect(run('alarm')).toMatchObject({ status: 1, stdout: expect.stringContaining('No alarm rings.') });
   expect(JSON.parse(kelpie('list', 'invariants', '--json').stdout)).toMatchObject([{ id: 'no-alarm' }]);
 });

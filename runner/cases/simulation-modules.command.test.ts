@@ -1,5 +1,7 @@
 /** A simulation file can import what the other files of its project can. */
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { UserProject } from '../fixtures/user-project.js';
 
 const project = new UserProject({
@@ -23,19 +25,20 @@ function expectPass(file: string, source: string): void {
   expect(code, output).toBe(0);
 }
 
-test.each(['@/plain', '#plain', './lib/url', './lib/directory.js', './lib/common.cjs', './lib/require.js', './lib/timer.js'])(
-  'a storm passes and ends with an import of %s',
-  (name) => {
-    expectPass(
-      'imports.sim.ts',
-      `import assert from 'node:assert';
+test.each([
+  ...fullOnly('@/plain'),
+  '#plain',
+  ...fullOnly('./lib/url', './lib/directory.js', './lib/common.cjs', './lib/require.js', './lib/timer.js'),
+])('a storm passes and ends with an import of %s', (name) => {
+  expectPass(
+    'imports.sim.ts',
+    `import assert from 'node:assert';
 import { simulation } from 'kelpie-dst';
 import value from '${name}';
 export default simulation('imports', async () => assert.equal(value, 'found'));`,
-    );
-  },
-);
+  );
+});
 
-test('a simulation file may be CommonJS', () => {
+test('a simulation file may be CommonJS', { tags: 'full' }, () => {
   expectPass('common.sim.cjs', "module.exports = require('kelpie-dst').simulation('common', (sim) => sim.sleep(1));");
 });

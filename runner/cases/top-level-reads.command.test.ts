@@ -1,11 +1,12 @@
+// @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { UserProject } from '../fixtures/user-project.js';
 
 test.each([
-  "readFile('data/a', 'utf8')",
+  ...fullOnly("readFile('data/a', 'utf8')"),
   "promisify(fs.readFile)('data/a', 'utf8')",
-  "await readFile('data/' + (await readdir('data'))[0], 'utf8')",
-  "fs.readFileSync(await 'data/a', 'utf8')",
+  ...fullOnly("await readFile('data/' + (await readdir('data'))[0], 'utf8')", "fs.readFileSync(await 'data/a', 'utf8')"),
 ])('only top-level code reads the real disk: %s', (read) => {
   const project = new UserProject({
     'data/a': 'real',

@@ -1,4 +1,5 @@
 /** The command on machines that lack things: no home, no cache, read-only folders, little memory, a disk that fills up. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -38,7 +39,7 @@ describe('without a home and a cache', () => {
     expect(Object.values(spec).filter(({ steps }) => steps > 0).length).toBeGreaterThan(5);
   });
 
-  test('a storm finishes with a heap of 512 MB', () => {
+  test('a storm finishes with a heap of 512 MB', { tags: 'full' }, () => {
     const args = ['--max-old-space-size=512', bin, 'storm', '--scenario', 'wal-recovery', '--seeds', '4', '--workers', '1', '--json'];
     const { code, stdout, stderr } = run(process.execPath, args);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
@@ -59,7 +60,7 @@ function onSmallDisk(script: string): ReturnType<typeof run> {
 const STORM = '$kelpie storm --scenario wal-recovery --seeds 160 --workers 1 --no-shrink --out found';
 
 describe.skipIf(!canMount)('on a small disk', () => {
-  test('a storm ends when the disk is full, and goes on with --resume when there is space', () => {
+  test('a storm ends when the disk is full, and goes on with --resume when there is space', { tags: 'full' }, () => {
     const { stdout, stderr } = onSmallDisk(
       `${STORM} >/dev/null; echo "exit $?"; mount -o remount,size=4m "$PWD"; ${STORM} --resume | grep passed; echo "exit $?"`,
     );
@@ -68,7 +69,7 @@ describe.skipIf(!canMount)('on a small disk', () => {
     expect(stdout).toMatch(/^exit 2\n160 of 160 runs passed, none failed\nexit 0\n$/);
   });
 
-  test('results replace a file whole or not at all', () => {
+  test('results replace a file whole or not at all', { tags: 'full' }, () => {
     const { stdout, stderr } = onSmallDisk(
       [
         // Room for the storm's files and a copy of its report.
@@ -88,7 +89,7 @@ describe.skipIf(!canMount)('on a small disk', () => {
     expect(stderr).toMatch(/^kelpie-dst: the trace cannot be written to 'trace': ENOSPC/m);
   });
 
-  test('a storm needs no file that it can write', () => {
+  test('a storm needs no file that it can write', { tags: 'full' }, () => {
     const script = [
       // All file systems but those of the system, as in a container with a read-only root.
       'for at in $(cut -d " " -f 5 /proc/self/mountinfo | sort -u); do',
@@ -101,7 +102,7 @@ describe.skipIf(!canMount)('on a small disk', () => {
     expect({ stdout, stderr }).toEqual({ stdout: '2 of 2 runs passed, none failed\n', stderr: '' });
   });
 
-  test('a folder that became read-only is named', () => {
+  test('a folder that became read-only is named', { tags: 'full' }, () => {
     const { stdout, stderr } = onSmallDisk(
       [
         '$kelpie storm --scenario wal-recovery --seeds 2 --workers 1 --out found >/dev/null',
@@ -117,7 +118,7 @@ describe.skipIf(!canMount)('on a small disk', () => {
   });
 });
 
-test('own simulations run from a project that cannot be written', () => {
+test('own simulations run from a project that cannot be written', { tags: 'full' }, () => {
   const project = join(folder, 'project');
   mkdirSync(join(project, 'node_modules'), { recursive: true });
   // Where the compiled simulation would go.

@@ -1,4 +1,5 @@
 /** Tests the built `bugs` command. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +21,7 @@ function bugs(...args: readonly string[]) {
 
 const documentOf = (stdout: string): readonly Detection[] => JSON.parse(stdout) as readonly Detection[];
 
-test('known bugs are found with any number of workers, and --gate reads the page', () => {
+test('known bugs are found with any number of workers, and --gate reads the page', { tags: 'full' }, () => {
   const asked = ['kv-write-through', 'state-only-commit', '--storms', '2', '--json'];
   const one = bugs(...asked, '--workers', '1', '--out', 'page.md');
   expect({ code: one.code, stderr: one.stderr }).toEqual({ code: 0, stderr: '' });
@@ -44,7 +45,7 @@ test('known bugs are found with any number of workers, and --gate reads the page
   expect(gate.stdout).toMatch(/^2 of 2 known bugs found$/m);
 });
 
-test('--gate leaves out a bug that takes few runs, but more seeds than the storm has', () => {
+test('--gate leaves out a bug that takes few runs, but more seeds than the storm has', { tags: 'full' }, () => {
   writeFileSync(join(folder, 'narrow.md'), '| `kv-write-through` | | 1 | 1 |\n| `snapshot-weak-checksum` | | 33 | 99 |\n');
   const { stdout } = bugs('--gate', 'narrow.md', '--storms', '1', '--seeds', '25', '--workers', '1', '--json');
   expect(documentOf(stdout).map(({ id }) => id)).toEqual(['kv-write-through']);
@@ -66,7 +67,7 @@ test.each<[readonly string[], readonly string[]]>([
     ["--gate 'nowhere.md' cannot be read", 'bugs --out nowhere.md'],
   ],
   [['--gate', 'empty.md'], ["--gate 'empty.md' has no bug that was found within"]],
-])('%j is rejected', (args, texts) => {
+])('%j is rejected', { tags: 'full' }, (args, texts) => {
   writeFileSync(join(folder, 'empty.md'), '# nothing\n');
   const { code, stdout, stderr } = bugs(...args);
   expect(code).toBe(2);

@@ -1,10 +1,12 @@
 /** Tests the built `check-history` by exit code, stdout and stderr. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { gzipSync } from 'node:zlib';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { bin } from '../fixtures/built.js';
 
 const examples = join(import.meta.dirname, '..', 'histories', 'examples');
@@ -44,7 +46,7 @@ describe('check-history', () => {
   const middling = ['a', 'b', 'c'].flatMap((key) => hardKey(key, 13, true));
 
   test.each([
-    ['the right values', [], '5000000', 0, /: linearizable \(42 operations, \d{6} steps of search\)/],
+    ...fullOnly(['the right values', [], '5000000', 0, /: linearizable \(42 operations, \d{6} steps of search\)/]),
     [
       'a wrong key beside one without an end',
       [...hardKey('endless', 40, true), ...hardKey('wrong', 13, false)],
@@ -52,20 +54,26 @@ describe('check-history', () => {
       1,
       /not linearizable \(97 operations.*\n {2}The longest valid order of wrong has 13 operations/,
     ],
-    ['a key without an end', hardKey('endless', 40, true), '150000', 3, /the operations of endless reached its bound of 150000 steps/],
+    ...fullOnly([
+      'a key without an end',
+      hardKey('endless', 40, true),
+      '150000',
+      3,
+      /the operations of endless reached its bound of 150000 steps/,
+    ]),
   ])('searches hard keys in threads: %s', (_, more, steps, code, text) => {
     const checked = checkHistory(written('hard.jsonl', ...middling, ...more), '--model', 'counter', '--steps', steps);
     expect(checked.stdout).toMatch(text);
     expect(checked.code).toBe(code);
   });
 
-  test('checks a compressed file of a killed test up to its end', () => {
+  test('checks a compressed file of a killed test up to its end', { tags: 'full' }, () => {
     const path = join(folder, 'killed.edn.gz');
     writeFileSync(path, gzipSync(readFileSync(join(examples, 'cas.edn')), { level: 0 }).subarray(0, -20));
     expect(checkHistory(path, '--model', 'cas')).toMatchObject({ code: 0, stdout: expect.stringContaining('its compressed data') });
   });
 
-  test.each(['é', '€', '😀'])('checks a file that ends within the character %s', (character) => {
+  test.each(['é', '€', '😀'])('checks a file that ends within the character %s', { tags: 'full' }, (character) => {
     const path = join(folder, 'killed.edn');
     writeFileSync(
       path,
@@ -74,13 +82,13 @@ describe('check-history', () => {
     expect(checkHistory(path, '--model', 'cas')).toMatchObject({ code: 0, stdout: expect.stringContaining('operation on line 2') });
   });
 
-  test('accepts a file as Notepad saves it', () => {
+  test('accepts a file as Notepad saves it', { tags: 'full' }, () => {
     const path = join(folder, 'utf16.edn');
     writeFileSync(path, `\ufeff${readFileSync(join(examples, 'cas.edn'), 'utf8').replaceAll('\n', '\r\n')}`, 'utf16le');
     expect(checkHistory(path, '--model', 'cas')).toMatchObject({ code: 0, stderr: '' });
   });
 
-  test('accepts JSON as lines or as an array, and prints the verdict as JSON', () => {
+  test('accepts JSON as lines or as an array, and prints the verdict as JSON', { tags: 'full' }, () => {
     const array = written(
       'array.json',
       '[',
@@ -98,7 +106,7 @@ describe('check-history', () => {
     }
   });
 
-  test('shows the longest valid order and the operation that does not fit, with exit code 1', () => {
+  test('shows the longest valid order and the operation that does not fit, with exit code 1', { tags: 'full' }, () => {
     const { code, stdout } = checkHistory('register-stale-read.edn', '--model', 'register');
     expect(stdout.replace(/\d+ steps/, 'N steps').split('\n')).toEqual([
       'register-stale-read.edn: not linearizable (3 operations, N steps of search)',
@@ -113,7 +121,7 @@ describe('check-history', () => {
     expect(code).toBe(1);
   });
 
-  test('--json has the same, and names the key', () => {
+  test('--json has the same, and names the key', { tags: 'full' }, () => {
     const lost = written(
       'lost.jsonl',
       '{"type":"invoke","process":0,"f":"put","value":["x",1]}',
@@ -134,7 +142,7 @@ describe('check-history', () => {
     expect(code).toBe(1);
   });
 
-  test('reads standard input, compressed files, and several logs', () => {
+  test('reads standard input, compressed files, and several logs', { tags: 'full' }, () => {
     const text = readFileSync(join(examples, 'register-stale-read.edn'));
     const compressed = join(folder, 'history.edn.gz');
     writeFileSync(compressed, gzipSync(text));
@@ -157,7 +165,7 @@ describe('check-history', () => {
     expect(stdout).toContain(`line 1 of ${reader}: process 0 of ${reader} read null, ok 7 on line 2 of ${reader}`);
   });
 
-  test('--initial gives the first value, and is proposed when only that is wrong', () => {
+  test('--initial gives the first value, and is proposed when only that is wrong', { tags: 'full' }, () => {
     const funded = written(
       'bank.edn',
       '{:type :invoke, :process 0, :f :read, :value nil}',
@@ -171,7 +179,7 @@ describe('check-history', () => {
     expect(checkHistory(funded, '--model', 'bank', '--initial', '{0 100').stderr).toMatch(/--initial '\{0 100' is not one value/);
   });
 
-  test('integers above 2^53 are exact, and texts in JSON documents', () => {
+  test('integers above 2^53 are exact, and texts in JSON documents', { tags: 'full' }, () => {
     const [asked, read] = ['1589367458073308290', '1589367458073308289'];
     const file = written(
       'large.edn',
@@ -185,7 +193,7 @@ describe('check-history', () => {
     expect(JSON.parse(stdout)).toMatchObject({ stuck: { answer: { value: read } }, states: [asked] });
   });
 
-  test('names the anomalies of transactions, and the cycle in words', () => {
+  test('names the anomalies of transactions, and the cycle in words', { tags: 'full' }, () => {
     const transaction = (process: number, asked: string, answered: string): readonly string[] => [
       `{:type :invoke, :process ${process}, :f :txn, :value ${asked}}`,
       `{:type :ok, :process ${process}, :f :txn, :value ${answered}}`,
@@ -209,7 +217,7 @@ describe('check-history', () => {
     expect(checkHistory('cas.edn', '--model', 'cas', '--consistency', 'serializable').stderr).toMatch(/--consistency is for transactions/);
   });
 
-  test('the verdict is unknown when the search reaches its bound, and the message names the flag that raises it', () => {
+  test('the verdict is unknown when the search reaches its bound, and the message names the flag that raises it', { tags: 'full' }, () => {
     const { code, stdout } = checkHistory('register-stale-read.edn', '--model', 'register', '--steps', '1');
     expect(stdout).toMatch(/: unknown \(3 operations.*\n.*reached its bound of 1 steps; --steps raises it\.\n$/);
     expect(code).toBe(3);
@@ -251,7 +259,7 @@ describe('check-history', () => {
     ],
     ['deep.json', [`[{"value": ${'['.repeat(100_000)}${']'.repeat(100_000)}}]`], /deep\.json, line 1: .*nested more than 200 levels deep/],
     ['empty.edn', [], /empty\.edn has no operations; it must have maps such as/],
-  ])('rejects %s with exit code 2, and names the line and the remedy', (name, lines, message) => {
+  ])('rejects %s with exit code 2, and names the line and the remedy', { tags: 'full' }, (name, lines, message) => {
     const { code, stdout, stderr } = checkHistory(written(name, ...lines), '--model', 'register');
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toMatch(message);
@@ -262,7 +270,7 @@ describe('check-history', () => {
     [['cas.edn', '--model', 'cass'], /cass.*cas/],
     [['cas.edn', '--model', 'cas', '--steps', '0'], /--steps.*1/],
     [['nowhere.edn', '--model', 'cas'], /nowhere\.edn cannot be read: .*name the file of a history/],
-  ])('rejects %j with exit code 2', (args, message) => {
+  ])('rejects %j with exit code 2', { tags: 'full' }, (args, message) => {
     const { code, stdout, stderr } = checkHistory(...args);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toMatch(message);
@@ -272,7 +280,7 @@ describe('check-history', () => {
 test.each([
   ['register', ':write 1'],
   ['list-append', ':txn [[:append :x 1]]'],
-])('a history of a %s in which no operation succeeded is undecided', (model, operation) => {
+])('a history of a %s in which no operation succeeded is undecided', { tags: 'full' }, (model, operation) => {
   const file = written(`${model}.edn`, `[0 :invoke ${operation}]`, `[0 :info ${operation}]`);
   const { code, stdout } = checkHistory(file, '--model', model);
   expect([code, stdout]).toEqual([3, expect.stringMatching(/: unknown\n {2}No operation succeeded/)]);
@@ -282,12 +290,12 @@ test.each([
 test.each([
   ['register', ':read :result 7', 3],
   ['mutex', ':acquire', 0],
-])('a history of a %s without the field value passes only if its model needs none', (model, operation, code) => {
+])('a history of a %s without the field value passes only if its model needs none', { tags: 'full' }, (model, operation, code) => {
   const file = written('no-value.edn', ...['invoke', 'ok'].map((type) => `{:process 0 :type :${type} :f ${operation}}`));
   expect(checkHistory(file, '--model', model).code).toBe(code);
 });
 
-test('a weak model lists what was lost and what was duplicated', () => {
+test('a weak model lists what was lost and what was duplicated', { tags: 'full' }, () => {
   const operation = (f: string, value: number): string[] => ['invoke', 'ok'].map((type) => JSON.stringify({ type, process: 0, f, value }));
   const twice = [...operation('enqueue', 1), ...operation('dequeue', 1), ...operation('dequeue', 1)];
   const good = checkHistory(written('twice.json', ...twice), '--model', 'total-queue', '--json');

@@ -1,4 +1,5 @@
 /** Tests the built command by its exit code, stdout and stderr. */
+// @module-tag slow
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -114,7 +115,7 @@ describe('bad input gives exit code 2 and a message on stderr that names the inp
     [['list'], 'Not enough non-option arguments'],
     [['list', 'fault'], "there is no catalogue 'fault'; did you mean 'faults'?", 'scenarios, faults, invariants, specs, bugs'],
     [['list', 'faults', '--jsn'], "did you mean '--json'?"],
-  ])('%j', (args, ...texts) => {
+  ])('%j', { tags: 'full' }, (args, ...texts) => {
     const { code, stdout, stderr } = kelpie(...args);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     for (const text of texts) expect(stderr).toContain(text);
@@ -122,7 +123,7 @@ describe('bad input gives exit code 2 and a message on stderr that names the inp
     expect(stderr).not.toMatch(/^\s+at /m);
   });
 
-  test('a trace that cannot be written leaves no file', () => {
+  test('a trace that cannot be written leaves no file', { tags: 'full' }, () => {
     mkdirSync(join(folder, 'is-a-folder'));
     const before = readdirSync(folder);
     expect(kelpie('run', '--trace', 'is-a-folder').code).toBe(2);
@@ -131,7 +132,7 @@ describe('bad input gives exit code 2 and a message on stderr that names the inp
 });
 
 describe('run', () => {
-  test('prints the seed, the case, the verdict and the command that runs it again', () => {
+  test('prints the seed, the case, the verdict and the command that runs it again', { tags: 'full' }, () => {
     const { code, stdout, stderr } = kelpie(...QUICK, '--seed', '42', '--verbose');
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(kelpie(...QUICK, '--seed', '42').stdout).not.toMatch(/^ {2}knobs /m);
@@ -147,19 +148,19 @@ describe('run', () => {
     expect(stdout).not.toContain('\u001b');
   });
 
-  test('draws a seed when none is given, and its command repeats exactly this run', () => {
+  test('draws a seed when none is given, and its command repeats exactly this run', { tags: 'full' }, () => {
     const first = documentOf(kelpie(...QUICK, '--json'));
     expect(first.reproduce).toBe(`npx kelpie-dst run --seed ${first.seed} --profile none --sim-time 1s`);
     const again = documentOf(kelpie(...first.reproduce.split(' ').slice(2), '--json'));
     expect({ ...again, wallMs: 0 }).toEqual({ ...first, wallMs: 0 });
   });
 
-  test('accepts a git commit as seed', () => {
+  test('accepts a git commit as seed', { tags: 'full' }, () => {
     const commit = '4b825dc642cb6eb9a060e54bf8d69288fbee4904';
     expect(documentOf(kelpie(...QUICK, '--json', '--seed', commit))).toMatchObject({ seed: commit, verdict: 'pass' });
   });
 
-  test('--json prints only one document, with every documented field', () => {
+  test('--json prints only one document, with every documented field', { tags: 'full' }, () => {
     const result = kelpie('run', '--seed', '42', '--sim-time', '2s', '--json');
     expect(result.stderr).toBe('');
     expect(documentOf(result)).toMatchObject({
@@ -178,7 +179,7 @@ describe('run', () => {
     });
   });
 
-  test('draws only the requested faults, and the requested schedule', () => {
+  test('draws only the requested faults, and the requested schedule', { tags: 'full' }, () => {
     const args = ['run', '--seed', '7', '--fault', 'network/loss', '--fault', 'network/delay', '--strategy', 'pct', '--sim-time', '2s'];
     const document = JSON.parse(kelpie(...args, '--json').stdout) as {
       readonly faults: readonly { readonly id: string }[];
@@ -190,7 +191,7 @@ describe('run', () => {
     expect(document.reproduce).toBe(`npx kelpie-dst ${args.join(' ')}`);
   });
 
-  test('--trace writes each event as one line of canonical JSON, and does not change the run', () => {
+  test('--trace writes each event as one line of canonical JSON, and does not change the run', { tags: 'full' }, () => {
     const traced = documentOf(kelpie(...QUICK, '--seed', '3', '--json', '--trace', 'trace.jsonl'));
     const lines = readFileSync(join(folder, 'trace.jsonl'), 'utf8').split('\n');
     expect(lines.pop()).toBe('');
@@ -199,13 +200,13 @@ describe('run', () => {
     expect(traced.traceHash).toBe(documentOf(kelpie(...QUICK, '--seed', '3', '--json')).traceHash);
   });
 
-  test('--trace replaces an existing file', () => {
+  test('--trace replaces an existing file', { tags: 'full' }, () => {
     writeFileSync(join(folder, 'old.jsonl'), 'old');
     expect(kelpie(...QUICK, '--seed', '3', '--trace', 'old.jsonl').code).toBe(0);
     expect(readFileSync(join(folder, 'old.jsonl'), 'utf8')).toMatch(/^\{"at":0,/);
   });
 
-  test('Ctrl-C ends it with exit code 130', async () => {
+  test('Ctrl-C ends it with exit code 130', { tags: 'full' }, async () => {
     const child = spawn(process.execPath, [bin, 'run', '--seed', '1'], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });
     let stderr = '';
     child.stderr.on('data', (data: Buffer) => {
@@ -231,7 +232,7 @@ describe('a known bug', () => {
     throw new Error(`60 seeds did not find ${bug}`);
   }
 
-  test('ends with exit code 1 and shows what led to the failure', () => {
+  test('ends with exit code 1 and shows what led to the failure', { tags: 'full' }, () => {
     const { seed, result } = failing('racy-claim');
     expect({ code: result.code, stderr: result.stderr }).toEqual({ code: 1, stderr: '' });
     expect(result.stdout).toMatch(/^seed \d+ {2}scenario kelpie-cluster {2}profile swarm {2}bug racy-claim$/m);
@@ -260,32 +261,36 @@ describe('a known bug', () => {
 });
 
 describe('list', () => {
-  test.each(['scenarios', 'faults', 'invariants', 'bugs'])('%s prints one line for each entry, and the same as JSON', (name) => {
-    const { code, stdout, stderr } = kelpie('list', name);
-    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    type Row = {
-      readonly id: string;
-      readonly summary: string;
-      readonly spec?: string;
-      readonly core?: boolean;
-      readonly fired?: number;
-      readonly hadEffect?: number;
-    };
-    const rows = JSON.parse(kelpie('list', name, '--json').stdout) as readonly Row[];
-    expect(rows.length).toBeGreaterThan(0);
-    const lines = stdout.trimEnd().split('\n');
-    expect(lines.map((line) => line.split(/ {2,}/))).toEqual(
-      rows.map(({ id, summary, spec, core, fired, hadEffect }) => [
-        id,
-        ...(core === true ? ['core'] : []),
-        ...(fired === undefined ? [] : [`fired ${fired}`, `hadEffect ${hadEffect}`]),
-        summary,
-        ...((name === 'bugs' || name === 'invariants') && spec !== undefined ? [spec] : []),
-      ]),
-    );
-  });
+  test.each(['scenarios', 'faults', 'invariants', 'bugs'])(
+    '%s prints one line for each entry, and the same as JSON',
+    { tags: 'full' },
+    (name) => {
+      const { code, stdout, stderr } = kelpie('list', name);
+      expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+      type Row = {
+        readonly id: string;
+        readonly summary: string;
+        readonly spec?: string;
+        readonly core?: boolean;
+        readonly fired?: number;
+        readonly hadEffect?: number;
+      };
+      const rows = JSON.parse(kelpie('list', name, '--json').stdout) as readonly Row[];
+      expect(rows.length).toBeGreaterThan(0);
+      const lines = stdout.trimEnd().split('\n');
+      expect(lines.map((line) => line.split(/ {2,}/))).toEqual(
+        rows.map(({ id, summary, spec, core, fired, hadEffect }) => [
+          id,
+          ...(core === true ? ['core'] : []),
+          ...(fired === undefined ? [] : [`fired ${fired}`, `hadEffect ${hadEffect}`]),
+          summary,
+          ...((name === 'bugs' || name === 'invariants') && spec !== undefined ? [spec] : []),
+        ]),
+      );
+    },
+  );
 
-  test('has the documented ids', () => {
+  test('has the documented ids', { tags: 'full' }, () => {
     const ids = (name: string): string[] =>
       (JSON.parse(kelpie('list', name, '--json').stdout) as { readonly id: string }[]).map(({ id }) => id);
     expect(ids('scenarios')).toContain('kelpie-cluster');
@@ -296,7 +301,7 @@ describe('list', () => {
     expect(ids('faults')).toEqual(expect.arrayContaining(['network/loss', 'network/partition', 'crash/kill', 'database/conflict']));
   });
 
-  test('scenarios show what they offer to faults', () => {
+  test('scenarios show what they offer to faults', { tags: 'full' }, () => {
     const scenarios = JSON.parse(kelpie('list', 'scenarios', '--json').stdout) as {
       readonly id: string;
       readonly offers: readonly string[];
@@ -305,7 +310,7 @@ describe('list', () => {
     expect(scenarios.filter(({ offers }) => offers.includes('disk')).map(({ id }) => id)).toContain('kelpie-cluster');
   });
 
-  test('faults show their family, whether they are core faults, and the counts of the last check', () => {
+  test('faults show their family, whether they are core faults, and the counts of the last check', { tags: 'full' }, () => {
     type Row = {
       readonly id: string;
       readonly fired: number;
@@ -323,7 +328,7 @@ describe('list', () => {
     expect(faults).toContainEqual(expect.objectContaining({ id: 'network/loss', family: 'network', core: true, needs: ['network'] }));
   });
 
-  test('a reader that closes the pipe early causes no error', () => {
+  test('a reader that closes the pipe early causes no error', { tags: 'full' }, () => {
     const failing = `'${process.execPath}' '${bin}' run --scenario wal-recovery --bug wal-no-fsync --seed 0`;
     expect(spawnSync('bash', ['-c', `set -o pipefail; ${failing} 2>&1 | true`]).status).toBe(1);
     const { status, stdout, stderr } = spawnSync('sh', ['-c', `'${process.execPath}' '${bin}' list faults | head -n 1`], {

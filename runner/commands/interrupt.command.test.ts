@@ -1,4 +1,5 @@
 /** Tests what long commands print and write when a signal ends them. */
+// @module-tag slow
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -69,7 +70,7 @@ describe.each(WAYS)('%s', (way, end) => {
     expect(readdirSync(join(folder, out, 'failures'))).toHaveLength(report.failures.length);
   });
 
-  test('ends a storm, which says how to continue it', async () => {
+  test('ends a storm, which says how to continue it', { tags: 'full' }, async () => {
     const out = `continued ${way}`;
     const args = ['storm', '--scenario', 'wal-recovery', '--seeds', '5000', '--no-shrink', '--out', out];
     const { code, stdout, stderr } = await endedAt(args, () => read(out, 'results.jsonl') !== '', end);
@@ -77,20 +78,20 @@ describe.each(WAYS)('%s', (way, end) => {
     expect(stdout).toMatch(/^\d+ runs not done: add --resume to the same command to run them$/m);
   });
 
-  test('ends the hunt for known bugs, which does not count the rest as missed', async () => {
+  test('ends the hunt for known bugs, which does not count the rest as missed', { tags: 'full' }, async () => {
     const { code, stdout } = await endedAt(['bugs'], (_, printed) => printed.includes('seeds of each storm'), end);
     expect(code).toBe(130);
     expect(stdout).toMatch(/known bugs found; interrupted, so \d+ not tried/);
   });
 
-  test('ends a search, which shows its progress', async () => {
+  test('ends a search, which shows its progress', { tags: 'full' }, async () => {
     const args = ['explore', '--scenario', 'kv-state-atomicity', '--depth', '100', '--faults', '3', '--runs', '1000000'];
     const { code, stdout } = await endedAt(args, (stderr) => stderr.includes(' runs, '), end);
     expect(code).toBe(130);
     expect(stdout).toMatch(/not exhausted, no failure found: the search was interrupted \(\d+ of [\d ]+ known routes were run/);
   });
 
-  test('ends shrinking, which saves the smallest case so far', async () => {
+  test('ends shrinking, which saves the smallest case so far', { tags: 'full' }, async () => {
     const out = `shrunk ${way}.json`;
     const args = ['shrink', '2', '--bug', 'kv-write-through', '--out', out];
     const { code, stdout } = await endedAt(args, (stderr) => stderr.includes(' runs  '), end);
@@ -107,7 +108,7 @@ describe.each(WAYS)('%s', (way, end) => {
 test.each([
   ['before', 'process.kill(process.pid, "SIGINT")'],
   ['after', 'this.once("exit", () => setImmediate(() => process.kill(process.pid, "SIGINT")))'],
-])('Ctrl-C ends a starting determinism check, and the storm sees the signal %s that', (when, interrupt) => {
+])('Ctrl-C ends a starting determinism check, and the storm sees the signal %s that', { tags: 'full' }, (when, interrupt) => {
   const preload = join(folder, `${when}.cjs`);
   writeFileSync(
     preload,
@@ -127,7 +128,7 @@ test.each([
   expect(JSON.parse(stdout)).toMatchObject({ stopped: 'interrupted', failed: 0 });
 });
 
-test('a storm that was killed and resumed gives the same report as an uninterrupted one', async () => {
+test('a storm that was killed and resumed gives the same report as an uninterrupted one', { tags: 'full' }, async () => {
   const args = ['storm', '--scenario', 'kv-state-atomicity', '--bug', 'kv-write-through', '--seeds', '40', '--json', '--no-shrink'];
   const never = (): boolean => false;
   const timeless = ({ stdout }: Ended) => ({ ...(JSON.parse(stdout) as StormReport), wallMs: 0, seedsPerSecond: 0 });
@@ -144,7 +145,7 @@ test('a storm that was killed and resumed gives the same report as an uninterrup
 test.each([
   ['waits for a debugger', ['run', '--scenario', 'wal-recovery', '--debug', '--debug-port', '0']],
   ['loads a module with an endless loop', ['storm', '--scenario', './endless.mjs']],
-])('Ctrl-C ends a command that %s', async (_, args) => {
+])('Ctrl-C ends a command that %s', { tags: 'full' }, async (_, args) => {
   writeFileSync(join(folder, 'endless.mjs'), "import { writeSync } from 'node:fs'; writeSync(2, 'Waiting'); for (;;);");
   let running: ChildProcess | undefined;
   onTestFinished(() => void running?.kill('SIGKILL'));

@@ -1,4 +1,5 @@
 /** An unchanged Node program as a host, in the commands and in `simTest`, from a project outside of this one. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -53,7 +54,7 @@ const node = (...args: readonly string[]) => {
 const kelpie = (...args: readonly string[]) => node(bin, ...args, '--scenario', './counter.sim.ts');
 const LOST = '2 increments were acknowledged, the counter is 1';
 
-test('storm finds the lost update, and run repeats it with the same hash in another process', () => {
+test('storm finds the lost update, and run repeats it with the same hash in another process', { tags: 'full' }, () => {
   const storm = kelpie('storm', '--seeds', '50');
   expect(storm).toMatchObject({ code: 1, stdout: expect.stringContaining('assert: 2 increments were acknowledged') as string });
   const [, seed = ''] = /--seed (\S+)/.exec(storm.stdout) ?? [];
@@ -71,7 +72,7 @@ test('simTest finds it too', () => {
   expect(stderr).toMatch(/server +handles PUT \/ 1 from a -> 200 +\(counter\.sim\.ts:8\)/);
 });
 
-test('popular packages answer each other while servers are killed', () => {
+test('popular packages answer each other while servers are killed', { tags: 'full' }, () => {
   const packages = join(root, 'src', 'node', 'fixtures', 'packages.sim.ts');
   const { stdout, stderr } = node(bin, 'storm', '--scenario', packages, '--seeds', '3', '--json');
   expect(stdout, stderr).not.toBe('');

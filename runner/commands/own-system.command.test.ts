@@ -1,4 +1,5 @@
 /** Every command takes a user's own simulation, from a project outside of this one. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -54,7 +55,7 @@ describe('run', () => {
     expect(stdout).toMatch(/npx kelpie-dst run --scenario '\.\/sim\/counter\.sim\.ts#lost-update' --seed 0/);
   });
 
-  test('agrees with another process', () => {
+  test('agrees with another process', { tags: 'full' }, () => {
     expect(kelpie('run', ...KEPT, '--seed', '5', '--check-determinism')).toMatchObject({
       code: 0,
       stdout: expect.stringContaining('the same hash in another process') as string,
@@ -66,11 +67,11 @@ describe('run', () => {
     [['--scenario', './sim/clients.ts'], /'\.\/sim\/clients\.ts' exports no simulation and no scenario/],
     [['--scenario', './sim/counter.sim.ts'], /takes one scenario, and there are 2: --scenario '\.\/sim\/counter\.sim\.ts#kept-update/],
     [['--scenario', './sim/counter.sim.ts#found'], /there is no scenario 'found'/],
-  ])('refuses %j', (args, message) => {
+  ])('refuses %j', { tags: 'full' }, (args, message) => {
     expect(kelpie('run', ...args)).toMatchObject({ code: 2, stdout: '', stderr: expect.stringMatching(message) as string });
   });
 
-  test('names file and line of code that does not compile', () => {
+  test('names file and line of code that does not compile', { tags: 'full' }, () => {
     writeFileSync(join(folder, 'sim', 'broken.ts'), 'export const a = 1;\nexport const = 2;\n');
     expect(kelpie('run', '--scenario', './sim/broken.ts')).toMatchObject({
       code: 2,
@@ -79,7 +80,7 @@ describe('run', () => {
   });
 });
 
-test('an entry module is found beside the file that names it, in every command', () => {
+test('an entry module is found beside the file that names it, in every command', { tags: 'full' }, () => {
   const server = "import http from 'node:http';\nhttp.createServer((_, response) => response.end('0')).listen(80);\n";
   writeFileSync(join(folder, 'sim', 'server.ts'), server);
   writeFileSync(
@@ -98,7 +99,7 @@ export default simulation('http', async (sim) => {
 });
 
 describe('storm', () => {
-  test('saves failures that replay, shrink and report take', () => {
+  test('saves failures that replay, shrink and report take', { tags: 'full' }, () => {
     expect(kelpie('storm', ...LOST, '--seeds', '40', '--out', 'found')).toMatchObject({ code: 1 });
     const failures = readdirSync(join(folder, 'found', 'failures'));
     const saved = failures.find((name) => name.endsWith('.json') && !name.endsWith('.min.json')) ?? '';
@@ -129,7 +130,7 @@ describe('storm', () => {
     }
   });
 
-  test('in shards gives the report of one storm', () => {
+  test('in shards gives the report of one storm', { tags: 'full' }, () => {
     const seeds = ['--seeds', '30', '--no-shrink'];
     for (const shard of ['1', '2']) kelpie('storm', ...LOST, ...seeds, '--shard', `${shard}/2`, '--out', `shard-${shard}`);
     kelpie('storm', ...LOST, ...seeds, '--out', 'one');
@@ -138,7 +139,7 @@ describe('storm', () => {
     expect(failuresOf('shard-1', 'shard-2')).toEqual(failuresOf('one'));
   });
 
-  test('continues after a kill', () => {
+  test('continues after a kill', { tags: 'full' }, () => {
     kelpie('storm', ...KEPT, '--seeds', '64', '--out', 'killed');
     const results = join(folder, 'killed', 'results.jsonl');
     const lines = readFileSync(results, 'utf8').trim().split('\n');
@@ -150,12 +151,12 @@ describe('storm', () => {
   });
 });
 
-test('explore tries every schedule', () => {
+test('explore tries every schedule', { tags: 'full' }, () => {
   expect(kelpie('explore', ...KEPT).stdout).toMatch(/exhausted: no schedule/);
   expect(kelpie('explore', ...LOST)).toMatchObject({ code: 1, stdout: expect.stringMatching(/the counter is 1/) as string });
 });
 
-test('a config file makes scenarios of a project known', () => {
+test('a config file makes scenarios of a project known', { tags: 'full' }, () => {
   writeFileSync(
     join(folder, 'kelpie-dst.config.ts'),
     "import { defineConfig } from 'kelpie-dst';\nexport default defineConfig({ scenarios: ['./sim/counter.sim.ts'] });\n",

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
 import { UserProject } from '../fixtures/user-project.js';
 
@@ -16,7 +17,7 @@ test('a report of several shards is undecided while one is missing', () => {
   expect(project.read('s2/index.html')).toContain('This is only shard 2 of 3');
 });
 
-test('the command for a nondeterministic run fails too', () => {
+test('the command for a nondeterministic run fails too', { tags: 'full' }, () => {
   const project = new UserProject({
     'leak.sim.js':
       "import { simulation } from 'kelpie-dst'; export default simulation('leak', (sim) => sim.sleep(globalThis.n = (globalThis.n ?? 0) + 1));",
@@ -26,7 +27,7 @@ test('the command for a nondeterministic run fails too', () => {
   expect(project.shell(command).code).toBe(1);
 });
 
-test('a report of a killed storm is undecided, and that of a storm whose budget ended is not', () => {
+test('a report of a killed storm is undecided, and that of a storm whose budget ended is not', { tags: 'full' }, () => {
   const project = new UserProject({
     'idle.sim.js': "import { simulation } from 'kelpie-dst'; export default simulation('idle', (sim) => sim.sleep(1));",
   });

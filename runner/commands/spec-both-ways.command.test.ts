@@ -1,4 +1,5 @@
 /** Tests `spec coverage`, `spec trace` and `spec replay` of the built command by exit code, stdout and stderr. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -60,13 +61,13 @@ describe('spec coverage', { timeout: TIMEOUT_MS }, () => {
     expect(stdout).toMatch(/^4 runs, 0 failed\. /m);
   });
 
-  test('says so when no run takes a step of the specs', () => {
+  test('says so when no run takes a step of the specs', { tags: 'full' }, () => {
     const { code, stderr } = run([...storm, 'lease']);
     expect(code).toBe(0);
     expect(stderr).toContain('no run of wal-recovery took a step of KelpieLease; choose another --scenario');
   });
 
-  test('--json has every state, transition and value that was never visited', () => {
+  test('--json has every state, transition and value that was never visited', { tags: 'full' }, () => {
     const { code, stdout } = run([...storm, 'wal', '--json']);
     expect(code).toBe(0);
     const { runs, failed, specs } = JSON.parse(stdout) as CoverageDocument;
@@ -84,7 +85,7 @@ describe('spec coverage', { timeout: TIMEOUT_MS }, () => {
     ['an unknown scenario', ['--scenario', 'kelpie-clster'], /^kelpie-dst: there is no scenario 'kelpie-clster'; did you mean /],
     ['a word for --seeds', ['--seeds', 'many'], /^kelpie-dst: --seeds 'many' is not valid; give an integer from 1 to /],
     ['no worker', ['--workers', '0'], /^kelpie-dst: --workers '0' is not valid; give an integer from 1 to 256/],
-  ])('%s is wrong usage', (_, args, message) => {
+  ])('%s is wrong usage', { tags: 'full' }, (_, args, message) => {
     const { code, stdout, stderr } = run(['spec', 'coverage', ...args]);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toMatch(message);
@@ -92,7 +93,7 @@ describe('spec coverage', { timeout: TIMEOUT_MS }, () => {
 });
 
 describe('spec trace', { timeout: TIMEOUT_MS }, () => {
-  test('accepts a run that passed', () => {
+  test('accepts a run that passed', { tags: 'full' }, () => {
     const { code, stdout, stderr } = run(['spec', 'trace', 'run.jsonl', '--module', 'ActorLifecycle', '--out', 'modules']);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(stdout).toMatch(/^ ✓ KelpieActorLifecycleTrace1 +embedded +\d+ +\d+ matched +\d+ +\d+\.\d\d$/m);
@@ -103,7 +104,7 @@ describe('spec trace', { timeout: TIMEOUT_MS }, () => {
     );
   });
 
-  test('rejects a run that lacks an event, and shows the place and what was allowed', () => {
+  test('rejects a run that lacks an event, and shows the place and what was allowed', { tags: 'full' }, () => {
     const lines = readFileSync(join(folder, 'run.jsonl'), 'utf8').trim().split('\n');
     const lost = lines.findIndex((line) => (JSON.parse(line) as TraceEvent).body.type === 'activate.done');
     writeFileSync(join(folder, 'altered.jsonl'), lines.filter((_, at) => at !== lost).join('\n'));
@@ -117,7 +118,7 @@ describe('spec trace', { timeout: TIMEOUT_MS }, () => {
     expect(stdout).toMatch(/^1 of \d+ instances rejected$/m);
   });
 
-  test('--json prints one document', () => {
+  test('--json prints one document', { tags: 'full' }, () => {
     const { code, stdout } = run(['spec', 'trace', 'run.jsonl', '--module', 'KelpieLease', '--json']);
     expect(code).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({
@@ -128,7 +129,7 @@ describe('spec trace', { timeout: TIMEOUT_MS }, () => {
     });
   });
 
-  test('runs a case file again, and checks that run', () => {
+  test('runs a case file again, and checks that run', { tags: 'full' }, () => {
     // One of these seeds fails with this bug.
     const storm = ['storm', '--scenario', 'wal-recovery', '--bug', 'wal-duplicate-key', '--seeds', '5', '--workers', '1', '--out', 'found'];
     expect(run(storm).code).toBe(1);
@@ -175,7 +176,7 @@ describe('spec trace', { timeout: TIMEOUT_MS }, () => {
       /^kelpie-dst: --engine 'apalache' is not valid; choose one of embedded, tlc, both/,
     ],
     ['a missing jar', ['run.jsonl', '--engine', 'tlc', '--tlc-jar', 'none.jar'], /^kelpie-dst: TLC is not installed at none\.jar/],
-  ])('%s is wrong usage', (_, args, message) => {
+  ])('%s is wrong usage', { tags: 'full' }, (_, args, message) => {
     writeFileSync(join(folder, 'document.json'), '{\n  "a": 1\n}\n');
     writeFileSync(join(folder, 'broken.json'), '{"format":"kelpie-dst-case","version":7}');
     writeFileSync(join(folder, 'other.jsonl'), '{"index":0,"at":0,"node":"n1","life":1,"cause":-1,"body":{"type":"weather.rain"}}\n');
@@ -185,21 +186,17 @@ describe('spec trace', { timeout: TIMEOUT_MS }, () => {
   });
 });
 
-test(
-  'spec trace refuses a run that keeps half of a commit',
-  () => {
-    run(['run', '--scenario', 'actor-lifecycle', '--seed', '3', '--bug', 'state-only-commit', '--trace', 'state-only.jsonl']);
-    const { code, stdout } = run(['spec', 'trace', 'state-only.jsonl', '--module', 'actor-state']);
-    expect(code).toBe(1);
-    expect(stdout).toMatch(/^ ✗ KelpieActorStateTrace1 /m);
-    expect(stdout).toContain('a stored key is not that of the last commit');
-    expect(stdout).toMatch(/^✗ the run violates KelpieActorState!TransactionAtomicity in event \d+$/m);
-  },
-  TIMEOUT_MS,
-);
+test('spec trace refuses a run that keeps half of a commit', { tags: 'full', timeout: TIMEOUT_MS }, () => {
+  run(['run', '--scenario', 'actor-lifecycle', '--seed', '3', '--bug', 'state-only-commit', '--trace', 'state-only.jsonl']);
+  const { code, stdout } = run(['spec', 'trace', 'state-only.jsonl', '--module', 'actor-state']);
+  expect(code).toBe(1);
+  expect(stdout).toMatch(/^ ✗ KelpieActorStateTrace1 /m);
+  expect(stdout).toContain('a stored key is not that of the last commit');
+  expect(stdout).toMatch(/^✗ the run violates KelpieActorState!TransactionAtomicity in event \d+$/m);
+});
 
 describe('spec replay', { timeout: TIMEOUT_MS }, () => {
-  test('shows each step with its events, the violation, and where the correct runtime departs', () => {
+  test('shows each step with its events, the violation, and where the correct runtime departs', { tags: 'full' }, () => {
     const { code, stdout, stderr } = run(['spec', 'replay', 'single-activation', 'RacyClaim']);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(stdout).toMatch(
@@ -213,7 +210,7 @@ describe('spec replay', { timeout: TIMEOUT_MS }, () => {
     );
   });
 
-  test('--json prints one document', () => {
+  test('--json prints one document', { tags: 'full' }, () => {
     const { code, stdout } = run(['spec', 'replay', 'KelpieActorState', 'KelpieActorState_WriteThrough', '--json']);
     expect(code).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({
@@ -245,7 +242,7 @@ describe('spec replay', { timeout: TIMEOUT_MS }, () => {
       /^kelpie-dst: KelpieWAL has no bug 'RacyClaim'\nThese bugs can be replayed: AckBeforeSync, /,
     ],
     ['no bug', ['wal'], /^kelpie-dst: no bug of KelpieWAL is named\nThese bugs can be replayed: AckBeforeSync, /],
-  ])('%s is wrong usage', (_, args, message) => {
+  ])('%s is wrong usage', { tags: 'full' }, (_, args, message) => {
     const { code, stdout, stderr } = run(['spec', 'replay', ...args]);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toMatch(message);

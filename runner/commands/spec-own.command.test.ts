@@ -1,4 +1,5 @@
 /** Tests `spec check` of the built command with modules of a user. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -91,7 +92,7 @@ test('a violation is printed as its states, with what changed', () => {
   expect(stdout).toContain('    1 initial state\n        x = 0\n    2 Up\n        x = 1\n    3 Up\n        x = 2\n');
 });
 
-test('--config names another configuration, and --json has the states', () => {
+test('--config names another configuration, and --json has the states', { tags: 'full' }, () => {
   expect(check('Counter.tla', '--config', 'Whole.cfg')).toMatchObject({ code: 0, stderr: '' });
   const { results } = JSON.parse(check('./Counter.tla', '--json').stdout) as { readonly results: readonly object[] };
   expect(results).toMatchObject([
@@ -119,7 +120,7 @@ test.each([
   [['wal', '--library', 'library'], /--library needs a module of your own/],
   [['wal', '--config', 'Whole.cfg'], /--config needs a module of your own/],
   [['Counter.tla', '--config', 'Done.cfg', '--engine', 'embedded'], /Done\.cfg has temporal properties \(Done\), which only TLC can check/],
-])('%s is wrong usage', (args, message) => {
+])('%s is wrong usage', { tags: 'full' }, (args, message) => {
   const { code, stdout, stderr } = check(...args);
   expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
   expect(stderr).toMatch(message);
@@ -131,29 +132,29 @@ test.each([
   [['--config', 'Typo.cfg'], 2, /Smal\b/],
   [['--config', 'Replaced.cfg', '--engine', 'embedded'], 2, /--engine tlc checks the module with TLC/],
   [['--timeout', '1ms'], 3, /did not finish/],
-])('%s has the exit code %d', (args, code, message) => {
+])('%s has the exit code %d', { tags: 'full' }, (args, code, message) => {
   expect(check('Counter.tla', ...args)).toMatchObject({ code, stdout: expect.stringMatching(message) });
 });
 
-test('a failed Assert is not blamed on the engine', () => {
+test('a failed Assert is not blamed on the engine', { tags: 'full' }, () => {
   const { code, stdout } = check('Asserts.tla', '--config', 'Plain.cfg', '--engine', 'embedded');
   expect(code).toBe(2);
   expect(stdout).toContain('Assertion failed: "wrong"');
   expect(stdout).not.toContain('--engine tlc');
 });
 
-test('the bound on the depth leaves the verdict open', () => {
+test('the bound on the depth leaves the verdict open', { tags: 'full' }, () => {
   expect(check('Deep.tla', '--config', 'Plain.cfg', '--engine', 'embedded').code).toBe(3);
 });
 
 describe.skipIf(tlcPlace === undefined)('with TLC', () => {
-  test('TLC gets what the embedded engine refuses', () => {
+  test('TLC gets what the embedded engine refuses', { tags: 'full' }, () => {
     const { code, stdout } = check('Counter.tla', '--config', 'Replaced.cfg');
     expect(code).toBe(1);
     expect(stdout).toMatch(/^ ✗ Replaced +tlc +violated /m);
   });
 
-  test('modules beside it, a constraint and symmetry are given to TLC, whose jar may have a relative path', () => {
+  test('modules beside it, a constraint and symmetry are given to TLC, whose jar may have a relative path', { tags: 'full' }, () => {
     copyFileSync(tlcPlace?.jar ?? '', join(folder, 'tlc.jar'));
     const { code, stdout } = check('Tickets.tla', '--tlc-jar', 'tlc.jar');
     expect(code).toBe(1);
@@ -161,15 +162,15 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(stdout).toMatch(/3 Take\n +held = \{a, b\}\n +last = 2\n/);
   });
 
-  test('TLC gets a model with which the embedded engine reaches a bound', () => {
+  test('TLC gets a model with which the embedded engine reaches a bound', { tags: 'full' }, () => {
     expect(check('Counter.tla', '--timeout', '1ms').stdout).toMatch(/^ ✗ Counter +tlc +error .*TLC did not finish/m);
   });
 
-  test.each(['library', 'doubles.jar', 'newer.jar'])('modules are found in the library %s', (path) => {
+  test.each(['library', 'doubles.jar', 'newer.jar'])('modules are found in the library %s', { tags: 'full' }, (path) => {
     expect(check('--library', path, 'Uses.tla')).toMatchObject({ code: 0, stdout: expect.stringMatching(/^ ✓ Uses +tlc +holds +3 /m) });
   });
 
-  test('a jar keeps its Java classes when those of another one do not fit', () => {
+  test('a jar keeps its Java classes when those of another one do not fit', { tags: 'full' }, () => {
     const { stdout } = check('Both.tla', '--config', 'Plain.cfg', '--library', 'same.jar', '--library', 'newer.jar');
     expect(stdout).toMatch(/^ ✓ Plain +tlc +holds +3 /m);
   });
@@ -177,15 +178,15 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   test.each([
     ['Rising', /violated Rising [^]*5 Reset\n +x = 1\n/],
     ['Begun', /violated [^]*1 initial state\n +x = 0\n/],
-  ])('the safety property %s is violated, with its states', (name, states) => {
+  ])('the safety property %s is violated, with its states', { tags: 'full' }, (name, states) => {
     expect(check('Counter.tla', '--config', `${name}.cfg`)).toMatchObject({ code: 1, stdout: expect.stringMatching(states) });
   });
 
-  test('a missing module is named, with a remedy', () => {
+  test('a missing module is named, with a remedy', { tags: 'full' }, () => {
     expect(check('Uses.tla')).toMatchObject({ code: 2, stdout: expect.stringMatching(/uses the module Doubles.*--library/) });
   });
 
-  test('a violated temporal property is printed with the states that repeat', () => {
+  test('a violated temporal property is printed with the states that repeat', { tags: 'full' }, () => {
     const { code, stdout } = check('Counter.tla', '--config', 'Done.cfg');
     expect(code).toBe(1);
     expect(stdout).toMatch(/^ ✗ Done +tlc +liveness .* a temporal property does not hold$/m);

@@ -1,4 +1,5 @@
 /** A Node program that logs its steps, checked against the spec that its simulation names, by every command. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -56,7 +57,7 @@ const kelpie = (...args: string[]) =>
     env: { ...process.env, XDG_CACHE_HOME: join(folder, 'cache') },
   });
 
-test('a storm checks each simulation with its own mapping, and spec trace explains the saved failure', () => {
+test('a storm checks each simulation with its own mapping, and spec trace explains the saved failure', { tags: 'full' }, () => {
   const storm = kelpie('storm', '--seeds', '1', '--workers', '1', '--out', 'found');
   expect(storm).toMatchObject({ status: 1, stdout: expect.stringContaining('jams 1, twice 1 (1 failed), words 1') });
   const shrunk = readdirSync(join(folder, 'found', 'failures')).find((name) => name.endsWith('.min.json')) ?? '';
@@ -66,7 +67,7 @@ test('a storm checks each simulation with its own mapping, and spec trace explai
   expect(stdout).toContain("Gate, instance 'gate': the spec does not allow observation 2 of 2: Open");
 });
 
-test('spec trace reads what the program printed, and evaluates the invariants of the spec', () => {
+test('spec trace reads what the program printed, and evaluates the invariants of the spec', { tags: 'full' }, () => {
   expect(kelpie('run', '--scenario', 'jams', '--seed', '1', '--trace', 'run.jsonl').status).toBe(0);
   const { status, stdout } = kelpie('spec', 'trace', 'run.jsonl', '--scenario', 'jams');
   expect(status).toBe(1);
@@ -82,7 +83,7 @@ test('spec coverage shows what the runs never do', () => {
   expect(stdout).toContain('Gate: no run takes Jam');
 });
 
-test('an exported result of loadSpec checks the simulations of its module', () => {
+test('an exported result of loadSpec checks the simulations of its module', { tags: 'full' }, () => {
   const { stdout } = kelpie('run', '--scenario', './sim/loaded.js', '--seed', '1', '--json');
   expect(JSON.parse(stdout)).toMatchObject({ verdict: 'spec-divergence', spec: { Gate: { divergences: 1 } } });
 });
@@ -91,6 +92,6 @@ test.each([
   [['--scenario', './sim/plain.js'], 'no spec describes plain'],
   [['--scenario', './sim/other.js', '--scenario', './sim/gate.sim.js'], 'have different specs or configurations with the name Gate'],
   [['Gait'], "there is no spec 'Gait'"],
-])('spec coverage %s is wrong usage', (args, message) => {
+])('spec coverage %s is wrong usage', { tags: 'full' }, (args, message) => {
   expect(kelpie('spec', 'coverage', ...args)).toMatchObject({ status: 2, stderr: expect.stringContaining(message) });
 });

@@ -1,4 +1,5 @@
 /** Tests `spec check` and `spec install-tlc` of the built command by exit code, stdout and stderr. */
+// @module-tag slow
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -37,7 +38,7 @@ describe('spec check', () => {
     expect(lines.at(-1)).toBe(`${lines.length - 2} checks, all with the expected verdict`);
   });
 
-  test('--json prints one document with every figure', () => {
+  test('--json prints one document with every figure', { tags: 'full' }, () => {
     const { code, stdout } = spec(['check', 'ActorState', '--json']);
     const { results } = JSON.parse(stdout) as { readonly results: readonly Readonly<Record<string, unknown>>[] };
     expect(code).toBe(0);
@@ -60,7 +61,7 @@ describe('spec check', () => {
     });
   });
 
-  test('a configuration that exceeds the time limit fails, with exit code 1', () => {
+  test('a configuration that exceeds the time limit fails, with exit code 1', { tags: 'full' }, () => {
     const { code, stdout } = spec(['check', 'cluster-membership', '--timeout', '1ms']);
     expect(code).toBe(1);
     expect(stdout).toMatch(/^ ✗ KelpieClusterMembership +embedded error .*did not finish within 0\.001 s; allow more time/m);
@@ -77,27 +78,27 @@ describe('spec check', () => {
     ['an engine given twice', ['check', '--engine', 'tlc', '--engine', 'both'], /^kelpie-dst: --engine is given 2 times/],
     ['a missing jar', ['check', 'wal', '--engine', 'both', '--tlc-jar', 'none.jar'], /^kelpie-dst: TLC is not installed at none\.jar; /],
     ['no command', [], /^kelpie-dst: no command of spec is given/],
-  ])('%s is wrong usage', (_, args, message) => {
+  ])('%s is wrong usage', { tags: 'full' }, (_, args, message) => {
     const { code, stdout, stderr } = spec(args);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toMatch(message);
   });
 
-  test('a file that is not a jar is rejected before the first check', () => {
+  test('a file that is not a jar is rejected before the first check', { tags: 'full' }, () => {
     writeFileSync(join(folder, 'junk.jar'), 'junk');
     const { code, stderr } = spec(['check', '--engine', 'tlc'], { TLA2TOOLS_JAR: join(folder, 'junk.jar') });
     expect(code).toBe(2);
     expect(stderr).toMatch(/junk\.jar is not tla2tools\.jar, because it does not contain tlc2\/TLC\.class/);
   });
 
-  test('a missing Java is reported', () => {
+  test('a missing Java is reported', { tags: 'full' }, () => {
     writeFileSync(join(folder, 'like.jar'), 'PK\u0003\u0004 tlc2/TLC.class');
     const { code, stderr } = spec(['check', 'wal', '--engine', 'tlc', '--tlc-jar', 'like.jar'], { JAVA_HOME: join(folder, 'none') });
     expect(code).toBe(2);
     expect(stderr).toMatch(/TLC needs Java, and '.*none\/bin\/java' cannot be started \(ENOENT\); install a Java runtime/);
   });
 
-  test('Ctrl-C ends it', async () => {
+  test('Ctrl-C ends it', { tags: 'full' }, async () => {
     const child = spawn(process.execPath, [bin, 'spec', 'check'], { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] });
     await once(child.stdout, 'data');
     child.kill('SIGINT');
@@ -107,7 +108,7 @@ describe('spec check', () => {
 });
 
 describe('spec install-tlc', () => {
-  test('rejects another version, and names the expected one', () => {
+  test('rejects another version, and names the expected one', { tags: 'full' }, () => {
     writeFileSync(join(folder, 'other.jar'), 'another version');
     const { code, stdout, stderr } = spec(['install-tlc', '--from', 'other.jar'], { XDG_CACHE_HOME: join(folder, 'cache') });
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });

@@ -1,4 +1,5 @@
 /** `--tlc` of `run`, `replay` and `storm`, with the real TLC and a spec of a user. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -60,20 +61,20 @@ function kelpie(command: string, environment: Readonly<Record<string, string>> =
 const printedCommand = (stdout: string): string => /kelpie-dst (run .*--tlc.*)/.exec(stdout)?.[1]?.replaceAll("'", '') ?? '';
 
 describe.skipIf(tlcPlace === undefined)('with TLC', () => {
-  test('confirms a run', () => {
+  test('confirms a run', { tags: 'full' }, () => {
     const { status, stdout } = kelpie('run --scenario closes --seed 1 --tlc --json');
     expect(status).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', tlc: { specs: [{ module: 'Gate', result: 'confirmed', steps: 2 }] } });
   });
 
-  test('names the invariants that only TLC checks, and a replay has it check them', () => {
+  test('names the invariants that only TLC checks, and a replay has it check them', { tags: 'full' }, () => {
     expect(kelpie('replay 1 --scenario jams')).toMatchObject({ status: 0, stdout: expect.stringContaining('only with --tlc: Movable') });
     const { status, stdout } = kelpie('replay 1 --scenario jams --tlc');
     expect(status).toBe(1);
     expect(stdout).toMatch(/Movable violated at Jam.*replay 1 --scenario \S+ --tlc.*but TLC disagrees/s);
   });
 
-  test('fails a run whose steps TLC rejects and the simulator accepts', () => {
+  test('fails a run whose steps TLC rejects and the simulator accepts', { tags: 'full' }, () => {
     const stricter = { JAVA_HOME: join(folder, 'stricter') };
     const first = kelpie('run --scenario closes --seed 1 --tlc', stricter);
     expect(first).toMatchObject({ status: 1, stdout: expect.stringContaining('TLC rejects steps that the simulator has accepted') });
@@ -90,27 +91,31 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(kelpie('report found')).toMatchObject({ status: 1, stdout: expect.stringContaining('TLC disagrees on Gate') });
   });
 
-  test('a storm that is interrupted while TLC runs is undecided until it is resumed', () => {
+  test('a storm that is interrupted while TLC runs is undecided until it is resumed', { tags: 'full' }, () => {
     const storm = 'storm --scenario closes --seeds 1 --workers 1 --tlc --out cut';
     expect(kelpie(storm, { JAVA_HOME: join(folder, 'interrupting') }).status).toBe(130);
     expect(kelpie('report cut')).toMatchObject({ status: 3, stdout: expect.stringContaining('the storm was interrupted') });
     expect(kelpie(`${storm} --resume`).status).toBe(0);
   });
 
-  test('agrees that a run diverges', () => {
+  test('agrees that a run diverges', { tags: 'full' }, () => {
     const { status, stdout } = kelpie('run --scenario twice --seed 1 --tlc --json');
     expect(status).toBe(1);
     expect(JSON.parse(stdout)).toMatchObject({ tlc: { specs: [{ result: 'rejected' }] } });
   });
 
-  test.each(['run --seed 1', 'storm --seeds 1 --workers 1'])('%s confirms nothing that TLC has not checked', (command) => {
-    expect(kelpie(`${command} --scenario silent --tlc`)).toMatchObject({
-      status: 3,
-      stdout: expect.stringContaining('TLC had nothing to check'),
-    });
-    const broken = kelpie(`${command} --scenario closes --tlc`, { JAVA_HOME: join(folder, 'broken') });
-    expect(broken).toMatchObject({ status: 3, stdout: expect.stringContaining('confirms 0 steps') });
-  });
+  test.each(['run --seed 1', 'storm --seeds 1 --workers 1'])(
+    '%s confirms nothing that TLC has not checked',
+    { tags: 'full' },
+    (command) => {
+      expect(kelpie(`${command} --scenario silent --tlc`)).toMatchObject({
+        status: 3,
+        stdout: expect.stringContaining('TLC had nothing to check'),
+      });
+      const broken = kelpie(`${command} --scenario closes --tlc`, { JAVA_HOME: join(folder, 'broken') });
+      expect(broken).toMatchObject({ status: 3, stdout: expect.stringContaining('confirms 0 steps') });
+    },
+  );
 
   test.each(['run', 'storm'])('%s exits before the first run without Java', (command) => {
     const result = kelpie(`${command} --scenario closes --tlc`, { JAVA_HOME: join(folder, 'nowhere') });
@@ -127,6 +132,6 @@ test.each([
   ['storm --scenario closes --tlc --tlc-jar missing.jar', 'kelpie-dst spec install-tlc'],
   ['run --scenario plain --tlc', '--tlc: no spec describes plain'],
   ['run --scenario closes --tlc-jar missing.jar', 'add --tlc'],
-])('%s is wrong usage', (command, message) => {
+])('%s is wrong usage', { tags: 'full' }, (command, message) => {
   expect(kelpie(command)).toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining(message) });
 });

@@ -1,4 +1,5 @@
 /** The commands in a user's project: what they run by default, the commands that they print, and case files that were moved. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -44,12 +45,12 @@ test.each([
   expect(storm('--json')).toMatchObject({ code: 2, stderr: expect.stringContaining('before the command had a result') });
 });
 
-test('a script that ends the process after the command does not hide its failure', () => {
+test('a script that ends the process after the command does not hide its failure', { tags: 'full' }, () => {
   write('one.sim.mjs', `process.on('beforeExit', () => process.exit(0));\n${failing('one')}`);
   expect(storm().code).toBe(1);
 });
 
-test('a bare storm runs every simulation of the project, and none of packages or build output', () => {
+test('a bare storm runs every simulation of the project, and none of packages or build output', { tags: 'full' }, () => {
   write('src/build/two.sim.ts', failing('one', 'two'));
   write('three.sim.mjs', failing('three'));
   write(
@@ -71,7 +72,7 @@ test('a bare storm runs every simulation of the project, and none of packages or
   expect(storm()).toMatchObject({ code: 1, stdout: expect.stringContaining('0 of 4 runs passed') as string });
 });
 
-test("the list has the project's simulations before the built-in ones, even if a storm cannot start", () => {
+test("the list has the project's simulations before the built-in ones, even if a storm cannot start", { tags: 'full' }, () => {
   for (const path of ['a.sim.ts', 'b.sim.ts']) write(path, failing('one'));
   write('c.sim.ts', 'export default (');
   const { code, stdout, stderr } = kelpie('list', 'scenarios');
@@ -80,7 +81,7 @@ test("the list has the project's simulations before the built-in ones, even if a
   expect(storm().code).toBe(2);
 });
 
-test('the first line says when a built-in scenario runs instead', () => {
+test('the first line says when a built-in scenario runs instead', { tags: 'full' }, () => {
   const quick = ['run', '--seed', '1', '--profile', 'none', '--sim-time', '100ms'];
   expect(kelpie(...quick).stdout).toMatch(/^No simulations found .* built-in scenario kelpie-cluster, not your code/);
   const { stdout, stderr } = kelpie(...quick, '--json');
@@ -91,7 +92,7 @@ test('the first line says when a built-in scenario runs instead', () => {
   expect(kelpie(...quick).stdout).toMatch(/^.*kelpie-cluster(?!, not your code)/);
 });
 
-test('a pattern of the config without a match is an error', () => {
+test('a pattern of the config without a match is an error', { tags: 'full' }, () => {
   write('kelpie-dst.config.mjs', "export default { scenarios: ['sim/*.sim.*'] };");
   write('sim/deeper/a.sim.ts', failing('one'));
   expect(storm()).toMatchObject({
@@ -100,7 +101,7 @@ test('a pattern of the config without a match is an error', () => {
   });
 });
 
-test('printed commands work when pasted into a shell', () => {
+test('printed commands work when pasted into a shell', { tags: 'full' }, () => {
   write(`-it's "$HOME" #1/a.sim.ts`, failing('one'));
   const out = `-my 'results' $PWD`;
   const commands = commandsIn(storm(`--out=${out}`, '--profile', 'swarm').stdout);
@@ -114,7 +115,7 @@ test('printed commands work when pasted into a shell', () => {
   expect(paste((JSON.parse(shrunk.stdout) as { reproduce: string }).reproduce).stdout).toContain('reproduced');
 });
 
-test('a moved case file finds its own module, even if an earlier version saved it', () => {
+test('a moved case file finds its own module, even if an earlier version saved it', { tags: 'full' }, () => {
   write('my tests/a.sim.ts', failing('one'));
   write('a.sim.ts', failing('one').replace('false', 'true'));
   storm('--scenario', './my tests/a.sim.ts', '--out', 'my tests/found');
@@ -132,7 +133,7 @@ test('a moved case file finds its own module, even if an earlier version saved i
   expect(kelpie('replay', 'b.json').stderr).toContain('may be ./a.sim.ts or ./my tests/a.sim.ts');
 });
 
-test('a case file opens although another simulation of its module cannot run', () => {
+test('a case file opens although another simulation of its module cannot run', { tags: 'full' }, () => {
   write('late.mjs', '');
   const late = JSON.stringify(join(folder, 'late.mjs'));
   const refused = `simulation('other', async (sim) => sim.host('a', () => import(String(${late}))).finished)`;
@@ -142,7 +143,7 @@ test('a case file opens although another simulation of its module cannot run', (
     expect(kelpie('replay', savedIn('found'), ...flags)).toMatchObject({ code: 1, stderr: '' });
 });
 
-test('printed commands keep the faults of the config', () => {
+test('printed commands keep the faults of the config', { tags: 'full' }, () => {
   const program =
     "sim.host('server', (host) => host.handle(() => 1)); await sim.host('ann', (host) => host.request('server', 1)).finished;";
   write(

@@ -1,14 +1,17 @@
 /** Coverage of programs. The oracle is Vitest's own measurement of the same code, called directly by a test. */
+// @module-tag slow
 import { spawn } from 'node:child_process';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { UserProject } from '../fixtures/user-project.js';
 import { COVERED_PROJECT, expectEqualCoverage, FILES, plain } from './fixtures/covered-project.js';
 
 const project = new UserProject(COVERED_PROJECT);
 afterAll(() => project.remove());
 
-test.each(['v8', 'istanbul'])("Vitest's provider %s covers a program as it covers the same code in a test, and adds both", (provider) =>
-  expectEqualCoverage(project, provider),
+test.each([...fullOnly('v8'), 'istanbul'])(
+  "Vitest's provider %s covers a program as it covers the same code in a test, and adds both",
+  (provider) => expectEqualCoverage(project, provider),
 );
 
 test('storm --coverage writes lcov, and lists the catch blocks that no seed reached', () => {
@@ -25,7 +28,7 @@ test('storm --coverage writes lcov, and lists the catch blocks that no seed reac
   }
 });
 
-test("Vitest's watch mode runs a test again when a file of its program changes", async () => {
+test("Vitest's watch mode runs a test again when a file of its program changes", { tags: 'full' }, async () => {
   const vitest = spawn(process.execPath, ['node_modules/vitest/vitest.mjs', '--watch', 'hosted'], {
     cwd: project.directory,
     env: project.env,

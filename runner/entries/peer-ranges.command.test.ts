@@ -1,6 +1,8 @@
 /** The packed package with both ends of each range in `peerDependencies`, installed from the registry. */
+// @module-tag slow
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { COVERED_PROJECT, expectEqualCoverage } from '../coverage/fixtures/covered-project.js';
 import { npm, UserProject } from '../fixtures/user-project.js';
 
@@ -27,9 +29,11 @@ export default simulation('deposits', async (sim) => {
 });`;
 
 describe.each([
-  // Vitest 4.0.0 cannot load its coverage providers with the latest Vite 7.
-  ['the oldest peers', oldest('vitest'), oldest(PGLITE), ['vite@7.1.11']],
-  ['the latest peers', 'latest', 'latest', []],
+  ...fullOnly(
+    // Vitest 4.0.0 cannot load its coverage providers with the latest Vite 7.
+    ['the oldest peers', oldest('vitest'), oldest(PGLITE), ['vite@7.1.11']],
+    ['the latest peers', 'latest', 'latest', []],
+  ),
   // For CI, whose result must not change with a new release.
   ['pinned peers', '5.1.2', '0.6.2', ['vite@8.4.6']],
 ])('%s', (_name, vitest, pglite, others) => {
@@ -45,16 +49,16 @@ describe.each([
   }, 600_000);
   afterAll(() => project.remove());
 
-  test.each(['v8', 'istanbul'])('cover programs with %s', (provider) => expectEqualCoverage(project, provider));
+  test.each(['v8', ...fullOnly('istanbul')])('cover programs with %s', (provider) => expectEqualCoverage(project, provider));
 
-  test('have concurrent sessions', () => {
+  test('have concurrent sessions', { tags: 'full' }, () => {
     const storm = (name: string) => project.shell(`npx kelpie-dst storm --scenario ./${name}.sim.js --seeds 10 --workers 1`);
     expect(storm('racy')).toEqual({ code: 1, output: expect.stringContaining('a deposit is lost') });
     expect(storm('locked')).toEqual({ code: 0, output: expect.not.stringContaining('one session') });
   });
 });
 
-test('a search with one session is no pass', () => {
+test('a search with one session is no pass', { tags: 'full' }, () => {
   const project = new UserProject({
     'racy.sim.js': DEPOSITS.replace('LOCK', "''").replace(/sim\.assert.*/, ''),
     'app.cjs': "require('http').createServer((_, response) => response.end()).listen(80);",
@@ -68,7 +72,7 @@ test('a search with one session is no pass', () => {
   expect(search('races ./app.races.js')).toEqual({ code: 2, output });
 });
 
-test('the only other peer needs a native library, and its range has one release, which its own workflow tests', () => {
+test('the only other peer needs a native library, and its range has one release, which its own workflow tests', { tags: 'full' }, () => {
   expect(Object.keys(peerDependencies)).toEqual([PGLITE, 'foundationdb', 'vitest']);
   expect(npm('.', 'view', 'foundationdb', 'version')).toBe(oldest('foundationdb'));
 });

@@ -1,9 +1,11 @@
 /** Under a limit on file sizes, the system writes a part of the data and reports success, as it does on a disk that fills up. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { bin } from '../fixtures/built.js';
 
 let folder: string;
@@ -21,8 +23,7 @@ const REFUSED = { status: 2, stderr: expect.stringMatching(/EFBIG[^]*(?:ulimit -
 
 test.each([
   ['trace', `run ${FAILING} --seed 0 --trace old`],
-  ['page', `run ${FAILING} --seed 0 --html old`],
-  ['case file', `shrink 0 ${FAILING} --runs 2 --workers 1 --out old`],
+  ...fullOnly(['page', `run ${FAILING} --seed 0 --html old`], ['case file', `shrink 0 ${FAILING} --runs 2 --workers 1 --out old`]),
 ])('a %s that does not fit leaves the old file as it was', (_, line) => {
   writeFileSync(join(folder, 'old'), 'before');
   const printed = line.startsWith('run') ? { stdout: expect.stringContaining('Run it again') as string } : {};
@@ -30,7 +31,7 @@ test.each([
   expect([readdirSync(folder), readFileSync(join(folder, 'old'), 'utf8')]).toEqual([['old'], 'before']);
 });
 
-test('a storm keeps only whole results, and can be resumed', () => {
+test('a storm keeps only whole results, and can be resumed', { tags: 'full' }, () => {
   const storm = `storm ${FAILING} --seeds 1 --workers 1 --no-shrink --out found`;
   expect(limited(1, storm)).toMatchObject({ ...REFUSED, stdout: expect.stringContaining('npx kelpie-dst run') as string });
   expect(readFileSync(join(folder, 'found/results.jsonl'), 'utf8')).toBe('');
@@ -40,7 +41,7 @@ test('a storm keeps only whole results, and can be resumed', () => {
   expect(readFileSync(join(folder, 'found/report.json'), 'utf8')).toBe(report);
 });
 
-test('races prints a finding that it cannot save, and leaves no earlier report', () => {
+test('races prints a finding that it cannot save, and leaves no earlier report', { tags: 'full' }, () => {
   writeFileSync(join(folder, 'shop.races.mjs'), "export default { app: './server.mjs', instances: 1, requests: { take: ['POST', '/'] } };");
   writeFileSync(
     join(folder, 'server.mjs'),
@@ -59,14 +60,14 @@ test('races prints a finding that it cannot save, and leaves no earlier report',
   expect(readdirSync(join(folder, 'found'))).toEqual([]);
 });
 
-test('redirected output that is cut is an error', () => {
+test('redirected output that is cut is an error', { tags: 'full' }, () => {
   expect(limited(1, 'list faults --json > faults.json')).toMatchObject(REFUSED);
   expect(limited(1, 'list faults --json > faults.json 2>&1').status).toBe(2);
   expect(limited('unlimited', 'list faults --json > faults.json').status).toBe(0);
   expect(JSON.parse(readFileSync(join(folder, 'faults.json'), 'utf8'))).toContainEqual(expect.objectContaining({ id: 'network/loss' }));
 });
 
-test('init leaves no part of a file, which the next call would keep', () => {
+test('init leaves no part of a file, which the next call would keep', { tags: 'full' }, () => {
   writeFileSync(join(folder, 'package.json'), '{}');
   expect(limited(1, 'init')).toMatchObject(REFUSED);
   expect(existsSync(join(folder, '.github/workflows/simulation.yml'))).toBe(false);

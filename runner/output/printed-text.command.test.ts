@@ -1,9 +1,11 @@
 /** Nothing that a program, a file or an error says can change the terminal, begin a line of its own, or give commands to a CI system. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { bin } from '../fixtures/built.js';
 
 /** Clears the screen, begins a line that GitHub Actions would take for a command, and turns the direction of writing. */
@@ -55,12 +57,14 @@ function expectHarmless(text: string): void {
 
 test.each([
   ['run', '--scenario', './hostile.sim.mjs', '--seed', '1'],
-  ['run', '--scenario', './hostile.sim.mjs', '--seed', '1', '--json'],
-  ['replay', '1', '--scenario', './hostile.sim.mjs'],
-  ['check-history', 'history.json', '--model', 'register'],
-  ['replay', 'broken.json'],
-  ['check-history', 'broken.json', '--model', 'register'],
-  ['run', '--bug', HOSTILE],
+  ...fullOnly(
+    ['run', '--scenario', './hostile.sim.mjs', '--seed', '1', '--json'],
+    ['replay', '1', '--scenario', './hostile.sim.mjs'],
+    ['check-history', 'history.json', '--model', 'register'],
+    ['replay', 'broken.json'],
+    ['check-history', 'broken.json', '--model', 'register'],
+    ['run', '--bug', HOSTILE],
+  ),
 ])('command %#: %s', (...args) => {
   const { code, stdout, stderr } = kelpie(...args);
   expect(code).toBeGreaterThan(0);
@@ -68,7 +72,7 @@ test.each([
   if (args.includes('--json')) expect(JSON.stringify(JSON.parse(stdout))).toContain(JSON.stringify(HOSTILE).slice(1, -1));
 });
 
-test('a storm with its annotations, reports and saved failures', () => {
+test('a storm with its annotations, reports and saved failures', { tags: 'full' }, () => {
   const { code, stdout, stderr } = kelpie('storm', '--scenario', './hostile.sim.mjs', '--seeds', '2', '--out', 'found', '--no-shrink');
   expect(code).toBe(1);
   expect(stdout).toMatch(/^::error title=hostile/m);
@@ -84,7 +88,7 @@ test.each([
   ['prints', 'console.log(hostile)', 0],
   ['throws', 'throw new Error(hostile)', 2],
   ['rejects with', 'Promise.reject(new Error(hostile))', 2],
-])('what a module %s after it has loaded', (_, statement, status) => {
+])('what a module %s after it has loaded', { tags: 'full' }, (_, statement, status) => {
   writeFileSync(
     join(folder, 'late.mjs'),
     `import { simulation } from 'kelpie-dst';

@@ -1,4 +1,5 @@
 /** All secrets here are made up. No name stands beside them in the output, so only their values can mask them. */
+// @module-tag slow
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -28,7 +29,7 @@ function leaksIn(directory: string, output: string): readonly string[] {
   return texts.flatMap((text) => text.match(/.{0,40}madeUp\w*/gi) ?? []);
 }
 
-test('a storm, a trace and logs show no secret, and the saved case replays', () => {
+test('a storm, a trace and logs show no secret, and the saved case replays', { tags: 'full' }, () => {
   const storm = shell('npx kelpie-dst storm --seeds 1 --workers 1 --out found');
   const run = shell('npx kelpie-dst run --seed 0 --json --logs --trace found/trace.jsonl');
   for (const text of [storm, run]) expect(text).toContain(MESSAGE);
@@ -69,7 +70,7 @@ test('races shows no secret of a HAR file, and a case that needs a variable repl
   expect(shell('npx kelpie-dst replay raced/shop-*.json')).toMatch(/^reproduced/m);
 });
 
-test('a password that is the name of the project leaves the commands of a shard and its report usable', () => {
+test('a password that is the name of the project leaves the commands of a shard and its report usable', { tags: 'full' }, () => {
   project.write({
     'tea_house.races.js':
       "export default { app: './counter.js', instances: 1, requests: { 'tea_house add': ['POST', '/'], count: ['GET', '/'] } };",
@@ -93,7 +94,7 @@ test('a password that is the name of the project leaves the commands of a shard 
   expect(shell('npx kelpie-dst report tea_house')).toContain('1 accepted');
 });
 
-test('spec trace gets back the values that a trace refers to', () => {
+test('spec trace gets back the values that a trace refers to', { tags: 'full' }, () => {
   project.write({
     'lock/Lock.tla': `---- MODULE Lock ----
 CONSTANT Clients

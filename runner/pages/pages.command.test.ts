@@ -1,4 +1,5 @@
 /** Opens the pages of real failures in a real browser, and uses them as a reader does. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -67,7 +68,7 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
   test.each([
     { width: 1_440, height: 900, colorScheme: 'light' },
     { width: 800, height: 600, colorScheme: 'dark' },
-  ] as const)('says what went wrong at $width x $height, $colorScheme', async ({ width, height, colorScheme }) => {
+  ] as const)('says what went wrong at $width x $height, $colorScheme', { tags: 'full' }, async ({ width, height, colorScheme }) => {
     const page = await opened('race.html', { viewport: { width, height }, colorScheme });
     expect(await textOf(page, 'h1')).toBe('Broken invariant: An actor is active in one place.');
     const rows = await page.locator('.row').count();
@@ -105,7 +106,7 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     await close(page);
   });
 
-  test('runs again in the page: with the same hash, and without a fault', async () => {
+  test('runs again in the page: with the same hash, and without a fault', { tags: 'full' }, async () => {
     const page = await opened('race.html');
     await page.locator('#run-again').click();
     await page.locator('.result.fails').waitFor();
@@ -120,7 +121,7 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     await close(page);
   });
 
-  test('has no path of this machine, and only its own style and script', () => {
+  test('has no path of this machine, and only its own style and script', { tags: 'full' }, () => {
     const html = readFileSync(join(folder, 'race.html'), 'utf8');
     expect(html).not.toContain(folder);
     expect(html.match(/default-src[^"]*/)?.[0]).toMatch(
@@ -197,7 +198,7 @@ describe.skipIf(!hasChromium)('a page made of hostile text', () => {
     await close(page);
   });
 
-  test('makes elements only for the events in view, so that 100,000 open quickly', async () => {
+  test('makes elements only for the events in view, so that 100,000 open quickly', { tags: 'full' }, async () => {
     writeFileSync(join(folder, 'long.html'), failurePage(hostile(100_000), await pageAssets(), []));
     const page = await opened('long.html');
     expect(await page.locator('.count').innerText()).toBe('100,000 events');

@@ -1,4 +1,5 @@
 /** The page of a failure of a Node program on PostgreSQL, in a real browser. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

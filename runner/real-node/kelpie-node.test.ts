@@ -1,4 +1,5 @@
 /** Real node processes over TCP on loopback with the embedded store. No acknowledged write is lost when a node dies. */
+// @module-tag slow
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -131,7 +132,7 @@ describe('kelpie-node', () => {
     expect(total()).toBeGreaterThanOrEqual(80);
   });
 
-  test('after SIGTERM a node stops gracefully, and another node serves its actors at once', async () => {
+  test('after SIGTERM a node stops gracefully, and another node serves its actors at once', { tags: 'full' }, async () => {
     const both = await cluster('stop', ['n1', 'n2'], { kelpie: { ...kelpie, leaseMicros: 30_000_000, leaseRenewMicros: 10_000_000 } });
     const [first, second] = await Promise.all([both.start('n1'), both.start('n2')]);
     const client = await connect(both);
@@ -155,7 +156,7 @@ describe('kelpie-node', () => {
     for (const line of again.lines) expect(() => JSON.parse(line) as unknown).not.toThrow();
   });
 
-  test('actors come from a configured module; a module without actors is refused', async () => {
+  test('actors come from a configured module; a module without actors is refused', { tags: 'full' }, async () => {
     const own = join(folder, 'own-actors.mjs');
     await writeFile(
       own,
@@ -171,7 +172,7 @@ describe('kelpie-node', () => {
     expect(child.errors()).toMatch(/actors\.0: expected .*no-actors\.mjs to export `actors`/);
   });
 
-  test('a call that an actor does not await is logged, and only other unhandled rejections end the node', async () => {
+  test('a call that an actor does not await is logged, and only other unhandled rejections end the node', { tags: 'full' }, async () => {
     await writeFile(
       join(folder, 'hasty.mjs'),
       `const other = { namespace: 'hasty', id: 'other' };
@@ -199,7 +200,7 @@ describe('kelpie-node', () => {
     expect(await node.ended).toBe(1);
   });
 
-  test('a CommonJS module can export the actors', async () => {
+  test('a CommonJS module can export the actors', { tags: 'full' }, async () => {
     await writeFile(join(folder, 'actors.cjs'), "module.exports = { actors: [{ namespace: 'echo', create: () => ({}) }] };");
     const child = run('--config', await configFile({ actors: ['actors.cjs'] }));
     expect(await child.line('the node serves', (one) => one.includes('"msg":"serving"'), 20_000)).toContain('"echo"');
@@ -207,7 +208,7 @@ describe('kelpie-node', () => {
     expect(await child.ended).toBe(0);
   });
 
-  test('at the default level, a node tells of a peer that died and came back', async () => {
+  test('at the default level, a node tells of a peer that died and came back', { tags: 'full' }, async () => {
     const both = await cluster('peers', ['n1', 'n2']);
     const [first, second] = await Promise.all([both.start('n1'), both.start('n2')]);
     // A node that is no member yet watches nobody.
@@ -224,7 +225,7 @@ describe('kelpie-node', () => {
     expect(first.lines.filter((one) => one.includes('peer n2 cannot be reached')).length).toBeLessThanOrEqual(2);
   });
 
-  test('at the default level, a node tells of a full store', async () => {
+  test('at the default level, a node tells of a full store', { tags: 'full' }, async () => {
     const database = { kind: 'embedded', directory: 'full-store', bytesMax: 1_000_000 };
     const one = await cluster('full', ['n1'], { database });
     const node = await one.start('n1');
@@ -236,7 +237,7 @@ describe('kelpie-node', () => {
     expect(isTold()).toBe(true);
   });
 
-  test('a data directory that another node uses is refused', async () => {
+  test('a data directory that another node uses is refused', { tags: 'full' }, async () => {
     const one = await cluster('shared', ['n1']);
     await one.start('n1');
     const child = run('--config', await configFile({ node: 'n2', listen: await freeAddress(), dataDirectory: 'shared-n1' }));
@@ -246,7 +247,7 @@ describe('kelpie-node', () => {
     );
   });
 
-  test('a configuration with a byte-order mark or in UTF-16 is read', async () => {
+  test('a configuration with a byte-order mark or in UTF-16 is read', { tags: 'full' }, async () => {
     const text = `\ufeff${JSON.stringify({ ...good, kelpie: { leseMicros: 1 } })}`;
     for (const encoding of ['utf8', 'utf16le'] as const) {
       const file = join(folder, `${encoding}.json`);
@@ -272,7 +273,9 @@ describe('kelpie-node', () => {
     return file;
   }
 
-  test('a wrong field ends with exit code 2 and names file, field, expected and actual value; nothing is created', async () => {
+  test('a wrong field ends with exit code 2 and names file, field, expected and actual value; nothing is created', {
+    tags: 'full',
+  }, async () => {
     const file = await configFile({ listen: { host: 'h', port: 'http' } });
     const child = run('--config', file);
     expect(await child.ended).toBe(2);
@@ -293,13 +296,13 @@ describe('kelpie-node', () => {
       { services: { tools: { baseUrl: 'http://tools', headersFromEnvironment: { key: 'NOT_SET_ANYWHERE' } } } },
       'NOT_SET_ANYWHERE is not set',
     ],
-  ])('%j ends with exit code 2', async (change, message) => {
+  ])('%j ends with exit code 2', { tags: 'full' }, async (change, message) => {
     const child = run('--config', await configFile(change));
     expect(await child.ended).toBe(2);
     expect(child.errors()).toContain(message);
   });
 
-  test('contradictory settings of the runtime end with exit code 2 and name the setting', async () => {
+  test('contradictory settings of the runtime end with exit code 2 and name the setting', { tags: 'full' }, async () => {
     const child = run('--config', await configFile({ kelpie: { leaseMicros: 1_000_000, leaseRenewMicros: 2_000_000 } }));
     expect(await child.ended).toBe(2);
     expect(child.errors()).toMatch(/kelpie: config\.leaseRenewMicros must be shorter/);
@@ -317,7 +320,7 @@ describe('kelpie-node', () => {
     [[{ namespace: 'a' }, { namespace: 'a' }], 'actors.0: namespace a has two types of actors; rename one'],
     [[{ namespace: 'a b' }], 'actors.0: namespace must be'],
     [[{ namespace: 'a', idleMicros: 0 }], 'actors.0: idleMicros of namespace a must be'],
-  ])('the actors %j end with exit code 2', async (types, message) => {
+  ])('the actors %j end with exit code 2', { tags: 'full' }, async (types, message) => {
     await writeFile(join(folder, 'wrong.mjs'), `export const actors = ${JSON.stringify(types)}.map((type) => ({ ...type, create() {} }));`);
     const file = await configFile({ actors: ['wrong.mjs'], sandboxes });
     const child = run('--config', file);
@@ -325,7 +328,7 @@ describe('kelpie-node', () => {
     expect(child.errors()).toContain(`${file}: ${message}`);
   });
 
-  test('a stop that exceeds its time limit ends with exit code 1, and logs nothing else', async () => {
+  test('a stop that exceeds its time limit ends with exit code 1, and logs nothing else', { tags: 'full' }, async () => {
     const node = await (await cluster('hasty', ['n1'], { stopMicrosMax: 1 })).start('n1');
     await node.line('n1 is a member', (line) => line.includes('"msg":"member.join"'));
     node.kill('SIGTERM');
@@ -333,7 +336,7 @@ describe('kelpie-node', () => {
     expect(node.lines.filter((line) => line.includes('"level":50'))).toEqual([expect.stringContaining('too-slow')]);
   });
 
-  test('a node that no member admits ends with exit code 1 and the reason', async () => {
+  test('a node that no member admits ends with exit code 1 and the reason', { tags: 'full' }, async () => {
     const change = { kelpie: { ...kelpie, joinTries: 2 }, log: { level: 'debug' } };
     const first = await (await cluster('outside', ['n1', 'n2'], change)).start('n1');
     await first.line('n1 is a member', (line) => line.includes('"msg":"member.join"'));
@@ -343,7 +346,7 @@ describe('kelpie-node', () => {
     expect(second.lines.join('\n')).toContain('no member admitted this node to the cluster');
   });
 
-  test('a node whose only peer died before it was admitted takes the cluster over', async () => {
+  test('a node whose only peer died before it was admitted takes the cluster over', { tags: 'full' }, async () => {
     const both = await cluster('deserted', ['n1', 'n2']);
     const first = await both.start('n1');
     await first.line('n1 is a member', (line) => line.includes('"msg":"member.join"'));
@@ -355,7 +358,7 @@ describe('kelpie-node', () => {
     await second.line('n1 is a member again', (line) => line.includes('member n1 changed from failed to joining'), 20_000);
   });
 
-  test('without a configuration the exit code is 2, with --help it is 0', async () => {
+  test('without a configuration the exit code is 2, with --help it is 0', { tags: 'full' }, async () => {
     for (const args of [[], ['--konfig', 'x'], ['--config'], ['stray']]) {
       const child = run(...args);
       expect(await child.ended, args.join(' ')).toBe(2);
@@ -366,7 +369,7 @@ describe('kelpie-node', () => {
     expect(help.lines.join('\n')).toContain('"database": { "kind": "embedded"');
   });
 
-  test('an address in use ends with exit code 1 and names the address', async () => {
+  test('an address in use ends with exit code 1 and names the address', { tags: 'full' }, async () => {
     const holder = createServer();
     await new Promise<void>((resolve) => {
       holder.listen(0, '127.0.0.1', resolve);

@@ -13,6 +13,7 @@
  *   payments that are not covered by all deposits together, and requests to agents that are never deleted. Their success is compared, and
  *   everything that reading back shows: totals, balances, and exactly one receipt for every operation.
  */
+// @module-tag slow
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -414,13 +415,13 @@ const cases = casesDrawn(CASES);
 const label = (run: Case): string => `seed ${run.seed}, ${run.workload.operations.length} operations`;
 
 describe('the same workload without faults, simulated and on three real processes', () => {
-  test('there are cases to compare', () => {
+  test('there are cases to compare', { tags: 'full' }, () => {
     expect(cases).toHaveLength(CASES);
   });
 
   test.each(cases.slice(0, 2).map((run) => [label(inTurn(run)), inTurn(run)] as const))(
     'one client: every answer is the same (%s)',
-    { timeout: TEST_MILLIS_MAX },
+    { tags: 'full', timeout: TEST_MILLIS_MAX },
     async (_, run) => {
       const { simulated, real } = await onBoth(run);
       // The owner of an actor, and so whether it must be moved, depends on the first claim.

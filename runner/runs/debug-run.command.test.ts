@@ -1,4 +1,5 @@
 /** `--debug` through the inspector protocol, as an editor speaks it. */
+// @module-tag slow
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -96,7 +97,9 @@ function project() {
   return { cwd, run };
 }
 
-test('it pauses in the source of the user at a command and at a request, while time stands still and the run stays the same', async () => {
+test('it pauses in the source of the user at a command and at a request, while time stands still and the run stays the same', {
+  tags: 'full',
+}, async () => {
   const { cwd, run } = project();
   const plain = run('--trace', 'events.jsonl', '--logs').stdout;
   expect(plain).toMatch(/\d\.\d{6} s {2}app {2}counted \/a\n.*counted \/b\n/);
@@ -150,7 +153,7 @@ test('it pauses at the start of a host whose function is the value of a constant
   expect(await debugged.evaluate('typeof host.sleep')).toBe('function');
 });
 
-test('it pauses in the case of a race, and not in the serial runs before it', async () => {
+test('it pauses in the case of a race, and not in the serial runs before it', { tags: 'full' }, async () => {
   const cwd = programs({
     'app.races.js': "export default { app: './app.ts', instances: 1, requests: { add: ['POST', '/'], count: ['GET', '/'] } };",
     'app.ts': `import http from 'node:http';
@@ -173,7 +176,7 @@ test('it pauses in the case of a race, and not in the serial runs before it', as
   expect(await debugged.detach()).toMatchObject({ code: 1, stdout: expect.stringContaining('reproduced') });
 });
 
-test('under node --inspect, a thread that stands still is no hang', async () => {
+test('under node --inspect, a thread that stands still is no hang', { tags: 'full' }, async () => {
   const cwd = programs({
     'slow.sim.ts': `import { simulation } from 'kelpie-dst';
       export default simulation('slow', async (sim) => { await sim.sleep(1); for (let turn = 0; turn < 2e9; turn++); });`,
@@ -187,7 +190,7 @@ test('under node --inspect, a thread that stands still is no hang', async () => 
   expect(run()).toContain('verdict hang');
 });
 
-test('wrong flags are usage errors', () => {
+test('wrong flags are usage errors', { tags: 'full' }, () => {
   const { run } = project();
   expect(run('--at', '3')).toMatchObject({ status: 2, stderr: expect.stringContaining('add --debug') as string });
   expect(run('--debug', '--at', '99999')).toMatchObject({ status: 2, stderr: expect.stringMatching(/only the events 0 to \d+/) as string });

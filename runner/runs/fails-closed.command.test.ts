@@ -1,4 +1,5 @@
 /** The commands and Vitest, from a project outside of this one: no host reaches the real network, however an earlier run ended. */
+// @module-tag slow
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -6,6 +7,7 @@ import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { bin, built } from '../fixtures/built.js';
 
 const root = join(import.meta.dirname, '..', '..');
@@ -55,12 +57,10 @@ afterAll(() => {
 const node = (args: readonly string[], env = {}) =>
   spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8', env: { ...process.env, NO_COLOR: '1', ...env } });
 
-test.each([
-  ['hang', 'hang'],
-  ['crash', 'crash'],
-  ['memory', 'crash'],
-])('the runs of a worker are guarded after a %s', (name, verdict) => {
-  const script = `
+test.each([...fullOnly(['hang', 'hang']), ['crash', 'crash'], ...fullOnly(['memory', 'crash'])])(
+  'the runs of a worker are guarded after a %s',
+  (name, verdict) => {
+    const script = `
     import { openProject } from ${JSON.stringify(built('runner/cases/project.js'))};
     import { draw } from ${JSON.stringify(built('runner/cases/draw.js'))};
     import { CasePool } from ${JSON.stringify(built('runner/runs/case-pool.js'))};
@@ -74,12 +74,13 @@ test.each([
     }
     await pool.end();
     console.log(JSON.stringify(verdicts));`;
-  writeFileSync(join(folder, 'pool.js'), script);
-  const { stdout, stderr } = node(['pool.js'], { ENDS: name });
-  expect(stdout, stderr).toMatch(new RegExp(`"(?:${verdict}|hang)","pass"\\]`));
-});
+    writeFileSync(join(folder, 'pool.js'), script);
+    const { stdout, stderr } = node(['pool.js'], { ENDS: name });
+    expect(stdout, stderr).toMatch(new RegExp(`"(?:${verdict}|hang)","pass"\\]`));
+  },
+);
 
-test('a loop that needs no fault is a hang in its event, in a run and in a worker of a pool', () => {
+test('a loop that needs no fault is a hang in its event, in a run and in a worker of a pool', { tags: 'full' }, () => {
   // The main thread would take ten seconds to notice it.
   const source = `import { simulation } from 'kelpie-dst';
     const isWorker = !process.getBuiltinModule('node:worker_threads').isMainThread;
@@ -98,7 +99,7 @@ test('a loop that needs no fault is a hang in its event, in a run and in a worke
   expect(node([bin, 'run', '--scenario', './loop.sim.js', '--hang-timeout', '1s']).stdout).toMatch(/no progress for 1 s .* on app/);
 });
 
-test('a simulation that hangs does not fail another one of its file', () => {
+test('a simulation that hangs does not fail another one of its file', { tags: 'full' }, () => {
   writeFileSync(
     join(folder, 'neighbours.js'),
     `import { simulation } from 'kelpie-dst';
@@ -109,7 +110,7 @@ test('a simulation that hangs does not fail another one of its file', () => {
   expect([status, stdout]).toEqual([0, expect.stringContaining('verdict pass')]);
 });
 
-test('no host leaves the simulation when a storm is interrupted', async () => {
+test('no host leaves the simulation when a storm is interrupted', { tags: 'full' }, async () => {
   const args = ['storm', '--scenario', './ends.sim.js#long', '--seeds', '2000', '--workers', '1', '--out', 'interrupted'];
   const storm = spawn(process.execPath, [bin, ...args], { cwd: folder, stdio: 'ignore' });
   await expect.poll(() => existsSync(join(folder, 'interrupted')), { timeout: 120_000 }).toBe(true);
@@ -119,7 +120,7 @@ test('no host leaves the simulation when a storm is interrupted', async () => {
   expect(connections).toBe(0);
 });
 
-test('a test is guarded after one that ran out of time', () => {
+test('a test is guarded after one that ran out of time', { tags: 'full' }, () => {
   writeFileSync(
     join(folder, 'timeout.test.js'),
     `import { simTest } from 'kelpie-dst/vitest';
@@ -132,7 +133,7 @@ test('a test is guarded after one that ran out of time', () => {
   expect(stdout).toMatch(/Tests +1 failed \| 1 passed/);
 });
 
-test('the determinism check compares what programs print', () => {
+test('the determinism check compares what programs print', { tags: 'full' }, () => {
   const { stdout, status } = node([bin, 'run', '--scenario', './ends.sim.js#printing', '--seed', '0', '--check-determinism']);
   expect(stdout).toMatch(/printed something else\n.*first event that differs/);
   expect(status).toBe(1);

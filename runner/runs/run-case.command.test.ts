@@ -1,6 +1,7 @@
 /**
  * Tests the watchdog with programs that hang, exhaust memory or throw. It uses the built worker, because a thread cannot load TypeScript.
  */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -45,7 +46,7 @@ describe('a worker that draws its case', () => {
 });
 
 describe('a run in a worker', () => {
-  test('that ends by itself is returned completely', async () => {
+  test('that ends by itself is returned completely', { tags: 'full' }, async () => {
     const { run, trace, completed, wallMs } = await runOf('well-behaved');
     expect(run).toMatchObject({ verdict: 'pass', scenario: 'well-behaved', seed: 1 });
     expect(run.traceHash).toMatch(/^[0-9a-f]{16}$/);
@@ -53,14 +54,14 @@ describe('a run in a worker', () => {
     expect(wallMs).toBeGreaterThan(0);
   });
 
-  test('returns its trace if asked, with the same hash as without', async () => {
+  test('returns its trace if asked, with the same hash as without', { tags: 'full' }, async () => {
     const [bare, recorded] = [await runOf('well-behaved'), await runOf('well-behaved', { record: true })];
     expect(recorded.run.traceHash).toBe(bare.run.traceHash);
     expect(recorded.trace).toHaveLength(recorded.run.traceEvents);
     expect(recorded.trace.map(({ body }) => body)).toContainEqual({ type: 'behaved', well: true });
   });
 
-  test.each(['endless-loop', 'endless-microtasks'])('is a hang with its position, in an %s', async (id) => {
+  test.each(['endless-loop', 'endless-microtasks'])('is a hang with its position, in an %s', { tags: 'full' }, async (id) => {
     const { run, completed } = await runOf(id);
     expect(completed).toBe(false);
     expect(run.verdict).toBe('hang');
@@ -69,7 +70,7 @@ describe('a run in a worker', () => {
     expect(run.events).toBeGreaterThan(1);
   });
 
-  test('is a crash if it exhausts the memory, and the tool continues', async () => {
+  test('is a crash if it exhausts the memory, and the tool continues', { tags: 'full' }, async () => {
     const { run, completed } = await runOf('memory-hog', { heapMbMax: 64, hangTimeoutMs: 20_000 });
     expect(completed).toBe(false);
     expect(run.verdict).toBe('crash');
@@ -77,21 +78,21 @@ describe('a run in a worker', () => {
     expect((await runOf('well-behaved')).run.verdict).toBe('pass');
   });
 
-  test('is a crash if the program throws', async () => {
+  test('is a crash if the program throws', { tags: 'full' }, async () => {
     const { run, completed } = await runOf('throws');
     expect(completed).toBe(true);
     expect(run.verdict).toBe('crash');
     expect(run.reason).toMatch(/^c1 crashed: TypeError: no such account\n/);
   });
 
-  test('that waits forever does not hang the tool', async () => {
+  test('that waits forever does not hang the tool', { tags: 'full' }, async () => {
     const { run, completed } = await runOf('never-settles');
     expect(completed).toBe(true);
     expect(run.verdict).toBe('liveness');
     expect(run.pending).toEqual(['client c1 has not completed its operations']);
   });
 
-  test('ends when the caller aborts it', async () => {
+  test('ends when the caller aborts it', { tags: 'full' }, async () => {
     const controller = new AbortController();
     const running = runOf('endless-loop', { hangTimeoutMs: 60_000, signal: controller.signal });
     setTimeout(() => controller.abort(new Error('enough')), 300);
@@ -99,7 +100,7 @@ describe('a run in a worker', () => {
     await expect(runOf('well-behaved', { signal: controller.signal })).rejects.toThrow('enough');
   });
 
-  test('keeps what the program prints out of stdout', () => {
+  test('keeps what the program prints out of stdout', { tags: 'full' }, () => {
     const script = `
       import { runCase } from ${JSON.stringify(built.href)};
       const { run } = await runCase(${JSON.stringify(caseOf('talkative'))}, { catalogueUrl: new URL(${JSON.stringify(catalogueUrl.href)}) });
@@ -112,7 +113,7 @@ describe('a run in a worker', () => {
     expect({ stdout, stderr }).toEqual({ stdout: 'pass', stderr: 'this is not JSON\n' });
   });
 
-  test('is refused if the catalogue lacks its scenario or bug, or cannot be loaded', async () => {
+  test('is refused if the catalogue lacks its scenario or bug, or cannot be loaded', { tags: 'full' }, async () => {
     const run = caseOf('well-behaved');
     await expect(runCase({ ...run, scenario: 'gone' }, { catalogueUrl })).rejects.toThrow("there is no scenario 'gone'");
     await expect(runCase({ ...run, bug: 'gone' }, { catalogueUrl })).rejects.toThrow("there is no known bug 'gone'");

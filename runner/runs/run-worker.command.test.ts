@@ -1,3 +1,4 @@
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { bin } from '../fixtures/built.js';
@@ -15,7 +16,7 @@ test('run prints the output of a simulation up to its last line', () => {
   expect([status, stderr.trimEnd().split('\n').at(-1)]).toEqual([0, expect.stringContaining('line 300 ')]);
 });
 
-test('replay fails for a seed that fails once and then passes', () => {
+test('replay fails for a seed that fails once and then passes', { tags: 'full' }, () => {
   const cwd = programs({
     'app.sim.ts': `import { simulation } from 'kelpie-dst';
       import { threadId } from 'node:worker_threads';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,11 +25,11 @@ const FILES = {
 const run = (cwd: string, ...flags: string[]): string =>
   spawnSync(process.execPath, [CLI, 'run', '--scenario', './app.sim.ts', '--seed', '1', ...flags], { cwd, encoding: 'utf8' }).stdout;
 
-test('the error page of express, which has a stack, is the same in another process', () => {
+test('the error page of express, which has a stack, is the same in another process', { tags: 'full' }, () => {
   expect(run(programs(FILES)('.'), '--check-determinism')).toContain('verdict pass');
 });
 
-test('it is the same in another directory', () => {
+test('it is the same in another directory', { tags: 'full' }, () => {
   const [here, there] = [programs(FILES)('.'), programs(FILES)('.')];
   const moved = `${there} (a longer name)`;
   renameSync(there, moved);

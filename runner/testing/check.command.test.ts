@@ -1,8 +1,10 @@
 /** `check` under each test runner, in a user's project. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { projectWith } from '../../src/node/loader/fixtures/projects.js';
 import { bin } from '../fixtures/built.js';
 
@@ -43,8 +45,7 @@ const after = (label: string, output: string): string => new RegExp(`${label}: (
 
 test.each([
   ['node --test', "import { it } from 'node:test';", /pass 1\n. fail 1/],
-  ['npx mocha', '', /1 passing.*\n +1 failing/],
-  ['NODE_OPTIONS=--experimental-vm-modules npx jest', '', /1 failed, 1 passed/],
+  ...fullOnly(['npx mocha', '', /1 passing.*\n +1 failing/], ['NODE_OPTIONS=--experimental-vm-modules npx jest', '', /1 failed, 1 passed/]),
 ])('%s passes a correct system, and fails a race with a command that repeats it', (runner, head, counts) => {
   const project = projectOf(head + TESTS);
   const { code, output } = shell(project, `${runner} counter.test.js`);
@@ -54,7 +55,7 @@ test.each([
   expect(shell(project, again)).toEqual({ code: 1, output: expect.stringContaining('an increment is lost') as string });
 });
 
-test('a replay names the file that has changed', () => {
+test('a replay names the file that has changed', { tags: 'full' }, () => {
   const project = projectOf(`import { it } from 'node:test';${TESTS}`);
   const replay = after('Replay it', shell(project, 'node --test counter.test.js').output).replace('npx kelpie-dst', `node '${bin}'`);
   expect(shell(project, replay).output).toContain('reproduced');
@@ -62,7 +63,7 @@ test('a replay names the file that has changed', () => {
   expect(shell(project, replay).output).toContain('Changed since the case was saved: server.cjs\n');
 });
 
-test('the replay command works for a simulation outside the project of the test', () => {
+test('the replay command works for a simulation outside the project of the test', { tags: 'full' }, () => {
   const project = projectOf('');
   const inner = join(project, 'tests');
   mkdirSync(inner);
@@ -72,7 +73,7 @@ test('the replay command works for a simulation outside the project of the test'
   expect(shell(inner, replay).output).toContain('reproduced');
 });
 
-test('a variant from a factory is not replaced by the exported simulation of its name', () => {
+test('a variant from a factory is not replaced by the exported simulation of its name', { tags: 'full' }, () => {
   const project = projectOf(
     "import { check } from 'kelpie-dst'; import { make } from './counter.sim.js'; it('two', () => check(make(['a', 'b'])));",
   );

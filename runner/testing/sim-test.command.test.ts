@@ -1,4 +1,5 @@
 /** `simTest` in a user's project, whose printed commands are pasted into a real shell. */
+// @module-tag slow
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -34,7 +35,7 @@ simTest(name, { seeds: 1 }, () => undefined);
   expect(code).toBe(1);
 });
 
-test('a malformed KELPIE_SEED fails, even if the filter matches no test', () => {
+test('a malformed KELPIE_SEED fails, even if the filter matches no test', { tags: 'full' }, () => {
   write('passing.test.ts', "import { simTest } from 'kelpie-dst/vitest';\nsimTest('passes', () => undefined);");
   const { code, output } = shell('KELPIE_SEED=7x npx vitest run passing -t nothing');
   expect(output).toContain("KELPIE_SEED: '7x' is not a seed");
@@ -76,7 +77,7 @@ export default simulation('starts once', { faults: ['crash/kill'] }, async (sim)
     expect(code).toBe(1);
   });
 
-  test('fails the test while the bug is there, whatever seeds generate', () => {
+  test('fails the test while the bug is there, whatever seeds generate', { tags: 'full' }, () => {
     const { code, output } = tested(keeping);
     expect(output).toMatch(/starts once fails with the kept case \.\/starts-once-\w+\.case\.json/);
     expect(after('Run it again', output)).not.toContain('KELPIE_SEED');
@@ -87,13 +88,13 @@ export default simulation('starts once', { faults: ['crash/kill'] }, async (sim)
     [{ isFixed: true }, 0, '1 passed'],
     [{ server: 'vault' }, 1, "no longer fits its simulation: it has the server 'bank', and the simulation has vault"],
     [{ startMs: 5_000 }, 1, 'no longer fits its simulation: none of its faults (crash/kill) fires any more'],
-  ])('after the change %j ends with %d', (change, code, message) => {
+  ])('after the change %j ends with %d', { tags: 'full' }, (change, code, message) => {
     bank(change);
     expect(tested(keeping)).toEqual({ code, output: expect.stringContaining(message) });
   });
 });
 
-test('a caveat is in the report of a run, a storm and a passing test', () => {
+test('a caveat is in the report of a run, a storm and a passing test', { tags: 'full' }, () => {
   write(
     'locks.sim.ts',
     `import { postgres, simulation } from 'kelpie-dst';

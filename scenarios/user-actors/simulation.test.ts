@@ -1,4 +1,5 @@
 /** Bugs that users plant in actors, and how a simulation finds them. */
+// @module-tag slow
 import { createServer } from 'node:http';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
@@ -40,7 +41,7 @@ const addTo = (counter: ReturnType<typeof counterWith>): ActorSimulationOptions 
 });
 
 describe('a simulation of actors', () => {
-  test('passes where the actors are right', async () => {
+  test('passes where the actors are right', { tags: 'full' }, async () => {
     const counter = counterWith((state, amount) => Promise.resolve((state.sum += amount)));
     expect(seenIn(await firstFailure(kelpieSimulation('right', addTo(counter)), 10))).toBeUndefined();
   });
@@ -77,7 +78,7 @@ describe('a simulation of actors', () => {
     expect(shown).toEqual(['calls place', 'responds to charge() of card:c: 1', 'calls place', 'responds to charge() of card:c: 2']);
   });
 
-  test('finds an effect outside of the context that a conflict repeats', async () => {
+  test('finds an effect outside of the context that a conflict repeats', { tags: 'full' }, async () => {
     const Order = defineActor({
       name: 'order',
       state: () => ({ paid: false }),
@@ -110,7 +111,7 @@ describe('a simulation of actors', () => {
     expect(seenIn(await firstFailure(simulation, 40))).toMatch(/order o\d+ was paid twice/);
   });
 
-  test('fails where an actor refuses a call that the simulation expects to succeed', async () => {
+  test('fails where an actor refuses a call that the simulation expects to succeed', { tags: 'full' }, async () => {
     const counter = counterWith(() => Promise.reject(new TypeError('a mistake')));
     const failure = await firstFailure(kelpieSimulation('throwing', addTo(counter)), 1);
     expect(failure?.run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('KelpieError: a mistake') as string });
@@ -142,7 +143,7 @@ describe('a simulation of actors', () => {
       return (run.caveats ?? []).map(({ text }) => text);
     }
 
-    test.each(['onReminder', 'onDeactivate'])('that %s throws', async (hook) => {
+    test.each(['onReminder', 'onDeactivate'])('that %s throws', { tags: 'full' }, async (hook) => {
       const broken = ({ self }: { readonly self: { readonly id: string } }) => Promise.reject(new TypeError(`a mistake in ${self.id}`));
       expect(await caveatsWith({ [hook]: broken })).toEqual([
         expect.stringContaining(`${hook} of alarm failed (actor-error: a mistake in #)`),
@@ -152,43 +153,43 @@ describe('a simulation of actors', () => {
     test.each<[string, () => unknown]>([
       ['throws', () => JSON.parse('{')],
       ['rejects', () => Promise.reject(new TypeError('a mistake'))],
-    ])('when onEnd %s', async (_, onEnd) => {
+    ])('when onEnd %s', { tags: 'full' }, async (_, onEnd) => {
       expect(await caveatsWith({ onEnd })).toEqual([expect.stringContaining('onEnd of alarm failed (actor-error: ')]);
     });
 
-    test('of a reminder whose state cannot be stored', async () => {
+    test('of a reminder whose state cannot be stored', { tags: 'full' }, async () => {
       expect(await caveatsWith({ onReminder: (ctx) => void (ctx.state.rings = 1n) })).toEqual([
         expect.stringContaining('state of alarm:ID'),
       ]);
     });
 
-    test('of a schema that strips a written field', async () => {
+    test('of a schema that strips a written field', { tags: 'full' }, async () => {
       const stateSchema = z.object({ rings: z.union([z.number(), z.object({})]) });
       expect(await caveatsWith({ stateSchema, onReminder: (ctx) => void (ctx.state.rings = { loud: true }) })).toEqual([
         expect.stringContaining("stateSchema of alarm strips the field 'loud'"),
       ]);
     });
 
-    test('unless faults can cause it', async () => {
+    test('unless faults can cause it', { tags: 'full' }, async () => {
       expect(await caveatsWith({ onReminder: () => Promise.reject(new KelpieError('timeout', 'too late')) })).toEqual([]);
     });
   });
 
-  test('fails where a client calls a type that is not among its actors', async () => {
+  test('fails where a client calls a type that is not among its actors', { tags: 'full' }, async () => {
     const other = defineActor({ name: 'other', state: () => 0, operations: {} });
     const { operations } = addTo(counterWith(() => Promise.resolve(0)));
     const failure = await firstFailure(kelpieSimulation('forgotten', { actors: [other], operations }), 1);
     expect(failure?.run.reason).toMatch(/a client calls counter:\w, but the simulation has no such actors/);
   });
 
-  test('fails where an actor calls a type that is not among its actors', async () => {
+  test('fails where an actor calls a type that is not among its actors', { tags: 'full' }, async () => {
     const counter = counterWith(() => Promise.resolve(0));
     const caller = defineActor({ name: 'caller', state: () => 0, operations: { add: (ctx) => ctx.actor(counter, 'a').add(1) } });
     const simulation = kelpieSimulation('forgotten', { actors: [caller], operations: { add: ({ actor }) => actor(caller, 'c').add() } });
     expect(seenIn(await firstFailure(simulation, 1))).toContain('caller:c calls counter:a, but the simulation has no such actors');
   });
 
-  test('refuses options with which a run would do nothing', () => {
+  test('refuses options with which a run would do nothing', { tags: 'full' }, () => {
     const right = addTo(counterWith(() => Promise.resolve(0)));
     expect(() => kelpieSimulation('!', right)).toThrow('needs a name with letters or digits');
     expect(() => kelpieSimulation('it', { ...right, actors: [] })).toThrow("simulation 'it' needs actors");
@@ -202,7 +203,7 @@ describe('a simulation of actors', () => {
 describe('correct actors pass', () => {
   const counter = counterWith((state, amount) => Promise.resolve((state.sum += amount)));
 
-  test('with as many concurrent calls as a real node allows', async () => {
+  test('with as many concurrent calls as a real node allows', { tags: 'full' }, async () => {
     const Fan = defineActor({
       name: 'fan',
       state: () => 0,
@@ -217,7 +218,7 @@ describe('correct actors pass', () => {
     expect(seenIn(await runHere(draw(12, scenario, { faults }), { scenario, faults }))).toBeUndefined();
   });
 
-  test('when a client catches the error of a call that cannot be sent', async () => {
+  test('when a client catches the error of a call that cannot be sent', { tags: 'full' }, async () => {
     const simulation = kelpieSimulation('unsent', {
       ...addTo(counter),
       operations: {

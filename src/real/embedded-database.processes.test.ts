@@ -1,4 +1,5 @@
 /** The embedded store shared by several processes, some of which are killed while they work. */
+// @module-tag slow
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -140,7 +141,7 @@ describe('the embedded store with several processes', () => {
     }
   });
 
-  test('a process opens the store again while its first handle is committing', async () => {
+  test('a process opens the store again while its first handle is committing', { tags: 'full' }, async () => {
     const child = start(`
       for (let i = 0; i < 6; i++) {
         const tx = database.transaction();
@@ -165,7 +166,7 @@ describe('the embedded store with several processes', () => {
     expect(child.lines).toEqual(Array.from({ length: 6 }, (_, i) => String(i)));
   });
 
-  test('a process that blocks its main thread during a commit holds up no other process', async () => {
+  test('a process that blocks its main thread during a commit holds up no other process', { tags: 'full' }, async () => {
     const blocked = start(`
       import { writeSync } from 'node:fs';
       const tx = database.transaction();
@@ -189,7 +190,7 @@ describe('the embedded store with several processes', () => {
     blocked.kill('SIGKILL');
   });
 
-  test('a process ends by itself after its last commit, and by `process.exit` in the middle of one', async () => {
+  test('a process ends by itself after its last commit, and by `process.exit` in the middle of one', { tags: 'full' }, async () => {
     const idle = start(`void transact(database, async (tx) => tx.set(bytes('idle'), bytes('1'))).then(() => console.log('committed'));`);
     expect([await idle.ended, idle.lines]).toEqual([0, ['committed']]);
     const hasty = start(`
@@ -203,13 +204,17 @@ describe('the embedded store with several processes', () => {
   });
 
   // Closing any descriptor of a file drops all POSIX locks of the process on it. The next process would then reset LMDB's lock table.
-  test.runIf(process.platform === 'linux')('a process keeps its lock on the store when it closes a second handle', async () => {
-    await openEmbeddedDatabase({ directory, clock, random }).close();
-    const { ino } = await stat(join(directory, 'lock.mdb'));
-    expect(await readFile('/proc/locks', 'utf8')).toMatch(new RegExp(`READ +${process.pid} \\S+:${ino} 0 0`));
-  });
+  test.runIf(process.platform === 'linux')(
+    'a process keeps its lock on the store when it closes a second handle',
+    { tags: 'full' },
+    async () => {
+      await openEmbeddedDatabase({ directory, clock, random }).close();
+      const { ino } = await stat(join(directory, 'lock.mdb'));
+      expect(await readFile('/proc/locks', 'utf8')).toMatch(new RegExp(`READ +${process.pid} \\S+:${ino} 0 0`));
+    },
+  );
 
-  test('a commit in one process fires a watch in another, whose next transaction reads it', async () => {
+  test('a commit in one process fires a watch in another, whose next transaction reads it', { tags: 'full' }, async () => {
     const other = start(`
       console.log('ready');
       process.stdin.once('data', async () => {
@@ -227,7 +232,7 @@ describe('the embedded store with several processes', () => {
     await expect(Promise.race([watch.changed.then(() => 'fired'), clock.sleep(2_000_000).then(() => 'silent')])).resolves.toBe('fired');
   });
 
-  test('a conflict with another process is detected', async () => {
+  test('a conflict with another process is detected', { tags: 'full' }, async () => {
     const tx = database.transaction();
     await tx.getRange(bytes('range/'), bytes('range0'));
     const other = start(`
@@ -239,7 +244,7 @@ describe('the embedded store with several processes', () => {
     await expect(tx.commit()).rejects.toMatchObject({ code: 1020 });
   });
 
-  test('a process killed with the write lock releases it, and its writes are gone', async () => {
+  test('a process killed with the write lock releases it, and its writes are gone', { tags: 'full' }, async () => {
     const holder = startNode([
       '--input-type=module',
       '-e',
@@ -269,7 +274,7 @@ describe('the embedded store with several processes', () => {
     expect(text(await database.transaction().get(bytes('after')))).toBe('the kill');
   });
 
-  test('a full disk fails whole commits, ends no process, and loses nothing acknowledged', async () => {
+  test('a full disk fails whole commits, ends no process, and loses nothing acknowledged', { tags: 'full' }, async () => {
     const full = await mkdtemp(join(tmpdir(), 'kelpie-full-'));
     const program = `
       let refused = 0;
@@ -304,7 +309,7 @@ describe('the embedded store with several processes', () => {
   });
 });
 
-test('a commit that waits for another process names it', async () => {
+test('a commit that waits for another process names it', { tags: 'full' }, async () => {
   const holder = start(`
     const { openStore } = await import('${compiled.url('src/real/embedded/open-store.ts')}');
     await transact(database, async (tx) => tx.set(bytes('holder'), bytes('1')));

@@ -2,6 +2,7 @@
  * The adapter to FoundationDB. Its package cannot be installed everywhere, so the contract runs on a stand-in for the package with the
  * embedded store behind it, which tests only the adapter. `fdb-cluster.test.ts` runs it on a real cluster.
  */
+// @module-tag slow
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -280,24 +281,26 @@ function fakeModule(database: Database): FdbModule {
   };
 }
 
-databaseContract('the FoundationDB adapter (on a stand-in for its package)', {
-  historyRounds: 10,
-  make: async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'kelpie-fdb-'));
-    const hurried = new HurriedClock();
-    const store = openEmbeddedDatabase({ directory, clock: hurried, random: new RealRandom() });
-    const database = await openFoundationDatabase({ module: fakeModule(store), clusterFile: directory });
-    return {
-      database,
-      clock: hurried,
-      run: (body) => body(),
-      close: async () => {
-        await database.close();
-        await store.close();
-        await rm(directory, { recursive: true });
-      },
-    };
-  },
+describe('on the embedded store', { tags: 'full' }, () => {
+  databaseContract('the FoundationDB adapter (on a stand-in for its package)', {
+    historyRounds: 10,
+    make: async () => {
+      const directory = await mkdtemp(join(tmpdir(), 'kelpie-fdb-'));
+      const hurried = new HurriedClock();
+      const store = openEmbeddedDatabase({ directory, clock: hurried, random: new RealRandom() });
+      const database = await openFoundationDatabase({ module: fakeModule(store), clusterFile: directory });
+      return {
+        database,
+        clock: hurried,
+        run: (body) => body(),
+        close: async () => {
+          await database.close();
+          await store.close();
+          await rm(directory, { recursive: true });
+        },
+      };
+    },
+  });
 });
 
 describe('loading FoundationDB', () => {

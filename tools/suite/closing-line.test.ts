@@ -7,7 +7,7 @@ function module(states: readonly string[], errors = 0, suiteErrors = 0): Counted
     relativeModuleId: 'a.test.ts',
     errors: () => failures(errors),
     children: {
-      allTests: () => states.map((state, nth) => ({ fullName: `test ${nth}`, result: () => ({ state }) })),
+      allTests: () => states.map((state, nth) => ({ fullName: `test ${nth}`, tags: [], result: () => ({ state }) })),
       allSuites: () => [{ errors: () => failures(suiteErrors) }],
     },
   };

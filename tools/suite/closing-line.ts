@@ -13,7 +13,7 @@ export interface CountedModule {
   readonly relativeModuleId: string;
   errors(): readonly unknown[];
   readonly children: {
-    allTests(): Iterable<{ readonly fullName: string; result(): { readonly state: string } }>;
+    allTests(): Iterable<{ readonly fullName: string; readonly tags: readonly string[]; result(): { readonly state: string } }>;
     allSuites(): Iterable<{ errors(): readonly unknown[] }>;
   };
 }

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { omissionsOf } from './skips.js';
 
-const moduleOf = (states: Record<string, string>) => ({
+const moduleOf = (states: Record<string, string>, tags: string[] = []) => ({
   relativeModuleId: 'a.test.ts',
   errors: () => [],
   children: {
-    allTests: () => Object.entries(states).map(([fullName, state]) => ({ fullName, result: () => ({ state }) })),
+    allTests: () => Object.entries(states).map(([fullName, state]) => ({ fullName, tags, result: () => ({ state }) })),
     allSuites: () => [],
   },
 });
@@ -15,9 +15,11 @@ test('a skipped test is named, unless it is listed', () => {
   expect(omissionsOf(module)).toEqual([expect.stringContaining('a.test.ts skipped "with bubblewrap > runs"')]);
 });
 
-test('a sample may leave out other tests, but must run its own', () => {
-  const module = moduleOf({ 'a storm > ends': 'passed', 'a page > opens': 'skipped' });
-  expect(omissionsOf(module, /storm ends/)).toEqual([]);
-  expect(omissionsOf(module, /page/)).toEqual([expect.stringContaining('skipped')]);
-  expect(omissionsOf(module, /renamed/)).toEqual([expect.stringContaining('ran no test')]);
+test.each([
+  [[], 'quick'],
+  [['slow'], 'slow'],
+  [['slow', 'full'], 'full'],
+])('a test with the tags %j must run in the tier %s, and when all tests run', (tags, own) => {
+  const module = moduleOf({ one: 'skipped' }, tags);
+  expect((['quick', 'slow', 'full', undefined] as const).filter((tier) => omissionsOf(module, tier).length > 0)).toEqual([own, undefined]);
 });

@@ -1,10 +1,12 @@
 /** `explore --crash-points` of the built command, on a Node program in a user's project. */
+// @module-tag slow
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import { bin } from '../../fixtures/built.js';
 
 /** Sends a mail, and then notes that. Only a key lets the mailer notice a repetition. */
@@ -54,7 +56,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 const kelpie = (...args: readonly string[]) => spawnSync(process.execPath, [bin, ...args], { cwd: directory, encoding: 'utf8' });
 const sweepOf = (id: string): string[] => ['explore', '--crash-points', '--scenario', `./mail.sim.mjs#${id}`];
 
-test('saves a finding that the printed command replays, and that shrinks', () => {
+test('saves a finding that the printed command replays, and that shrinks', { tags: 'full' }, () => {
   const { status, stdout } = kelpie(...sweepOf('twice'), '--workers', '1', '--out', "it's found.json");
   expect(status).toBe(1);
   expect(stdout).toContain('2 mails were sent');
@@ -64,7 +66,7 @@ test('saves a finding that the printed command replays, and that shrinks', () =>
   expect(kelpie('shrink', "it's found.json", '--workers', '1').stdout).toContain('2 mails were sent');
 });
 
-test('passes a correct program, equally with one worker and with two', () => {
+test('passes a correct program, equally with one worker and with two', { tags: 'full' }, () => {
   const [one, two] = ['1', '2'].map((workers) => {
     const { status, stdout } = kelpie(...sweepOf('single'), '--pairs', '20', '--workers', workers, '--json');
     expect(status).toBe(0);
@@ -77,17 +79,19 @@ test('passes a correct program, equally with one worker and with two', () => {
 
 test.each([
   [sweepOf('idle'), 3, 'nothing was tested'],
-  [sweepOf('broken'), 1, 'fails without any fault'],
-  [[...sweepOf('single'), '--runs', '3'], 3, '--runs raises it'],
-  [[...sweepOf('single'), '--depth', '3'], 2, '--depth bounds a search of schedules'],
-  [[...sweepOf('single'), '--action', 'melt'], 2, 'choose one of kill, power-loss, pause, isolate'],
-  [['explore', '--pairs', '3'], 2, 'add --crash-points'],
+  ...fullOnly(
+    [sweepOf('broken'), 1, 'fails without any fault'],
+    [[...sweepOf('single'), '--runs', '3'], 3, '--runs raises it'],
+    [[...sweepOf('single'), '--depth', '3'], 2, '--depth bounds a search of schedules'],
+    [[...sweepOf('single'), '--action', 'melt'], 2, 'choose one of kill, power-loss, pause, isolate'],
+    [['explore', '--pairs', '3'], 2, 'add --crash-points'],
+  ),
 ])('%j is no pass', (args, code, text) => {
   const { status, stdout, stderr } = kelpie(...args, '--workers', '1');
   expect({ status, text: stdout + stderr }).toEqual({ status: code, text: expect.stringContaining(text) });
 });
 
-test('prints what it has tried after Ctrl-C', async () => {
+test('prints what it has tried after Ctrl-C', { tags: 'full' }, async () => {
   const child = spawn(process.execPath, [bin, ...sweepOf('single'), '--pairs', '100000', '--workers', '1'], { cwd: directory });
   let stdout = '';
   child.stdout.on('data', (chunk) => (stdout += String(chunk)));

@@ -1,4 +1,5 @@
 /** The determinism check finds programs that depend on the host. Tests the built modules, because the check forks them. */
+// @module-tag slow
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { catalogue as known } from '../../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../cases/draw.js';
@@ -40,7 +41,7 @@ describe('a determinism check', () => {
     expect(await checked('tight')).toMatchObject({ kind: 'equal', traceHash: expect.stringMatching(/^[0-9a-f]{16}$/) as string });
   });
 
-  test('passes a run that ends at a violation, because the other process judges it too', async () => {
+  test('passes a run that ends at a violation, because the other process judges it too', { tags: 'full' }, async () => {
     const scenario = known.scenarios.find(({ id }) => id === 'single-activation-race');
     if (scenario === undefined) throw new Error('no scenario single-activation-race');
     const other = new DeterminismCheck(builtIn);
@@ -67,16 +68,18 @@ describe('a determinism check', () => {
     );
   });
 
-  test('uses another time zone', async () => {
+  test('uses another time zone', { tags: 'full' }, async () => {
     expect(await reportOf('captured-zone')).toMatch(/the latest first:\nDate\.prototype\.getTimezoneOffset\n/);
   });
 
-  test('finds state that one run leaves for the next', async () => {
+  test('finds state that one run leaves for the next', { tags: 'full' }, async () => {
     await check.warmUp([caseOf('kept-between-runs', 2)]);
     expect(await reportOf('kept-between-runs')).toMatch(/"type":"leak","value":1\}.*\n.*"type":"leak","value":[2-9]/);
   });
 
-  test('reports a run that does not finish in the second process, and starts a new process for the next one', async () => {
+  test('reports a run that does not finish in the second process, and starts a new process for the next one', {
+    tags: 'full',
+  }, async () => {
     const impatient = new DeterminismCheck({ catalogueUrl, hangTimeoutMs: 300 });
     try {
       const { run } = await runCase(caseOf('dies-there'), { catalogueUrl });
@@ -92,7 +95,7 @@ describe('a determinism check', () => {
   });
 });
 
-test('leaves no process behind when it is ended while checks wait for their turn', async () => {
+test('leaves no process behind when it is ended while checks wait for their turn', { tags: 'full' }, async () => {
   const children = () => process.getActiveResourcesInfo().filter((name) => name === 'ProcessWrap').length;
   check.end();
   await expect.poll(children, { timeout: 60_000 }).toBe(0);
@@ -105,7 +108,7 @@ test('leaves no process behind when it is ended while checks wait for their turn
   await expect.poll(children, { timeout: 60_000 }).toBe(0);
 });
 
-test('waits for a second run as long as it makes progress', async () => {
+test('waits for a second run as long as it makes progress', { tags: 'full' }, async () => {
   const { run } = await runCase(caseOf('tight'), { catalogueUrl });
   const patient = new DeterminismCheck({ catalogueUrl, hangTimeoutMs: 60_000 });
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });

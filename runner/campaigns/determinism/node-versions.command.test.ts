@@ -1,9 +1,11 @@
 /** One seed gives one trace on every release line of Node, in another time zone and locale. The versions come from the registry. */
+// @module-tag slow
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import { bin } from '../../fixtures/built.js';
 import { npm } from '../../fixtures/user-project.js';
 
@@ -28,7 +30,7 @@ const KELPIE = ['.ci/hashes.js', '1', '20', 'auto'];
 const PACKAGES = ['.ci/package-hashes.js', '1'];
 let here: readonly string[] | undefined;
 
-test.each(['20.19.0', '22', '24', '26'])('Node %s has the same hashes, and its pages can simulate a run', (version) => {
+test.each(['20.19.0', ...fullOnly('22', '24', '26')])('Node %s has the same hashes, and its pages can simulate a run', (version) => {
   const node = installed(version);
   here ??= passingHashes(process.execPath, KELPIE);
   expect(passingHashes(node, KELPIE, ELSEWHERE)).toEqual(here);
@@ -43,6 +45,6 @@ test('packages have the same hashes in a second process', () => {
 });
 
 // Node 20 sends other headers, so the programs' bytes differ there.
-test('packages have the same hashes on Node 22 and 24', () => {
+test('packages have the same hashes on Node 22 and 24', { tags: 'full' }, () => {
   expect(passingHashes(installed('22'), PACKAGES)).toEqual(passingHashes(installed('24'), PACKAGES));
 });

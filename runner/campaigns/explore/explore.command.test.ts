@@ -1,9 +1,11 @@
 /** Tests the built `explore` command. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import type { CaseFile } from '../../cases/case.js';
 import { bin } from '../../fixtures/built.js';
 import { UserProject } from '../../fixtures/user-project.js';
@@ -35,7 +37,7 @@ interface Document {
 }
 
 test.each([
-  ['single-activation-race', 'racy-claim', 'single-activation'],
+  ...fullOnly(['single-activation-race', 'racy-claim', 'single-activation']),
   ['kv-state-atomicity', 'kv-write-through', 'buffer-empty-when-idle'],
 ])('%s finds %s, and saves a case that replays with the same events', (scenario, bug, invariant) => {
   const { code, stdout } = kelpie('explore', '--scenario', scenario, '--bug', bug, '--json');
@@ -48,7 +50,7 @@ test.each([
   expect(kelpie('replay', found.saved ?? '')).toMatchObject({ code: 1, stdout: expect.stringMatching(/^reproduced: /m) as string });
 });
 
-test('exhausts a bound without a failure of the correct runtime, equally with one worker and with two', () => {
+test('exhausts a bound without a failure of the correct runtime, equally with one worker and with two', { tags: 'full' }, () => {
   const [one, two] = ['1', '2'].map((workers) => {
     const { code, stdout } = kelpie('explore', '--scenario', 'kv-state-atomicity', '--depth', '5', '--workers', workers, '--json');
     expect(code).toBe(0);
@@ -62,7 +64,7 @@ test('exhausts a bound without a failure of the correct runtime, equally with on
   expect(existsSync(join(folder, 'kv-state-atomicity.explored.json'))).toBe(false);
 });
 
-test('reports that the search reached its bound on runs', () => {
+test('reports that the search reached its bound on runs', { tags: 'full' }, () => {
   const { code, stdout } = kelpie('explore', '--scenario', 'kv-state-atomicity', '--runs', '3', '--workers', '1');
   expect(code).toBe(0);
   expect(stdout).toMatch(
@@ -70,7 +72,7 @@ test('reports that the search reached its bound on runs', () => {
   );
 });
 
-test('rejects a scenario without a small case, and lists those that have one', () => {
+test('rejects a scenario without a small case, and lists those that have one', { tags: 'full' }, () => {
   const { code, stderr } = kelpie('explore', '--scenario', 'forwarding');
   expect(code).toBe(2);
   expect(stderr).toMatch(
@@ -82,7 +84,7 @@ test('rejects a scenario without a small case, and lists those that have one', (
 test.each([
   ['old + 1', 1, 'counted 2'],
   ['1', 0, 'exhausted'],
-])('varies the commits of a host that ends by itself and writes %s', (next, code, text) => {
+])('varies the commits of a host that ends by itself and writes %s', { tags: 'full' }, (next, code, text) => {
   const project = new UserProject({
     'job.sim.js': `import { simulation, transact } from 'kelpie-dst';
       export default simulation('job', async (sim) => {
@@ -102,7 +104,7 @@ test.each([
 test.each([
   [500, ['never-checked/forgotten']],
   [1_500, ['explore/timeout', 'never-checked/forgotten']],
-])('lists the caveats of its runs, and says if a run of %i ms outlasts timeoutMs', (ms, ids) => {
+])('lists the caveats of its runs, and says if a run of %i ms outlasts timeoutMs', { tags: 'full' }, (ms, ids) => {
   const project = new UserProject({
     'slow.sim.js': `import { simulation } from 'kelpie-dst';
       export default simulation('slow', { timeoutMs: 1_000 }, async (sim) => {

@@ -1,4 +1,5 @@
 /** Branches of real runs, and a guided storm in this thread. */
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { catalogue as kelpie } from '../../../scenarios/kelpie-catalogue.js';
 import type { Case } from '../../../src/core/run.js';
@@ -109,7 +110,7 @@ describe.each([
   });
 });
 
-test('goals lead a storm through stages that plain seeds do not pass, whatever its batches', async () => {
+test('goals lead a storm through stages that plain seeds do not pass, whatever its batches', { tags: 'full' }, async () => {
   const scenario = await stages();
   const { failedAt } = await storm(scenario, { seeds: 500, guided: 75 });
   expect(failedAt).toBeDefined();
@@ -117,7 +118,7 @@ test('goals lead a storm through stages that plain seeds do not pass, whatever i
   expect((await storm(scenario, { seeds: 2 * (failedAt ?? 0) })).failedAt).toBeUndefined();
 });
 
-test('branches get only the faults that a simulation names', async () => {
+test('branches get only the faults that a simulation names', { tags: 'full' }, async () => {
   const { branches } = await storm(await stages({ faults: ['network/isolate'] }), { seeds: 64, guided: 90 });
   const kinds = branches.flatMap((run) => run.faults.flatMap(({ id, params }) => params['actions'] ?? id));
   expect(new Set(kinds)).toEqual(new Set(['isolate', 'network/isolate']));

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +12,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const kelpie = (line: string) => spawnSync(process.execPath, [bin, ...line.split(' ')], { cwd: folder, encoding: 'utf8' });
 const reportOf = (line: string) => ({ ...JSON.parse(kelpie(`${line} --json`).stdout), wallMs: 0, seedsPerSecond: 0 });
 
-test('a guided storm does not depend on its workers, and its failures replay from their files', () => {
+test('a guided storm does not depend on its workers, and its failures replay from their files', { tags: 'full' }, () => {
   const storm = 'storm --scenario wal-recovery --bug wal-reused-id --seeds 72 --no-shrink';
   const report = reportOf(`${storm} --guided 80 --workers 1 --out one`);
   expect(report.guidedRuns).toBeGreaterThan(20);

@@ -1,4 +1,5 @@
 /** What `races` finds after a request has ended: locks that stay, retries that fail, and work that a timer does. */
+// @module-tag slow
 import { afterAll, describe, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 
@@ -33,7 +34,7 @@ describe('after an interruption', () => {
   const locked = (ttl: string) =>
     `if (!(await redis.set('lock', 1, ${ttl} 'NX'))) return 409; await redis.incr('n'); await redis.del('lock');`;
 
-  test('a lock must expire while a client still waits', () => {
+  test('a lock must expire while a client still waits', { tags: 'full' }, () => {
     expect(races(locked('')).found).toEqual(LEFT);
     const { found, reproduce } = races(locked("'EX', 30000,"));
     expect(found).toEqual(LEFT);
@@ -42,7 +43,7 @@ describe('after an interruption', () => {
     expect(project.shell(reproduce).output).toContain('gone');
   });
 
-  test('a count of running requests must expire, even if another request deletes such a count', () => {
+  test('a count of running requests must expire, even if another request deletes such a count', { tags: 'full' }, () => {
     const counting = (take: string) =>
       races(
         `if (request.url === '/close') return void (await redis.del('active:2'));
@@ -64,7 +65,7 @@ describe('after an interruption', () => {
     ['finish', 'await new Promise((resolve) => waiting.push(resolve))', LEFT],
     ['finish', 'return 500', ['warning: unhandled conflict', 'warning: failing retry']],
     ['close', 'return 423', []],
-  ])('a lock in memory is released on %s, and others %s', (event, others, found) => {
+  ])('a lock in memory is released on %s, and others %s', { tags: 'full' }, (event, others, found) => {
     const handler = `while (isBusy) ${others};
       isBusy = true;
       response.on('${event}', () => { isBusy = false; waiting.shift()?.(); });
@@ -78,14 +79,14 @@ describe('work that a timer does', () => {
   const LOST = { found: ['error: work lost after the response'], caveats: [] };
   const delayed = (ms: number) => `setTimeout(() => redis.incr('n'), ${ms});`;
 
-  test('is awaited for 10 s', () => expect(races(delayed(10_000))).toMatchObject(LOST));
+  test('is awaited for 10 s', { tags: 'full' }, () => expect(races(delayed(10_000))).toMatchObject(LOST));
 
-  test.each([2_000, 5_000])('is awaited if a buffer is flushed every %i ms', (ms) => {
+  test.each([2_000, 5_000])('is awaited if a buffer is flushed every %i ms', { tags: 'full' }, (ms) => {
     const top = `const buffer = []; setInterval(() => buffer.length > 0 && redis.incrby('n', buffer.splice(0).length), ${ms});`;
     expect(races('buffer.push(1);', { top })).toMatchObject(LOST);
   });
 
-  test('is a caveat if it comes later, with a remedy that works', () => {
+  test('is a caveat if it comes later, with a remedy that works', { tags: 'full' }, () => {
     expect(races(delayed(60_000))).toMatchObject({
       found: [],
       caveats: [expect.stringMatching(/^add changes redis n .*'settleMs: 65000'/)],
@@ -93,7 +94,7 @@ describe('work that a timer does', () => {
     expect(races(delayed(60_000), { fields: 'settleMs: 65000' })).toMatchObject(LOST);
   });
 
-  test('is not awaited if that would hide a race', () => {
+  test('is not awaited if that would hide a race', { tags: 'full' }, () => {
     const reserves = "if (await redis.get('seat')) return 422; await redis.set('seat', 1); setTimeout(() => redis.del('seat'), 9000);";
     expect(races(reserves)).toMatchObject({
       found: [expect.stringMatching(/^error: check then/)],
@@ -101,29 +102,32 @@ describe('work that a timer does', () => {
     });
   });
 
-  test('does not include a key that expires', () =>
-    expect(races("await redis.setex('seen', 8, 1);")).toMatchObject({ found: [], caveats: [] }));
+  test('does not include a key that expires', { tags: 'full' }, () =>
+    expect(races("await redis.setex('seen', 8, 1);")).toMatchObject({ found: [], caveats: [] }),
+  );
 
-  test('after the setup precedes the trials', () => {
+  test('after the setup precedes the trials', { tags: 'full' }, () => {
     const handler = `if (request.url === '/join') setTimeout(() => redis.set('member', 1), 20_000); else if (!(await redis.getset('member', 2))) return 403;`;
     expect(races(handler, { fields: "setUp: [['POST', '/join']]" }).found).toEqual([]);
   });
 
-  test('after the setup is not awaited if a request has to come first', () => {
+  test('after the setup is not awaited if a request has to come first', { tags: 'full' }, () => {
     const handler = `if (request.url !== '/offer') return (await redis.getdel('offer')) ? 200 : 410;
       await redis.set('offer', 1);
       setTimeout(() => redis.del('offer'), 30_000);`;
     expect(races(handler, { fields: "setUp: [['POST', '/offer']]" }).found).toEqual([]);
   });
 
-  test('after the start is no finding', () =>
-    expect(races("await redis.incr('n');", { top: "setTimeout(() => redis.set('warm', 1), 9000);" }).found).toEqual([]));
+  test('after the start is no finding', { tags: 'full' }, () =>
+    expect(races("await redis.incr('n');", { top: "setTimeout(() => redis.set('warm', 1), 9000);" }).found).toEqual([]),
+  );
 });
 
-test('a published message is listed as not compared', () =>
-  expect(races("await redis.publish('paid', 1);").notCompared).toEqual(['publish paid']));
+test('a published message is listed as not compared', { tags: 'full' }, () =>
+  expect(races("await redis.publish('paid', 1);").notCompared).toEqual(['publish paid']),
+);
 
-test('a GET that uses up a key is raced, and its keys are no caches', () => {
+test('a GET that uses up a key is raced, and its keys are no caches', { tags: 'full' }, () => {
   const top = "await redis.setnx('started', 1) && await redis.set('coupon', 1);";
   const redeem = (handler: string) => races(handler, { top, fields: "requests: { add: ['GET', '/'] }" });
   expect(redeem("if (await redis.get('coupon')) await redis.multi().incr('balance').del('coupon').exec();")).toMatchObject({
@@ -133,17 +137,18 @@ test('a GET that uses up a key is raced, and its keys are no caches', () => {
   expect(redeem(`await redis.eval("if redis.call('del', 'coupon') == 1 then redis.call('incr', 'balance') end", 0);`).found).toEqual([]);
 });
 
-test('a request that is redirected before it changes anything is a caveat', () => {
+test('a request that is redirected before it changes anything is a caveat', { tags: 'full' }, () => {
   expect(races('return 302;').caveats).toEqual([expect.stringMatching(/^add \(POST \/\) gets 302, but changes nothing/)]);
   expect(races("await redis.incr('n'); return 302;").caveats).toEqual([]);
 });
 
-test('redirects are compared by their targets', () => {
+test('redirects are compared by their targets', { tags: 'full' }, () => {
   const booking = (isWinner: string) =>
     races(`response.setHeader('location', 'http://' + request.headers.host + (${isWinner} ? '/booked' : '/sold-out')); return 303;`).found;
   expect(booking("!(await redis.get('seat')) && (await redis.set('seat', 1))")).toEqual(['warning: stale check']);
   expect(booking("(await redis.setnx('seat', 1))")).toEqual([]);
 });
 
-test('a value that is derived from a new id may differ after a kill has used one up', () =>
-  expect(races("await redis.set('link:' + (await redis.incr('next_id')).toString(36), 1);").found).toEqual([]));
+test('a value that is derived from a new id may differ after a kill has used one up', { tags: 'full' }, () =>
+  expect(races("await redis.set('link:' + (await redis.incr('next_id')).toString(36), 1);").found).toEqual([]),
+);

@@ -1,4 +1,5 @@
 /** Polling, rare jobs and the delayed jobs of a start neither hide a race, nor cause a false alarm, nor make trials cold. */
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 
@@ -93,7 +94,7 @@ afterAll(() => project.remove());
 const races = (flags: string) => JSON.parse(project.shell(`npx kelpie-dst races ${flags} --triples 0 --json`).output);
 const idsOf = ({ findings }) => findings.map(({ id }) => id);
 
-test('trials on two instances of an app that polls are warm, and find what cold ones find', () => {
+test('trials on two instances of an app that polls are warm, and find what cold ones find', { tags: 'full' }, () => {
   const warm = races('polls.races.js --workers 1');
   expect(idsOf(warm)).toEqual(['lost-update/a', 'lost-update/b', 'lost-update/c']);
   expect(warm.findings[0].how).toContain('on a second instance');
@@ -128,14 +129,15 @@ function racesOfSummary(name: string, parts: object) {
   return races(`${name} --workers 1`);
 }
 
-test('a GET may show the data of such jobs', () => {
+test('a GET may show the data of such jobs', { tags: 'full' }, () => {
   const { findings, excuses } = racesOfSummary('shown.races.js', { requests: { join: ['POST', '/join'], summary: ['GET', '/uncached'] } });
   expect(findings).toEqual([]);
   expect(excuses.map(({ what }) => what)).toContain('redis statistics');
 });
 
-test('one page may show both the work of a request and the data of such jobs', () =>
-  expect(races('page.races.js --workers 1 --seed 2').findings).toEqual([]));
+test('one page may show both the work of a request and the data of such jobs', { tags: 'full' }, () =>
+  expect(races('page.races.js --workers 1 --seed 2').findings).toEqual([]),
+);
 
 test('a stale field beside the data of such jobs is a partial write, and a cached 0 is no lock', () => {
   const { findings } = racesOfSummary('stale.races.js', { requests: { join: ['POST', '/countAndJoin'], summary: ['GET', '/cached'] } });
@@ -146,7 +148,7 @@ test('a stale field beside the data of such jobs is a partial write, and a cache
   expect(interrupted).not.toContain('statistics');
 });
 
-test('such jobs do not pass for the recovery of a killed request', () => {
+test('such jobs do not pass for the recovery of a killed request', { tags: 'full' }, () => {
   const report = racesOfSummary('filled.races.js', { setUp: [['GET', '/cached']], requests: { join: ['POST', '/join'] } });
   expect(idsOf(report)).toEqual(['partial-write/join']);
 });
@@ -157,7 +159,7 @@ test.each([
   ['a marker that expires soon after a kill', 'book', 'a job', [], 'partial-write/book'],
   ['data of the setup that expires soon', 'use', 'a job', ['offer'], 'check-then-update/use'],
   ['a second instance that reads at its start', 'grant', 'polling', [], 'check-then-update/grant'],
-])('a bug is found despite %s', (_what, name, does, setUp, id) => {
+])('a bug is found despite %s', { tags: 'full' }, (_what, name, does, setUp, id) => {
   const post = (route: string) => ['POST', `/${route}`];
   const description = { app: './timers.js', env: { DOES: does }, setUp: setUp.map(post), requests: { [name]: post(name) } };
   const module = `import { redis } from 'kelpie-dst'; export default { ...${JSON.stringify(description)}, hosts: { redis: redis() } };`;

@@ -1,4 +1,5 @@
 /** `races` on MongoDB. */
+// @module-tag slow
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -35,7 +36,7 @@ describe.skipIf(!hasServer)('pairs', () => {
     ['counter', 'lost-update/act', '$inc'],
     ['lock', 'lost-update/act', '$inc'],
     ['booking', 'write-skew/act', 'the same document'],
-  ])('the service %s has the finding %s only with its bug', (service, id, remedy) => {
+  ])('the service %s has the finding %s only with its bug', { tags: 'full' }, (service, id, remedy) => {
     const project = projectOf(service);
     const bad = search(project, '1', '--fail-fast');
     expect([bad.code, bad.findings[0]?.id], bad.output).toEqual([1, id]);

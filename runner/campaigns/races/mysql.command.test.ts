@@ -1,4 +1,5 @@
 /** `races` on MySQL, and what becomes of its private server. */
+// @module-tag slow
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +34,7 @@ describe.skipIf(!hasServer)('pairs', () => {
     ['lock', 'lost-update/act', 'REPEATABLE READ does not prevent this'],
     ['outbox', 'partial-write/act', 'one transaction'],
     ['start', 'race-at-startup/start', 'GET_LOCK'],
-  ])('the service %s has the finding %s only with its bug', (service, id, remedy) => {
+  ])('the service %s has the finding %s only with its bug', { tags: 'full' }, (service, id, remedy) => {
     const project = projectOf(service);
     const bad = search(project, '1');
     expect([bad.code, bad.report.findings[0]], bad.output).toMatchObject([1, { id, remedy: expect.stringContaining(remedy) }]);

@@ -1,5 +1,7 @@
 /** Every option of a description and of `checkRaces` changes the report. The names come from the warning about an unknown one. */
+// @module-tag slow
 import { afterAll, describe, expect, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import { PROGRAM_OPTIONS } from '../../../src/simulation-api/host-options.js';
 import { UserProject } from '../../fixtures/user-project.js';
 
@@ -68,14 +70,14 @@ let usual: string | undefined;
 
 describe.each([
   ['defineRaces', OF_DESCRIPTION, (options: object, given?: object) => outcomeOf({ ...given, ...options })],
-  ['checkRaces', OF_CHECK, (options: object, given?: object) => outcomeOf({ ...given }, options)],
+  ...fullOnly(['checkRaces', OF_CHECK, (options: object, given?: object) => outcomeOf({ ...given }, options)]),
 ])('%s', (_name, cases, observe) => {
   test('has a case for each of its own options', () => {
     const names = /Its options are ([\w, ]*\w)/.exec(observe({ unknown: 1 }))?.[1].split(', ');
     expect(names?.filter((name) => !(name in PROGRAM_OPTIONS)).sort()).toEqual(Object.keys(cases).sort());
   });
 
-  test.each(Object.entries(cases))('%s has its effect', (option, [value, shows, given]) => {
+  test.each(Object.entries(cases))('%s has its effect', { tags: 'full' }, (option, [value, shows, given]) => {
     expect(given === undefined ? (usual ??= observe({})) : observe({}, given)).not.toMatch(shows);
     expect(observe({ [option]: value }, given)).toMatch(shows);
   });

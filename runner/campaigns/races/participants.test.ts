@@ -1,6 +1,8 @@
 /** Jobs and workers are raced like requests. Each story is found with its cause, and its fix passes the same trials. */
+// @module-tag slow
 import http from 'node:http';
 import { expect, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import { postgres } from '../../../src/servers/postgres/server.js';
 import { searchHere } from './fixtures/search.js';
 
@@ -22,20 +24,26 @@ function search(kind: string, SERVICE: string, BUG: string, where: string, more:
 }
 
 test.each([
-  ['outbox', 'a worker', 'job', 'duplicate-work-on-two-instances/one', 'claim each item', ONE],
-  ['outbox', 'the app', 'job', 'duplicate-work-on-two-instances/one', 'claim each item', ONE],
-  ['tally', 'a worker', 'job', 'race-with-a-job/one', 'Compute the new value', ONE],
+  ...fullOnly(
+    ['outbox', 'a worker', 'job', 'duplicate-work-on-two-instances/one', 'claim each item', ONE],
+    ['outbox', 'the app', 'job', 'duplicate-work-on-two-instances/one', 'claim each item', ONE],
+    ['tally', 'a worker', 'job', 'race-with-a-job/one', 'Compute the new value', ONE],
+  ),
   ['cancel', 'a worker', 'job', 'race-with-a-job/one', "request's condition", TWO],
-  ['leftover', 'the app', 'job', 'race-with-a-job/one', 'repeats its condition', TWO],
-  ['expiry', 'a worker', 'job', 'race-with-a-periodic-job/two', "job's condition", TWO],
+  ...fullOnly(
+    ['leftover', 'the app', 'job', 'race-with-a-job/one', 'repeats its condition', TWO],
+    ['expiry', 'a worker', 'job', 'race-with-a-periodic-job/two', "job's condition", TWO],
+  ),
   ['billing', 'the app', 'job', 'unsafe-recovery/job', 'one transaction', { ...ONE, instances: 1 }],
-  ['digest', 'a worker', 'job', 'duplicate-work-on-two-instances/job', 'claim each item', ONE],
-  ['early', 'a worker', 'schedule', 'race-with-its-own-work/one', 'Queue the job after', ONE],
-  ['upsert', 'the app', 'concurrent', 'lost-update/one', 'Compute the new value', { ...ONE, instances: 1 }],
-  ['refund', 'the app', 'concurrent', 'check-then-update/two', 'Put the condition', TWO],
-  ['patch', 'the app', 'concurrent', 'lost-update/one', 'Write only the fields', updating({ title: 'new' }, SHOWN)],
-  ['patch', 'the app', 'concurrent', 'lost-update/one', 'Write only the fields', updating({ title: 'new', note: 'new' })],
-  ['columns', 'the app', 'concurrent', 'lost-update/one', 'lock the row', updating({ title: 'new', note: 'new' })],
+  ...fullOnly(
+    ['digest', 'a worker', 'job', 'duplicate-work-on-two-instances/job', 'claim each item', ONE],
+    ['early', 'a worker', 'schedule', 'race-with-its-own-work/one', 'Queue the job after', ONE],
+    ['upsert', 'the app', 'concurrent', 'lost-update/one', 'Compute the new value', { ...ONE, instances: 1 }],
+    ['refund', 'the app', 'concurrent', 'check-then-update/two', 'Put the condition', TWO],
+    ['patch', 'the app', 'concurrent', 'lost-update/one', 'Write only the fields', updating({ title: 'new' }, SHOWN)],
+    ['patch', 'the app', 'concurrent', 'lost-update/one', 'Write only the fields', updating({ title: 'new', note: 'new' })],
+    ['columns', 'the app', 'concurrent', 'lost-update/one', 'lock the row', updating({ title: 'new', note: 'new' })],
+  ),
 ])('the story %s in %s fails with its bug, and passes without it: case %#', async (service, where, kind, id, remedy, more) => {
   const { findings } = await search(kind, service, '1', where, more);
   expect(findings[0]).toMatchObject({ id, level: 'error', remedy: expect.stringContaining(remedy) });
@@ -45,7 +53,7 @@ test.each([
   if (!['billing', 'early'].includes(service)) expect(fixed.participants?.flatMap(({ trials }) => Object.keys(trials))).not.toEqual([]);
 });
 
-test('a request may come between another one and the work that it has left', async () => {
+test('a request may come between another one and the work that it has left', { tags: 'full' }, async () => {
   const { findings, tried } = await search('concurrent', 'leftover', '', 'the app', TWO);
   expect(findings.filter(({ level }) => level === 'error')).toEqual([]);
   expect(tried.interleavings).toBeGreaterThan(0);

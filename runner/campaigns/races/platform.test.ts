@@ -1,5 +1,7 @@
 /** Providers and platforms follow their real rules, and two bugs of one route are two findings. */
+// @module-tag slow
 import { expect, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import { redis } from '../../../src/servers/redis/server.js';
 import { searchHere } from './fixtures/search.js';
 
@@ -16,7 +18,7 @@ test('a signed webhook still meets a job after ten minutes', async () => {
   expect((await search('job', { SERVICE: 'signed' }, { requests })).found).toEqual(['error race-with-a-periodic-job/act']);
 });
 
-test('a request that is rejected at the date of a job does not count as tried against it', async () => {
+test('a request that is rejected at the date of a job does not count as tried against it', { tags: 'full' }, async () => {
   const more = {
     setUp: () => `${Date.now()}`,
     requests: (signature: string) => ({ act: ['POST', '/', '', { 'x-signature': signature }] }),
@@ -30,35 +32,34 @@ test.each([
   [{ provider: false }, ['error early-webhook/act'], []],
   [{ provider: true }, [], []],
   [{}, [], ['races/redelivered/provider']],
-])('an early webhook that gets 404, with redelivers: %j', async (redelivers, found, caveats) => {
+])('an early webhook that gets 404, with redelivers: %j', { tags: 'full' }, async (redelivers, found, caveats) => {
   const hosts = { db: redis(), provider: { program: app, env: { SERVICE: 'provider' } } };
   expect(await search('webhook', { SERVICE: 'build' }, { hosts, redelivers })).toMatchObject({ found, caveats });
 });
 
 test.each([
-  [29_950, undefined, []],
+  ...fullOnly([29_950, undefined, []]),
   [45_000, undefined, ['warning slow-shutdown/act']],
-  [15_000, 10_000, ['error slow-shutdown/act']],
-  [90_000, 100_000, []],
+  ...fullOnly([15_000, 10_000, ['error slow-shutdown/act']], [90_000, 100_000, []]),
 ])('a request of %i ms at a shutdown, with gracePeriodMs: %s', async (workMs, gracePeriodMs, found) => {
   const report = await search('sigterm', { SERVICE: 'slow', WORK_MS: `${workMs}` }, { gracePeriodMs });
   expect(report.found).toEqual(found);
   expect(report.tried.kinds['sigterm']).toBeGreaterThan(0);
 });
 
-test('no hold pushes a request over the limit of its client', async () => {
+test('no hold pushes a request over the limit of its client', { tags: 'full' }, async () => {
   const { found, tried } = await search('concurrent', { SERVICE: 'slow', WORK_MS: '100000' });
   expect(found).toEqual([]);
   expect(tried.interleavings).toBeGreaterThan(0);
 });
 
-test('a hold that outlasts a timeout of the app is no finding, and counts as not tried', async () => {
+test('a hold that outlasts a timeout of the app is no finding, and counts as not tried', { tags: 'full' }, async () => {
   const { found, notTried } = await search('concurrent', { SERVICE: 'impatient' });
   expect(found).toEqual([]);
   expect(notTried).toContain('some concurrent trials of act, because a timeout of the app ended a request during its hold');
 });
 
-test('two operations of one route are two findings, and two requests with one operation are one', async () => {
+test('two operations of one route are two findings, and two requests with one operation are one', { tags: 'full' }, async () => {
   const grant = (type: string, id: number) => ['POST', '/token', { grant_type: type, id }];
   const requests = { code: grant('code', 1), otherCode: grant('code', 2), refresh: grant('refresh', 3) };
   const { found } = await search('concurrent', { SERVICE: 'grants' }, { requests });

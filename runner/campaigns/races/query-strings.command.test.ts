@@ -1,7 +1,9 @@
 /** Other requests run between the statements of one query string. */
+// @module-tag slow
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import { hasServer } from '../../../src/servers/mysql/fixtures/clients.js';
 import { UserProject } from '../../fixtures/user-project.js';
 
@@ -26,12 +28,12 @@ function findingsOf(maker: string, copy: string): readonly string[] {
 
 describe.each([
   { maker: 'postgres', isMissing: false, first: '' },
-  { maker: 'mysql', isMissing: !hasServer, first: 'set transaction isolation level read committed;' },
+  ...fullOnly({ maker: 'mysql', isMissing: !hasServer, first: 'set transaction isolation level read committed;' }),
 ])('on $maker', ({ maker, isMissing, first }) => {
   test.skipIf(isMissing)('a single statement of another request falls into a gap', () => {
     const findings = findingsOf(maker, first + moving(2));
     expect(findings).toContainEqual(expect.stringMatching(/held before statement \d of .* while change ran/));
   });
 
-  test.skipIf(isMissing)('a lock closes the gaps', () => expect(findingsOf(maker, first + moving(1))).toEqual([]));
+  test.skipIf(isMissing)('a lock closes the gaps', { tags: 'full' }, () => expect(findingsOf(maker, first + moving(1))).toEqual([]));
 });

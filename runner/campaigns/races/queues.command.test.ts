@@ -1,5 +1,7 @@
 /** `races` on services whose work is resumed after a kill. */
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import { UserProject } from '../../fixtures/user-project.js';
 
 const project = new UserProject({
@@ -58,13 +60,9 @@ function expectFinding(variables: string, kind: string | undefined) {
 }
 
 test.each([
-  ['idempotent', undefined],
-  ['delayed', undefined],
-  ['retried', undefined],
+  ...fullOnly(['idempotent', undefined], ['delayed', undefined], ['retried', undefined]),
   ['leased', undefined],
-  ['counting', 'unsafe recovery'],
-  ['not retried', 'failed job'],
-  ['added after a write', 'partial write'],
+  ...fullOnly(['counting', 'unsafe recovery'], ['not retried', 'failed job'], ['added after a write', 'partial write']),
   ['added after a check', 'check then update'],
 ])('a job that is %s has the finding %s', (job, kind) => expectFinding(`JOB='${job}'`, kind));
 
@@ -72,6 +70,6 @@ test.each([
   ['idempotent', 'ordinary', undefined],
   ['counting', 'ordinary', 'unsafe recovery'],
   ['counting', 'outside', undefined],
-])('a job that is %s, in an %s worker on another host, has the finding %s', (job, worker, kind) =>
+])('a job that is %s, in an %s worker on another host, has the finding %s', { tags: 'full' }, (job, worker, kind) =>
   expectFinding(`JOB='${job}' WORKER=${worker}`, kind),
 );

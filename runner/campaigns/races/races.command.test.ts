@@ -1,4 +1,5 @@
 /** `races` in a user's project, on a service whose state is in Redis, files, memory and an outside service. */
+// @module-tag slow
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -67,7 +68,7 @@ describe('a service with bugs', () => {
   beforeAll(() => void (report = races('service/desk.races.js', 'BUGS=1')), 600_000);
   const finding = (id: string) => report.findings.find((one: { id: string }) => one.id === id);
 
-  test('has one finding for each, of its kind', () => {
+  test('has one finding for each, of its kind', { tags: 'full' }, () => {
     const ids = ['lost-update/like', 'lost-update/take', 'repeated-call/pay', 'race-in-the-app/note', 'race-in-the-app/book'];
     expect(report.findings.map(({ id }: { id: string }) => id)).toEqual(ids);
     expect(report.code).toBe(1);
@@ -75,14 +76,14 @@ describe('a service with bugs', () => {
     expect(project.read('.kelpie-dst/races/junit.xml')).toContain('tests="6" failures="5"');
   });
 
-  test('names a second instance only for a race that needs one, and gives a remedy for Redis', () => {
+  test('names a second instance only for a race that needs one, and gives a remedy for Redis', { tags: 'full' }, () => {
     expect(finding('lost-update/like')).toMatchObject({
       how: 'like ran together with another like. They left a state that no serial order leaves.',
       remedy: expect.stringMatching(/^Let Redis compute/),
     });
   });
 
-  test('shows the commands in their order with their lines, and the serial outcome', () => {
+  test('shows the commands in their order with their lines, and the serial outcome', { tags: 'full' }, () => {
     const { steps, outcomes } = finding('lost-update/like');
     expect(steps.map(({ request, text }: Record<string, string>) => `${request} ${text.slice(0, 3).toLowerCase()}`)).toEqual([
       'like get',
@@ -97,7 +98,7 @@ describe('a service with bugs', () => {
     ]);
   });
 
-  test('has cases that replay, and are gone after the fix', () => {
+  test('has cases that replay, and are gone after the fix', { tags: 'full' }, () => {
     const { reproduce } = finding('repeated-call/pay');
     const { code, output } = project.shell(`BUGS=1 ${reproduce} --html page.html`);
     expect(code).toBe(1);
@@ -108,14 +109,14 @@ describe('a service with bugs', () => {
   });
 });
 
-test('the correct service has no finding, whatever it generates and polls', () => {
+test('the correct service has no finding, whatever it generates and polls', { tags: 'full' }, () => {
   const { code, findings, tried, notCompared } = races('service/desk.races.js --seed 5');
   expect({ code, findings }).toEqual({ code: 0, findings: [] });
   expect(tried.crashPoints).toBe(10);
   expect(notCompared).toContain('redis heartbeat.value');
 });
 
-test('a counter that every route changes is a journal, also with --only', () => {
+test('a counter that every route changes is a journal, also with --only', { tags: 'full' }, () => {
   project.write({
     'counted.js': `import http from 'node:http';
       import { Redis } from 'ioredis';
@@ -129,7 +130,7 @@ test('a counter that every route changes is a journal, also with --only', () => 
   expect(notCompared).toContain('redis hits (after a rejection or interruption)');
 });
 
-test('finds a lost update behind a lock in memory that gives a warning, and one in a file that a GET may create', () => {
+test('finds a lost update behind a lock in memory that gives a warning, and one in a file that a GET may create', { tags: 'full' }, () => {
   project.write({
     'hidden.js': `import fs from 'node:fs';
       import http from 'node:http';
@@ -157,7 +158,7 @@ test('finds a lost update behind a lock in memory that gives a warning, and one 
   expect(errors.map(({ id }: { id: string }) => id)).toEqual(expect.arrayContaining(['lost-update/locked', 'race-in-the-app/file']));
 });
 
-test('tells correct rejections of overlapping requests from those that leave work behind', () => {
+test('tells correct rejections of overlapping requests from those that leave work behind', { tags: 'full' }, () => {
   project.write({
     'busy.js': `import http from 'node:http';
       import { Redis } from 'ioredis';
@@ -235,7 +236,7 @@ test('a rate limit may count a killed or rejected request, but must keep its TTL
 test.each([
   ['Redis', 'await redis.set("n", Number(await redis.get("n")) + 1)'],
   ['memory', 'const seen = n; await redis.get("other"); n = seen + 1'],
-])('finds a rejected request that releases the lock of another, with a count in %s', (_store, work) => {
+])('finds a rejected request that releases the lock of another, with a count in %s', { tags: 'full' }, (_store, work) => {
   project.write({
     'unlocks.js': `import http from 'node:http';
       import { Redis } from 'ioredis';
@@ -257,7 +258,7 @@ test.each([
   expect(project.shell(findings[0].reproduce).output).toContain('reproduced');
 });
 
-test('finds bugs at commands that polling sends too, and in values of Date.now()', () => {
+test('finds bugs at commands that polling sends too, and in values of Date.now()', { tags: 'full' }, () => {
   const { findings } = races('polls.races.js');
   expect(findings.map(({ id }: { id: string }) => id).sort()).toEqual(['lost-update/renew', 'partial-write/transfer']);
 
@@ -282,7 +283,7 @@ describe('a small description', () => {
     expect(project.shell(reproduce)).toMatchObject({ code: 1, output: expect.stringContaining('add had its effect twice') });
   });
 
-  test('stays quiet about a finding that is accepted with a reason', () => {
+  test('stays quiet about a finding that is accepted with a reason', { tags: 'full' }, () => {
     describing(COUNTS);
     project.write({ 'small.races.accepted.json': '{ "race-in-the-app/add": " " }' });
     expect(project.shell('npx kelpie-dst races small.races.js')).toMatchObject({
@@ -295,7 +296,7 @@ describe('a small description', () => {
     expect(code).toBe(0);
   });
 
-  test('accepts all findings with one command, and then passes', () => {
+  test('accepts all findings with one command, and then passes', { tags: 'full' }, () => {
     describing(COUNTS);
     const command = 'npx kelpie-dst races small.races.js --triples 0';
     expect(project.shell(`${command} --accept-all --fail-fast`)).toMatchObject({ code: 2, output: expect.stringContaining('--fail-fast') });
@@ -306,7 +307,7 @@ describe('a small description', () => {
     expect(code).toBe(0);
   });
 
-  test('takes its requests from a HAR file, and names what fails alone', () => {
+  test('takes its requests from a HAR file, and names what fails alone', { tags: 'full' }, () => {
     const entries = [
       ['POST', '/'],
       ['GET', '/'],
@@ -321,7 +322,7 @@ describe('a small description', () => {
     });
   });
 
-  test('takes its requests from an OpenAPI document, with parameters and headers', () => {
+  test('takes its requests from an OpenAPI document, with parameters and headers', { tags: 'full' }, () => {
     const post = { operationId: 'add', parameters: [{ name: 'name', in: 'path', example: 'fails' }] };
     project.write({ 'api.json': JSON.stringify({ openapi: '3.0.0', paths: { '/{name}': { post }, '/': { get: {} } } }) });
     describing("openapi: './api.json', parameters: { name: 'secret' }");
@@ -330,7 +331,7 @@ describe('a small description', () => {
     expect(races('small.races.js').findings).toMatchObject([{ id: 'race-in-the-app/add' }]);
   });
 
-  test('finds a race at a limit that is kept in memory', () => {
+  test('finds a race at a limit that is kept in memory', { tags: 'full' }, () => {
     project.write({
       'stock.cjs': `let stock = 3;
         require('http').createServer((request, response) => {
@@ -343,12 +344,12 @@ describe('a small description', () => {
     expect(races('stock.races.js --triples 0')).toMatchObject({ code: 1, tried: { limits: 1 }, findings: [{ requests: ['add', 'add'] }] });
   });
 
-  test('may ignore state, and have one instance', () => {
+  test('may ignore state, and have one instance', { tags: 'full' }, () => {
     describing(`${COUNTS}, ignore: ['read count', 'response count'], instances: 1, settleMs: 100`);
     expect(races('small.races.js')).toMatchObject({ code: 0, findings: [], tried: { onTwoInstances: 0 } });
   });
 
-  test('names the patterns and accepted ids that match nothing, even in a test that passes', () => {
+  test('names the patterns and accepted ids that match nothing, even in a test that passes', { tags: 'full' }, () => {
     describing(`${COUNTS}, ignore: ['read count', 'response count', 'read cuont'], instances: 1`);
     project.write({
       'small.races.accepted.json': '{ "race/old": "fixed" }',
@@ -363,7 +364,7 @@ describe('a small description', () => {
     ]);
   });
 
-  test('runs from a test', () => {
+  test('runs from a test', { tags: 'full' }, () => {
     describing(COUNTS);
     project.write({
       'small.test.js':
@@ -375,7 +376,7 @@ describe('a small description', () => {
     });
   });
 
-  test('prints its caveats in a test that passes', () => {
+  test('prints its caveats in a test that passes', { tags: 'full' }, () => {
     project.write({
       'child.cjs': "throw new Error('nobody looks');",
       'forks.cjs': `require('child_process').fork(__dirname + '/child.cjs');
@@ -387,7 +388,7 @@ describe('a small description', () => {
     expect(project.shell('node passes.js')).toEqual({ code: 0, output: expect.stringContaining('forks.races.js: caveat: ') });
   });
 
-  test('without a request that writes has no result', () => {
+  test('without a request that writes has no result', { tags: 'full' }, () => {
     describing("requests: { count: ['GET', '/'] }");
     expect(races('small.races.js')).toMatchObject({ code: 3, verdict: 'unknown' });
   });
@@ -400,13 +401,13 @@ describe('a small description', () => {
     ["requests: { add: 'POST /' }", /the request 'add' must look like/],
     [`strict: true, host: {}, ${COUNTS}`, /'host'.*hosts/],
     ["openapi: './small.js'", /small\.js' (?:is no OpenAPI document|cannot be read)/],
-  ])('with a mistake is a usage error: %s', (fields, message) => {
+  ])('with a mistake is a usage error: %s', { tags: 'full' }, (fields, message) => {
     project.write({ 'broken.js': "console.log('starting up'); throw new Error('no configuration');" });
     describing(fields);
     expect(project.shell('npx kelpie-dst races small.races.js')).toEqual({ code: 2, output: expect.stringMatching(message) });
   });
 
-  test('is no scenario for a storm', () => {
+  test('is no scenario for a storm', { tags: 'full' }, () => {
     describing(COUNTS);
     expect(project.shell('npx kelpie-dst storm --scenario ./small.races.js')).toEqual({
       code: 2,
@@ -440,16 +441,20 @@ describe('finds a race', () => {
     return races(`edges.races.js --triples 0 ${flags}`).findings.map(({ id }: { id: string }) => id);
   }
 
-  test('at a limit that the setup puts into memory', () =>
-    expect(idsOf(['book'], '', [['POST', '/seats']])).toEqual(['check-then-update/book']));
+  test('at a limit that the setup puts into memory', { tags: 'full' }, () =>
+    expect(idsOf(['book'], '', [['POST', '/seats']])).toEqual(['check-then-update/book']),
+  );
 
-  test('at a limit that is counted in a journal', () =>
-    expect(idsOf(['spend', 'book', 'use'], '--only spend')).toEqual(['check-then-update/spend']));
+  test('at a limit that is counted in a journal', { tags: 'full' }, () =>
+    expect(idsOf(['spend', 'book', 'use'], '--only spend')).toEqual(['check-then-update/spend']),
+  );
 
-  test('in binary values of Redis', () => expect(idsOf(['string', 'hash'], '')).toEqual(['lost-update/string', 'lost-update/hash']));
+  test('in binary values of Redis', { tags: 'full' }, () =>
+    expect(idsOf(['string', 'hash'], '')).toEqual(['lost-update/string', 'lost-update/hash']),
+  );
 });
 
-test('a setup runs once, unless the app keeps its result in memory', () => {
+test('a setup runs once, unless the app keeps its result in memory', { tags: 'full' }, () => {
   project.write({
     'rooms.js': `import express from 'express';
       import pg from 'pg';
@@ -484,7 +489,7 @@ test('a setup runs once, unless the app keeps its result in memory', () => {
   }
 });
 
-test('init --races writes a description from the routes and packages of a project', () => {
+test('init --races writes a description from the routes and packages of a project', { tags: 'full' }, () => {
   project.write({ 'package.json': '{ "type": "module", "dependencies": { "ioredis": "*" } }' });
   expect(project.shell('npx kelpie-dst init --races service/desk.js').output).toContain('npx kelpie-dst races ./desk.races.js');
   expect(project.read('.github/workflows/races-desk.yml')).toContain('run: npx kelpie-dst races ./desk.races.js');

@@ -1,6 +1,8 @@
 /** A finding has the kind that its evidence shows, and goes when a remedy that it prints is applied. */
+// @module-tag slow
 import http from 'node:http';
 import { expect, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import { postgres } from '../../../src/servers/postgres/server.js';
 import { redis } from '../../../src/servers/redis/server.js';
 import { searchHere } from './fixtures/search.js';
@@ -18,24 +20,30 @@ function search(SERVICE: string, trials: string, FIX = '', requests = REQUESTS[S
 }
 
 test.each([
-  ['counter', 'concurrent', 'lost update', ['Compute the new value', 'lock the row', 'version']],
-  ['fields', 'concurrent', 'lost update', ['Write only the fields']],
-  ['signUp', 'concurrent', 'check then insert', ['unique index']],
+  ...fullOnly(
+    ['counter', 'concurrent', 'lost update', ['Compute the new value', 'lock the row', 'version']],
+    ['fields', 'concurrent', 'lost update', ['Write only the fields']],
+    ['signUp', 'concurrent', 'check then insert', ['unique index']],
+  ),
   ['code', 'concurrent', 'check then update', ['Put the condition', 'lock the row']],
-  ['bonus', 'concurrent', 'check then update', ['Put the condition', 'lock the row']],
-  ['onCall', 'concurrent', 'write skew', ['lock a row', 'serializable']],
-  ['numbers', 'concurrent', 'write skew', ['unique or exclusion constraint']],
-  ['remove', 'concurrent', 'deleted twice', ['404']],
-  ['upsert', 'concurrent', 'check then insert', ['unique index']],
-  ['conflict', 'concurrent', 'unhandled conflict', ['409']],
-  ['both', 'concurrent', 'race', ['one transaction']],
-  ['call', 'concurrent', 'repeated call', ['idempotency key']],
-  ['transfer', 'kill', 'partial write', ['one transaction']],
-  ['late', 'kill', 'work lost after the response', ['before the response']],
+  ...fullOnly(
+    ['bonus', 'concurrent', 'check then update', ['Put the condition', 'lock the row']],
+    ['onCall', 'concurrent', 'write skew', ['lock a row', 'serializable']],
+    ['numbers', 'concurrent', 'write skew', ['unique or exclusion constraint']],
+    ['remove', 'concurrent', 'deleted twice', ['404']],
+    ['upsert', 'concurrent', 'check then insert', ['unique index']],
+    ['conflict', 'concurrent', 'unhandled conflict', ['409']],
+    ['both', 'concurrent', 'race', ['one transaction']],
+    ['call', 'concurrent', 'repeated call', ['idempotency key']],
+    ['transfer', 'kill', 'partial write', ['one transaction']],
+    ['late', 'kill', 'work lost after the response', ['before the response']],
+  ),
   ['branches', 'schedule', 'race with its own work', ['Await each']],
-  ['redisCounter', 'concurrent', 'lost update', ['INCRBY']],
-  ['redisClaim', 'concurrent', 'check then update', ['check the reply']],
-  ['redisTransfer', 'kill', 'half done until retried', ['one transaction']],
+  ...fullOnly(
+    ['redisCounter', 'concurrent', 'lost update', ['INCRBY']],
+    ['redisClaim', 'concurrent', 'check then update', ['check the reply']],
+    ['redisTransfer', 'kill', 'half done until retried', ['one transaction']],
+  ),
 ])('the remedies for the service %s remove its finding', async (service, trials, kind, fixes) => {
   const [finding] = (await search(service, trials)).findings;
   expect(finding?.kind).toBe(kind);
@@ -48,12 +56,12 @@ test.each([
   }
 });
 
-test('two deletes that both succeed are a warning, and the same with POST is an error', async () => {
+test('two deletes that both succeed are a warning, and the same with POST is an error', { tags: 'full' }, async () => {
   expect((await search('remove', 'concurrent')).findings).toMatchObject([{ level: 'warning' }]);
   expect((await search('remove', 'concurrent', '', { one: TWO.one })).findings).toMatchObject([{ level: 'error' }]);
 });
 
-test('the time of the last activity is no work, and a time that is set once is', async () => {
+test('the time of the last activity is no work, and a time that is set once is', { tags: 'full' }, async () => {
   expect(await search('activity', 'kill')).toMatchObject({ findings: [], excuses: [{ what: 'items.seen' }] });
   expect((await search('activity', 'kill', 'once')).findings).toHaveLength(1);
 });
@@ -63,8 +71,12 @@ test.each([
   ['balance', 'concurrent', undefined],
   ['code', 'concurrent', undefined],
   ['token', 'kill', ['items.n']],
-])('bestEffort is offered for the service %s only where no later request acts on the data', async (service, trials, offer) => {
-  const { findings } = await search(service, trials);
-  expect(findings[0]?.level).toBe('error');
-  expect(findings[0]?.bestEffort).toEqual(offer);
-});
+])(
+  'bestEffort is offered for the service %s only where no later request acts on the data',
+  { tags: 'full' },
+  async (service, trials, offer) => {
+    const { findings } = await search(service, trials);
+    expect(findings[0]?.level).toBe('error');
+    expect(findings[0]?.bestEffort).toEqual(offer);
+  },
+);

@@ -1,4 +1,5 @@
 /** How the requests of a description reach the app. */
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 
@@ -30,8 +31,12 @@ test("an upload with Headers reaches Fastify's default address, and a compressed
   expect(races(app, fields)).toMatch(/add, then add .*total=246.*\n.*at the same time .*total=123/);
 });
 
-test.each(['', "setUp: [['POST', '/']]"])('a request that fails at the first of two ports names the other, with {%s}', (setUp) => {
-  const app =
-    "import http from 'node:http'; for (const port of [9090, 3000]) http.createServer((_, response) => response.writeHead(404).end()).listen(port);";
-  expect(races(app, `requests: { add: ['POST', '/'] }, ${setUp}`)).toContain("set url: 'http://app:3000'");
-});
+test.each(['', "setUp: [['POST', '/']]"])(
+  'a request that fails at the first of two ports names the other, with {%s}',
+  { tags: 'full' },
+  (setUp) => {
+    const app =
+      "import http from 'node:http'; for (const port of [9090, 3000]) http.createServer((_, response) => response.writeHead(404).end()).listen(port);";
+    expect(races(app, `requests: { add: ['POST', '/'] }, ${setUp}`)).toContain("set url: 'http://app:3000'");
+  },
+);

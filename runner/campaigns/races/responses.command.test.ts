@@ -1,4 +1,5 @@
 /** What `races` learns from responses: caches in memory, errors in bodies, and values that count time. */
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 
@@ -20,7 +21,7 @@ function races(post: string, get?: string): readonly string[] {
   return findings.map(({ level, kind }) => `${level}: ${kind}`);
 }
 
-test('a slow reply puts an old value into a cache in memory, unless the cache holds the promise', () => {
+test('a slow reply puts an old value into a cache in memory, unless the cache holds the promise', { tags: 'full' }, () => {
   const add = "await redis.incr('n'); cached = undefined;";
   expect(races(add, "return cached ??= await redis.mget('n');")).toEqual(['error: stale cache']);
   expect(races(add, "return cached ??= redis.mget('n');")).toEqual([]);
@@ -31,21 +32,22 @@ test('an error in the body marks a limit', () =>
     'error: check then update',
   ]));
 
-test('a conflict in the body is no lost update', () => {
+test('a conflict in the body is no lost update', { tags: 'full' }, () => {
   const add = "if (cached) return { ok: false }; cached = true; await redis.incr('n'); cached = false;";
   expect(races(add)).toEqual(['warning: unhandled conflict']);
 });
 
-test('a remaining TTL may differ after a kill', () =>
-  expect(races("await redis.setex('code', 600, 1);", "return { left: await redis.ttl('code') };")).toEqual([]));
+test('a remaining TTL may differ after a kill', { tags: 'full' }, () =>
+  expect(races("await redis.setex('code', 600, 1);", "return { left: await redis.ttl('code') };")).toEqual([]),
+);
 
-test('a counter that names keys may skip a number, unless it has a limit', () => {
+test('a counter that names keys may skip a number, unless it has a limit', { tags: 'full' }, () => {
   const add = (limit: number) => `const n = await redis.incr('count'); if (n <= ${limit}) await redis.set('seat:' + n, 1);`;
   expect(races(add(Number.POSITIVE_INFINITY))).toEqual([]);
   expect(races(add(100))).toEqual(['error: partial write']);
 });
 
-test('one old value in a large response is found', () => {
+test('one old value in a large response is found', { tags: 'full' }, () => {
   const show =
     "const [n] = cached ??= await redis.mget('n'); return Array.from({ length: 6000 }, (_, id) => ({ id, n: id === 4321 ? n : null }));";
   expect(races("await redis.incr('n'); cached = undefined;", show)).toEqual(['error: stale cache']);
@@ -54,7 +56,7 @@ test('one old value in a large response is found', () => {
 test.each([
   ['plain', "response.setHeader('content-length', 50_000_001).write('a')"],
   ['compressed', "response.setHeader('content-encoding', 'gzip').end(zlib.gzipSync(Buffer.alloc(50_000_001), { level: 1 }))"],
-])('a %s response above the limit is refused', (_what, respond) => {
+])('a %s response above the limit is refused', { tags: 'full' }, (_what, respond) => {
   project.write({
     'huge.js': `import http from 'node:http'; import zlib from 'node:zlib'; http.createServer((request, response) => ${respond}).listen(80);`,
     'huge.races.js': "export default { app: './huge.js', requests: { dump: ['POST', '/'] } };",

@@ -1,4 +1,5 @@
 /** What `races` finds where the schema does the work. */
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 
@@ -33,13 +34,14 @@ test.each([
   expect(levels(schema, [['insert into likes default values']])).toEqual(expected);
 });
 
-test.each([1, 2, 3])('seed %i finds write skew between single statements of two requests', (seed) => {
+test.each([1, 2, 3])('seed %i finds write skew between single statements of two requests', { tags: 'full' }, (seed) => {
   const leave = (id: number) => [`delete from on_call where id = ${id} and (select count(*) from on_call) > 1`];
   expect(levels('create table on_call as select generate_series(1, 2) id', [leave(1), leave(2)], seed)).toEqual(['error']);
 });
 
-test('a killed transaction may use up an id of smallserial', () =>
-  expect(levels('create table tags (id smallserial)', [['begin', 'insert into tags default values', 'commit']])).toEqual([]));
+test('a killed transaction may use up an id of smallserial', { tags: 'full' }, () =>
+  expect(levels('create table tags (id smallserial)', [['begin', 'insert into tags default values', 'commit']])).toEqual([]),
+);
 
 const numbering = (lock: string) => `create table bills (n int);
   create function next() returns int as '${lock} select coalesce(max(n), 0) + 1 from bills' language sql;`;
@@ -53,18 +55,21 @@ test.each([
     `create function f() returns trigger as 'begin new.n := next(); return new; end' language plpgsql;
      create trigger numbers before insert on bills for each row execute function f()`,
   ],
-])('a function behind "%s" gives out a number twice', (sql, schema) => expect(levels(numbering('') + schema, [[sql]])).toEqual(['error']));
+])('a function behind "%s" gives out a number twice', { tags: 'full' }, (sql, schema) =>
+  expect(levels(numbering('') + schema, [[sql]])).toEqual(['error']),
+);
 
-test('a function that takes a lock first does not', () =>
-  expect(levels(numbering('select pg_advisory_xact_lock(1);'), [['insert into bills values (next())']])).toEqual([]));
+test('a function that takes a lock first does not', { tags: 'full' }, () =>
+  expect(levels(numbering('select pg_advisory_xact_lock(1);'), [['insert into bills values (next())']])).toEqual([]),
+);
 
 test.each([
   'merge into t using (values (1)) v (n) on t.n = v.n when not matched then insert values (1)',
   'update t set n = old.n + 1 from t old',
   'do $$ begin perform from t where n = 1; if not found then insert into t values (1); end if; end $$',
-])('"%s" races with itself', (sql) => expect(levels('create table t as select 0 n', [[sql]])).toEqual(['error']));
+])('"%s" races with itself', { tags: 'full' }, (sql) => expect(levels('create table t as select 0 n', [[sql]])).toEqual(['error']));
 
-test('a trigger races even if only a cascade reaches its table', () => {
+test('a trigger races even if only a cascade reaches its table', { tags: 'full' }, () => {
   const schema = `create table users (id int primary key); create table likes (id int references users on delete cascade);
     insert into users values (1), (2); insert into likes values (1), (2); create table totals as select 2 n;
     create function f() returns trigger as $$ begin update totals set n = (select count(*) from likes); return null; end $$ language plpgsql;

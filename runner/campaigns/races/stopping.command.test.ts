@@ -1,4 +1,5 @@
 /** A search that ends early says what it has found and what is left, and is never a pass. */
+// @module-tag slow
 import { afterAll, expect, test, vi } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 import { SEARCH, start, TILLS } from './fixtures/tills.js';
@@ -36,7 +37,7 @@ test.each([
   ['starting the app', /the study and its trials, because the budget was used up/],
   ['studying the requests', /the study and its trials, because the budget was used up/],
   ['racing', /about \d+ trials, because the budget was used up/],
-])('--budget holds while %s', async (phase, rest) => {
+])('--budget holds while %s', { tags: 'full' }, async (phase, rest) => {
   const env = { PHASE: phase, NODE_OPTIONS: '--require ./jump.cjs' };
   const { code, stdout, stderr } = await start(project, `${SEARCH} --only tip --only ticket --budget 1h`, env).ended;
   expect(stderr.trim().split('\n').at(-1)).toContain(phase);
@@ -66,7 +67,7 @@ test('Ctrl-C ends a search whose main thread is busy', async () => {
   expect(report().verdict).toBe('unknown');
 });
 
-test('--fail-fast stops at the first error that is not accepted', async () => {
+test('--fail-fast stops at the first error that is not accepted', { tags: 'full' }, async () => {
   project.write({ 'tills.races.accepted.json': '{ "lost-update/sell": "known" }' });
   const { code, stdout } = await start(project, `${SEARCH} --fail-fast`).ended;
   expect(stdout).toMatch(/1 error, 0 warnings, 1 accepted[\s\S]*partial-write\/move[\s\S]*because of --fail-fast/);

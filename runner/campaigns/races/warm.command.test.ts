@@ -1,5 +1,7 @@
 /** Trials in a running app find what trials in new ones find, whatever the app keeps in memory. */
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import { UserProject } from '../../fixtures/user-project.js';
 
 const project = new UserProject({
@@ -56,7 +58,7 @@ const races = (flags: string) => ({ ...JSON.parse(project.shell(`npx kelpie-dst 
 const coldNotes = ({ notes }) => notes.filter((note) => note.includes(' the app again')).sort();
 const idsOf = ({ findings }) => findings.map(({ id }) => id);
 
-test('state in memory neither hides a race nor causes a false alarm, with any number of workers', () => {
+test('state in memory neither hides a race nor causes a false alarm, with any number of workers', { tags: 'full' }, () => {
   const warm = races('app.races.js --workers 1');
   expect(warm.findings.map(({ requests }) => requests[0])).toEqual(['plain', 'remembersRejection', 'storesTotal']);
   expect(coldNotes(warm)).toEqual([
@@ -71,7 +73,7 @@ test('state in memory neither hides a race nor causes a false alarm, with any nu
   expect(cold.tried.warmRuns).toBe(0);
 });
 
-test('trials are warm after the work that the start leaves to a timer', () => {
+test('trials are warm after the work that the start leaves to a timer', { tags: 'full' }, () => {
   const { findings, tried } = races('timer.races.js --workers 1');
   expect(findings).toMatchObject([{ id: 'lost-update/add' }]);
   expect(tried.warmRuns).toBeGreaterThan(tried.runs / 2);
@@ -80,8 +82,7 @@ test('trials are warm after the work that the start leaves to a timer', () => {
 
 test.each([
   ['files', [/^Trials of render start .* writes file \/app\/page\.html, .* 'ignore'/]],
-  ['ignored', []],
-  ['binary', [/^Every trial .* the Redis key logo \(binary data\) cannot be restored/]],
+  ...fullOnly(['ignored', []], ['binary', [/^Every trial .* the Redis key logo \(binary data\) cannot be restored/]]),
 ])('a note names what makes trials cold, which is never a file of the start: %s', (name, notes) => {
   const report = races(`${name}.races.js --workers 1`);
   expect(report.tried.onTwoInstances).toBeGreaterThan(0);

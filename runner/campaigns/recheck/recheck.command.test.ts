@@ -1,4 +1,5 @@
 /** `replay` after an edit that leaves the bug in, and after its fix. */
+// @module-tag slow
 import { afterAll, describe, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 
@@ -62,11 +63,11 @@ describe('a simulation', () => {
     expect(replay('SHIFT=1 FIXED=1', 'timing/failures/01-*.json')).toMatchObject({ code: 0, outcome: 'gone', runs: 200 });
   });
 
-  test('shows what a seed that passes has checked', () => {
+  test('shows what a seed that passes has checked', { tags: 'full' }, () => {
     expect(project.shell('FIXED=1 kelpie-dst replay 1 --scenario ./timing.sim.js').output).toMatch(/What was checked: 1 invariant holds/);
   });
 
-  test('aims a crash at other steps after a file was renamed', () => {
+  test('aims a crash at other steps after a file was renamed', { tags: 'full' }, () => {
     project.shell('kelpie-dst explore --scenario ./store.sim.js --crash-points --workers 1 --out point.json');
     expect(replay('NAME=order', 'point.json')).toMatchObject({ code: 1, outcome: 'drifted', runs: expect.any(Number) });
     expect(replay('FIXED=1', 'point.json')).toMatchObject({ code: 0, outcome: 'gone' });

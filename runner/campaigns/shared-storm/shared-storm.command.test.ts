@@ -1,4 +1,5 @@
 /** Storms that several processes share through a real Redis server, like several machines. */
+// @module-tag slow
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -93,6 +94,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
   }
 
   test('two processes share one storm, and each gives the complete report; each failure is shrunk once', {
+    tags: 'full',
     timeout: SHRINKING_MS_MAX,
   }, async () => {
     const shared = [...STORM, '--queue', server.url];
@@ -135,7 +137,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     }
   });
 
-  test('when a machine is killed, another one takes its batch, and each seed counts once', async () => {
+  test('when a machine is killed, another one takes its batch, and each seed counts once', { tags: 'full' }, async () => {
     const dying = start(...PLAIN, '--queue', server.url, '--out', 'dying');
     const redis = looking();
     await until(async () => (await redis.llen('kelpie-dst:storm:results')) > 0);
@@ -150,7 +152,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     expect(runs.length).toBe(2);
   });
 
-  test('Ctrl-C gives the batch back at once, and reports the results so far', async () => {
+  test('Ctrl-C gives the batch back at once, and reports the results so far', { tags: 'full' }, async () => {
     const leaving = start(...PLAIN, '--queue', server.url, '--out', 'leaving');
     await until(() => positionsIn('leaving').length > 0);
     signal(leaving, 'SIGINT');
@@ -169,7 +171,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     expect(positionsIn('leaving').sort((a, b) => a - b)).toEqual(everyPosition);
   });
 
-  test('a storm whose budget ends before any run is undecided', async () => {
+  test('a storm whose budget ends before any run is undecided', { tags: 'full' }, async () => {
     const empty = await kelpie(...PLAIN, '--queue', server.url, '--budget', '1ms');
     expect([empty.code, reportOf(empty).seeds]).toEqual([3, 0]);
   });
@@ -182,7 +184,9 @@ describe.skipIf(!hasRedis)(NAME, () => {
     expect(bare(reportOf(other))).toEqual(bare(reportOf(fast)));
   });
 
-  test('losing the server ends with exit code 2 and without its password; the results are kept, and sent to the next server', async () => {
+  test('losing the server ends with exit code 2 and without its password; the results are kept, and sent to the next server', {
+    tags: 'full',
+  }, async () => {
     await server.kill();
     server = await startRedis(['--requirepass', 's3cret'], server.port);
     const storm = [...PLAIN, '--queue', `redis://:s3cret@127.0.0.1:${server.port}`, '--out', 'kept'];
@@ -208,7 +212,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     expect(bare(reportOf(other))).toEqual(bare(local));
   });
 
-  test('a storm that was deleted is reported', async () => {
+  test('a storm that was deleted is reported', { tags: 'full' }, async () => {
     const going = start(...PLAIN, '--queue', server.url, '--out', 'emptied');
     await until(() => positionsIn('emptied').length > 0);
     const redis = looking();
@@ -221,7 +225,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     expect(positionsIn('emptied').length).toBeGreaterThan(0);
   });
 
-  test('rejects another storm, other code and other data, and does not change them', async () => {
+  test('rejects another storm, other code and other data, and does not change them', { tags: 'full' }, async () => {
     const redis = looking();
     const rejected = async (says: string, ...args: readonly string[]): Promise<void> => {
       const before = await redis.keys('*');
@@ -245,12 +249,12 @@ describe.skipIf(!hasRedis)(NAME, () => {
     await rejected('its keys have other data', '--queue-name', 'third');
   });
 
-  test('rejects a database that the server lacks', async () => {
+  test('rejects a database that the server lacks', { tags: 'full' }, async () => {
     const { code, stderr } = await kelpie(...PLAIN, '--queue', `redis://127.0.0.1:${server.port}/99`);
     expect([code, stderr]).toEqual([2, expect.stringContaining('change or remove the database number')]);
   });
 
-  test('explains a wrong password', async () => {
+  test('explains a wrong password', { tags: 'full' }, async () => {
     await server.kill();
     server = await startRedis(['--requirepass', 's3cret']);
     const { code, stderr } = await kelpie(...PLAIN, '--queue', `redis://:wr0ng@127.0.0.1:${server.port}`);
@@ -282,21 +286,21 @@ describe('without an answer', () => {
     [['--queue', 'redis://ADDRESS', '--shard', '1/2'], '--shard'],
     [['--queue', 'redis://ADDRESS', '--queue-name', 'a:b'], "--queue-name 'a:b' is not a valid name"],
     [['--queue-name', 'a'], '--queue'],
-  ])('rejects %j before it connects', async (args, says) => {
+  ])('rejects %j before it connects', { tags: 'full' }, async (args, says) => {
     const before = connections;
     const { code, stdout, stderr } = await kelpie('storm', ...args.map((arg) => arg.replace('ADDRESS', address)));
     expect({ code, stdout, stderr }).toEqual({ code: 2, stdout: '', stderr: expect.stringContaining(says) as string });
     expect(connections).toBe(before);
   });
 
-  test('a server that does not answer is reported', async () => {
+  test('a server that does not answer is reported', { tags: 'full' }, async () => {
     const { code, stderr } = await kelpie(...PLAIN, '--queue', `redis://${address}`);
     expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining('no response within 5 s') as string });
     expect(connections).toBeGreaterThan(0);
   });
 });
 
-test('an address without a server is reported, and leaves no folder of a storm', async () => {
+test('an address without a server is reported, and leaves no folder of a storm', { tags: 'full' }, async () => {
   const port = await freePort();
   const { code, stderr } = await kelpie(...PLAIN, '--queue', `redis://127.0.0.1:${port}`, '--out', 'nobody');
   expect(code).toBe(2);

@@ -1,10 +1,12 @@
 /** Tests the built `shrink` command. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { StormReport } from '../../../reports/storm-report.js';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import type { CaseFile } from '../../cases/case.js';
 import { bin } from '../../fixtures/built.js';
 import type { Sizes } from './shrinking.js';
@@ -47,7 +49,7 @@ describe('shrink', () => {
     small = `${scenario}-${bug}-${seed}.min.json`;
   });
 
-  test('shrinks a failing seed, saves the case, and shows that each part is necessary', () => {
+  test('shrinks a failing seed, saves the case, and shows that each part is necessary', { tags: 'full' }, () => {
     const { code, stdout } = kelpie('shrink', seed, '--scenario', scenario, '--bug', bug, '--json');
     expect(code).toBe(1);
     const { from, to, runs, saved, violations, necessity } = JSON.parse(stdout) as Document;
@@ -70,7 +72,7 @@ describe('shrink', () => {
     expect(file.case.workload.operations).toHaveLength(to.operations);
   });
 
-  test('the saved case replays, and shrinking it again changes nothing', () => {
+  test('the saved case replays, and shrinking it again changes nothing', { tags: 'full' }, () => {
     expect(kelpie('replay', small)).toMatchObject({ code: 1, stdout: expect.stringMatching(/^reproduced: /m) as string });
     const { code, stdout } = kelpie('shrink', small, '--out', 'again.json', '--workers', '1');
     expect(code).toBe(1);
@@ -80,7 +82,7 @@ describe('shrink', () => {
     expect(other).toEqual(one);
   });
 
-  test('ends with the smallest case so far at a bound', () => {
+  test('ends with the smallest case so far at a bound', { tags: 'full' }, () => {
     const { stdout } = kelpie('shrink', '2', '--bug', 'kv-write-through', '--runs', '1', '--out', 'bounded.json');
     expect(stdout).toMatch(/a bound was reached, so a smaller case may exist/);
     // Twenty seeds for each of fifty operations would take far longer than the bound.
@@ -89,16 +91,18 @@ describe('shrink', () => {
   });
 
   test.each([
-    [['shrink', '2'], /^kelpie-dst: 2 passes, so there is nothing to shrink/],
+    ...fullOnly([['shrink', '2'], /^kelpie-dst: 2 passes, so there is nothing to shrink/]),
     [['shrink', 'nothing.json'], /^kelpie-dst: 'nothing.json' cannot be read: ENOENT/],
-    [['shrink', 'broken.json'], /^kelpie-dst: 'broken.json' is not JSON/],
-    [['shrink', '2', '--runs', '0'], /--runs/],
-    [['shrink', '2', '--scenario', 'kelpie-clustre'], /did you mean 'kelpie-cluster'/],
-    [
-      ['shrink', '2', '--bug', 'kv-write-through', '--out', 'nowhere/x.json'],
-      /^kelpie-dst: the small case cannot be written to 'nowhere\/x.json'/,
-    ],
-    [['shrink', 'found/some.json', '--bug', 'racy-claim'], /--scenario and --bug cannot be used with the file/],
+    ...fullOnly(
+      [['shrink', 'broken.json'], /^kelpie-dst: 'broken.json' is not JSON/],
+      [['shrink', '2', '--runs', '0'], /--runs/],
+      [['shrink', '2', '--scenario', 'kelpie-clustre'], /did you mean 'kelpie-cluster'/],
+      [
+        ['shrink', '2', '--bug', 'kv-write-through', '--out', 'nowhere/x.json'],
+        /^kelpie-dst: the small case cannot be written to 'nowhere\/x.json'/,
+      ],
+      [['shrink', 'found/some.json', '--bug', 'racy-claim'], /--scenario and --bug cannot be used with the file/],
+    ),
   ])('rejects %j', (args, message) => {
     writeFileSync(join(folder, 'broken.json'), '{');
     const { code, stdout, stderr } = kelpie(...args);

@@ -2,6 +2,7 @@
  * Tests the built `storm`, `replay` and `report`, and storms over programs that hang, crash or use too much memory. These need the build,
  * because worker threads load JavaScript.
  */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -56,7 +57,7 @@ describe('a storm over programs that fail', () => {
     return { stopped, results: results.sort((a, b) => a.position - b.position) };
   }
 
-  test('gives each seed its own verdict, with one worker and with two', async () => {
+  test('gives each seed its own verdict, with one worker and with two', { tags: 'full' }, async () => {
     const { stopped, results } = await resultsOf(2);
     expect(stopped).toBeUndefined();
     expect(results.map(({ seed }) => seed)).toEqual(Array.from({ length: plan.seeds }, (_, i) => FROM + i));
@@ -81,14 +82,14 @@ describe('a storm over programs that fail', () => {
     expect(await resultsOf(1, { signal: AbortSignal.timeout(1_500), hangTimeoutMs: 60_000 })).toMatchObject({ stopped: 'interrupted' });
   });
 
-  test('skips finished runs, and rejects when the catalogue cannot be loaded', async () => {
+  test('skips finished runs, and rejects when the catalogue cannot be loaded', { tags: 'full' }, async () => {
     const done = new Set(Array.from({ length: plan.seeds }, (_, i) => i));
     expect(await resultsOf(2, { done })).toEqual({ stopped: undefined, results: [] });
     await expect(resultsOf(1, { catalogueUrl: new URL('nowhere.js', import.meta.url) })).rejects.toThrow('cannot be loaded');
   });
 });
 
-test('every n-th run is repeated in another process, and fails when it differs there', async () => {
+test('every n-th run is repeated in another process, and fails when it differs there', { tags: 'full' }, async () => {
   const results: SeedResult[] = [];
   const catalogueUrl = new URL('../../fixtures/leaky-catalogue.js', import.meta.url);
   await runStorm(
@@ -110,7 +111,7 @@ test('every n-th run is repeated in another process, and fails when it differs t
   ]);
 });
 
-test('an error of onResults ends the storm, and unfinished batches are given back', async () => {
+test('an error of onResults ends the storm, and unfinished batches are given back', { tags: 'full' }, async () => {
   const ended: number[] = [];
   const givenBack: number[] = [];
   let next = 0;
@@ -141,7 +142,7 @@ const reportOf = (text: string): StormReport => JSON.parse(text) as StormReport;
 const timeless = (report: StormReport) => ({ ...report, wallMs: 0, seedsPerSecond: 0 });
 
 describe('the command', () => {
-  test('gives the same report with one worker and with two, and saves it', () => {
+  test('gives the same report with one worker and with two, and saves it', { tags: 'full' }, () => {
     const one = kelpie(...SHORT, '--workers', '1', '--out', 'found');
     const two = kelpie(...SHORT, '--workers', '2');
     expect({ code: one.code, stderr: one.stderr }).toEqual({ code: 1, stderr: '' });
@@ -182,7 +183,7 @@ describe('the command', () => {
     );
   });
 
-  test('replays the saved failures, and shows the first difference', () => {
+  test('replays the saved failures, and shows the first difference', { tags: 'full' }, () => {
     const failures = spawnSync('ls', [join(folder, 'found', 'failures')], { encoding: 'utf8' })
       .stdout.split('\n')
       .filter((name) => name !== '' && !name.endsWith('.html'));
@@ -222,7 +223,7 @@ describe('the command', () => {
     expect(kelpie('replay', 'nowhere.json').code).toBe(2);
   });
 
-  test('replays a seed twice', () => {
+  test('replays a seed twice', { tags: 'full' }, () => {
     const { code, stdout } = kelpie('replay', '3');
     expect(code).toBe(0);
     expect(stdout).toMatch(/\nreproduced: pass again, after the same events/);
@@ -244,7 +245,7 @@ describe('the command', () => {
     [['--resume'], 'name it with --out'],
     [['--resume', '--out', 'nothing'], "'nothing' has no storm"],
     [['--sceanrio', 'x'], "did you mean '--scenario'?"],
-  ])('rejects %j', (args, text) => {
+  ])('rejects %j', { tags: 'full' }, (args, text) => {
     const { code, stdout, stderr } = kelpie('storm', ...args);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toContain(text);
@@ -258,7 +259,7 @@ describe('the command', () => {
       .filter(Boolean)
       .flatMap((line) => (JSON.parse(line) as { readonly results: SeedResult[] }).results);
 
-  test('the shards together have the runs of the whole storm', () => {
+  test('the shards together have the runs of the whole storm', { tags: 'full' }, () => {
     const all = ['--seeds', '11', '--no-shrink'];
     const whole = reportOf(kelpie(...QUICK, ...all, '--out', 'whole').stdout);
     const shards = [1, 2, 3].map((index) => {
@@ -273,7 +274,7 @@ describe('the command', () => {
     expect(bare(['shard-1', 'shard-2', 'shard-3'].flatMap(stored))).toEqual(bare(stored('whole')));
   });
 
-  test('report gives the same report again, also without the saved one, and combines shards', () => {
+  test('report gives the same report again, also without the saved one, and combines shards', { tags: 'full' }, () => {
     const before = readFileSync(join(folder, 'whole', 'report.json'), 'utf8');
     rmSync(join(folder, 'whole', 'junit.xml'));
     expect(kelpie('report', 'whole', '--json')).toEqual({ code: 1, stdout: before, stderr: '' });
@@ -308,13 +309,13 @@ describe('the command', () => {
       expect(kelpie('report', ...folders)).toMatchObject({ code: 2, stderr: expect.stringContaining(text) as string });
   });
 
-  test('--check-determinism repeats every run', () => {
+  test('--check-determinism repeats every run', { tags: 'full' }, () => {
     const quiet = ['storm', '--scenario', 'kv-state-atomicity', '--seeds', '5', '--json'];
     expect(reportOf(kelpie(...quiet).stdout).determinismChecks).toEqual({ checked: 1, differed: 0 });
     expect(reportOf(kelpie(...quiet, '--check-determinism').stdout).determinismChecks).toEqual({ checked: 5, differed: 0 });
   });
 
-  test('--fail-fast ends the storm at the first failure, --budget after its time, and the rest is counted', () => {
+  test('--fail-fast ends the storm at the first failure, --budget after its time, and the rest is counted', { tags: 'full' }, () => {
     const fast = kelpie(...QUICK, '--seeds', '500', '--fail-fast', '--workers', '1');
     expect(fast.code).toBe(1);
     expect(reportOf(fast.stdout)).toMatchObject({ stopped: 'fail-fast', failed: 1 });
@@ -324,7 +325,7 @@ describe('the command', () => {
     expect(short.seeds + short.notRun).toBe(100_000);
   });
 
-  test('--from-git begins with the current commit', () => {
+  test('--from-git begins with the current commit', { tags: 'full' }, () => {
     const repository = join(folder, 'repository');
     const git = (...args: readonly string[]) => spawnSync('git', ['-C', repository, ...args], { encoding: 'utf8' }).stdout.trim();
     spawnSync('git', ['init', '-q', repository]);
@@ -335,7 +336,7 @@ describe('the command', () => {
     expect(reportOf(stdout)).toMatchObject({ from: head, seeds: 2 });
   });
 
-  test('rejects --from-git outside a Git repository', () => {
+  test('rejects --from-git outside a Git repository', { tags: 'full' }, () => {
     expect(kelpie('storm', '--from-git')).toMatchObject({ code: 2, stderr: expect.stringContaining('git finds no commit here') as string });
   });
 });

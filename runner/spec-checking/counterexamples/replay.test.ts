@@ -1,8 +1,10 @@
 /** Every counterexample leads the runtime with the bug to the same violation, and the correct runtime to none. */
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { invariants } from '../../../invariants/index.js';
 import { bugs } from '../../../scenarios/bugs/index.js';
 import { mappings } from '../../../specs/index.js';
+import { fullOnly } from '../../../src/fixtures/effort.js';
 import { readSpecs, type Spec, type SpecConfig } from '../model-checkers/spec-catalogue.js';
 import { knownBugOf, replaySpec, type SpecReplay } from './replay.js';
 import { players } from '../../../scenarios/counterexamples/index.js';
@@ -43,19 +45,21 @@ const PAIRS: readonly (readonly [module: string, variant: string, departsAt: str
   ['KelpieActorState', 'DeactivateHeals', null, NO_REASON],
   ['KelpieActorState', 'KeptBuffer', null, NO_REASON],
   ['KelpieActorState', 'UnknownAsFailure', 'Rollback', /finds that the commit succeeded/],
-  ['KelpieSingleActivation', 'RacyClaim', 'ClaimCommit("n2")', /rejects the commit \(1020\)/],
-  ['KelpieSingleActivation', 'NoFencing', 'WriteApply("n1")', /rejects the commit \(1020\)/],
-  ['KelpieSingleActivation', 'RacyLeaseExpiry', 'LeaseExpires', /does not consider the lease of n1 expired/],
-  ['KelpieSingleActivation', 'BlindRelease', null, NO_REASON],
-  ['KelpieSingleActivation', 'ClaimLeak', null, NO_REASON],
-  ['KelpieWAL', 'AckBeforeSync', 'Ack("k1")', /acknowledges nothing before the sync/],
-  ['KelpieWAL', 'ApplyBeforeSync', 'Apply("k1")', /applies nothing while the sync of its log is held/],
-  ['KelpieWAL', 'NoReplay', 'Recovered', /replays k1 first/],
-  ['KelpieWAL', 'PartialRecovery', 'Recovered', /replays k2 first/],
-  ['KelpieWAL', 'PrematureComplete', 'Complete("k1")', /waits for the effect of k1 before it marks the entry/],
-  ['KelpieWAL', 'DuplicateIdempotency', 'Sync("k1")', /logged k1 only once/],
-  ['KelpieWAL', 'ReusedId', null, NO_REASON],
-  ['KelpieWAL', 'ReusedIdZombie', null, NO_REASON],
+  ...fullOnly(
+    ['KelpieSingleActivation', 'RacyClaim', 'ClaimCommit("n2")', /rejects the commit \(1020\)/],
+    ['KelpieSingleActivation', 'NoFencing', 'WriteApply("n1")', /rejects the commit \(1020\)/],
+    ['KelpieSingleActivation', 'RacyLeaseExpiry', 'LeaseExpires', /does not consider the lease of n1 expired/],
+    ['KelpieSingleActivation', 'BlindRelease', null, NO_REASON],
+    ['KelpieSingleActivation', 'ClaimLeak', null, NO_REASON],
+    ['KelpieWAL', 'AckBeforeSync', 'Ack("k1")', /acknowledges nothing before the sync/],
+    ['KelpieWAL', 'ApplyBeforeSync', 'Apply("k1")', /applies nothing while the sync of its log is held/],
+    ['KelpieWAL', 'NoReplay', 'Recovered', /replays k1 first/],
+    ['KelpieWAL', 'PartialRecovery', 'Recovered', /replays k2 first/],
+    ['KelpieWAL', 'PrematureComplete', 'Complete("k1")', /waits for the effect of k1 before it marks the entry/],
+    ['KelpieWAL', 'DuplicateIdempotency', 'Sync("k1")', /logged k1 only once/],
+    ['KelpieWAL', 'ReusedId', null, NO_REASON],
+    ['KelpieWAL', 'ReusedIdZombie', null, NO_REASON],
+  ),
 ];
 
 describe.each(PAIRS)('%s/%s', { timeout: TIMEOUT_MS }, (module, variant, departsAt, why) => {
@@ -71,7 +75,7 @@ describe.each(PAIRS)('%s/%s', { timeout: TIMEOUT_MS }, (module, variant, departs
   });
 });
 
-test('every bug configuration of these modules has a known bug, and is replayed here', () => {
+test('every bug configuration of these modules has a known bug, and is replayed here', { tags: 'full' }, () => {
   const configs = players.flatMap(({ module }) => specOf(module).bugs.map((config) => ({ module, config })));
   for (const { module, config } of configs) {
     expect({ config: config.name, bug: knownBugOf(bugs, specOf(module), config)?.id }).toEqual({
@@ -83,13 +87,13 @@ test('every bug configuration of these modules has a known bug, and is replayed 
   expect(PAIRS.map(([module, variant]) => `${module}/${variant}`).sort()).toEqual(named.sort());
 });
 
-test('every action of a player exists in its module', () => {
+test('every action of a player exists in its module', { tags: 'full' }, () => {
   for (const { module, actions } of players) {
     for (const action of actions) expect(specOf(module).source).toMatch(new RegExp(`^${action}(\\(\\w+\\))? ==`, 'm'));
   }
 });
 
-test('a counterexample with an action that the player does not have is rejected', { timeout: TIMEOUT_MS }, async () => {
+test('a counterexample with an action that the player does not have is rejected', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
   const spec = specOf('KelpieSingleActivation');
   const player = players.find((one) => one.module === spec.module);
   const [bug] = bugs;
@@ -101,6 +105,7 @@ test('a counterexample with an action that the player does not have is rejected'
 });
 
 test('a known bug without a defect is reported: it does not follow the counterexample, or violates nothing', {
+  tags: 'full',
   timeout: TIMEOUT_MS,
 }, async () => {
   const harmless = (config: string): typeof bugs => [
@@ -116,12 +121,12 @@ test('a known bug without a defect is reported: it does not follow the counterex
   ]);
 });
 
-test('two replays have the same events', { timeout: TIMEOUT_MS }, async () => {
+test('two replays have the same events', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
   const [first, second] = [await replay('KelpieSingleActivation', 'NoFencing'), await replay('KelpieSingleActivation', 'NoFencing')];
   expect(second.buggy.trace).toEqual(first.buggy.trace);
 });
 
-test('two configurations with the same defect have the same known bug', () => {
+test('two configurations with the same defect have the same known bug', { tags: 'full' }, () => {
   const wal = specOf('KelpieWAL');
   expect(knownBugOf(bugs, wal, configOf(wal, 'ReusedIdZombie'))?.id).toBe('wal-reused-id');
   const others = bugs.filter(({ id }) => id !== 'wal-reused-id');

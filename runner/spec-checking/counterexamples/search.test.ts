@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { readSpecs } from '../model-checkers/spec-catalogue.js';
@@ -12,7 +13,7 @@ const bugOf = (id: string): KnownBug => {
   return bug;
 };
 
-test('a bug of every module can be replayed, step by step or by a search in scenarios that exist', () => {
+test('a bug of every module can be replayed, step by step or by a search in scenarios that exist', { tags: 'full' }, () => {
   for (const spec of readSpecs()) {
     const bugs = spec.bugs.filter((config) => knownBugOf(catalogue.bugs, spec, config) !== undefined);
     expect(bugs, spec.module).not.toEqual([]);
@@ -31,12 +32,12 @@ describe('a search', () => {
     expect(found).toMatchObject({ isSame: true, violation: { spec: 'KelpieRegistry!CapacityBounds' } });
   });
 
-  test('does not call another violation the same', async () => {
+  test('does not call another violation the same', { tags: 'full' }, async () => {
     const others = { ...catalogue, invariants: catalogue.invariants.filter(({ spec }) => spec !== 'KelpieRegistry!CapacityBounds') };
     expect(await searchRun(bugOf('racy-register'), capacity, { catalogue: others, seeds: 5 })).toMatchObject({ isSame: false });
   });
 
-  test('finds nothing without a defect', async () => {
+  test('finds nothing without a defect', { tags: 'full' }, async () => {
     const harmless: KnownBug = { id: 'harmless', summary: 'no bug', parts: (correct) => correct };
     expect(await searchRun(harmless, capacity, { catalogue, seeds: 1 })).toBeUndefined();
   });

@@ -1,4 +1,5 @@
 /** The embedded engine gives the verdict of TLC, or none. `recorded-verdicts.test.ts` checks the recorded verdicts against TLC itself. */
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { smallModel } from '../../fixtures/small-models.js';
 import { TLC_VERDICTS, verdictOf } from '../../fixtures/tlc-verdicts.js';

@@ -1,4 +1,5 @@
 /** Checks every configuration under `specs/` with the embedded engine, and compares it with TLC. */
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { embeddedChecker } from './embedded.js';
 import { cachedGraph, packagedGraphs } from './graph-cache.js';

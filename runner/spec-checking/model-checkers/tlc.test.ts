@@ -1,4 +1,5 @@
 /** TLC, if it is installed, and scripts in place of a Java that is missing, too old, or never ends. */
+// @module-tag slow
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,7 +36,7 @@ function standIn(name: string, script: string): TlcPlace {
 const ANY = model(COUNTER, 'INVARIANT Natural\n');
 
 describe('finding TLC', () => {
-  test('the flag has priority over the environment, and that over the installed jar', async () => {
+  test('the flag has priority over the environment, and that over the installed jar', { tags: 'full' }, async () => {
     const [first, second] = [join(folder, 'first.jar'), join(folder, 'second.jar')];
     for (const path of [first, second]) writeFileSync(path, ENTRY);
     const environment = { TLA2TOOLS_JAR: second, XDG_CACHE_HOME: folder, JAVA_HOME: '/opt/java' };
@@ -46,7 +47,7 @@ describe('finding TLC', () => {
     expect(await findTlc({ environment: { XDG_CACHE_HOME: folder } })).toEqual({ jar: installedJar(environment), java: 'java' });
   });
 
-  test('a missing jar and another file are reported with a remedy', async () => {
+  test('a missing jar and another file are reported with a remedy', { tags: 'full' }, async () => {
     const none = join(folder, 'none.jar');
     await expect(findTlc({ jar: none })).rejects.toMatchObject({
       code: 'jar-missing',
@@ -66,7 +67,7 @@ describe('finding TLC', () => {
 describe('a Java that', () => {
   const check = (place: TlcPlace, seconds = 20) => tlcChecker(place).check(ANY, { bounds: { ...DEFAULT_BOUNDS, seconds } });
 
-  test('is missing', async () => {
+  test('is missing', { tags: 'full' }, async () => {
     await expect(check({ jar: 'any', java: join(folder, 'no-java') })).rejects.toMatchObject({
       code: 'java-missing',
       environment: true,
@@ -74,7 +75,7 @@ describe('a Java that', () => {
     });
   });
 
-  test('is too old', async () => {
+  test('is too old', { tags: 'full' }, async () => {
     const text =
       'Error: LinkageError occurred while loading main class tlc2.TLC\\n\\tjava.lang.UnsupportedClassVersionError: tlc2/TLC has been compiled by a more recent version of the Java Runtime (class file version 55.0), this version of the Java Runtime only recognizes class file versions up to 52.0';
     await expect(check(standIn('old', `printf '${text}' >&2; exit 1`))).rejects.toMatchObject({
@@ -83,12 +84,12 @@ describe('a Java that', () => {
     });
   });
 
-  test('does not find TLC in the jar', async () => {
+  test('does not find TLC in the jar', { tags: 'full' }, async () => {
     const place = standIn('empty', "echo 'Error: Could not find or load main class tlc2.TLC' >&2; exit 1");
     await expect(check(place)).rejects.toMatchObject({ code: 'jar-invalid' });
   });
 
-  test('prints nothing', async () => {
+  test('prints nothing', { tags: 'full' }, async () => {
     await expect(check(standIn('mute', 'exit 3'))).rejects.toMatchObject({
       code: 'engine-failed',
       message: 'TLC did not start: it printed nothing',
@@ -96,7 +97,7 @@ describe('a Java that', () => {
   });
 
   // The first releases of 2.15 nest the message; later ones print only the inner one.
-  test('reports an exception has the message inside it', async () => {
+  test('reports an exception has the message inside it', { tags: 'full' }, async () => {
     const output = `@!@!@STARTMSG 1000:1 @!@!@
 TLC threw an unexpected exception.
 : @!@!@STARTMSG 2169:0 @!@!@
@@ -109,7 +110,7 @@ The second argument of %% is 0
     });
   });
 
-  test('gets a flag for deadlocks, because the first releases of 2.15 do not know the keyword', async () => {
+  test('gets a flag for deadlocks, because the first releases of 2.15 do not know the keyword', { tags: 'full' }, async () => {
     const place = standIn('flags', `{ echo "$@"; cat M.cfg; } >${join(folder, 'asked')}; exit 3`);
     const asked = async (config: string): Promise<string> => {
       await expect(tlcChecker(place).check(model(COUNTER, config), { traceless: true })).rejects.toMatchObject({ code: 'engine-failed' });
@@ -121,7 +122,7 @@ The second argument of %% is 0
     expect(await asked('INVARIANT Natural\n')).not.toContain('-deadlock');
   });
 
-  test('never ends is ended at the bound', async () => {
+  test('never ends is ended at the bound', { tags: 'full' }, async () => {
     const begun = performance.now();
     const bounds = { ...DEFAULT_BOUNDS, seconds: 0.5 };
     // Without a trace, the steps need no names from the embedded engine, which has the same bound.
@@ -133,7 +134,7 @@ The second argument of %% is 0
     expect(performance.now() - begun).toBeLessThan(10_000);
   });
 
-  test('is ended after an abort, and leaves no folder behind', async () => {
+  test('is ended after an abort, and leaves no folder behind', { tags: 'full' }, async () => {
     // Other tests run TLC at the same time.
     const own = join(folder, 'own');
     mkdirSync(own);
@@ -156,7 +157,7 @@ describe.skipIf(place === undefined)('TLC', { timeout: TLC_TIMEOUT_MS }, () => {
 
   checksSmallModels(tlc);
 
-  test('has a version', async () => expect(place && (await tlcVersion(place))).toMatch(/^\d+\.\d+/));
+  test('has a version', { tags: 'full' }, async () => expect(place && (await tlcVersion(place))).toMatch(/^\d+\.\d+/));
 
   test('a deadlock, and a temporal property that fails', async () => {
     const stuck = "Init == x = 0\nStep == x < 1 /\\ x' = 1\nNext ==\n    \\/ Step\n\nLive == <>(x = 1)";
@@ -165,7 +166,7 @@ describe.skipIf(place === undefined)('TLC', { timeout: TLC_TIMEOUT_MS }, () => {
     expect(result).toMatchObject({ verdict: 'liveness', trace: [{ state: { x: 0 } }] });
   });
 
-  test('the graph equals that of the embedded engine', async () => {
+  test('the graph equals that of the embedded engine', { tags: 'full' }, async () => {
     const graph = await tlc.graph(ANY);
     expect(graph.states.map(({ x }) => x)).toEqual([0, 1, 2, 3, 4, 5]);
     expect(graph.initial).toEqual([0]);
@@ -186,11 +187,11 @@ describe.skipIf(place === undefined)('TLC', { timeout: TLC_TIMEOUT_MS }, () => {
       /^M\.tla with M_Bug\.cfg: The second argument of %/,
     ],
   ];
-  test.each(refused)('no verdict: %s', async (_, body, config, code, message) => {
+  test.each(refused)('no verdict: %s', { tags: 'full' }, async (_, body, config, code, message) => {
     await expect(tlc.check(model(body, config))).rejects.toMatchObject({ code, message: expect.stringMatching(message) as string });
   });
 
-  test('the bound of states limits a graph, and not a verdict', async () => {
+  test('the bound of states limits a graph, and not a verdict', { tags: 'full' }, async () => {
     const bounds = { ...DEFAULT_BOUNDS, states: 5 };
     expect(await tlc.check(ANY, { bounds })).toMatchObject({ verdict: 'holds', distinctStates: 6 });
     await expect(tlc.graph(ANY, { bounds })).rejects.toMatchObject({ code: 'states-bound' });

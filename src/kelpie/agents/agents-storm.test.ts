@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { KelpieClient } from '../calls/client.js';
 import { simulateCluster, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
@@ -203,7 +204,7 @@ function judge(eventLog: readonly KelpieTraceEvent[]): string[] {
 }
 
 describe('agents in simulated runs', () => {
-  test('violate no invariant', async () => {
+  test('violate no invariant', { tags: 'full' }, async () => {
     const seen = new Map<string, number>();
     for (let seed = 1; seed <= 4; seed++) {
       const { broken, eventLog } = await storm(seed);
@@ -219,18 +220,14 @@ describe('agents in simulated runs', () => {
     }
   });
 
-  test(
-    'violate one when the journal is not replayed',
-    async () => {
-      const wal = { ...correctParts.wal, replay: () => Promise.resolve() };
-      const broken: string[] = [];
-      for (let seed = 1; seed <= SEEDS_MAX && broken.length === 0; seed++) {
-        broken.push(...(await storm(seed, { ...correctParts, wal })).broken);
-      }
-      expect(broken.join()).toContain('has not replayed');
-    },
-    TIMEOUT_MS,
-  );
+  test('violate one when the journal is not replayed', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
+    const wal = { ...correctParts.wal, replay: () => Promise.resolve() };
+    const broken: string[] = [];
+    for (let seed = 1; seed <= SEEDS_MAX && broken.length === 0; seed++) {
+      broken.push(...(await storm(seed, { ...correctParts, wal })).broken);
+    }
+    expect(broken.join()).toContain('has not replayed');
+  });
 
   test(
     'violate one when idempotency keys are kept only in memory',

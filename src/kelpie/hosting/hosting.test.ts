@@ -1,4 +1,5 @@
 /** Nodes and clients as a program uses them, on real ports. */
+// @module-tag slow
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

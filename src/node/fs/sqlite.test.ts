@@ -1,10 +1,12 @@
 /** SQLite, compiled to WebAssembly, on the simulated disk. It reads, writes, syncs, truncates and removes files as a careful program does. */
+// @module-tag slow
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { build } from 'esbuild';
 import { beforeAll, expect, test } from 'vitest';
+import { fullOnly } from '../../fixtures/effort.js';
 import { Rig } from '../../sim/disk/fixtures/rig.js';
 import type { Disk } from '../../core/ports.js';
 import type { CrashBehaviour, DiskVerdict } from '../../core/seams.js';
@@ -115,16 +117,16 @@ async function outcomes(loss: Omit<Loss, 'seed'>, seeds: number): Promise<string
   return [...found];
 }
 
-test.each<CrashBehaviour>(['mixed', 'lose', 'keep', 'tear', 'reorder', 'lose-names'])(
+test.each<CrashBehaviour>(['mixed', ...fullOnly('lose', 'keep', 'tear', 'reorder', 'lose-names')])(
   'has every committed row after a power loss between transactions (%s)',
   async (behaviour) => expect(await outcomes({ behaviour }, 12)).toEqual(['every committed row']),
 );
 
-test('loses rows without its syncs', async () => {
+test('loses rows without its syncs', { tags: 'full' }, async () => {
   const change = (fs: Fs): void => void Object.assign(fs, { fsyncSync: () => {} });
   expect((await outcomes({ behaviour: 'lose', change }, 12)).some((found) => found !== 'every committed row')).toBe(true);
 });
 
-test('is damaged in this build when its process dies within a commit, as on a real disk after SIGKILL', async () => {
+test('is damaged in this build when its process dies within a commit, as on a real disk after SIGKILL', { tags: 'full' }, async () => {
   expect(await outcomes({ behaviour: 'keep', withinCommit: true }, 30)).toContain('SQLite3Error: database disk image is malformed');
 });

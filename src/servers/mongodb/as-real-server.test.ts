@@ -1,7 +1,9 @@
 /** Seeded schedules give the same answers and waits through the simulation as directly against a server with its default settings. */
+// @module-tag slow
 import { type ClientSession, type Collection, type Db, type Document, MongoClient, type MongoBulkWriteError } from 'mongodb';
 import seedrandom from 'seedrandom';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { fullOnly } from '../../fixtures/effort.js';
 import { type PrivateServer, until } from '../lockstep/private-server.js';
 import { codeOf, hasServer, type Item, ITEMS, itemsOf, resultIn, sleep } from './fixtures/clients.js';
 import { startPlainServer } from './fixtures/plain-server.js';
@@ -135,7 +137,7 @@ describe.skipIf(!hasServer)('schedules', () => {
     ['createIndex', (db) => db.collection('fresh').createIndex({ k: 1 })],
     ['insertOne', (db) => db.collection<Item>('fresh').insertOne({ _id: 2 })],
     ['drop', (db) => db.collection('fresh').drop()],
-  ])('of %s beside a transaction that creates the collection', async (_name, act) => {
+  ])('of %s beside a transaction that creates the collection', { tags: 'full' }, async (_name, act) => {
     async function beside(client: MongoClient, settle: Settle): Promise<unknown> {
       const session = client.startSession();
       session.startTransaction();
@@ -149,11 +151,7 @@ describe.skipIf(!hasServer)('schedules', () => {
     expect(await resultIn((client) => beside(client, () => sleep(500)))).toEqual(await beside(real, untilAllWait));
   });
 
-  test.each([
-    ['a sample', 3, 12],
-    ['two sessions', 2, 60],
-    ['three sessions', 3, 60],
-  ])('of %s', async (name, count, seeds) => {
+  test.each([['a sample', 3, 12], ...fullOnly(['two sessions', 2, 60], ['three sessions', 3, 60])])('of %s', async (name, count, seeds) => {
     const all: string[] = [];
     for (let nth = 0; nth < seeds; nth++) {
       const seed = `${name} ${nth}`;

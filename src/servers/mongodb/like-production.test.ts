@@ -1,4 +1,5 @@
 /** Every command that the relay rewrites gives what the original gives on a server with default settings. `.ci/full` repeats this on other versions. */
+// @module-tag slow
 import { BSON, type Collection, type Document, MongoClient, type MongoClientOptions, Timestamp } from 'mongodb';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { PrivateServer } from '../lockstep/private-server.js';

@@ -1,4 +1,5 @@
 /** mongodb() with an unmodified driver and a real server. */
+// @module-tag slow
 import { mongodb } from 'kelpie-dst';
 import { type ClientSession, type MongoClient, ObjectId } from 'mongodb';
 import { describe, expect, test } from 'vitest';

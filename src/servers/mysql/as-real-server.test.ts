@@ -1,7 +1,9 @@
 /** Seeded schedules of two and three sessions give the same answers and waits through the simulation as directly against a server. */
+// @module-tag slow
 import { setTimeout as realSleep } from 'node:timers/promises';
 import driver from 'mysql2/promise';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { fullOnly } from '../../fixtures/effort.js';
 import { randomOf } from '../../sim/random.js';
 import { cacheDirectory } from '../lockstep/bridge.js';
 import { answer, connect, hasServer, inApp, sleep } from './fixtures/clients.js';
@@ -80,7 +82,7 @@ describe.skipIf(!hasServer)('schedules', () => {
     return steps;
   }
 
-  test.each(['read uncommitted', 'read committed', 'repeatable read', 'serializable'])('at %s', async (level) => {
+  test.each([...fullOnly('read uncommitted', 'read committed'), 'repeatable read', ...fullOnly('serializable')])('at %s', async (level) => {
     const compared = [];
     for (let seed = 0; seed < SEEDS; seed++) {
       const count = 2 + (seed % 2);

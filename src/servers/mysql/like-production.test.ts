@@ -2,6 +2,7 @@
  * Every statement that the relay rewrites or divides gives what the original gives on a server with the defaults of the manual, and every
  * variable with another value is known. `.ci/full` repeats this on other versions.
  */
+// @module-tag slow
 import { join } from 'node:path';
 import { userInfo } from 'node:os';
 import { execFileSync } from 'node:child_process';

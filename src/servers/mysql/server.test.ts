@@ -1,4 +1,5 @@
 /** mysql() with an unmodified client and a real server. */
+// @module-tag slow
 import { mysql } from 'kelpie-dst';
 import { describe, expect, test } from 'vitest';
 import { answer, connect, database, hasServer, inApp, resultIn, runOf, SCHEMA, sleep } from './fixtures/clients.js';

@@ -2,6 +2,7 @@
  * Random schedules of two to four sessions must give the same rows, errors and waits as on a real server. `.ci/run` starts one and sets
  * KELPIE_DST_REAL_POSTGRES to its URL. The test creates and drops the table `scheduled` there.
  */
+// @module-tag slow
 import pg from 'pg';
 import { expect, test } from 'vitest';
 import { runHere } from '../../../runner/testing/run-here.js';

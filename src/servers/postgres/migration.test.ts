@@ -1,4 +1,5 @@
 /** A program as the schema. Its thread loads the built package, so these tests use the command. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -25,7 +26,7 @@ export default simulation('migrated', async (sim) => {
 });`,
 };
 
-test('a migration program gives the same rows whenever it runs, and its error is reported', () => {
+test('a migration program gives the same rows whenever it runs, and its error is reported', { tags: 'full' }, () => {
   const project = mkdtempSync(join(tmpdir(), 'kelpie-dst-migration-'));
   onTestFinished(() => rmSync(project, { recursive: true }));
   for (const directory of ['node_modules', 'sql']) mkdirSync(join(project, directory));
@@ -44,29 +45,33 @@ test('a migration program gives the same rows whenever it runs, and its error is
   expect(runWith('create tabel t ()')).toMatch(/the schema program '.\/migrate.js' of postgres\(\) has not exited with 0[^]*"tabel"/);
 });
 
-test.each(['steps', 'node_modules/steps'])('migrations that a program finds in %s run again when one is edited or added', (directory) => {
-  const project = new UserProject({
-    'migrate.js': `import { readdirSync } from 'node:fs';
+test.each(['steps', 'node_modules/steps'])(
+  'migrations that a program finds in %s run again when one is edited or added',
+  { tags: 'full' },
+  (directory) => {
+    const project = new UserProject({
+      'migrate.js': `import { readdirSync } from 'node:fs';
       import pg from 'pg';
       const client = new pg.Client(process.env.DATABASE_URL);
       await client.connect();
       for (const name of readdirSync('${directory}')) await client.query((await import(\`./steps/\${name}\`)).default);
       await client.end();`,
-    'steps/1.js': "export default 'create table t as select 1 as x';",
-    'app.sim.js': FILES['app.sim.js'].replace(/, args:.*'\.\/sql'/, '').replace(/select \*.*from t/, 'select sum(x) from t'),
-  });
-  onTestFinished(() => project.remove());
-  symlinkSync('../steps', join(project.directory, 'node_modules', 'steps'));
-  const sum = (): string | undefined =>
-    /"sum":"?(\d+)/.exec(project.shell('npx kelpie-dst run --scenario ./app.sim.js --seed 0').output)?.[1];
-  expect(sum()).toBe('1');
-  project.write({ 'steps/1.js': "export default 'create table t as select 2 as x';" });
-  expect(sum()).toBe('2');
-  project.write({ 'steps/2.js': "export default 'insert into t values (5)';" });
-  expect(sum()).toBe('7');
-});
+      'steps/1.js': "export default 'create table t as select 1 as x';",
+      'app.sim.js': FILES['app.sim.js'].replace(/, args:.*'\.\/sql'/, '').replace(/select \*.*from t/, 'select sum(x) from t'),
+    });
+    onTestFinished(() => project.remove());
+    symlinkSync('../steps', join(project.directory, 'node_modules', 'steps'));
+    const sum = (): string | undefined =>
+      /"sum":"?(\d+)/.exec(project.shell('npx kelpie-dst run --scenario ./app.sim.js --seed 0').output)?.[1];
+    expect(sum()).toBe('1');
+    project.write({ 'steps/1.js': "export default 'create table t as select 2 as x';" });
+    expect(sum()).toBe('2');
+    project.write({ 'steps/2.js': "export default 'insert into t values (5)';" });
+    expect(sum()).toBe('7');
+  },
+);
 
-test('a migration program takes addons and modules, relative to the caller of postgres()', () => {
+test('a migration program takes addons and modules, relative to the caller of postgres()', { tags: 'full' }, () => {
   const options = ", addons: ['msgpackr-extract'], modules: { settings: './fake.js' }";
   const project = new UserProject({
     'db/migrate.js': `import addon from 'msgpackr-extract';

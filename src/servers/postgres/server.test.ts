@@ -1,4 +1,5 @@
 /** What surrounds the sessions: accounts, the schema, `query()`, events, restarts and faults. */
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';
 import { draw } from '../../../runner/cases/draw.js';

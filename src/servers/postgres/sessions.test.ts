@@ -1,4 +1,5 @@
 /** Concurrent sessions. Each expected answer is what PostgreSQL documents; `as-real-server.test.ts` compares with a real server. */
+// @module-tag slow
 import net from 'node:net';
 import pg from 'pg';
 import { describe, expect, test } from 'vitest';

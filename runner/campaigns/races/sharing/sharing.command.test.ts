@@ -1,4 +1,5 @@
 /** A search that several processes divide has the report of a single one. */
+// @module-tag slow
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { RacesReport } from '../../../../reports/races/races-report.js';
@@ -30,7 +31,7 @@ test.each([
   ['--shard 1/2 --queue none', /leave one of the two out/],
   ['--queue-name a', /with --queue/],
   ['--queue none --queue-name a:b', /not a valid name/],
-])('%s is refused', async (flags, pattern) => expect(await kelpie(`${SEARCH} ${flags}`)).toMatchObject(refusal(pattern)));
+])('%s is refused', { tags: 'full' }, async (flags, pattern) => expect(await kelpie(`${SEARCH} ${flags}`)).toMatchObject(refusal(pattern)));
 
 describe('shards', () => {
   beforeAll(async () => {
@@ -50,7 +51,7 @@ describe('shards', () => {
     expect(replay).toMatchObject({ code: 1, output: expect.stringContaining('neither done nor not done') });
   });
 
-  test('pass with accepted findings, unless one is missing or unfinished', async () => {
+  test('pass with accepted findings, unless one is missing or unfinished', { tags: 'full' }, async () => {
     project.write({ 'tills.races.accepted.json': '{ "lost-update/sell": "known", "partial-write/move": "known" }' });
     onTestFinished(() => void project.shell('rm tills.races.accepted.json'));
     expect((await kelpie(`${SEARCH} --shard 1/2 --out a1`)).code).toBe(0);
@@ -65,7 +66,7 @@ describe('shards', () => {
     expect(JSON.parse(stdout).notTried.join()).toMatch(/in shard 1\/2, .* the budget/);
   });
 
-  test('are refused if they do not belong together', async () => {
+  test('are refused if they do not belong together', { tags: 'full' }, async () => {
     project.write({ 'new.js': '', 'damaged/shard.json': project.read('s2/shard.json').replace('"error"', '"warning"') });
     await kelpie(`${SEARCH} --shard 2/2 --out code --budget 1ms`);
     project.shell('rm new.js');
@@ -79,7 +80,7 @@ describe('shards', () => {
   });
 });
 
-test("a shard keeps a case for what its finding explains, if another shard's may replace that finding", async () => {
+test("a shard keeps a case for what its finding explains, if another shard's may replace that finding", { tags: 'full' }, async () => {
   const skewed = new UserProject({
     ...TILLS,
     'tills.js': TILLS['tills.js'].replace(
@@ -115,7 +116,7 @@ describe.skipIf(!hasRedis)('a queue', () => {
   const untilBatchIsTaken = (name: string) =>
     vi.waitUntil(() => redis.llen(`kelpie-dst:${name}:active`), { interval: 5, timeout: 120_000 });
 
-  test('gives each machine the whole report, although one dies, and refuses another search', async () => {
+  test('gives each machine the whole report, although one dies, and refuses another search', { tags: 'full' }, async () => {
     const dying = start(project, shared('one'));
     await untilBatchIsTaken('one');
     dying.child.kill('SIGKILL');
@@ -127,7 +128,7 @@ describe.skipIf(!hasRedis)('a queue', () => {
     expect(await kelpie(shared('one'), { TILLS_KEY: 'other' })).toMatchObject(refusal(/behaves differently/));
   });
 
-  test('that is lost leaves a report without a result', async () => {
+  test('that is lost leaves a report without a result', { tags: 'full' }, async () => {
     const { ended } = start(project, `${shared('two')} --only tip --out lost`);
     await untilBatchIsTaken('two');
     await redis.flushall();

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -18,14 +19,14 @@ test('a release that is not known has concurrent sessions', async () => {
   expect(await concurrentBuild(directory)).toMatchObject({ isKnown: false, directory });
 });
 
-test('it has none if the edits apply, but a waiting session is never woken', async () => {
+test('it has none if the edits apply, but a waiting session is never woken', { tags: 'full' }, async () => {
   const alarms = vi.spyOn(Cluster.prototype, 'setAlarm').mockReturnValue();
   expect(await concurrentBuild(directory)).toBeUndefined();
   expect(alarms).toHaveBeenCalled();
   alarms.mockRestore();
 });
 
-test('it has none if an edit does not apply', async () => {
+test('it has none if an edit does not apply', { tags: 'full' }, async () => {
   writeFileSync(binary, readFileSync(binary, 'latin1').replace('Pending ops context', 'Waiting ops context'), 'latin1');
   expect(await concurrentBuild(directory)).toBeUndefined();
 });

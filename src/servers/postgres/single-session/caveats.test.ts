@@ -1,3 +1,4 @@
+// @module-tag slow
 import pg from 'pg';
 import { expect, test, vi } from 'vitest';
 import { faults } from '../../../../faults/index.js';
@@ -31,7 +32,7 @@ test.each<readonly [string, string, readonly string[]]>([
 test.each([
   ['overlap', 0, ['postgres/serialized-transactions']],
   ['follow each other', 2_000, undefined],
-])('with an unknown build of PGlite, transactions that %s', async (_, laterMs, ids) => {
+])('with an unknown build of PGlite, transactions that %s', { tags: 'full' }, async (_, laterMs, ids) => {
   const scenario = simulation('transactions', { latencyMs: 1 }, async (sim) => {
     sim.host('db', postgres());
     await sim.sleep(100);
