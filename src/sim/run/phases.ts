@@ -1,20 +1,177 @@
-/** The phases of a run, and their constants. */
-import type { Micros, NodeId } from '../../core/ports.js';
-import type { Caveat, Limits, Verdict } from '../../core/run.js';
-import type { PhaseControl } from '../../core/scenario.js';
+/** The phases of one run: setup without faults, chaos with workload and faults, healing with convergence within a limit, and verification. */
+import type { Micros, NodeId, Platform } from '../../core/ports.js';
+import type { Case, Caveat, Limits, Operation, Verdict } from '../../core/run.js';
+import type { PhaseControl, RunnableScenario, Stage } from '../../core/scenario.js';
+import type { Budget } from '../../core/seams.js';
+import type { HostControl } from '../hosts/hosts.js';
+import type { Machine } from '../hosts/machine.js';
+import type { FaultPlan, SharedWorld } from '../injection/fault-plan.js';
+import { resume } from '../injection/world.js';
 import type { Ending, Kernel } from '../kernel/kernel.js';
+import type { SimCalendar } from './calendar.js';
 
 export type Phase = 'setup' | 'chaos' | 'heal' | 'verify' | 'end';
 
 /** How often convergence is checked after healing. */
-export const CONVERGENCE_TICK_MICROS: Micros = 100_000;
+const CONVERGENCE_TICK_MICROS: Micros = 100_000;
 /** The machine that sets up and reads back. Faults never target it. */
-export const OBSERVER: NodeId = 'observer';
+const OBSERVER: NodeId = 'observer';
 
-export const UNFINISHED: Caveat = {
+const UNFINISHED: Caveat = {
   id: 'unfinished',
   text: "A run did not finish in time, so its last checks were not made. The profile 'beyond-budget' allows that.",
 };
+
+/** What the phases use of their run. */
+export interface RunParts<Parts> {
+  readonly run: Case;
+  readonly stage: Stage<Parts>;
+  readonly calendar: SimCalendar;
+  readonly plan: FaultPlan;
+  readonly hosts: HostControl;
+  readonly servers: readonly Machine[];
+  readonly budget: Budget;
+  readonly withinBudget: boolean;
+  readonly convergence: { pending(): readonly string[] } | undefined;
+  /** What faults can change. */
+  world(): SharedWorld;
+  /** Runs a program on a new machine. `what` labels its random stream. */
+  asClient(node: NodeId, what: string, program: (platform: Platform) => Promise<void>, done: () => void): void;
+  /** Only the first verdict counts. */
+  decide(verdict: Verdict, reason: string): void;
+}
+
+export class Phases<Parts> {
+  readonly #kernel: Kernel;
+  readonly #scenario: RunnableScenario<Parts>;
+  readonly #parts: RunParts<Parts>;
+  readonly #busyClients = new Set<NodeId>();
+  #phase: Phase = 'setup';
+  #pending: readonly string[] = [];
+
+  constructor(kernel: Kernel, scenario: RunnableScenario<Parts>, parts: RunParts<Parts>) {
+    this.#kernel = kernel;
+    this.#scenario = scenario;
+    this.#parts = parts;
+  }
+
+  get current(): Phase {
+    return this.#phase;
+  }
+
+  setUp(): void {
+    this.#enter('setup');
+    for (const machine of this.#parts.servers) machine.boot('start');
+    const { setUp } = this.#scenario;
+    const begin = (): void => void this.#kernel.after(0, undefined, 'chaos', () => this.chaos());
+    if (this.#scenario.leadsPhases === true) this.#startClient(1, this.#parts.run.workload.operations);
+    else if (setUp === undefined) begin();
+    else this.#parts.asClient(OBSERVER, 'set up', (platform) => setUp.call(this.#scenario, platform, this.#parts.stage), begin);
+    this.#parts.calendar.limit(this.#scenario.convergenceMicros, 'setup bound', () => {
+      if (this.#phase === 'setup') this.#endPending(['set-up has not completed']);
+    });
+  }
+
+  chaos(): void {
+    this.#enter('chaos');
+    this.#parts.plan.begin(this.#parts.world(), this.#parts.budget.clients);
+    const { clients, operations } = this.#parts.run.workload;
+    for (let client = 1; client <= clients && this.#scenario.leadsPhases !== true; client++) {
+      const own = operations.filter((operation) => operation.client === client);
+      this.#startClient(client, own);
+    }
+    this.#kernel.after(this.#parts.run.chaosMicros, undefined, 'heal', () => this.heal());
+  }
+
+  #startClient(client: number, operations: readonly Operation[]): void {
+    const node = this.#scenario.clientName?.(client) ?? `c${client}`;
+    const done = (): void => {
+      this.#busyClients.delete(node);
+      if (this.#scenario.endsWithClients !== true || this.#busyClients.size > 0) return;
+      if (this.#phase === 'chaos') this.heal();
+      else this.#parts.plan.healAll();
+    };
+    this.#busyClients.add(node);
+    this.#parts.asClient(node, 'client', (platform) => this.#scenario.client(platform, this.#parts.stage, operations), done);
+  }
+
+  heal(): void {
+    if (this.#phase !== 'chaos') return;
+    this.#enter('heal');
+    const mayWakeLate = this.#busyClients.size > 0 && this.#scenario.leadsPhases !== true;
+    this.#parts.plan.healAll(mayWakeLate ? this.#scenario.convergenceMicros / 2 : 0);
+    for (const machine of this.#parts.servers) {
+      if (machine.process?.paused === true) resume(this.#kernel, machine);
+      machine.variant = undefined;
+      // An orderly restart returns to the drawn settings.
+      if (machine.runningVariant !== undefined) machine.stop();
+      if (this.#parts.hosts.startsAgain(machine)) machine.restart();
+    }
+    const bound = this.#kernel.now() + this.#scenario.convergenceMicros;
+    const look = (): void => {
+      if (this.#phase !== 'heal') return;
+      const pending = this.#pendingNow();
+      if (pending.length === 0) this.#verify(bound);
+      else if (this.#kernel.now() >= bound && this.#isQuietForLong()) this.#endPending(pending);
+      else this.#kernel.after(CONVERGENCE_TICK_MICROS, undefined, 'convergence', look);
+    };
+    look();
+  }
+
+  /** A fault that woke after healing starts the time to converge again. */
+  #isQuietForLong(): boolean {
+    const since = this.#parts.plan.quietSinceMicros;
+    return since !== undefined && this.#kernel.now() >= since + this.#scenario.convergenceMicros;
+  }
+
+  #verify(bound: Micros): void {
+    this.#enter('verify');
+    const { verify } = this.#scenario;
+    const end = (): void => {
+      this.#enter('end');
+      this.#kernel.stop();
+    };
+    if (verify === undefined) return end();
+    this.#parts.asClient(OBSERVER, 'verify', (platform) => verify.call(this.#scenario, platform, this.#parts.stage), end);
+    // Reading back has the same time limit as converging, from here on.
+    const verifyBound = Math.max(bound, this.#kernel.now() + this.#scenario.convergenceMicros);
+    this.#parts.calendar.limit(verifyBound - this.#kernel.now(), 'verify bound', () => {
+      if (this.#phase === 'verify') this.#endPending(['reading everything back after healing has not completed']);
+    });
+  }
+
+  #pendingNow(): string[] {
+    const clients = [...this.#busyClients].map((node) => `client ${node} has not completed its operations`);
+    // A process that does not stop by itself is killed at its time limit. The run must last until then, even if nothing else is pending.
+    const stopping = this.#parts.servers.filter(({ process }) => process?.stopping === true);
+    const stops = stopping.map(({ node }) => `${node} was asked to stop and has not ended`);
+    return [...clients, ...stops, ...(this.#parts.convergence?.pending() ?? [])];
+  }
+
+  /** Ends the run because it has not converged in time. */
+  #endPending(pending: readonly string[]): void {
+    this.#pending = pending;
+    // No fault acts during setup, so no profile excuses it.
+    if (this.#parts.withinBudget || this.#phase === 'setup') {
+      const seconds = this.#scenario.convergenceMicros / 1_000_000;
+      this.#parts.decide('liveness', `not converged within ${seconds} s of simulated time: ${pending[0] ?? ''}`);
+    } else this.#parts.stage.caveat(UNFINISHED);
+    this.#kernel.stop();
+  }
+
+  #enter(phase: Phase): void {
+    this.#phase = phase;
+    this.#kernel.emit(undefined, { type: 'phase', phase });
+  }
+
+  /** Decides the verdict of a run that the kernel has ended by itself. Returns what was left unfinished. */
+  finish(ending: Ending): readonly string[] {
+    const pending = ending.kind === 'stopped' ? this.#pending : this.#pendingNow();
+    const ended = verdictOfEnding(ending, this.#phase, pending, this.#parts.run.limits);
+    if (ended !== undefined) this.#parts.decide(ended.verdict, ended.reason);
+    return pending;
+  }
+}
 
 /** A phase begins in an event of the world. The client then continues in an event of its own. */
 export function phaseControl(kernel: Kernel, begin: Readonly<Record<'chaos' | 'heal', () => void>>): PhaseControl {
@@ -31,7 +188,7 @@ export function phaseControl(kernel: Kernel, begin: Readonly<Record<'chaos' | 'h
 }
 
 /** Undefined if the run was stopped, and so has its verdict from elsewhere. */
-export function verdictOfEnding(
+function verdictOfEnding(
   ending: Ending,
   phase: Phase,
   pending: readonly string[],

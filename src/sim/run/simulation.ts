@@ -1,10 +1,8 @@
-/**
- * The phases of one run: set-up without faults, chaos with workload and faults, healing with convergence within a limit, and verification.
- */
+/** Assembles the parts of one run, runs its phases under the guard, and collects its result. */
 import type { GoalPredicate, RunnableScenario, Stage } from '../../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../../core/ports.js';
 import { ServersOfRun } from '../../core/real-servers.js';
-import type { Case, Caveat, Operation, Run, Verdict } from '../../core/run.js';
+import type { Case, Caveat, Run, Verdict } from '../../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../../core/trace.js';
 import { Audit } from '../audit/audit.js';
 import { SimCalendar } from './calendar.js';
@@ -12,7 +10,7 @@ import { SimCluster } from '../database/cluster.js';
 import { correctCauses } from '../trace/causes.js';
 import { failingOnError, Failures } from '../hosts/failures.js';
 import { checkBudget, checkInput, ignoredParts } from './check-input.js';
-import { FaultPlan } from '../injection/fault-plan.js';
+import { FaultPlan, type SharedWorld } from '../injection/fault-plan.js';
 import { startOf } from '../injection/fault-start.js';
 import { Goals } from '../trace/goals.js';
 import { Guard } from '../guard/guard.js';
@@ -22,7 +20,7 @@ import { InvariantChecker, messageMicrosOf } from '../trace/invariant-checker.js
 import { type Ending, Kernel } from '../kernel/kernel.js';
 import { Machine, type MachineOptions } from '../hosts/machine.js';
 import { Network } from '../network/network.js';
-import { CONVERGENCE_TICK_MICROS, OBSERVER, type Phase, phaseControl, UNFINISHED, verdictOfEnding } from './phases.js';
+import { Phases, phaseControl } from './phases.js';
 import { randomOf, redrawnRandomOf } from '../random.js';
 import { Recording } from '../trace/recording.js';
 import { RejectionCatcher } from '../kernel/rejections.js';
@@ -30,7 +28,7 @@ import { resultOf } from './run-result.js';
 import type { Budget } from '../../core/seams.js';
 import { SimServices } from '../services/services.js';
 import { SimTcp } from '../network/tcp/tcp.js';
-import { resume, simulatedWorld } from '../injection/world.js';
+import { simulatedWorld } from '../injection/world.js';
 import { OutputHash } from '../../core/printed-output.js';
 import type { Simulated, SimulateOptions, Tracking } from '../simulate-options.js';
 import type { Watching } from '../../core/watching.js';
@@ -68,13 +66,11 @@ export class Simulation<Parts> {
   readonly #realServers = new ServersOfRun(() => this.#kernel.stop());
   readonly #counts = new Map<string, number>();
   readonly #buggify: BuggifyPoints;
-  readonly #busyClients = new Set<NodeId>();
+  readonly #phases: Phases<Parts>;
   readonly #failures: Failures;
   readonly #audit: Audit | undefined;
-  #phase: Phase = 'setup';
   #isCut = false;
   #verdict: { verdict: Verdict; reason: string } | undefined;
-  #pending: readonly string[] = [];
 
   constructor(run: Case, options: SimulateOptions<Parts> & Watching & Tracking) {
     const { scenario } = options;
@@ -167,12 +163,26 @@ export class Simulation<Parts> {
       hosts: this.#hosts,
       calendar: this.#calendar,
       ...(scenario.leadsPhases === true && {
-        phases: phaseControl(this.#kernel, { chaos: () => this.#chaos(), heal: () => this.#heal() }),
+        phases: phaseControl(this.#kernel, { chaos: () => this.#phases.chaos(), heal: () => this.#phases.heal() }),
       }),
       quietSinceMicros: () => this.#plan.quietSinceMicros,
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
       held: (name, times) => this.#invariants.held(name, times),
     };
+    this.#phases = new Phases(this.#kernel, scenario, {
+      run,
+      stage: this.#stage,
+      calendar: this.#calendar,
+      plan: this.#plan,
+      hosts: this.#hosts,
+      servers: this.#servers,
+      budget: this.#budget,
+      withinBudget: this.#withinBudget,
+      convergence: this.#convergence,
+      world: () => this.#world(),
+      asClient: (node, what, program, done) => this.#asClient(node, what, program, done),
+      decide: (verdict, reason) => this.#decide(verdict, reason),
+    });
     // Hosts that the scenario starts itself do not exist yet.
     for (const node of scenario.startsHosts === true ? [] : this.#budget.nodes) {
       this.#servers.push(this.#machine(node, (platform, variant) => scenario.serve(platform, this.#stageOf(variant)), machines));
@@ -196,7 +206,7 @@ export class Simulation<Parts> {
   }
 
   async run(): Promise<Simulated> {
-    this.#kernel.after(0, undefined, 'set up', () => this.#setUp());
+    this.#kernel.after(0, undefined, 'set up', () => this.#phases.setUp());
     for (const link of this.#options.heldLinks ?? []) this.#network.links.holdFor(link);
     let ending: Ending;
     let badInput: string | undefined;
@@ -234,7 +244,7 @@ export class Simulation<Parts> {
     if (baseline === undefined || this.#invariants.violations.length > 0) return;
     const { learning } = this.#options;
     if (this.#verdict?.verdict === 'crash') return learning?.learned(audit.baselineOfCrash());
-    if (this.#phase !== 'end') return;
+    if (this.#phases.current !== 'end') return;
     if (learning !== undefined) {
       learning.ended();
       return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, () => this.#untilEnd()));
@@ -267,127 +277,23 @@ export class Simulation<Parts> {
     return (this.#kernel as Kernel | undefined)?.now() ?? 0;
   }
 
-  #setUp(): void {
-    this.#enter('setup');
-    for (const machine of this.#servers) machine.boot('start');
-    const { setUp } = this.#scenario;
-    const begin = (): void => void this.#kernel.after(0, undefined, 'chaos', () => this.#chaos());
-    if (this.#scenario.leadsPhases === true) this.#startClient(1, this.#case.workload.operations);
-    else if (setUp === undefined) begin();
-    else this.#asClient(OBSERVER, 'set up', (platform) => setUp.call(this.#scenario, platform, this.#stage), begin);
-    this.#calendar.limit(this.#scenario.convergenceMicros, 'setup bound', () => {
-      if (this.#phase === 'setup') this.#endPending(['set-up has not completed']);
+  #world(): SharedWorld {
+    return simulatedWorld({
+      kernel: this.#kernel,
+      network: this.#network,
+      cluster: this.#cluster,
+      servers: this.#servers,
+      shared: this.#hosts.shared,
+      budget: this.#budget,
+      // Clients end by themselves, and a host that the scenario is just starting has not gone down.
+      isExcused: (machine) =>
+        this.#scenario.clientHosts?.includes(machine.node) === true ||
+        (this.#scenario.startsHosts === true && this.#hosts.isStarting(machine)),
+      withinBudget: this.#withinBudget,
+      variants: this.#scenario.variants ?? {},
+      role: (name) => this.#convergence?.role?.(name),
+      caveat: (caveat) => this.#stage.caveat(caveat),
     });
-  }
-
-  #chaos(): void {
-    this.#enter('chaos');
-    this.#plan.begin(
-      simulatedWorld({
-        kernel: this.#kernel,
-        network: this.#network,
-        cluster: this.#cluster,
-        servers: this.#servers,
-        shared: this.#hosts.shared,
-        budget: this.#budget,
-        // Clients end by themselves, and a host that the scenario is just starting has not gone down.
-        isExcused: (machine) =>
-          this.#scenario.clientHosts?.includes(machine.node) === true ||
-          (this.#scenario.startsHosts === true && this.#hosts.isStarting(machine)),
-        withinBudget: this.#withinBudget,
-        variants: this.#scenario.variants ?? {},
-        role: (name) => this.#convergence?.role?.(name),
-        caveat: (caveat) => this.#stage.caveat(caveat),
-      }),
-      this.#budget.clients,
-    );
-    const { clients, operations } = this.#case.workload;
-    for (let client = 1; client <= clients && this.#scenario.leadsPhases !== true; client++) {
-      const own = operations.filter((operation) => operation.client === client);
-      this.#startClient(client, own);
-    }
-    this.#kernel.after(this.#case.chaosMicros, undefined, 'heal', () => this.#heal());
-  }
-
-  #startClient(client: number, operations: readonly Operation[]): void {
-    const node = this.#scenario.clientName?.(client) ?? `c${client}`;
-    const done = (): void => {
-      this.#busyClients.delete(node);
-      if (this.#scenario.endsWithClients !== true || this.#busyClients.size > 0) return;
-      if (this.#phase === 'chaos') this.#heal();
-      else this.#plan.healAll();
-    };
-    this.#busyClients.add(node);
-    this.#asClient(node, 'client', (platform) => this.#scenario.client(platform, this.#stage, operations), done);
-  }
-
-  #heal(): void {
-    if (this.#phase !== 'chaos') return;
-    this.#enter('heal');
-    const mayWakeLate = this.#busyClients.size > 0 && this.#scenario.leadsPhases !== true;
-    this.#plan.healAll(mayWakeLate ? this.#scenario.convergenceMicros / 2 : 0);
-    for (const machine of this.#servers) {
-      if (machine.process?.paused === true) resume(this.#kernel, machine);
-      machine.variant = undefined;
-      // An orderly restart returns to the drawn settings.
-      if (machine.runningVariant !== undefined) machine.stop();
-      if (this.#hosts.startsAgain(machine)) machine.restart();
-    }
-    const bound = this.#kernel.now() + this.#scenario.convergenceMicros;
-    const look = (): void => {
-      if (this.#phase !== 'heal') return;
-      const pending = this.#pendingNow();
-      if (pending.length === 0) this.#verify(bound);
-      else if (this.#kernel.now() >= bound && this.#isQuietForLong()) this.#endPending(pending);
-      else this.#kernel.after(CONVERGENCE_TICK_MICROS, undefined, 'convergence', look);
-    };
-    look();
-  }
-
-  /** A fault that woke after healing starts the time to converge again. */
-  #isQuietForLong(): boolean {
-    const since = this.#plan.quietSinceMicros;
-    return since !== undefined && this.#kernel.now() >= since + this.#scenario.convergenceMicros;
-  }
-
-  #verify(bound: Micros): void {
-    this.#enter('verify');
-    const { verify } = this.#scenario;
-    const end = (): void => {
-      this.#enter('end');
-      this.#kernel.stop();
-    };
-    if (verify === undefined) return end();
-    this.#asClient(OBSERVER, 'verify', (platform) => verify.call(this.#scenario, platform, this.#stage), end);
-    // Reading back has the same time limit as converging, from here on.
-    const verifyBound = Math.max(bound, this.#kernel.now() + this.#scenario.convergenceMicros);
-    this.#calendar.limit(verifyBound - this.#kernel.now(), 'verify bound', () => {
-      if (this.#phase === 'verify') this.#endPending(['reading everything back after healing has not completed']);
-    });
-  }
-
-  #pendingNow(): string[] {
-    const clients = [...this.#busyClients].map((node) => `client ${node} has not completed its operations`);
-    // A process that does not stop by itself is killed at its time limit. The run must last until then, even if nothing else is pending.
-    const stopping = this.#servers.filter(({ process }) => process?.stopping === true);
-    const stops = stopping.map(({ node }) => `${node} was asked to stop and has not ended`);
-    return [...clients, ...stops, ...(this.#convergence?.pending() ?? [])];
-  }
-
-  /** Ends the run because it has not converged in time. */
-  #endPending(pending: readonly string[]): void {
-    this.#pending = pending;
-    // No fault acts during setup, so no profile excuses it.
-    if (this.#withinBudget || this.#phase === 'setup') {
-      const seconds = this.#scenario.convergenceMicros / 1_000_000;
-      this.#decide('liveness', `not converged within ${seconds} s of simulated time: ${pending[0] ?? ''}`);
-    } else this.#stage.caveat(UNFINISHED);
-    this.#kernel.stop();
-  }
-
-  #enter(phase: Phase): void {
-    this.#phase = phase;
-    this.#kernel.emit(undefined, { type: 'phase', phase });
   }
 
   #observe(event: TraceEvent): void {
@@ -446,7 +352,7 @@ export class Simulation<Parts> {
       serviceKind: () => this.#hosts.serviceKind(node),
       isClient: (other) => this.#budget.clients?.includes(other) === true,
       // Like faults, buggify points are active only in the chaos phase.
-      buggifyOneIn: (point) => (this.#phase === 'chaos' ? this.#buggify.oneIn(point) : undefined),
+      buggifyOneIn: (point) => (this.#phases.current === 'chaos' ? this.#buggify.oneIn(point) : undefined),
       count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),
       caveat: (caveat) => this.#stage.caveat(caveat),
       reads: (path, digest) => this.#recording?.read(path, digest()),
@@ -471,15 +377,14 @@ export class Simulation<Parts> {
   }
 
   #result(ending: Ending): Run {
-    if (ending.kind !== 'stopped') this.#pending = this.#pendingNow();
-    this.#verdict ??= verdictOfEnding(ending, this.#phase, this.#pending, this.#case.limits);
+    const pending = this.#phases.finish(ending);
     this.#invariants.catchUp();
-    if (this.#invariants.violations.length === 0) this.#invariants.finish(this.#withinBudget && this.#phase === 'end');
+    if (this.#invariants.violations.length === 0) this.#invariants.finish(this.#withinBudget && this.#phases.current === 'end');
     return resultOf({
       run: this.#plan.changesCase ? { ...this.#case, faults: this.#plan.awake() } : this.#case,
       withinBudget: this.#withinBudget,
       ended: this.#verdict,
-      pending: this.#pending,
+      pending,
       tcp: this.#tcp,
       invariants: this.#invariants,
       conformance: this.#options.conformance,
