@@ -11,7 +11,7 @@ import type { ClaimQueue } from '../ownership/claim-queue.js';
 import type { ClaimResult, HeldClaim } from '../ownership/claims.js';
 import type { Deadline } from '../primitives/deadlines.js';
 import { KelpieError } from '../values/errors.js';
-import { type ExecutionParts, Executor, runEndHook, type Task } from './execution.js';
+import { type ExecutionParts, Executor, type Task } from './execution.js';
 import type { ActorRef, RequestId } from '../values/ids.js';
 import type { MakeCall } from './invocation.js';
 import { copyOf } from '../values/json.js';
@@ -21,6 +21,7 @@ import { type HeldLeases, type LeaseEnd, mayServe } from '../ownership/lease-ren
 import type { Releases } from '../ownership/releases.js';
 import { serveReminder } from '../reminders/serve-reminder.js';
 import type { Runtime } from '../runtime.js';
+import type { Emitter } from '../emitter.js';
 
 export type ActivationPhase = 'activating' | 'active' | 'deactivating' | 'ended';
 export type DeactivationReason = 'idle' | 'shutdown' | 'asked' | 'migration';
@@ -496,5 +497,20 @@ export class Activation {
 
   #wake(): void {
     for (const resolve of this.#waiters.splice(0)) resolve();
+  }
+}
+
+/** No caller waits for `onEnd`, so its errors are only emitted. */
+function runEndHook(emitter: Emitter, actor: ActorRef, instance: Actor<unknown> | undefined): void {
+  const report = (thrown: unknown): void => {
+    const { code, message } = KelpieError.from(thrown);
+    emitter.emit({ type: 'activate.end-fail', actor: actor.key, code }, message);
+  };
+  try {
+    // The type `void` also admits an async function.
+    const returned: unknown = instance?.onEnd?.();
+    if (returned !== undefined) Promise.resolve(returned).catch(report);
+  } catch (error) {
+    report(error);
   }
 }

@@ -16,7 +16,6 @@ import {
   nextHead,
   type ResolveCommit,
 } from '../storage/commit.js';
-import type { Emitter } from '../emitter.js';
 import { KelpieError } from '../values/errors.js';
 import { type ActorRef, commitId, type RequestId } from '../values/ids.js';
 import { Invocation, type InvocationParts, type MakeCall, type RunResult, type StopReason } from './invocation.js';
@@ -474,21 +473,6 @@ export class Executor {
   #stopServing(): Execution {
     this.#leases.expire(this.#held);
     return ENDED;
-  }
-}
-
-/** No caller waits for `onEnd`, so its errors are only emitted. */
-export function runEndHook(emitter: Emitter, actor: ActorRef, instance: Actor<unknown> | undefined): void {
-  const report = (thrown: unknown): void => {
-    const { code, message } = KelpieError.from(thrown);
-    emitter.emit({ type: 'activate.end-fail', actor: actor.key, code }, message);
-  };
-  try {
-    // The type `void` also admits an async function.
-    const returned: unknown = instance?.onEnd?.();
-    if (returned !== undefined) Promise.resolve(returned).catch(report);
-  } catch (error) {
-    report(error);
   }
 }
 

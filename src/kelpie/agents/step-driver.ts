@@ -2,41 +2,31 @@
  * Drives the agents that have messages: asks an agent for its step, carries it out and returns the outcome, until no message waits. This
  * node works on one step of an agent at a time. If two nodes work on the same step, the agent accepts the first outcome.
  */
-import type { AgentEvent } from '../events/kelpie-events.js';
 import type { Micros } from '../../core/ports.js';
 import { KelpieError } from '../values/errors.js';
-import { type ActorRef, requestId } from '../values/ids.js';
 import type { Json } from '../values/json.js';
-import type { NodeAccess } from '../node-service.js';
 import { pauseMicros } from '../primitives/retry.js';
-import { type CommandOutcome, outcomeText, sandboxRef } from '../sandboxes/commands.js';
-import type { ReadParts } from '../storage/sealed.js';
 import { numbersOf } from '../settings/settings.js';
 import type { WalEntry, WalRequest } from '../wal/wal.js';
 import { clearRetired, readPending, readRetired } from './agent-index.js';
 import type { AgentOptions } from './agent-options.js';
-import type { AgentParts } from './agent-parts.js';
-import { agentRef, fieldsOf, NOBODY } from './agent-state.js';
+import { agentRef, NOBODY } from './agent-state.js';
 import { Journal, type SweepCursor } from './journal.js';
-import type { ModelRequest, Next, Outcome, Todo } from './loop.js';
-import { askModel, askTool, type PeerAccess } from './peers.js';
+import type { Next } from './loop.js';
 import { ProgressWatch } from './progress-watch.js';
-
-type Access = NodeAccess<AgentParts & ReadParts>;
-type Step = Extract<Next, { readonly kind: 'step' }>;
+import { type Access, DriverCalls } from './driver-calls.js';
+import { keyOf, sandboxOf, type Step, StepPerformer, stopping } from './step-performer.js';
 
 /** Agents that this node drives at once, and agents that wait for it. Others are left to the next sweep. */
 const DRIVEN_MAX = 1_000;
 const WAITING_MAX = 10_000;
 /** How long a stopping node tries to give a step back. */
 const GIVE_BACK_MICROS: Micros = 5_000_000;
-/** Attempts of one call before the work on the agent starts again. */
-const CALL_TRIES_MAX = 10;
-const POLL_MICROS_MIN: Micros = 100_000;
-const POLL_MICROS_MAX: Micros = 2_000_000;
 
 export class StepDriver {
   readonly #options: AgentOptions;
+  readonly #calls = new DriverCalls(() => this.#stopped);
+  readonly #performer: StepPerformer;
   readonly #driving = new Set<string>();
   /** Agents to drive later: they are being driven now, or the node is busy or not ready. */
   readonly #waiting = new Set<string>();
@@ -52,10 +42,13 @@ export class StepDriver {
   /** The node is stopping and takes no more steps. */
   #draining = false;
   #stopped = false;
-  #calls = 0;
 
   constructor(options: AgentOptions) {
     this.#options = options;
+    this.#performer = new StepPerformer(options, this.#calls, {
+      hasBegun: () => this.#draining,
+      pause: (access, micros) => this.#pause(access, micros),
+    });
   }
 
   start(access: Access): void {
@@ -210,7 +203,7 @@ export class StepDriver {
     const { incarnation, message, step: number, resumed } = step;
     const payload = { driver: driverOf(access), incarnation, message, step: number, begun: begun || resumed };
     try {
-      await this.#call(access, agent, 'release', payload, true, GIVE_BACK_MICROS);
+      await this.#calls.agent(access, agent, 'release', payload, true, GIVE_BACK_MICROS);
     } catch (error) {
       if (!(error instanceof KelpieError)) throw error;
     }
@@ -249,152 +242,15 @@ export class StepDriver {
 
   /** Carries out a step and returns its outcome to the agent. */
   async #perform(access: Access, agent: string, step: Step): Promise<Next> {
-    const outcome = await this.#outcome(access, agent, step);
+    const outcome = await this.#performer.outcome(access, agent, step);
     if (outcome === 'past') return { kind: 'past' };
     const { incarnation, message, step: number } = step;
     const about = { driver: driverOf(access), incarnation, message, step: number };
     return this.#change(access, agent, 'advance', this.#draining ? { ...about, outcome, last: true } : { ...about, outcome });
   }
 
-  async #outcome(access: Access, agent: string, step: Step): Promise<Outcome | 'past'> {
-    const { todo } = step;
-    switch (todo.kind) {
-      case 'model': {
-        const { incarnation, message, step: number } = step;
-        try {
-          const request = await this.#call(access, agent, 'context', { incarnation, message, step: number }, false);
-          return await askModel(this.#peers(access, agent, step), request as unknown as ModelRequest);
-        } catch (error) {
-          if (error instanceof KelpieError && error.code === 'not-found') return 'past';
-          throw error;
-        }
-      }
-      case 'tool':
-        if (step.resumed && !todo.repeatable) {
-          const message = `a call of ${todo.service} was interrupted; it may have been done, and is not one that may be repeated`;
-          return { kind: 'failed', code: `${todo.service}-interrupted`, message };
-        }
-        return todo.service === 'sandbox'
-          ? this.#runInSandbox(access, agent, step, todo.body)
-          : askTool(this.#peers(access, agent, step), todo);
-      case 'pause': {
-        const { clock } = access.runtime.platform;
-        const until = clock.monotonicMicros() + Math.min(todo.micros, Math.max(0, todo.untilMicros - clock.wallMicros()));
-        await this.#pause(access, Math.max(1, until - clock.monotonicMicros()));
-        if (clock.monotonicMicros() < until) throw stopping();
-        return { kind: 'result', content: 'the pause is over' };
-      }
-      case 'ask':
-        return this.#ask(access, agent, step, todo);
-    }
-  }
-
-  #peers({ runtime }: Access, agent: string, step: Step): PeerAccess {
-    const { services, clock, random } = runtime.platform;
-    const { peerMicros, peerTries } = this.#options;
-    const emit = (event: AgentEvent): void => runtime.emitter.emit(event);
-    return { services, clock, random, actor: agentRef(agent).key, key: keyOf(agent, step), peerMicros, peerTries, emit };
-  }
-
-  /** Runs a program in the sandbox of the agent, once for this step. The model gets to see failures of the program. */
-  async #runInSandbox(access: Access, agent: string, step: Step, command: Json): Promise<Outcome> {
-    const sandbox = sandboxOf(agent, step.incarnation);
-    if (!access.dispatcher.serves(sandbox)) {
-      return { kind: 'result', content: `error: node ${access.runtime.node} has no sandboxes, so no program was run` };
-    }
-    try {
-      const answer = await this.#callActor(access, sandbox, 'run', command, { request: keyOf(agent, step) });
-      return { kind: 'result', content: outcomeText(answer as CommandOutcome) };
-    } catch (error) {
-      if (!(error instanceof KelpieError) || error.retriable) throw error;
-      // Every later attempt at this step would get the same refusal.
-      return { kind: 'result', content: `error: ${error.code}: ${error.message}` };
-    }
-  }
-
-  /** Sends a message to another agent, once for this step, and waits for its answer. */
-  async #ask(access: Access, agent: string, step: Step, todo: Extract<Todo, { readonly kind: 'ask' }>): Promise<Outcome> {
-    const { clock } = access.runtime.platform;
-    const { agent: other, text, chain } = todo;
-    const until = clock.monotonicMicros() + this.#options.askMicros;
-    let sent: Json | undefined;
-    try {
-      for (let pause = POLL_MICROS_MIN; clock.monotonicMicros() < until && !this.#draining; pause = Math.min(2 * pause, POLL_MICROS_MAX)) {
-        sent ??= await this.#send(access, other, { text, chain, key: keyOf(agent, step) });
-        if (sent !== undefined) {
-          const seen = fieldsOf(await this.#call(access, other, 'message', sent, false), 'a message');
-          if (seen['status'] === 'done') return { kind: 'result', content: seen['answer'] as string };
-          if (seen['status'] === 'failed') return { kind: 'result', content: `error: ${JSON.stringify(seen['error'])}` };
-        }
-        await this.#pause(access, pause);
-      }
-    } catch (error) {
-      // The model gets to see a refusal. A retriable failure fails the step, which is tried again.
-      if (!(error instanceof KelpieError) || error.retriable) throw error;
-      return { kind: 'result', content: `error: ${error.code}: ${error.message}` };
-    }
-    if (this.#draining) throw stopping();
-    return { kind: 'result', content: `error: timeout: agent ${todo.agent} has not answered in time` };
-  }
-
-  /**
-   * Undefined when an earlier attempt of this step sent the message and the agent still works on it: its number is known only afterwards.
-   */
-  async #send(access: Access, agent: string, payload: Json): Promise<Json | undefined> {
-    try {
-      return await this.#call(access, agent, 'send', payload, true);
-    } catch (error) {
-      if (error instanceof KelpieError && error.code === 'in-progress') return undefined;
-      throw error;
-    }
-  }
-
   async #change(access: Access, agent: string, operation: string, payload: object): Promise<Next> {
-    return (await this.#call(access, agent, operation, payload as Json, true)) as unknown as Next;
-  }
-
-  /**
-   * Calls an agent on any node. With `once` the call takes effect at most once over all attempts. All attempts together take at most
-   * `withinMicros`. Errors: any `KelpieError`.
-   */
-  #call(access: Access, agent: string, operation: string, payload: Json, once: boolean, withinMicros?: Micros): Promise<Json> {
-    return this.#callActor(access, agentRef(agent), operation, payload, { once, withinMicros });
-  }
-
-  /** With `request`, the call takes effect once over all nodes that make it under this id. */
-  async #callActor(
-    { runtime, dispatcher }: Access,
-    actor: ActorRef,
-    operation: string,
-    payload: Json,
-    { once = true, withinMicros, request: shared }: { once?: boolean; withinMicros?: Micros | undefined; request?: string } = {},
-  ): Promise<Json> {
-    const { platform, config, node, incarnation } = runtime;
-    const { clock } = platform;
-    const until = withinMicros === undefined ? undefined : clock.monotonicMicros() + withinMicros;
-    // A later repetition might not find the outcome of the first attempt. That one needs time for its commit in any case.
-    const keptMicros = Math.max(config.outcomeKeptMicros, config.storeMicros);
-    const keptUntil = once && shared === undefined ? clock.monotonicMicros() + keptMicros : Number.POSITIVE_INFINITY;
-    this.#calls += 1;
-    const request = shared ?? `${node}.${incarnation}.agents.${this.#calls}`;
-    for (let tries = 1; ; tries++) {
-      const answer = await dispatcher.dispatch({
-        actor,
-        request: requestId(once ? request : `${request}.${tries}`),
-        operation,
-        payload,
-        chain: [],
-        hops: 0,
-        deadlineMicros: Math.min(until ?? clock.monotonicMicros() + config.invocationMicros, keptUntil),
-        mayRepeat: shared !== undefined || (once && tries > 1),
-        place: false,
-      });
-      if (answer.ok) return answer.result;
-      const error = KelpieError.fromData(answer.error);
-      const late = clock.monotonicMicros() >= Math.min(until ?? keptUntil, keptUntil);
-      if (!error.retriable || tries >= CALL_TRIES_MAX || late || this.#stopped) throw error;
-      await clock.sleep(pauseMicros(tries, platform.random));
-    }
+    return (await this.#calls.agent(access, agent, operation, payload as Json, true)) as unknown as Next;
   }
 
   /** Looks regularly for messages that no node works on, and for expired idempotency keys of deleted agents. */
@@ -446,18 +302,15 @@ export class StepDriver {
     // Its sandbox goes at once, and again at the end in case that failed.
     if ((unchangedMicros === undefined || isOver) && incarnation !== '') await this.#deleteSandbox(access, agent, incarnation);
     if (!isOver || this.#draining) return;
-    if (incarnation !== '') await this.#call(access, agent, 'forget', { incarnation }, true);
+    if (incarnation !== '') await this.#calls.agent(access, agent, 'forget', { incarnation }, true);
     await clearRetired(access.runtime, agent);
   }
 
   async #deleteSandbox(access: Access, agent: string, incarnation: string): Promise<void> {
     const sandbox = sandboxOf(agent, incarnation);
-    if (access.dispatcher.serves(sandbox)) await this.#callActor(access, sandbox, 'delete', null);
+    if (access.dispatcher.serves(sandbox)) await this.#calls.actor(access, sandbox, 'delete', null);
   }
 }
-
-/** An agent that is created again gets another sandbox. */
-const sandboxOf = (agent: string, incarnation: string): ActorRef => sandboxRef(`${agent}.${incarnation}`);
 
 /** A step that this node has. `begun`: it may have been carried out. */
 interface OwnStep {
@@ -465,12 +318,7 @@ interface OwnStep {
   readonly begun: boolean;
 }
 
-const stopping = (): KelpieError => new KelpieError('shutting-down', 'this node is shutting down');
-
 const driverOf = ({ runtime }: Access): { readonly node: string; readonly life: number } => ({
   node: runtime.node,
   life: runtime.incarnation,
 });
-
-/** Name of a step, unique over all agents. It is the key of its journal entry and its idempotency key at peers. */
-const keyOf = (agent: string, { incarnation, message, step }: Step): string => `${agent}/${incarnation}/${message}/${step}`;

@@ -1,0 +1,142 @@
+/** Carries out one step of an agent: a request to its model, a tool call, a pause, or a message to another agent. */
+import type { AgentEvent } from '../events/kelpie-events.js';
+import type { Micros } from '../../core/ports.js';
+import { KelpieError } from '../values/errors.js';
+import type { ActorRef } from '../values/ids.js';
+import type { Json } from '../values/json.js';
+import { type CommandOutcome, outcomeText, sandboxRef } from '../sandboxes/commands.js';
+import type { AgentOptions } from './agent-options.js';
+import { agentRef, fieldsOf } from './agent-state.js';
+import type { ModelRequest, Next, Outcome, Todo } from './loop.js';
+import { askModel, askTool, type PeerAccess } from './peers.js';
+import type { Access, DriverCalls } from './driver-calls.js';
+
+export type Step = Extract<Next, { readonly kind: 'step' }>;
+
+const POLL_MICROS_MIN: Micros = 100_000;
+const POLL_MICROS_MAX: Micros = 2_000_000;
+
+/** How a step that waits learns that its node is stopping. */
+export interface Drain {
+  hasBegun(): boolean;
+  /** Ends early when the drain begins. */
+  pause(access: Access, micros: Micros): Promise<void>;
+}
+
+export class StepPerformer {
+  readonly #options: AgentOptions;
+  readonly #calls: DriverCalls;
+  readonly #drain: Drain;
+
+  constructor(options: AgentOptions, calls: DriverCalls, drain: Drain) {
+    this.#options = options;
+    this.#calls = calls;
+    this.#drain = drain;
+  }
+
+  /** `past`: the agent no longer has this step. */
+  async outcome(access: Access, agent: string, step: Step): Promise<Outcome | 'past'> {
+    const { todo } = step;
+    switch (todo.kind) {
+      case 'model': {
+        const { incarnation, message, step: number } = step;
+        try {
+          const request = await this.#calls.agent(access, agent, 'context', { incarnation, message, step: number }, false);
+          return await askModel(this.#peers(access, agent, step), request as unknown as ModelRequest);
+        } catch (error) {
+          if (error instanceof KelpieError && error.code === 'not-found') return 'past';
+          throw error;
+        }
+      }
+      case 'tool':
+        if (step.resumed && !todo.repeatable) {
+          const message = `a call of ${todo.service} was interrupted; it may have been done, and is not one that may be repeated`;
+          return { kind: 'failed', code: `${todo.service}-interrupted`, message };
+        }
+        return todo.service === 'sandbox'
+          ? this.#runInSandbox(access, agent, step, todo.body)
+          : askTool(this.#peers(access, agent, step), todo);
+      case 'pause': {
+        const { clock } = access.runtime.platform;
+        const until = clock.monotonicMicros() + Math.min(todo.micros, Math.max(0, todo.untilMicros - clock.wallMicros()));
+        await this.#drain.pause(access, Math.max(1, until - clock.monotonicMicros()));
+        if (clock.monotonicMicros() < until) throw stopping();
+        return { kind: 'result', content: 'the pause is over' };
+      }
+      case 'ask':
+        return this.#ask(access, agent, step, todo);
+    }
+  }
+
+  #peers({ runtime }: Access, agent: string, step: Step): PeerAccess {
+    const { services, clock, random } = runtime.platform;
+    const { peerMicros, peerTries } = this.#options;
+    const emit = (event: AgentEvent): void => runtime.emitter.emit(event);
+    return { services, clock, random, actor: agentRef(agent).key, key: keyOf(agent, step), peerMicros, peerTries, emit };
+  }
+
+  /** Runs a program in the sandbox of the agent, once for this step. The model gets to see failures of the program. */
+  async #runInSandbox(access: Access, agent: string, step: Step, command: Json): Promise<Outcome> {
+    const sandbox = sandboxOf(agent, step.incarnation);
+    if (!access.dispatcher.serves(sandbox)) {
+      return { kind: 'result', content: `error: node ${access.runtime.node} has no sandboxes, so no program was run` };
+    }
+    try {
+      const answer = await this.#calls.actor(access, sandbox, 'run', command, { request: keyOf(agent, step) });
+      return { kind: 'result', content: outcomeText(answer as CommandOutcome) };
+    } catch (error) {
+      if (!(error instanceof KelpieError) || error.retriable) throw error;
+      // Every later attempt at this step would get the same refusal.
+      return { kind: 'result', content: `error: ${error.code}: ${error.message}` };
+    }
+  }
+
+  /** Sends a message to another agent, once for this step, and waits for its answer. */
+  async #ask(access: Access, agent: string, step: Step, todo: Extract<Todo, { readonly kind: 'ask' }>): Promise<Outcome> {
+    const { clock } = access.runtime.platform;
+    const { agent: other, text, chain } = todo;
+    const until = clock.monotonicMicros() + this.#options.askMicros;
+    let sent: Json | undefined;
+    try {
+      for (
+        let pause = POLL_MICROS_MIN;
+        clock.monotonicMicros() < until && !this.#drain.hasBegun();
+        pause = Math.min(2 * pause, POLL_MICROS_MAX)
+      ) {
+        sent ??= await this.#send(access, other, { text, chain, key: keyOf(agent, step) });
+        if (sent !== undefined) {
+          const seen = fieldsOf(await this.#calls.agent(access, other, 'message', sent, false), 'a message');
+          if (seen['status'] === 'done') return { kind: 'result', content: seen['answer'] as string };
+          if (seen['status'] === 'failed') return { kind: 'result', content: `error: ${JSON.stringify(seen['error'])}` };
+        }
+        await this.#drain.pause(access, pause);
+      }
+    } catch (error) {
+      // The model gets to see a refusal. A retriable failure fails the step, which is tried again.
+      if (!(error instanceof KelpieError) || error.retriable) throw error;
+      return { kind: 'result', content: `error: ${error.code}: ${error.message}` };
+    }
+    if (this.#drain.hasBegun()) throw stopping();
+    return { kind: 'result', content: `error: timeout: agent ${todo.agent} has not answered in time` };
+  }
+
+  /**
+   * Undefined when an earlier attempt of this step sent the message and the agent still works on it: its number is known only afterwards.
+   */
+  async #send(access: Access, agent: string, payload: Json): Promise<Json | undefined> {
+    try {
+      return await this.#calls.agent(access, agent, 'send', payload, true);
+    } catch (error) {
+      if (error instanceof KelpieError && error.code === 'in-progress') return undefined;
+      throw error;
+    }
+  }
+}
+
+/** An agent that is created again gets another sandbox. */
+export const sandboxOf = (agent: string, incarnation: string): ActorRef => sandboxRef(`${agent}.${incarnation}`);
+
+export const stopping = (): KelpieError => new KelpieError('shutting-down', 'this node is shutting down');
+
+/** Name of a step, unique over all agents. It is the key of its journal entry and its idempotency key at peers. */
+export const keyOf = (agent: string, { incarnation, message, step }: Step): string => `${agent}/${incarnation}/${message}/${step}`;
