@@ -1,41 +1,20 @@
 /** `storm`: runs many seeds on worker threads and groups their failures. */
-import { BUILT_IN_URL, DEFAULT_SCENARIO } from '../cases/built-in.js';
-import { execFile } from 'node:child_process';
+import { DEFAULT_SCENARIO } from '../cases/built-in.js';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import type { InferredOptionTypes } from 'yargs';
 import { z } from 'zod';
 import { github } from '../../reports/github.js';
 import { stormJson } from '../../reports/storm-json.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
 import { type StormReport, withCrossCheck } from '../../reports/storm-report.js';
 import { counted } from '../../reports/text.js';
-import type { Scenario } from '../../src/core/scenario.js';
-import { EXIT, PROFILES, type Profile, type Seed } from '../../src/core/run.js';
-import { find } from '../cases/catalogue.js';
+import { EXIT, type Seed } from '../../src/core/run.js';
 import { namedBy, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { CrossChecker } from '../spec-checking/cross-check/cross-checker.js';
 import { parseDuration } from './duration.js';
-import {
-  COLOUR_FLAG,
-  JSON_FLAG,
-  RUNS_FLAG,
-  runsAsked,
-  STORM_VERBOSE_FLAG,
-  WORKERS_FLAG,
-  once,
-  shardOf,
-  oneOf,
-  pageText,
-  wantsColour,
-  wholeNumber,
-  workersOf,
-  formerName,
-} from './flags.js';
-import { crossCheckerOf, tlcFlags } from './tlc-flags.js';
+import { pageText, wantsColour, workersOf } from './flags.js';
+import { crossCheckerOf } from './tlc-flags.js';
 import { interruptible } from './interrupt.js';
-import { parseSeed } from '../cases/seed.js';
 import { projectDigests } from '../campaigns/queue/code.js';
 import type { SharedStorm } from '../campaigns/shared-storm/shared-storm.js';
 import { handIn, Shrinkers, stoppedOf } from '../campaigns/shared-storm/sharing.js';
@@ -43,7 +22,7 @@ import { batchSize } from '../campaigns/storm/batches.js';
 import { Gathered } from '../campaigns/storm/gathered.js';
 import { GuidedBatches } from '../campaigns/guided/guided-batches.js';
 import { guidedCommandOf, saveGuidedFailures } from '../campaigns/guided/guided-failures.js';
-import { GUIDED_MAX, type Plan, runAt, runCommandOf, runsOf, spreadOf } from '../campaigns/storm/plan.js';
+import { type Plan, runCommandOf, runsOf } from '../campaigns/storm/plan.js';
 import { FaultEffectsPool } from '../campaigns/storm/fault-effects-pool.js';
 import { potencies, type FaultEffect, FAULT_EFFECT_SCHEMA } from '../campaigns/storm/fault-effects.js';
 import { progressView } from '../campaigns/storm/progress-view.js';
@@ -67,87 +46,10 @@ import type { Stopped } from '../campaigns/storm/storm-options.js';
 import { codeCoverageText } from '../../reports/code-coverage.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
 import { isOutOfSpace } from '../files/write-whole.js';
+import { CHECKED_ONE_IN, COVERAGE_DIRECTORY, planOf, QUEUE_NAME_DEFAULT, STORM_FLAGS, type StormArguments } from './storm-flags.js';
 
-const SEEDS_DEFAULT = 1_000;
-const SEEDS_MAX = 100_000_000;
-const QUEUE_NAME_DEFAULT = 'storm';
-const COVERAGE_DIRECTORY = 'coverage/kelpie-dst';
 const SHOW_EVERY_MS = 1_000;
 const FAULT_EFFECTS = z.array(FAULT_EFFECT_SCHEMA).readonly();
-/** The determinism check repeats 5 % of the runs, or all of them with its flag. */
-const CHECKED_ONE_IN = 20;
-
-const STORM_FLAGS = {
-  scenario: {
-    type: 'string',
-    array: true,
-    requiresArg: true,
-    describe:
-      "A file that exports simulations, or the id of a scenario ('list scenarios'); may be repeated; by default, all simulations of the project",
-  },
-  all: { type: 'boolean', default: false, describe: 'All scenarios of the project, or else all built-in ones' },
-  seeds: { type: 'string', describe: `How many seeds, each in every scenario; ${SEEDS_DEFAULT} by default`, coerce: once('seeds') },
-  runs: RUNS_FLAG,
-  from: {
-    type: 'string',
-    describe: 'The first seed, a number or a git hash; seeds count up from it; 0 by default',
-    coerce: once('from'),
-  },
-  'from-git': { type: 'boolean', default: false, describe: 'Take the commit that is checked out here as the first seed' },
-  workers: WORKERS_FLAG,
-  budget: {
-    type: 'string',
-    describe: 'Wall time, such as 10m, after which the workers finish their current runs and stop',
-    coerce: once('budget'),
-  },
-  'fail-fast': { type: 'boolean', default: false, describe: 'Start no more seeds after the first failure' },
-  shard: { type: 'string', describe: 'Only every n-th seed, such as 2/4 for the second of four machines', coerce: once('shard') },
-  queue: {
-    type: 'string',
-    describe: 'Share the storm with other machines that call the same command, through this Redis: redis://host:port[/database]',
-    coerce: once('queue'),
-  },
-  'queue-name': {
-    type: 'string',
-    describe: `Name of the shared storm, the same on all its machines; '${QUEUE_NAME_DEFAULT}' by default`,
-    coerce: once('queue-name'),
-  },
-  out: {
-    type: 'string',
-    describe: 'Directory for results, reports (HTML, JSON, JUnit) and one failure per group',
-    coerce: once('out'),
-  },
-  shrink: { type: 'boolean', default: true, describe: 'Shrink up to five failures in --out; --no-shrink saves that time' },
-  resume: { type: 'boolean', default: false, describe: 'Continue the interrupted storm in --out' },
-  ...tlcFlags('Have TLC confirm a sample of the runs that covers the TLA+ specs; needs Java'),
-  'check-determinism': {
-    alias: formerName('twin'),
-    type: 'boolean',
-    default: false,
-    describe: `Repeat and compare every run, instead of one in ${CHECKED_ONE_IN}`,
-  },
-  guided: {
-    type: 'string',
-    describe: 'Percentage of the runs that repeat an earlier run up to a rare step or goal, and continue with other faults; needs --out',
-    coerce: once('guided'),
-  },
-  coverage: {
-    type: 'boolean',
-    default: false,
-    describe: `Write the code coverage of the runs to lcov.info in --out or ${COVERAGE_DIRECTORY}, and list the catch blocks that no seed reached`,
-  },
-  profile: {
-    type: 'string',
-    describe: `Fault profile: ${PROFILES.join(', ')}; by default the scenario's faults`,
-    coerce: once('profile'),
-  },
-  bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
-  verbose: STORM_VERBOSE_FLAG,
-  json: JSON_FLAG,
-  color: COLOUR_FLAG,
-} as const;
-
-type StormArguments = InferredOptionTypes<typeof STORM_FLAGS>;
 
 export const stormCommand: Command<StormArguments> = {
   flags: STORM_FLAGS,
@@ -416,65 +318,4 @@ function savedText(folder: string, saved: readonly string[], shrinkers: readonly
       : [`Made smaller on ${shrinkers.join(', ')}, if --out names a directory there; or by kelpie-dst shrink FILE.`]),
     '',
   ].join('\n');
-}
-
-/** The plan that the flags describe. Throws UsageError for flags that are wrong or contradict each other. */
-async function planOf(args: StormArguments, { catalogue, scenarios, workers, flagOf }: Project): Promise<Plan> {
-  if (args.all && args.scenario !== undefined)
-    throw new UsageError('--all has every scenario, and --scenario some; leave one of the two out');
-  if (args['from-git'] && args.from !== undefined)
-    throw new UsageError('--from and --from-git both name the first seed; leave one of the two out');
-  if (args.queue !== undefined && args.shard !== undefined)
-    throw new UsageError('--queue deals the seeds out, and --shard names those of one machine; leave one of the two out');
-  if (args.queue === undefined && args['queue-name'] !== undefined)
-    throw new UsageError('--queue-name names a storm that is shared; name the Redis that shares it by --queue');
-  if (args.coverage && (args.resume || args.queue !== undefined))
-    throw new UsageError('--coverage counts only the runs of one command; leave out --resume and --queue');
-  if (args.coverage && workers.catalogueUrl === BUILT_IN_URL)
-    throw new UsageError('--coverage measures the code of your project; name a file with --scenario');
-  const guided = args.guided === undefined ? 0 : wholeNumber('guided', args.guided, 0, GUIDED_MAX);
-  if (guided > 0 && args.out === undefined)
-    throw new UsageError('--guided runs cases that no seed repeats; name a directory for those that fail with --out');
-  if (guided > 0 && (args.queue !== undefined || args.shard !== undefined))
-    throw new UsageError(
-      '--guided learns from all runs so far, and --queue and --shard divide them; give each machine a --from of its own',
-    );
-  const ids = [...new Set(scenarios.map(({ id }) => id))];
-  const spread =
-    args.runs === undefined
-      ? undefined
-      : spreadOf(runsAsked(args.runs, ids.length, { seeds: args.seeds, shard: args.shard }), ids, catalogue);
-  const plan: Plan = {
-    scenarios: ids,
-    profile: args.profile === undefined ? profileOf(scenarios) : oneOf('profile', PROFILES, args.profile),
-    bug: args.bug === undefined ? null : find('bug', catalogue.bugs, args.bug).id,
-    from: args['from-git'] ? await headCommit() : args.from === undefined ? 0 : parseSeed(args.from),
-    seeds: args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX),
-    ...(spread === undefined ? {} : { seeds: Math.max(...spread), spread }),
-    shard: args.shard === undefined ? { index: 1, of: 1 } : shardOf(args.shard),
-    ...(guided === 0 ? {} : { guided }),
-    ...(workers.catalogueUrl === BUILT_IN_URL
-      ? {}
-      : { modules: scenarios.map(({ id }) => flagOf(id)), ownFaults: args.profile === undefined }),
-  };
-  if (plan.shard.of > plan.seeds)
-    throw new UsageError(`--shard ${args.shard}: ${plan.seeds} seeds cannot be shared among ${plan.shard.of}; give more --seeds`);
-  // Fails now, and not after hours, when the last seed would be too large.
-  runAt(plan, runsOf(plan) - 1);
-  return plan;
-}
-
-/** The profile that all scenarios have by default; `swarm` when they differ. */
-function profileOf(scenarios: readonly Scenario[]): Profile {
-  const [first, ...others] = new Set(scenarios.map(({ faults }) => (typeof faults === 'string' ? faults : 'swarm')));
-  return first === undefined || others.length > 0 ? 'swarm' : first;
-}
-
-async function headCommit(): Promise<Seed> {
-  const { stdout } = await promisify(execFile)('git', ['rev-parse', '--verify', 'HEAD']).catch((error: Error) => {
-    throw new UsageError(
-      `--from-git: git finds no commit here (${error.message.trim().split('\n').at(-1)}); call it in a clone, or name the first seed by --from`,
-    );
-  });
-  return parseSeed(stdout.trim());
 }
