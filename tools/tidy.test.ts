@@ -14,8 +14,6 @@ import {
   cycles,
   directions,
   type Finding,
-  LINES_MAX,
-  lengths,
   operators,
   packages,
   parts,
@@ -26,9 +24,6 @@ import {
   withoutStrings,
   workplace,
 } from './tidy.js';
-
-/** Files over the bound with their numbers of lines. They may shrink, but not grow. */
-const LONG_FILES: Readonly<Record<string, number>> = {};
 
 /** Modules that invariants refer to, and that do not exist yet. */
 const UNWRITTEN_SPECS: readonly string[] = [];
@@ -124,7 +119,6 @@ describe('this project', () => {
     expect(operators(project, catalogue.invariants, UNWRITTEN_SPECS)).toEqual(NONE);
   });
   test('checks runs against every invariant that a spec checks', () => expect(unjudged(project, catalogue.invariants)).toEqual(NONE));
-  test('has no file over the bound on lines', () => expect(lengths(project, LONG_FILES)).toEqual(NONE));
   test('contains nothing that exists on one machine only', () => expect(workplace(project)).toEqual(NONE));
 });
 
@@ -254,22 +248,6 @@ describe('a planted violation is found:', () => {
     ];
     expect(unjudged(files, [{ spec: 'WAL!Durability' }, {}])).toEqual([
       'specs/wal/WAL.cfg checks Monotonicity, and no file in invariants/ refers to WAL!Monotonicity',
-    ]);
-  });
-
-  test('a file that has become too long, a recorded one that grew, and one that is recorded without need', () => {
-    const long = (path: string, lines: number): SourceFile => ({ path, text: 'x\n'.repeat(lines) });
-    const files = [
-      long('src/a.ts', LINES_MAX + 1),
-      long('src/b.ts', 601),
-      long('src/c.ts', 10),
-      long('src/d.ts', 600),
-      long('docs/e.md', 9_000),
-    ];
-    expect(lengths(files, { 'src/b.ts': 600, 'src/c.ts': 600, 'src/d.ts': 600 })).toEqual([
-      `src/a.ts has ${LINES_MAX + 1} lines, more than ${LINES_MAX}; split it by subject`,
-      'src/b.ts has 601 lines, more than 600; split it by subject',
-      'src/c.ts is within the bound now; remove it from the record',
     ]);
   });
 

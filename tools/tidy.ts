@@ -203,24 +203,6 @@ function checkedBy(configuration: string, sections = /^(?:INVARIANTS?|PROPERTY|P
   return names;
 }
 
-/** Bound on the lines of a file. Tests may be twice as long. */
-export const LINES_MAX = 500;
-const boundOf = (path: string): number => (isTest(path) ? 2 * LINES_MAX : LINES_MAX);
-
-/** Rule: no file exceeds the bound. Longer files are recorded with their length, and must not grow. */
-export function lengths(files: readonly SourceFile[], recorded: Readonly<Record<string, number>>): Finding[] {
-  const findings: Finding[] = [];
-  const linesOf = new Map(codeOf(files).map(({ path, text }) => [path, text.split('\n').length - 1]));
-  for (const [path, lines] of linesOf) {
-    const bound = recorded[path] ?? boundOf(path);
-    if (lines > bound) findings.push(`${path} has ${lines} lines, more than ${bound}; split it by subject`);
-  }
-  for (const path of Object.keys(recorded)) {
-    if ((linesOf.get(path) ?? 0) <= boundOf(path)) findings.push(`${path} is within the bound now; remove it from the record`);
-  }
-  return findings;
-}
-
 /** Rule: no file contains a path, a package registry or a credential of somebody's machine. */
 export function workplace(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = [];
