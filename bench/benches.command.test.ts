@@ -8,6 +8,9 @@ const rowsOf = (...names: readonly string[]) => node('--expose-gc', 'dist/bench/
 
 beforeAll(() => void node('tools/build.js', 'tsconfig.bench.json'), 600_000);
 
-test('one benchmark runs by its name', () => expect(rowsOf('kernel-sync')).toEqual(['kernel-sync']));
+test('one benchmark runs by its name', () => expect(rowsOf('kernel-async')).toEqual(['kernel-async']));
 
-test('all short benchmarks run', () => expect(rowsOf()?.length).toBeGreaterThanOrEqual(17));
+test('all short benchmarks run', () =>
+  expect(rowsOf()).toEqual(
+    expect.arrayContaining(['kernel-async', 'peers-time', 'invocations', 'process-start', 'conformance', 'start:']),
+  ));

@@ -1,13 +1,9 @@
-/** The overhead of the simulation kernel over its minimum: a heap of events, with and without running the microtasks after each event. */
+/** The overhead of the simulation kernel over its minimum: a heap of events that runs the microtasks after each event. */
 import FakeTimers from '@sinonjs/fake-timers';
 import fc from 'fast-check';
-import type { Fault } from '../src/core/fault.js';
-import { faults as faultCatalogue } from '../faults/index.js';
 import { NodeClock } from '../src/sim/hosts/clock.js';
 import { inPlaceDrain, macrotask } from '../src/sim/kernel/drain.js';
-import { FaultPlan } from '../src/sim/injection/fault-plan.js';
 import { Kernel } from '../src/sim/kernel/kernel.js';
-import { Network } from '../src/sim/network/network.js';
 import type { Process } from '../src/sim/kernel/process.js';
 import { randomOf } from '../src/sim/random.js';
 import { type BenchRow, perSecond, sideBySide } from './bench.js';
@@ -93,39 +89,6 @@ const inMacrotask = (work: () => void): Promise<void> =>
     });
   });
 
-export async function kernelSync(events = 1_000_000): Promise<BenchRow> {
-  const rate = await sideBySide(
-    ROUNDS,
-    () =>
-      perSecond(events, async () => {
-        const kernel = newKernel();
-        let left = events;
-        for (let sleeper = 0; sleeper < SLEEPERS; sleeper++) {
-          const process = newProcess(kernel, `n${sleeper}`);
-          const tick = (): void => {
-            if (--left > 0) kernel.after(sleepMicros(sleeper), process, 'tick', tick);
-            else kernel.stop();
-          };
-          kernel.after(0, process, 'tick', tick);
-        }
-        await kernel.run();
-      }),
-    () =>
-      perSecond(events, () =>
-        inMacrotask(() => {
-          const heap = new BareHeap();
-          let left = events;
-          for (let sleeper = 0; sleeper < SLEEPERS; sleeper++) {
-            const tick = (): void => heap.after(sleepMicros(sleeper), tick);
-            heap.after(0, tick);
-          }
-          while (left-- > 0) heap.next()?.();
-        }),
-      ),
-  );
-  return { bench: 'kernel-sync', unit: 'events/s', against: 'bare heap', goal: 0.6, ...rate };
-}
-
 async function kernelSleeps(events: number): Promise<number> {
   return perSecond(events, async () => {
     const kernel = newKernel();
@@ -210,54 +173,4 @@ export async function peersTime(events = 20_000): Promise<BenchRow[]> {
     { bench: 'peers-time', unit: 'sleeps/s', against: '@sinonjs/fake-timers nextAsync', goal: 10, ...timers },
     { bench: 'peers-time', unit: 'sleeps/s', against: 'fast-check scheduler', goal: 10, ...scheduler },
   ];
-}
-
-/** Two nodes send a message back and forth. With `faults`, all of them are planned but inactive. */
-async function bounce(messages: number, faults: readonly Fault[] = []): Promise<void> {
-  const kernel = newKernel();
-  const network = new Network(kernel, {
-    latencyMicrosMin: 100,
-    latencyMicrosMax: 500,
-    jitterMicros: 200,
-    tailOneIn: 0,
-    tailMicros: 0,
-    bytesPerSecond: 0,
-  });
-  if (faults.length > 0) {
-    const draws = faults.map(({ id }) => ({ id, label: `${id}#1`, params: { startMicros: 0, durationMicros: 1 } }));
-    kernel.judge = new FaultPlan(kernel, draws, faults);
-  }
-  const a = network.attach(newProcess(kernel, 'a'));
-  const b = network.attach(newProcess(kernel, 'b'));
-  const payload = new Uint8Array(64);
-  let left = messages;
-  a.listen((from, bytes) => {
-    if (--left > 0) a.send(from, bytes);
-    else kernel.stop();
-  });
-  b.listen((from, bytes) => {
-    if (--left > 0) b.send(from, bytes);
-    else kernel.stop();
-  });
-  kernel.after(0, undefined, 'start', () => a.send('b', payload));
-  await kernel.run();
-}
-
-export async function pingPong(messages = 200_000): Promise<BenchRow> {
-  const rate = await sideBySide(
-    ROUNDS,
-    () => perSecond(messages, () => bounce(messages)),
-    () => kernelSleeps(messages),
-  );
-  return { bench: 'ping-pong', unit: 'messages/s', against: 'kernel-async, ours', goal: 0.3, ...rate };
-}
-
-/** The cost of inactive faults. Each message passes the seams for packets, steps and scheduling. */
-export async function seams(messages = 200_000): Promise<BenchRow> {
-  const rate = await sideBySide(
-    ROUNDS,
-    () => perSecond(messages, () => bounce(messages, faultCatalogue)),
-    () => perSecond(messages, () => bounce(messages)),
-  );
-  return { bench: 'seams', unit: 'messages/s', against: 'the same without a fault plan', goal: 0.95, ...rate };
 }

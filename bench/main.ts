@@ -6,41 +6,30 @@ import { UsageError } from '../src/core/usage-error.js';
 import { type BenchRow, ONCE } from './bench.js';
 import { coldStart, start, storms } from './commands.js';
 import { conformance } from './conformance.js';
-import { databaseBench } from './database.js';
 import { growth } from './growth.js';
 import { guided } from './guided.js';
-import { activation, failover, fullRun, invocations } from './kelpie.js';
-import { linearizability } from './linearizability.js';
-import { fewActors, manyActors } from './many-actors.js';
+import { invocations } from './kelpie.js';
+import { manyActors } from './many-actors.js';
 import { memory } from './memory.js';
 import { httpRequests, processStarts } from './node-programs.js';
 import { postgresCosts } from './postgres.js';
 import { realFailover } from './real-failover.js';
 import { firstFinding, service, serviceGrowth } from './service.js';
 import { stores } from './stores/stores.js';
-import { kernelAsync, kernelSync, peersTime, pingPong, seams } from './kernel.js';
+import { kernelAsync, peersTime } from './kernel.js';
 
 const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRow[]>>> = {
-  'kernel-sync': kernelSync,
   'kernel-async': kernelAsync,
   'peers-time': peersTime,
-  'ping-pong': pingPong,
-  seams,
-  database: databaseBench,
   invocations,
-  activation,
-  failover,
   'real-failover': realFailover,
-  'few-actors': fewActors,
   'many-actors': manyActors,
-  'full-run': fullRun,
   http: httpRequests,
   'process-start': processStarts,
   'cold-start': coldStart,
   postgres: postgresCosts,
   stores,
   conformance,
-  linearizability,
   start,
   service,
   'first-finding': firstFinding,

@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DEFAULT_CONFIG, type KelpieConfig, kelpieConfig } from '../src/kelpie/settings/config.js';
+import { DEFAULT_CONFIG, type KelpieConfig } from '../src/kelpie/settings/config.js';
 import { failOverNode } from '../src/kelpie/fixtures/dead-node.js';
 import { correctParts } from '../src/kelpie/parts.js';
 import type { Micros, NodeId } from '../src/core/ports.js';
@@ -147,16 +147,6 @@ async function rowsOf(sizes: readonly number[], config: KelpieConfig, settleMill
   }
   return rows;
 }
-
-const SHORT_LEASES = kelpieConfig({
-  leaseMicros: 3 * SECOND,
-  leaseRenewMicros: SECOND / 2,
-  leaseGraceMicros: SECOND / 4,
-  leaseSkewMicros: SECOND / 4,
-  heartbeatMicros: SECOND / 5,
-});
-
-export const fewActors = (): Promise<BenchRow[]> => rowsOf([100, 1_000], SHORT_LEASES, 3_000);
 
 /** The table in `docs/reference/kelpie-runtime.md`. It takes about a quarter of an hour. */
 export const manyActors = (): Promise<BenchRow[]> => rowsOf([100, 1_000, 10_000, 100_000], DEFAULT_CONFIG, 12_000);

@@ -6,7 +6,7 @@ import { type KvInput, kvModel } from '../../src/checkers/linearizability/object
 import type { HistoryOperation } from '../../src/checkers/linearizability/sequential-model.js';
 import type { Json } from '../../src/checkers/linearizability/value-text.js';
 import { readHistory } from '../../runner/histories/history-file.js';
-import { historyOf } from '../linearizability.js';
+import { historyOf } from './generated-history.js';
 
 export type Operation = HistoryOperation<KvInput, Json>;
 
