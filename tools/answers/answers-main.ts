@@ -1,6 +1,9 @@
 /**
- * `npm run answers:check`: falsifies each field of each answer that clients of the scenarios get, and writes `docs/reports/answers.md`: which
- * invariant notices it. `npm run answers:gate` checks that every field that is read according to the page still is.
+ * `npm run answers:check`: falsifies each field of each answer that clients of the scenarios get, and prints which invariant notices it. It
+ * keeps one example for each field in `examples.jsonl`, and `npm run answers:gate` checks that these are still noticed.
+ *
+ * The reference model in `invariants/programs/` judges only generated actors. These examples cover the other answers: those of agents, memory
+ * tiers, sandboxes, migrations, and the scenarios' own actors.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -11,7 +14,7 @@ import { hideBin } from 'yargs/helpers';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { writeWhole } from '../../runner/files/write-whole.js';
 import { counted } from '../../reports/text.js';
-import { answersPage, type Example, examplesIn, isNoticed, type Result, totalsOf } from './page.js';
+import { answersReport, type Example, examplesOf, isNoticed, type Result, totalsOf } from './report.js';
 import type { Order, Trial, Truth } from './runs.js';
 import { type Candidate, fieldsIn } from './survey.js';
 
@@ -19,14 +22,14 @@ import { type Candidate, fieldsIn } from './survey.js';
 const SEEDS = 5;
 /** Seeds of a storm against a field of which no lie was noticed in those. */
 const SEEDS_MAX = 25;
-const PAGE = fileURLToPath(new URL('../../../docs/reports/answers.md', import.meta.url));
+const EXAMPLES = fileURLToPath(new URL('../../../tools/answers/examples.jsonl', import.meta.url));
 
 const flags = yargs(hideBin(process.argv))
   .scriptName('npm run answers:check --')
   .strict()
   .options({
-    gate: { type: 'boolean', default: false, describe: 'only check the examples of the page' },
-    scenario: { type: 'string', array: true, describe: 'print the results of these scenarios, and write no page' },
+    gate: { type: 'boolean', default: false, describe: 'only check the stored examples' },
+    scenario: { type: 'string', array: true, describe: 'print the results of these scenarios, and store no examples' },
   })
   .parseSync();
 
@@ -75,15 +78,16 @@ async function check(scenarios: readonly string[]): Promise<readonly Result[]> {
 }
 
 /** The example itself, and the seeds after it, because a change of the runtime changes what a seed does. */
-async function isStillRead({ lie, scenario, seed }: Example): Promise<boolean> {
+async function isStillRead({ scenario, seed, ...lie }: Example): Promise<boolean> {
   return (await trialOf({ lie, scenario, seeds: upTo(seed, SEEDS_MAX) })).found !== undefined;
 }
 
 async function gate(): Promise<number> {
-  const examples = examplesIn(readFileSync(PAGE, 'utf8'));
+  const lines = readFileSync(EXAMPLES, 'utf8').split('\n');
+  const examples = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Example);
   const read = await Promise.all(examples.map((example) => isStillRead(example)));
   const lost = examples.filter((_, i) => read[i] === false);
-  for (const { lie, scenario } of lost) {
+  for (const { scenario, ...lie } of lost) {
     const field = lie.path === '' ? 'the whole answer' : `'${lie.path}'`;
     console.error(
       `nobody notices any more when ${field} of '${lie.operation}' is wrong (${lie.way}), in ${counted(SEEDS_MAX, 'seed')} of ${scenario}`,
@@ -98,9 +102,9 @@ if (flags.gate) {
 } else {
   const results = await check(flags.scenario ?? catalogue.scenarios.map(({ id }) => id));
   const { fields, read } = totalsOf(results);
-  const page = answersPage(results, SEEDS, SEEDS_MAX);
-  if (flags.scenario === undefined) await writeWhole(PAGE, page);
-  else console.log(page);
+  console.log(answersReport(results, SEEDS, SEEDS_MAX));
+  const lines = examplesOf(results).map((example) => `${JSON.stringify(example)}\n`);
+  if (flags.scenario === undefined) await writeWhole(EXAMPLES, lines.join(''));
   console.log(`${read} of ${counted(fields, 'field')} read`);
 }
 await pool.destroy();

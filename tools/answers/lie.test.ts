@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { TraceValue } from '../../src/core/ports.js';
 import { Liar, pathsOf, type Way } from './lie.js';
-import { answersPage, examplesIn, type Result, totalsOf } from './page.js';
+import { answersReport, examplesOf, type Result, totalsOf } from './report.js';
 
 const VIEW = { id: 'a', version: 2, blocks: [{ label: 'x' }, { label: 'y' }], accounts: { a1: 5 }, error: null };
 
@@ -46,7 +46,7 @@ describe('a lie', () => {
   });
 });
 
-it('the page names the fields that nobody reads, and gives back its examples', () => {
+it('the report names the fields that nobody reads, and gives back its examples', () => {
   const results: readonly Result[] = [
     { lie: { operation: 'agent look', path: 'id', way: 'other' }, found: undefined, changed: 3 },
     {
@@ -70,10 +70,10 @@ it('the page names the fields that nobody reads, and gives back its examples', (
     read: 1,
     unread: [expect.objectContaining({ operation: 'read (book)', path: 'marks[]' })],
   });
-  const page = answersPage(results, 10, 100);
-  expect(page).toContain('Nobody reads: `marks[]` of read (book).');
-  expect(examplesIn(page)).toEqual([
-    { lie: { operation: 'agent look', path: 'id', way: 'empty' }, scenario: 'agent-crud', seed: 4 },
-    { lie: { operation: 'read (book)', path: '', way: 'empty' }, scenario: 'migration', seed: 0 },
+  const report = answersReport(results, 10, 100);
+  expect(report).toContain('Nobody reads: `marks[]` of read (book).');
+  expect(examplesOf(results)).toEqual([
+    { operation: 'agent look', path: 'id', way: 'empty', scenario: 'agent-crud', seed: 4 },
+    { operation: 'read (book)', path: '', way: 'empty', scenario: 'migration', seed: 0 },
   ]);
 });

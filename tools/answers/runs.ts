@@ -1,6 +1,6 @@
 /**
  * Runs seeds of a scenario while clients get true or false answers. The threads of `answers-main.ts` load it. Runs are not held against the
- * specs, because the page says which invariants read an answer.
+ * specs, because the report says which invariants read an answer.
  */
 import { faults } from '../../faults/index.js';
 import { find } from '../../runner/cases/catalogue.js';

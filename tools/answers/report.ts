@@ -1,7 +1,7 @@
-/** The page `docs/reports/answers.md`: who notices when a field of an answer is wrong. The gate reads its examples back. */
+/** Which invariant notices a wrong field of an answer: as a table, and as the examples that the gate repeats. */
 import { counted } from '../../reports/text.js';
 import { SCENARIOS_MAX } from './survey.js';
-import { type Field, type Lie, type Way, WAYS } from './lie.js';
+import type { Field, Lie } from './lie.js';
 
 /** How a storm against one lie ended. */
 export interface Result {
@@ -72,13 +72,13 @@ export function totalsOf(results: readonly Result[]): Totals {
   return { fields: rows.length, read: rows.length - unread.length, unread };
 }
 
-export function answersPage(results: readonly Result[], seeds: number, seedsMax: number): string {
+export function answersReport(results: readonly Result[], seeds: number, seedsMax: number): string {
   const { fields, read, unread } = totalsOf(results);
   const lies = results.filter(({ lie }) => lie.path !== '');
   return `${[
     '# Who reads the answers',
     '',
-    'Written by `npm run answers:check`; do not edit. Clients see one field of an answer wrong, in every answer of a run, and the run has to fail. Each',
+    'Clients see one field of an answer wrong, in every answer of a run, and the run has to fail. Each',
     `wrong value is tried in the first ${seeds} default seeds of the ${SCENARIOS_MAX} scenarios where it changes most answers. A field of which nobody notices any is`,
     `tried in ${seedsMax} seeds.`,
     '`[]` is an element of a list, `{}` an entry of a map; of several, the last one is wrong.',
@@ -102,20 +102,13 @@ export function answersPage(results: readonly Result[], seeds: number, seedsMax:
 }
 
 /** One lie about each field that is read, with a run that notices it. */
-export interface Example {
-  readonly lie: Lie;
+export interface Example extends Lie {
   readonly scenario: string;
   readonly seed: number;
 }
 
-const ROW = /^\| ([^|]+) \| (?:`([^`]+)`|the whole answer) \| .* \| `([^`]+)` in (\S+) (\d+) \|$/;
-
-/** Reads the examples back from the page. */
-export function examplesIn(page: string): readonly Example[] {
-  return page.split('\n').flatMap((line): readonly Example[] => {
-    const [, operation = '', path = '', way, scenario = '', seed] = ROW.exec(line) ?? [];
-    return isWay(way) ? [{ lie: { operation, path, way }, scenario, seed: Number(seed) }] : [];
+export const examplesOf = (results: readonly Result[]): readonly Example[] =>
+  rowsOf(results).flatMap((row): readonly Example[] => {
+    const first = row.results.find(isNoticed);
+    return first?.found === undefined ? [] : [{ ...first.lie, scenario: first.found.scenario, seed: first.found.seed }];
   });
-}
-
-const isWay = (text: string | undefined): text is Way => WAYS.some((way) => way === text);
