@@ -1,6 +1,6 @@
 /**
- * Runs a case in a worker thread with a watchdog, because no code inside a thread can end a loop that never returns. A run without progress
- * gets the verdict `hang`, and a worker that dies gives `crash`. Neither ends the tool.
+ * Runs a case in a new worker thread, which keeps stacks and reports why it died, unlike those of a pool. A run without progress gets the
+ * verdict `hang`, and a worker that dies gives `crash`. Neither ends the tool.
  */
 import { Worker } from 'node:worker_threads';
 import type { Overview } from '../../reports/overview/overview.js';
@@ -12,7 +12,8 @@ import { adoptDiscoveries } from '../cases/discoveries.js';
 import { type Position, Progress } from './progress.js';
 import type { FromWorker, WorkOrder } from './run-worker.js';
 import { withSourceFiles } from './source-frames.js';
-import { CHECKS_PER_TIMEOUT, HANG_TIMEOUT_MS, Stall } from './stall.js';
+import { HANG_TIMEOUT_MS } from './stall.js';
+import { HEAP_MB_MAX, startWatchdog } from './watchdog.js';
 
 export interface RunCaseOptions {
   /** Returns the whole trace and the schedule decisions too. */
@@ -49,8 +50,6 @@ export interface CaseOutcome {
   /** See `Simulated.refusal`. */
   readonly refusal?: string;
 }
-
-export const HEAP_MB_MAX = 2_048;
 
 /**
  * Errors of the program under test never reject the promise. It rejects when aborted, if a real server fails, and if the catalogue cannot
@@ -99,7 +98,7 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
     const settle = (then: () => void): void => {
       if (settled) return;
       settled = true;
-      clearInterval(watchdog);
+      watchdog.end();
       signal?.removeEventListener('abort', abort);
       // Continues only after the worker has ended, so that it takes no more processor time.
       void worker.terminate().finally(then);
@@ -111,19 +110,16 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
       settle(() => resolve({ run: unfinished, trace: [], wallMs: performance.now() - begun, completed: false }));
     };
 
-    let lastEvents = 0;
-    const stall = new Stall(hangTimeoutMs);
-    const watchdog = setInterval(() => {
-      const position = progress.read();
-      // Preparing may start a database. Only a project whose own modules never finish loading is given up early.
-      const isLoading = position.events === 0 && (run !== undefined || progress.hasBegun);
-      const isStuck = stall.isStuck(position.events !== lastEvents, isLoading);
-      lastEvents = position.events;
-      if (!isStuck) return;
-      const bound = stall.reached(isLoading);
-      if (isLoading) fail('unknown', `loading the program or starting a server did not finish within ${bound}`);
-      else fail('hang', `no progress for ${bound} ${where(position)}`);
-    }, hangTimeoutMs / CHECKS_PER_TIMEOUT);
+    // Preparing may start a database. Only a project whose own modules never finish loading is given up early.
+    const isLoading = ({ events }: Position): boolean => events === 0 && (run !== undefined || progress.hasBegun);
+    const watchdog = startWatchdog(hangTimeoutMs, {
+      read: () => progress.read(),
+      isLoading,
+      stuck(position, bound) {
+        if (isLoading(position)) fail('unknown', `loading the program or starting a server did not finish within ${bound}`);
+        else fail('hang', `no progress for ${bound} ${where(position)}`);
+      },
+    });
 
     signal?.addEventListener('abort', abort);
     worker.on('message', (message: FromWorker) => {

@@ -5,10 +5,9 @@
 import { setMaxListeners } from 'node:events';
 import { Tinypool } from 'tinypool';
 import { isServerError, serverError } from '../../src/core/real-servers.js';
-import { HEAP_MB_MAX } from './run-case.js';
 import { HANG_TIMEOUT_MS, LOADING_MS_MAX } from './stall.js';
 import { tuneEngine, type Tuning, YOUNG_MB } from './engine-flags.js';
-import { watchBatch } from './batch-watchdog.js';
+import { HEAP_MB_MAX, startWatchdog } from './watchdog.js';
 import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
 import { printError } from '../output/print.js';
 
@@ -92,7 +91,12 @@ export class WatchedPool {
     const ending = new AbortController();
     const abort = (): void => ending.abort();
     signal?.addEventListener('abort', abort);
-    const watch = watchBatch(batchProgress, this.hangTimeoutMs, () => this.workers - this.#free, abort);
+    const watch = startWatchdog(this.hangTimeoutMs, {
+      read: () => batchProgress.read(),
+      isLoading: ({ events }) => events === 0,
+      threads: () => this.workers - this.#free,
+      stuck: abort,
+    });
     try {
       return {
         kind: 'answered',
