@@ -10,6 +10,7 @@ import { buildFoundationdb } from './build-foundationdb.js';
 import { buildPage } from './build-page.js';
 import { bundlePackage } from './bundle-package.js';
 import { isCurrent, sourceDigest, writeStamp } from './build-stamp.js';
+import { pruneDeclarations } from './prune-declarations.js';
 
 const require = createRequire(import.meta.url);
 const manifest = require('../package.json');
@@ -32,6 +33,8 @@ async function build() {
   await bundlePackage(root, fresh, manifest, config === 'tsconfig.bench.json');
   await buildPage(root, fresh);
   await buildFoundationdb(root, fresh);
+  const typed = Object.values(manifest.exports).flatMap(({ types }) => (types === undefined ? [] : relative('dist', types)));
+  pruneDeclarations(fresh, typed);
   for (const program of Object.values(manifest.bin)) chmodSync(join(fresh, relative('dist', program)), 0o755);
   writeStamp(fresh, digest);
   try {

@@ -12,8 +12,9 @@ import { exampleModules } from './reference/examples.js';
 import { writtenPages } from './reference/manual.js';
 
 const root = join(import.meta.dirname, '..', '..');
-const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+const { devDependencies, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   readonly devDependencies: Readonly<Record<string, string>>;
+  readonly exports: Readonly<Record<string, unknown>>;
 };
 const TEST_GUIDE = 'docs/simulations/test-runners.md';
 const PACKAGES = ['vitest', 'typescript', '@types/node', 'pg', '@types/pg', 'ioredis', '@electric-sql/pglite'];
@@ -79,6 +80,10 @@ try {
   }
   const examples = exampleModules(root);
   for (const [name, text] of examples) writeFileSync(join(project, name), text);
+  // Without `skipLibCheck`, this fails if the package lacks a declaration that an entry reaches.
+  const entries = Object.keys(exports).filter((path) => !path.endsWith('.json'));
+  const imports = entries.map((path, nth) => `export * as entry${nth} from 'kelpie-dst${path.slice(1)}';\n`);
+  writeFileSync(join(project, 'entries.ts'), imports.join(''));
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify(TSCONFIG));
   run(project, 'npx', 'tsc', '-p', '.');
   console.log(`${modules.length} examples of the manual and ${examples.size - 1} of the reference compile in a strict project`);

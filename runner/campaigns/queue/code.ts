@@ -36,7 +36,9 @@ export interface Code {
  */
 export async function ownCode(project?: string): Promise<Code> {
   const built = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..');
-  const programs = await Promise.all(FOLDERS.map((folder) => filesOf(built, folder, /\.js$/)));
+  // The build has no directory for code that lies wholly in the chunks under `runner/`.
+  const present = FOLDERS.filter((folder) => existsSync(join(built, folder)));
+  const programs = await Promise.all(present.map((folder) => filesOf(built, folder, /\.js$/)));
   const specs = await filesOf(packageRoot(), 'specs', /\.(?:tla|cfg)$/);
   const manifest = JSON.parse(await readFile(join(packageRoot(), 'package.json'), 'utf8')) as { readonly version: string };
   const own = [...programs.flat(), ...specs].filter(({ name }) => !SUPPORT.test(name));
