@@ -10,7 +10,7 @@ import { KelpieClient } from '../src/kelpie/calls/client.js';
 import { actorRef } from '../src/kelpie/values/ids.js';
 import { KelpieNode } from '../src/kelpie/node.js';
 import { correctParts } from '../src/kelpie/parts.js';
-import { type Database, type Micros, type NodeId, type Platform, transact } from '../src/core/ports.js';
+import { type Database, type NodeId, type Platform, transact } from '../src/core/ports.js';
 import { checkNodeConfig } from '../src/real/node-config.js';
 import { realPlatform } from '../src/real/platform.js';
 import { openTcpTransport } from '../src/real/tcp-transport.js';
@@ -23,8 +23,6 @@ import { SECOND } from '../src/core/time.js';
 const ROUNDS = 3;
 /** Each caller has an actor or a key of its own, because a conflict would repeat the work. */
 const CALLERS = 16;
-/** A deadline that no benchmark reaches. */
-const PATIENT_MICROS: Micros = 120 * SECOND;
 
 /** Runs `work` `count` times, divided among all callers. */
 async function byAllCallers(count: number, work: (caller: number) => Promise<void>): Promise<void> {
