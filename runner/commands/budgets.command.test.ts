@@ -2,12 +2,12 @@
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../fixtures/user-project.js';
 
-const project = new UserProject({
-  'noted.sim.js': `import { appendFileSync } from 'node:fs';
+const noted = (holds: boolean) => `import { appendFileSync } from 'node:fs';
     import { simulation } from 'kelpie-dst';
     const noted = simulation('noted', { faults: 'swarm' }, async (sim) => {
       sim.host('server', async (host) => { for (;;) await host.sleep(100); });
       await sim.sleep(1_000);
+      sim.assert(${holds}, 'it is wrong');
     });
     const { prepare } = noted;
     noted.prepare = async function (watching, discovered) {
@@ -15,7 +15,11 @@ const project = new UserProject({
       await prepare.call(this, { ...watching, onProgress: () => void (hasRun = true) }, discovered);
       appendFileSync('prepared.txt', hasRun ? 'ran ' : 'given ');
     };
-    export default noted;`,
+    export default noted;`;
+
+const project = new UserProject({
+  'noted.sim.js': noted(true),
+  'noted-failure.sim.js': noted(false),
   'short.sim.js': `import { simulation } from 'kelpie-dst';
     export default simulation('short', { faults: 'swarm' }, async (sim) => {
       sim.host('server', async (host) => { for (;;) await host.sleep(100); });
@@ -43,6 +47,13 @@ test('shrink without time left makes no optional run, and still saves and report
   expect(code).toBe(1);
   expect(output).toMatch(/Run it again: npx kelpie-dst replay 3[^]*--budget ran out[^]*a bound was reached[^]*not tried without each/);
   expect(JSON.parse(project.read('small.json'))).toMatchObject({ expected: { verdict: 'violation' } });
+});
+
+test('shrink without time left runs the case once', () => {
+  project.write({ 'prepared.txt': '' });
+  expect(project.shell('kelpie-dst shrink 3 --scenario ./noted-failure.sim.js --budget 1ms --out once.json').code).toBe(1);
+  // A second recording would take another thread.
+  expect(project.read('prepared.txt')).toBe('ran given ');
 });
 
 test.each([

@@ -42,8 +42,8 @@ import type { Shrunk, Sizes } from '../campaigns/shrink/shrinking.js';
 
 const RUNS_DEFAULT = 1_500;
 const RUNS_MAX = 1_000_000;
-/** Recording the smallest case in a new thread takes at most about so many times as long as the first run. */
-const REPORT_FACTOR = 1.5;
+/** Recording the smallest case and reporting it takes at most about so many times as long as recording the given one. */
+const REPORT_FACTOR = 1.2;
 const OUT_OF_TIME =
   "The time of --budget ran out before the reruns that explain the failure. 'kelpie-dst replay' does them for the saved case.";
 
@@ -92,7 +92,9 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
   const pool = new CasePool({ ...threads, workers, signal });
   try {
     const begunMs = performance.now();
-    const first = await pool.runHere(run);
+    // If no smaller case is found in time, the report then needs no further run.
+    const isRecorded = args.budget !== undefined;
+    const first = await (isRecorded ? pool.recordForReport(run) : pool.runHere(run));
     const verdict = verdictOf(first.run);
     const reportMs = REPORT_FACTOR * (performance.now() - begunMs);
     if (verdict.verdict === 'pass') {
@@ -108,7 +110,7 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
     const shrunk = await shrink(run, verdict, { pool: searching, scenario, faults: catalogue.faults, bounds, signal, ...telling });
     const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
     // Records the events of the smallest case so far, also after an interruption.
-    const outcome = await runCase(shrunk.case, { ...threads, record: true });
+    const outcome = isRecorded && shrunk.case === run ? first : await runCase(shrunk.case, { ...threads, record: true });
     const unwritten = await errorOf(
       writeCaseFile(path, {
         case: shrunk.case,

@@ -11,6 +11,7 @@ import type { RunLimit } from './run-limit.js';
 import { type Attempt, WatchedPool, type WatchedPoolOptions } from './watched-pool.js';
 import type { Rerun, Variation } from '../campaigns/explain/reruns.js';
 import type { Redraw } from '../../src/sim/simulate-options.js';
+import { BUILT_IN_URL } from '../cases/built-in.js';
 
 export interface CasePoolOptions extends WatchedPoolOptions {
   /** The module that exports the catalogue; the one of this project when absent. */
@@ -23,6 +24,9 @@ export interface CasePoolOptions extends WatchedPoolOptions {
 const DIED: CaseVerdict = { verdict: 'hang', invariant: null, signature: '', traceHash: '', events: 0, effects: '' };
 
 const WORKER = new URL('case-pool-worker.js', import.meta.url);
+
+export const isUsersSimulation = ({ workload }: Case, catalogueUrl: URL): boolean =>
+  'hosts' in workload && catalogueUrl.href !== BUILT_IN_URL.href;
 
 export class CasePool {
   readonly #signal: AbortSignal | undefined;
@@ -70,9 +74,9 @@ export class CasePool {
     return attempt.answer;
   }
 
-  /** Like `record`, in a thread of the pool, which then has the programs loaded for further runs. Only for a user's project: otherwise these threads keep no stacks. */
-  recordHere(run: Case): Promise<CaseOutcome> {
-    return this.runHere(run, true);
+  /** Like `record`. A user's simulation runs in a thread of the pool, which then has its programs loaded. For others, these threads keep no stacks. */
+  recordForReport(run: Case): Promise<CaseOutcome> {
+    return isUsersSimulation(run, this.#catalogueUrl) ? this.runHere(run, true) : this.record(run);
   }
 
   /** Like `judge`, with the whole result. */

@@ -4,10 +4,9 @@ import { isServerError } from '../../../src/core/real-servers.js';
 import type { Case, Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { faultStartsIn } from '../../../reports/context.js';
-import { BUILT_IN_URL } from '../../cases/built-in.js';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation, FaultImpact, NeededFaults } from '../../../reports/explanation.js';
-import { CasePool, type CasePoolOptions } from '../../runs/case-pool.js';
+import { CasePool, type CasePoolOptions, isUsersSimulation } from '../../runs/case-pool.js';
 import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
@@ -75,18 +74,16 @@ async function impactsWithin(run: Run, runs: Budgeted): Promise<FaultImpacts> {
 export class Explainer {
   readonly #pool: CasePool;
   readonly #options: ExplainOptions;
-  readonly #isSimulation: boolean;
 
-  constructor({ workload }: Case, pool: Omit<CasePoolOptions, 'workers'>, options: Omit<ExplainOptions, 'signal'> = {}) {
-    this.#isSimulation = 'hosts' in workload && pool.catalogueUrl.href !== BUILT_IN_URL.href;
+  constructor(run: Case, pool: Omit<CasePoolOptions, 'workers'>, options: Omit<ExplainOptions, 'signal'> = {}) {
     // Each thread would load the user's programs, which takes longer than the few runs that follow.
-    const isSerial = this.#isSimulation && options.when === undefined && options.wantsEffects !== true;
+    const isSerial = isUsersSimulation(run, pool.catalogueUrl) && options.when === undefined && options.wantsEffects !== true;
     this.#pool = new CasePool({ ...pool, workers: isSerial ? 1 : availableParallelism() });
     this.#options = { ...options, ...(pool.signal && { signal: pool.signal }) };
   }
 
   record(run: Case): Promise<CaseOutcome> {
-    return this.#isSimulation ? this.#pool.recordHere(run) : this.#pool.record(run);
+    return this.#pool.recordForReport(run);
   }
 
   /** Call it last: it ends the threads. */

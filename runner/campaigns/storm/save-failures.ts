@@ -141,7 +141,7 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
       await saveRun(stem, smallest, saved, options);
       return smallest;
     }
-    if (scenario.preparedAnswers?.() !== undefined) await saveRecorded(smallest, saved, await pool.recordHere(run));
+    if (scenario.preparedAnswers?.() !== undefined) await saveRecorded(smallest, saved, await pool.recordForReport(run));
     const bounds = { runs: SHRINK_RUNS };
     const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, signal });
     const reproduce = replayCommandOf(path, options.moduleOf?.(run.scenario));
