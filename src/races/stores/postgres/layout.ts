@@ -6,7 +6,7 @@ import { END_OF_RANGES, FIRST_RANGE } from '../../id-ranges.js';
 import { ROWS_READ_MAX } from '../large-tables.js';
 import { type Query, runPrepared } from './prepared.js';
 
-/** Up to here, to scan a table and to write it again costs little, and keeps the order of its rows. */
+/** Of all large tables together. Up to here, to scan them and to write them again costs little, and keeps the order of their rows. */
 export const ROWS_SCANNED_MAX = 2_000;
 const DATABASES = 'select datname as name from pg_database where not datistemplate and datallowconn order by oid';
 const TABLES = `select n.nspname as schema, c.relname as name, c.relkind as kind, c.relispopulated as "isPopulated"
@@ -99,10 +99,15 @@ export const hashOf = (from: string): string => `(select sum(hashtextextended((t
 /** Undefined for a database without tables. */
 function layoutOf(server: PostgresMethods, database: string, prefix: string): Layout | undefined {
   const query = queryIn(server, database);
-  const hasMore = (from: string, rows: number): boolean => query(`select from ${from} offset ${rows} limit 1`).length > 0;
+  let scannedRows = 0;
   const sizeOf = ({ path, from }: Pick<Table, 'path' | 'from'>): Pick<Table, 'isLarge' | 'isPaged'> => {
-    const isLarge = hasMore(from, ROWS_READ_MAX);
-    return { isLarge, isPaged: isLarge && hasMore(from, ROWS_SCANNED_MAX) && query(HAS_PAGE_VERSIONS, [path]).length > 0 };
+    const [{ rows } = { rows: 0 }] = query<{ rows: number }>(
+      `select count(*) as rows from (select from ${from} limit ${ROWS_SCANNED_MAX + 1}) t`,
+    );
+    const isLarge = rows > ROWS_READ_MAX;
+    const isPaged = isLarge && scannedRows + rows > ROWS_SCANNED_MAX && query(HAS_PAGE_VERSIONS, [path]).length > 0;
+    if (isLarge && !isPaged) scannedRows += rows;
+    return { isLarge, isPaged };
   };
   const relations = relationsIn(query).map(({ name, path, from, isView }) => ({ source: prefix + name, path, from, isView }));
   const tables = relations.filter(({ isView }) => !isView).map((table) => ({ ...table, ...sizeOf(table) }));

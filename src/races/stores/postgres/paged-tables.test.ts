@@ -5,7 +5,7 @@ import { resultOfOneRun } from '../../../node/fixtures/result-of.js';
 import { postgres, type PostgresMethods } from '../../../servers/postgres/server.js';
 import { randomOf } from '../../../sim/random.js';
 import type { Store, StorePlace } from '../store.js';
-import { ROWS_SCANNED_MAX } from './layout.js';
+import { layoutsOf, ROWS_SCANNED_MAX } from './layout.js';
 import { postgresKind } from './postgres.js';
 
 const ROWS = ROWS_SCANNED_MAX + 100;
@@ -143,4 +143,17 @@ test('a census does not hold for another schema, even with the same LSNs', async
     });
     expect(rows).toEqual([{ note }]);
   }
+});
+
+test('the bound on scanned rows holds for all large tables together', async () => {
+  const sizes = { a: ROWS_SCANNED_MAX / 2, b: ROWS_SCANNED_MAX / 2, c: ROWS_SCANNED_MAX / 2, d: 10 };
+  const schema = Object.entries(sizes)
+    .map(([name, rows]) => `create table ${name} as select generate_series(1, ${rows});`)
+    .join('');
+  const [{ tables }] = await resultOfOneRun(async (sim) => {
+    const db = sim.host('db', postgres({ schema }));
+    await db.ready;
+    return layoutsOf(db, '');
+  });
+  expect(tables.filter(({ isPaged }) => isPaged).map(({ source }) => source)).toEqual(['c']);
 });
