@@ -15,7 +15,7 @@ import { httpRequests, processStarts } from './node-programs.js';
 import { postgresCosts } from './postgres.js';
 import { realFailover } from './real-failover.js';
 import { firstFinding, service, serviceGrowth } from './service.js';
-import { stores } from './stores/stores.js';
+import { largeData, stores } from './stores/stores.js';
 import { kernelAsync, peersTime } from './kernel.js';
 
 const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRow[]>>> = {
@@ -29,6 +29,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   'cold-start': coldStart,
   postgres: postgresCosts,
   stores,
+  'large-data': largeData,
   conformance,
   start,
   service,
@@ -45,6 +46,7 @@ const ONLY_BY_NAME: ReadonlySet<string> = new Set([
   'many-actors',
   'cold-start',
   'stores',
+  'large-data',
   'service',
   'first-finding',
   'service-growth',

@@ -1,4 +1,4 @@
-/** The CPU time of one search of `races` on each real server, with that of the server, against the same service on `postgres()`. */
+/** The CPU time of one search of `races` on each store, with that of its server. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,36 +10,64 @@ import { measure } from '../races/measure.js';
 
 const CPU_SECONDS_MAX = 600;
 const SEARCHES = isOnce ? 1 : 3;
-const FINDING = 'lost-update/bonus';
 
-async function searchMs(store: string): Promise<number> {
+type Variables = Readonly<Record<string, string>>;
+
+interface Search {
+  readonly words: readonly string[];
+  /** A search that does not print this has measured something else. */
+  readonly expected: string;
+}
+
+const WALLET: Search = { words: ['./bench/stores/service.races.js'], expected: 'lost-update/bonus' };
+const LARGE: Search = { words: ['./bench/stores/large.races.js', '--triples', '0'], expected: '0 errors' };
+
+async function searchMs({ words, expected }: Search, variables: Variables): Promise<number> {
   const out = mkdtempSync(join(tmpdir(), 'kelpie-dst-bench-'));
-  const command = [CLI, 'races', './bench/stores/service.races.js', '--workers', '1', '--out', out];
-  const isWanted = (line: string): boolean => line.includes(FINDING);
-  const options = { cwd: packageRoot(), cpuSecondsMax: CPU_SECONDS_MAX, isWanted, env: { ...process.env, STORE: store } };
+  const command = [CLI, 'races', ...words, '--workers', '1', '--out', out];
+  const isWanted = (line: string): boolean => line.includes(expected);
+  const options = { cwd: packageRoot(), cpuSecondsMax: CPU_SECONDS_MAX, isWanted, env: { ...process.env, ...variables } };
   const { cpuSeconds, lineSeconds, stderr } = await measure(command, options).finally(() => rmSync(out, { recursive: true }));
-  if (lineSeconds === undefined) throw new UsageError(`the search on ${store}() has not found ${FINDING}:\n${stderr}`);
+  if (lineSeconds === undefined)
+    throw new UsageError(`the search with ${JSON.stringify(variables)} has not printed '${expected}':\n${stderr}`);
   return 1_000 * cpuSeconds;
 }
 
-async function medianMs(store: string): Promise<number> {
+async function medianMs(search: Search, variables: Variables): Promise<number> {
   const times: number[] = [];
-  for (let nth = 0; nth < SEARCHES; nth++) times.push(await searchMs(store));
+  for (let nth = 0; nth < SEARCHES; nth++) times.push(await searchMs(search, variables));
   return median(times);
 }
 
+/** Each real server against the same service on `postgres()`. */
 export async function stores(): Promise<readonly BenchRow[]> {
-  const theirs = await medianMs('postgres');
+  const theirs = await medianMs(WALLET, { STORE: 'postgres' });
   const rows: BenchRow[] = [];
   for (const store of ['mysql', 'mongodb'])
     rows.push({
       bench: `races on ${store}`,
-      ours: await medianMs(store),
+      ours: await medianMs(WALLET, { STORE: store }),
       unit: 'ms',
       against: 'postgres()',
       theirs,
       goal: 2,
       lessIsBetter: true,
     });
+  return rows;
+}
+
+/** Rows that no request touches should cost little, and a response no more than its size. */
+export async function largeData(): Promise<readonly BenchRow[]> {
+  const rows: BenchRow[] = [];
+  for (const STORE of ['postgres', 'mysql', 'mongodb']) {
+    const theirs = await medianMs(LARGE, { STORE, ROWS: '1000' });
+    const ours = await medianMs(LARGE, { STORE, ROWS: '100000' });
+    rows.push({ bench: `100,000 rows in ${STORE}`, ours, unit: 'ms', against: '1,000 rows', theirs, goal: 1.5, lessIsBetter: true });
+  }
+  for (const SHAPE of ['list', 'map']) {
+    const theirs = await medianMs(LARGE, { SHAPE, BYTES: '1000000' });
+    const ours = await medianMs(LARGE, { SHAPE, BYTES: '5000000' });
+    rows.push({ bench: `a ${SHAPE} of 5 MB`, ours, unit: 'ms', against: '1 MB', theirs, goal: 5, lessIsBetter: true });
+  }
   return rows;
 }
