@@ -1,7 +1,7 @@
 /** Sets V8 up for threads that build and discard one simulated world after the other. No flag changes what a program does. */
 import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
-import { NEVER_OPTIMISED } from '../../src/servers/postgres/engine/compiler-flags.js';
+import { OPTIMISED_LATE } from '../../src/servers/postgres/engine/compiler-flags.js';
 
 /** Space for young objects. Each collection copies the current world, so it pays to hold the garbage of several runs. */
 export const YOUNG_MB = 192;
@@ -56,7 +56,7 @@ export const FOR_SERVICES: Tuning = {
   youngMb: 3 * SEMI_SPACE_MB,
   flags: [
     // Even without PostgreSQL: each start compiles the application's own WebAssembly again.
-    ...NEVER_OPTIMISED,
+    OPTIMISED_LATE,
     // Each start loads the application again, and its shapes would keep every earlier copy in memory.
     '--retain-maps-for-n-gc=0',
     '--heap-growing-percent=50',

@@ -1,7 +1,7 @@
 import http from 'node:http';
 import { expect, test } from 'vitest';
 import { resultOf } from '../../../node/fixtures/result-of.js';
-import { tuneCompiler } from './compiler-flags.js';
+import { suspendOptimising, tuneCompiler } from './compiler-flags.js';
 
 const fetched = () =>
   resultOf(async (sim) => {
@@ -12,5 +12,8 @@ const fetched = () =>
 test('WebAssembly that has run before the first PostgreSQL of a process still runs after it', async () => {
   expect(await fetched()).toBe('hello');
   tuneCompiler();
+  const resume = suspendOptimising();
+  expect(await fetched()).toBe('hello');
+  resume();
   expect(await fetched()).toBe('hello');
 });

@@ -1,6 +1,6 @@
 /**
- * Keeps V8 from optimising PostgreSQL where that costs more than it saves. V8 has no such setting for one module: it reads the
- * flags whenever a function is first called. So they are set only in a process that starts PostgreSQL.
+ * Lets V8 optimise PostgreSQL only where that saves more than it costs. V8 has no such setting for one module, so the flags are set only in a
+ * process that starts PostgreSQL, and then hold for all its threads. None changes what a program does.
  */
 import { setFlagsFromString } from 'node:v8';
 
@@ -12,20 +12,30 @@ const NODE = Number.parseInt(process.versions.node, 10);
  */
 export const WITHOUT_CALL_COUNTS = NODE >= 24 ? ['--no-wasm-inlining', '--no-wasm-inlining-call-indirect'] : [];
 
-/** In Node 24, optimising PostgreSQL takes a gigabyte. */
-export const NEVER_OPTIMISED: readonly string[] = ['--no-wasm-dynamic-tiering', '--no-wasm-tier-up'];
+/** About how many bytes of code a function executes before V8 optimises it. Few reach this in one seed, and all hot ones in a long storm. */
+export const OPTIMISED_LATE = '--wasm-tiering-budget=400000000';
+const NEVER_OPTIMISED = ['--no-wasm-dynamic-tiering', '--no-wasm-tier-up'];
 
-/** In Node 26 it takes little memory, and pays after about eight seeds. */
-let isOptimised = NODE >= 26;
+let tiering: readonly string[] = [OPTIMISED_LATE];
 
-/** For a thread that runs a single seed. Call it before `tuneCompiler`. */
+/** For a thread that runs a single seed: optimising pays after about ten. Call it before `tuneCompiler`. */
 export function expectFewRuns(): void {
-  isOptimised = false;
+  tiering = NEVER_OPTIMISED;
 }
 
-/** Call it before PGlite is compiled. It holds for all threads of the process from then on. */
+/** Call it before PGlite is compiled. */
 export function tuneCompiler(): void {
-  if (!isOptimised) for (const flag of NEVER_OPTIMISED) setFlagsFromString(flag);
+  for (const flag of tiering) setFlagsFromString(flag);
+}
+
+/**
+ * V8 never optimises a function of WebAssembly that is first called between this call and that of its result. It is meant for the SQL parser,
+ * whose one function takes Node 24 three seconds and 1.2 GB.
+ */
+export function suspendOptimising(): () => void {
+  // Only the function with this index may be optimised, and that is an import.
+  setFlagsFromString('--wasm-tier-up-filter=0');
+  return () => setFlagsFromString('--wasm-tier-up-filter=-1');
 }
 
 /** Call it first in a program. It does nothing after a preloaded module, which may have run WebAssembly. */

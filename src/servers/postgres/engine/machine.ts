@@ -61,6 +61,7 @@ export interface PostgresExports extends Readonly<Record<Variable | '__heap_base
   PostgresMainLoopOnce(): void;
   PostgresMainLongJmp(): void;
   ProcessInterrupts(): void;
+  raw_parser(sql: number, mode: number): number;
   GetConfigOption(name: number, mayBeMissing: number, isRestricted: number): number;
   standard_ExecutorStart(query: number, flags: number): void;
   ResourceOwnerCreate(parent: number, name: number): number;

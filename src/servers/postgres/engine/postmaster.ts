@@ -2,6 +2,7 @@
  * Starts the server. PostgreSQL's single-user mode creates shared memory and recovers the data, as the postmaster and its startup process do. An
  * image of it, taken when shared memory has just been created, is the postmaster from which backends are forked.
  */
+import { suspendOptimising } from './compiler-flags.js';
 import { DATA_DIRECTORY, fork, type Machine, type ProcessImage } from './machine.js';
 import { EMPTY_IMAGE } from './memory.js';
 import { Exit } from './system-calls.js';
@@ -79,6 +80,7 @@ export class Postmaster {
   /** Starts on the files as they are, with crash recovery if they need it. Returns the image of the postmaster. */
   start(): ProcessImage {
     const machine = this.#machine;
+    const isFirst = this.#atSharedMemory === undefined;
     machine.load(fork(this.#program));
     machine.shared.load(EMPTY_IMAGE);
     machine.files.remove(`${DATA_DIRECTORY}/postmaster.pid`);
@@ -88,9 +90,19 @@ export class Postmaster {
     // It gives up its place in shared memory. With this code, it leaves the server running.
     this.#untilExit(1, () => machine.call('proc_exit', 1));
     if (this.#atSharedMemory === undefined) throw new Error('PostgreSQL started without shared memory');
+    if (isFirst) this.#compileParser();
     machine.load(this.#atSharedMemory);
     this.#prepareForClients();
     return machine.save();
+  }
+
+  /** Parses an empty string. That changes only the private memory of the process that has just ended. */
+  #compileParser(): void {
+    const { exports } = this.#machine;
+    const sql = exports.calloc(1, 1);
+    const resume = suspendOptimising();
+    exports.raw_parser(sql, 0);
+    resume();
   }
 
   #sharedMemoryCreated(): void {

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Build } from '../binary/builds.js';
+import { suspendOptimising } from '../engine/compiler-flags.js';
 import type { FileTree } from '../engine/files.js';
 import { SETUP_MICROS } from '../../schema/schema.js';
 import { DATA_DIRECTORY } from '../engine/machine.js';
@@ -38,5 +39,6 @@ import(entry).then(async ({ PGlite }) => {
 
 export function initdb({ directory }: Build): Promise<FileTree> {
   const workerData = { entry: pathToFileURL(join(directory, 'index.js')).href, nowMs: SETUP_MICROS / 1_000, directory: DATA_DIRECTORY };
-  return resultOfThread(THREAD, workerData);
+  const resume = suspendOptimising();
+  return resultOfThread<FileTree>(THREAD, workerData).finally(resume);
 }

@@ -1,4 +1,5 @@
 /** PGlite as it is, with its one session. To start it takes seconds, so it serves one run after another, and begins each in the same state. */
+import { suspendOptimising } from '../engine/compiler-flags.js';
 import { drawWhenRead, type Runtime, snapshot } from './snapshot.js';
 
 export interface PostgresInstance {
@@ -10,7 +11,8 @@ export interface PostgresInstance {
 
 export async function startInstance(): Promise<PostgresInstance> {
   const { PGlite } = await import('@electric-sql/pglite');
-  const server = await PGlite.create();
+  const resume = suspendOptimising();
+  const server = await PGlite.create().finally(resume);
   // JavaScript remembers a loaded library, so it must be in the first state too.
   await server.exec('do $$ begin end $$');
   const runtime = server.Module as unknown as Runtime;
