@@ -1,3 +1,4 @@
+// @module-tag slow
 import { beforeAll, describe, expect, test } from 'vitest';
 import { cacheDirectory } from '../../lockstep/bridge.js';
 import { findProgram, MYSQLD } from '../../lockstep/programs.js';
