@@ -3,7 +3,7 @@
  * costs time for the changed pages only.
  *
  * After each store, the code sets the byte of the page in a map. It looks at the address before the store's small offset is added, so a mark means
- * "this page or the next one".
+ * "this page, or the first bytes of the next one".
  *
  * The code also finds that the memory has the size 0. Only `sbrk` reads that, and so it calls the host whenever the heap grows.
  */
@@ -11,8 +11,10 @@ import { type FunctionBody, i32Const, Reader, unsigned } from './wasm-module.js'
 
 export const PAGE_SHIFT = 12;
 export const PAGE_BYTES = 1 << PAGE_SHIFT;
-/** With a larger offset, a store of 8 bytes could pass the end of the next page. */
-const SMALL_OFFSET_MAX = PAGE_BYTES - 8;
+/** How far a store may reach into the page after its mark. Most offsets are smaller, and so few bytes are quick to compare. */
+export const OVERHANG_BYTES = 64;
+const STORE_BYTES_MAX = 8;
+const SMALL_OFFSET_MAX = OVERHANG_BYTES - STORE_BYTES_MAX;
 
 const [LOCAL_GET, LOCAL_SET, LOCAL_TEE, ADD, SUBTRACT, SHIFT_RIGHT, STORE_BYTE] = [0x20, 0x21, 0x22, 0x6a, 0x6b, 0x76, 0x3a];
 const [BRANCH_TABLE, TYPED_SELECT, F32_CONST, F64_CONST, PREFIX] = [0x0e, 0x1c, 0x43, 0x44, 0xfc];

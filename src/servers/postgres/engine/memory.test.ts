@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PAGE_BYTES } from '../binary/write-barrier.js';
+import { OVERHANG_BYTES, PAGE_BYTES } from '../binary/write-barrier.js';
 import { type Image, Memory, Region } from './memory.js';
 
 const memory = new Memory();
@@ -32,4 +32,17 @@ test('a process overwrites neither its parent nor a sibling', () => {
   const child = step(parent, 2);
   const sibling = step(parent, 3);
   expect([parent, sibling, step(child, 4)].map(wordIn)).toEqual([1, 3, 4]);
+});
+
+test.each([0, OVERHANG_BYTES - 1])('a mark also covers byte %i of the next page', (offset) => {
+  const at = 3 * PAGE_BYTES + offset;
+  const store = (byte: number) => {
+    memory.touch(2 * PAGE_BYTES, 0);
+    memory.bytes[at] = byte;
+  };
+  store(7);
+  const saved = region.save();
+  store(8);
+  region.load(saved);
+  expect(memory.bytes[at]).toBe(7);
 });

@@ -2,7 +2,7 @@
  * The memory of PostgreSQL as images that share their unchanged pages. A process is an image of the private regions, and all processes see the same
  * shared region. The write barrier tells which pages to look at, so an image costs time and space only for what has changed.
  */
-import { PAGE_BYTES, PAGE_SHIFT } from '../binary/write-barrier.js';
+import { OVERHANG_BYTES, PAGE_BYTES, PAGE_SHIFT } from '../binary/write-barrier.js';
 import { WASM_PAGE_BYTES, Wasm } from './web-assembly.js';
 
 const MB = 1 << 20;
@@ -175,7 +175,7 @@ export class Region {
     return Math.max(0, Math.min(this.#end, this.#memory.bytes.length / PAGE_BYTES) - this.#first);
   }
 
-  /** The pages that may have changed, in ascending order. A mark also stands for the next page, even if that is in the next region. */
+  /** The pages that may have changed, in ascending order. A mark also stands for the start of the next page, even if that is in the next region. */
   #takeMarked(): number[] {
     const count = this.#pageCount();
     const { bytes } = this.#memory;
@@ -188,9 +188,17 @@ export class Region {
         map[nth] = 0;
         marked.push(nth++);
       }
-      if (nth < count) marked.push(nth);
-      else bytes[start + count] = 1;
+      if (nth === count) bytes[start + count] = 1;
+      else if (this.#beginsDifferently(nth)) marked.push(nth);
     }
     return marked;
+  }
+
+  #beginsDifferently(nth: number): boolean {
+    const { bytes } = this.#memory;
+    const page = this.#image.pages[nth] ?? ZERO;
+    const start = (this.#first + nth) * PAGE_BYTES;
+    for (let at = 0; at < OVERHANG_BYTES; at++) if (bytes[start + at] !== page[at]) return true;
+    return false;
   }
 }
