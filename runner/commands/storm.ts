@@ -33,6 +33,7 @@ import { exitCodeOf, type Tally } from '../campaigns/storm/tally.js';
 import { writeReports } from '../campaigns/storm/write-reports.js';
 import { withOptionalPackages } from '../../src/core/optional-package.js';
 import { projectFolder } from '../../src/node/loader/project-folder.js';
+import { expectRuns } from '../../src/servers/postgres/engine/compiler-flags.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { writeStormPage } from '../pages/storm-file.js';
 import { WatchedPool } from '../runs/watched-pool.js';
@@ -67,6 +68,8 @@ export const stormCommand: Command<StormArguments> = {
 };
 
 async function storm(args: StormArguments, signal: AbortSignal): Promise<number> {
+  // Before the project is loaded, which may start PostgreSQL. `planOf` checks the numbers.
+  expectRuns(Number(args.runs ?? args.seeds ?? Number.POSITIVE_INFINITY));
   const project = await openWithNotice((await resumedBuiltIns(args)) ?? (args.all ? 'all' : namedBy(args)), args.json);
   const plan = await planOf(args, project);
   const checker = await crossCheckerOf(args, project.catalogue, plan.scenarios, signal);

@@ -3,7 +3,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { Overview } from '../../reports/overview/overview.js';
 import type { Case, Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { expectFewRuns } from '../../src/servers/postgres/engine/compiler-flags.js';
+import { expectRuns } from '../../src/servers/postgres/engine/compiler-flags.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import { type Discoveries, discoveries } from '../cases/discoveries.js';
 import { loadProject } from '../cases/project.js';
@@ -51,7 +51,7 @@ interface Loaded {
 
 /** Any error ends the worker before it has a case. */
 async function drawn(asked: AskedCase): Promise<Loaded> {
-  expectFewRuns();
+  expectRuns(1);
   const project = await loadProject(asked.project);
   const { catalogue } = project;
   const trackers = packagedTrackers(catalogue.mappings ?? []);

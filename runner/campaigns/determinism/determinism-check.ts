@@ -7,7 +7,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import type { Case } from '../../../src/core/run.js';
 import { TIMER_MILLIS_MAX } from '../../../src/core/time.js';
 import { discoveries } from '../../cases/discoveries.js';
-import { WITHOUT_CALL_COUNTS } from '../../../src/servers/postgres/engine/compiler-flags.js';
+import { OPTIMISED_LATE, WITHOUT_CALL_COUNTS } from '../../../src/servers/postgres/engine/compiler-flags.js';
 import { BUSY_PROCESS_FLAGS } from '../../runs/engine-flags.js';
 import { CHECKS_PER_TIMEOUT, HANG_TIMEOUT_MS, LOADING_MS_MAX, WALL_FACTOR } from '../../runs/stall.js';
 import {
@@ -174,7 +174,7 @@ class Forked {
       heartbeatMs: (options.hangTimeoutMs ?? HANG_TIMEOUT_MS) / CHECKS_PER_TIMEOUT,
     };
     this.#child = fork(new URL('second-process.js', import.meta.url), [JSON.stringify(settings)], {
-      execArgv: ['--expose-gc', `--max-old-space-size=${HEAP_MB_MAX}`, ...BUSY_PROCESS_FLAGS, ...WITHOUT_CALL_COUNTS],
+      execArgv: ['--expose-gc', `--max-old-space-size=${HEAP_MB_MAX}`, ...BUSY_PROCESS_FLAGS, ...WITHOUT_CALL_COUNTS, OPTIMISED_LATE],
       env: different ? { ...process.env, TZ: otherZone(), LANG: LOCALE, LC_ALL: LOCALE } : process.env,
       // With --json, stdout must have only the document, and not what programs under test print.
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],

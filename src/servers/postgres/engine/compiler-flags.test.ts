@@ -1,7 +1,7 @@
 import http from 'node:http';
 import { expect, test } from 'vitest';
 import { resultOf } from '../../../node/fixtures/result-of.js';
-import { suspendOptimising, tuneCompiler } from './compiler-flags.js';
+import { expectRuns, suspendOptimising, tuneCompiler } from './compiler-flags.js';
 
 const fetched = () =>
   resultOf(async (sim) => {
@@ -11,6 +11,7 @@ const fetched = () =>
 
 test('WebAssembly that has run before the first PostgreSQL of a process still runs after it', async () => {
   expect(await fetched()).toBe('hello');
+  expectRuns(1);
   tuneCompiler();
   const resume = suspendOptimising();
   expect(await fetched()).toBe('hello');

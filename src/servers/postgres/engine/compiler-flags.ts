@@ -12,20 +12,22 @@ const NODE = Number.parseInt(process.versions.node, 10);
  */
 export const WITHOUT_CALL_COUNTS = NODE >= 24 ? ['--no-wasm-inlining', '--no-wasm-inlining-call-indirect'] : [];
 
-/** About how many bytes of code a function executes before V8 optimises it. Few reach this in one seed, and all hot ones in a long storm. */
+/** For a process that may run few seeds or many. The number is about how many bytes of code a function executes before V8 optimises it. */
 export const OPTIMISED_LATE = '--wasm-tiering-budget=400000000';
 const NEVER_OPTIMISED = ['--no-wasm-dynamic-tiering', '--no-wasm-tier-up'];
+/** Optimising pays after about so many. */
+const FEW_RUNS = 10;
 
-let tiering: readonly string[] = [OPTIMISED_LATE];
+let hasFewRuns = false;
 
-/** For a thread that runs a single seed: optimising pays after about ten. Call it before `tuneCompiler`. */
-export function expectFewRuns(): void {
-  tiering = NEVER_OPTIMISED;
+/** For a command that knows about how many runs it makes. Call it before `tuneCompiler`, in the same thread. */
+export function expectRuns(count: number): void {
+  hasFewRuns = count <= FEW_RUNS;
 }
 
 /** Call it before PGlite is compiled. */
 export function tuneCompiler(): void {
-  for (const flag of tiering) setFlagsFromString(flag);
+  if (hasFewRuns) for (const flag of NEVER_OPTIMISED) setFlagsFromString(flag);
 }
 
 /**
