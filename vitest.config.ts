@@ -1,5 +1,6 @@
 import { defineConfig, type TestProjectConfiguration } from 'vitest/config';
 import { BUSY_PROCESS_FLAGS, YOUNG_MB } from './runner/runs/engine-flags.js';
+import { WITHOUT_CALL_COUNTS } from './src/servers/postgres/engine/compiler-flags.js';
 import { NoSkips } from './tools/suite/skips.js';
 import { mayHaveTests, testFiles, type Tier, tierOfFile } from './tools/suite/tiers.js';
 import { writerThreadPlugin } from './tools/suite/writer-thread-plugin.js';
@@ -36,6 +37,21 @@ const MODES: Readonly<Record<string, { tier: Tier; tagsFilter: string[] }>> = {
   samples: { tier: 'slow', tagsFilter: ['slow && !full'] },
 };
 
+const COMMON = {
+  // Processes, not threads: the guard replaces globals, and a test of it must not reach into another file's test.
+  pool: 'forks',
+  execArgv: [...BUSY_PROCESS_FLAGS, ...WITHOUT_CALL_COUNTS, `--max-semi-space-size=${YOUNG_MB / 3}`],
+  // Tests are bounded by seeds. This only ends one that hangs.
+  testTimeout: 120_000,
+  hookTimeout: 120_000,
+  tags: [{ name: 'slow' }, { name: 'full' }],
+  // Each project, and each run, would transform the same sources again.
+  experimental: { fsModuleCache: true },
+  // As in an installed package, which Vitest does not transform.
+  server: { deps: { external: [/\/dist\/(?:runner|src|reports|scenarios)\/.*\.js$/] } },
+};
+/** Tests start a thousand processes, and each would parse these certificates, for 50 ms. Only npm needs them. */
+const CERTIFICATES = { NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: process.env['NODE_EXTRA_CA_CERTS'] ?? '' };
 const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000, hookTimeout: 600_000 };
 /** A file belongs to the first project that includes it. Projects start in alphabetical order, so the shortest files come last. */
 const PROJECTS = [
@@ -49,29 +65,22 @@ const PROJECTS = [
 function projectsOf(mode: string): TestProjectConfiguration[] {
   const { tier, ...selection } = MODES[mode] ?? {};
   const otherTiers = tier ? [...RELEASE_TESTS, ...FILES.filter(({ source }) => !mayHaveTests(source, tier)).map(({ path }) => path)] : [];
-  const env = { KELPIE_DST_FULL: mode === 'full' ? '1' : '', KELPIE_DST_TIER: tier ?? '' };
+  const env = { ...CERTIFICATES, KELPIE_DST_FULL: mode === 'full' ? '1' : '', KELPIE_DST_TIER: tier ?? '' };
   return PROJECTS.map((project, nth) => {
     const taken = PROJECTS.slice(0, nth).flatMap(({ include }) => include);
-    return { extends: true, test: { ...project, ...selection, env, exclude: ['**/node_modules/**', 'dist/**', ...otherTiers, ...taken] } };
+    const exclude = ['**/node_modules/**', 'dist/**', ...otherTiers, ...taken];
+    return { plugins: [writerThreadPlugin()], test: { ...COMMON, ...project, ...selection, env, exclude } };
   });
 }
 
 const forbidsSkips = process.env['KELPIE_DST_NO_SKIPS'] === '1';
 
 export default defineConfig(({ mode }) => ({
-  plugins: [writerThreadPlugin()],
   test: {
-    // Processes, not threads: the guard replaces globals, and a test of it must not reach into another file's test.
-    pool: 'forks',
-    // Vitest would leave one processor idle, which is half of a small machine.
+    // Vitest would leave one processor idle, which is half of a small machine. A project that inherited this would ignore `--maxWorkers`.
     maxWorkers: '100%',
-    execArgv: [...BUSY_PROCESS_FLAGS, `--max-semi-space-size=${YOUNG_MB / 3}`],
-    // Tests start a thousand processes, and each would parse these certificates, for 50 ms. Only npm needs them.
-    env: { NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: process.env['NODE_EXTRA_CA_CERTS'] ?? '' },
-    // Tests are bounded by seeds. This only ends one that hangs.
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
-    tags: [{ name: 'slow' }, { name: 'full' }],
+    tags: COMMON.tags,
+    experimental: COMMON.experimental,
     reporters: ['default', ...(forbidsSkips ? [new NoSkips(MODES[mode]?.tier)] : []), './tools/suite/closing-line.ts'],
     projects: projectsOf(mode),
   },

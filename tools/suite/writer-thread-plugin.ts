@@ -5,11 +5,17 @@ import { pathToFileURL } from 'node:url';
 import { buildSync } from 'esbuild';
 import type { Plugin } from 'vitest/config';
 
+const isWriter = (path: string): boolean => path.endsWith('/src/real/embedded/writer.ts');
+
 export const writerThreadPlugin = (): Plugin => ({
   name: 'writer-thread',
   enforce: 'pre',
+  configureVitest(context) {
+    // A cached transform would leave the bundle out of date.
+    context.experimental_defineCacheKeyGenerator(({ id }) => (isWriter(id) ? false : undefined));
+  },
   transform(source, path) {
-    if (!path.endsWith('/src/real/embedded/writer.ts')) return undefined;
+    if (!isWriter(path)) return undefined;
     // Inside the project, so that the bundle finds its packages.
     const bundle = join(path, '../../../../.kelpie-dst/writer-thread.js');
     const entryPoints = [join(path, '../writer-thread.ts')];
