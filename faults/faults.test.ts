@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import type { NodeId, TraceValue } from '../src/core/ports.js';
 import { type Budget, type CrashBehaviour, DATABASE_ADDRESS, type Seam, type Seams, type World } from '../src/core/seams.js';
+import { scaled } from '../src/fixtures/effort.js';
 import { randomOf } from '../src/sim/random.js';
 import { FAMILIES, type Fault, type FaultParams } from '../src/core/fault.js';
 import { faults } from './index.js';
@@ -39,10 +40,17 @@ function measure(value: TraceValue): number {
   return 0;
 }
 
-const draws = (fault: Fault): { params: FaultParams; within: Budget }[] =>
-  BUDGETS.filter((within) => fault.allowed?.(within) ?? true).flatMap((within) =>
-    Array.from({ length: SEEDS }, (_, seed) => ({ params: fault.draw(randomOf(seed).fork(fault.id), within), within })),
-  );
+const drawn = new Map<Fault, { params: FaultParams; within: Budget }[]>();
+
+function draws(fault: Fault): { params: FaultParams; within: Budget }[] {
+  const all =
+    drawn.get(fault) ??
+    BUDGETS.filter((within) => fault.allowed?.(within) ?? true).flatMap((within) =>
+      Array.from({ length: SEEDS }, (_, seed) => ({ params: fault.draw(randomOf(seed).fork(fault.id), within), within })),
+    );
+  drawn.set(fault, all);
+  return all;
+}
 
 /** All strings in the parameters. */
 function strings(value: TraceValue): string[] {
@@ -281,7 +289,7 @@ describe.each(faults.map((fault) => [fault.id, fault] as const))('%s', (id, faul
       expect(params.durationMicros).toBeGreaterThan(0);
       expect(params.startMicros + params.durationMicros).toBeLessThanOrEqual(within.chaosMicros);
       const known = new Set([...within.nodes, ...(within.clients ?? []), DATABASE_ADDRESS]);
-      for (const name of strings(params)) if (/^[nc]\d+$/.test(name)) expect(known).toContain(name);
+      expect([...strings(params)].filter((name) => /^[nc]\d+$/.test(name) && !known.has(name))).toEqual([]);
     }
   });
 
@@ -314,7 +322,7 @@ describe.each(faults.map((fault) => [fault.id, fault] as const))('%s', (id, faul
   });
 
   it('shrinks to valid and strictly simpler parameters, and ends', () => {
-    for (const { params } of draws(fault).slice(0, 20)) {
+    for (const { params } of draws(fault).slice(0, scaled(20))) {
       let at = params;
       for (let steps = 0; ; steps++) {
         expect(steps).toBeLessThan(200);

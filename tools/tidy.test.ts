@@ -274,12 +274,14 @@ describe('a planted violation is found:', () => {
 
 describe("the linter's ban on ambient time and chance", () => {
   const bin = join(dirname(createRequire(import.meta.url).resolve('oxlint/package.json')), 'bin', 'oxlint');
-  const lint = (path: string, text: string): string => {
+  const lint = (paths: readonly string[], text: string): string => {
     const folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-tidy-'));
     try {
       copyFileSync(join(root, '.oxlintrc.json'), join(folder, '.oxlintrc.json'));
-      mkdirSync(join(folder, posix.dirname(path)), { recursive: true });
-      writeFileSync(join(folder, path), text);
+      for (const path of paths) {
+        mkdirSync(join(folder, posix.dirname(path)), { recursive: true });
+        writeFileSync(join(folder, path), text);
+      }
       return spawnSync(process.execPath, [bin, '--format', 'unix'], { cwd: folder, encoding: 'utf8' }).stdout;
     } finally {
       rmSync(folder, { recursive: true });
@@ -296,14 +298,13 @@ describe("the linter's ban on ambient time and chance", () => {
     'process.hrtime()',
     'crypto.randomUUID()',
   ])('finds %s in every pure room', (text) => {
-    for (const room of ['src/sim', 'src/kelpie', 'faults/network', 'scenarios', 'invariants']) {
-      expect(lint(`${room}/planted.ts`, `export const planted = ${text};\n`)).toContain('no-restricted');
-    }
+    const paths = ['src/sim', 'src/kelpie', 'faults/network', 'scenarios', 'invariants'].map((room) => `${room}/planted.ts`);
+    const output = lint(paths, `export const planted = ${text};\n`);
+    for (const path of paths) expect(output).toMatch(new RegExp(`${path}:.*no-restricted`));
   });
 
   test('leaves tests, the guard and the other rooms alone', () => {
-    for (const path of ['src/sim/kernel.test.ts', 'src/sim/guard/guard.ts', 'src/real/clock.ts', 'runner/cases/seed.ts']) {
-      expect(lint(path, 'export const planted = Date.now();\n')).not.toContain('no-restricted');
-    }
+    const paths = ['src/sim/kernel.test.ts', 'src/sim/guard/guard.ts', 'src/real/clock.ts', 'runner/cases/seed.ts'];
+    expect(lint(paths, 'export const planted = Date.now();\n')).not.toContain('no-restricted');
   });
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Case } from '../../src/core/run.js';
+import { scaled } from '../../src/fixtures/effort.js';
 import { Minimiser } from '../campaigns/shrink/minimiser.js';
 import { COARSE_PASSES, FINE_PASSES } from '../campaigns/shrink/passes.js';
 import type { CaseVerdict } from '../runs/case-verdict.js';
@@ -32,7 +33,7 @@ describe('a case from a file', () => {
   test('can run as a seed draws it, in every scenario and every profile', () => {
     for (const one of catalogue.scenarios) {
       for (const profile of ['swarm', 'all', 'beyond-budget', 'none'] as const) {
-        for (let seed = 0; seed < 5; seed++) {
+        for (let seed = 0; seed < scaled(5); seed++) {
           expect(checkCase(draw(seed, one, { faults: catalogue.faults, profile }), catalogue)).toBe(one);
         }
       }

@@ -6,6 +6,7 @@ import { faults as registry } from '../../faults/index.js';
 import type { Case } from '../../src/core/run.js';
 import { CAPABILITIES } from '../../src/core/seams.js';
 import { canonical } from '../../src/core/trace.js';
+import { scaled } from '../../src/fixtures/effort.js';
 import { type DrawableScenario, type DrawOptions, DRAWN_STRATEGIES, draw } from './draw.js';
 
 const scenario: DrawableScenario = {
@@ -211,10 +212,10 @@ describe('faults', () => {
   test('keep their draws when one is left out, when one is added, and when the order of the catalogue changes', () => {
     const everything: DrawableScenario = { ...scenario, offers: CAPABILITIES };
     const wide = (seed: number, fromFaults: readonly Fault[]) => draw(seed, everything, { faults: fromFaults });
-    for (const seed of seeds(2 * registry.length)) {
+    for (const seed of seeds(scaled(2 * registry.length))) {
       const whole = wide(seed, registry);
       expect(wide(seed, [...registry].reverse())).toEqual(whole);
-      // Each fault is the one left out in two of the seeds.
+      // In the full suite, each fault is the one left out in two of the seeds.
       const left = registry[seed % registry.length]?.id;
       const without = (one: Case, id: string | undefined): Case => ({ ...one, faults: one.faults.filter((fault) => fault.id !== id) });
       expect(

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../fixtures/effort.js';
 import { RangeSet } from './range-set.js';
 
 /** Keys of one letter. There are few enough to represent the set as a set of keys. */
@@ -38,7 +39,7 @@ test('contains the same keys as a set of single keys', () => {
         expect(set.lastWithin(begin, end)).toEqual(inside.at(-1));
       }
     }),
-    { numRuns: 2_000, seed: 30_002 },
+    { numRuns: scaled(2_000), seed: 30_002 },
   );
 });
 

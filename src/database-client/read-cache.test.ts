@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../fixtures/effort.js';
 import { ReadCache, type ReadItem } from './read-cache.js';
 
 const key = fc.string({ unit: fc.constantFrom('a', 'b', '\x00'), maxLength: 3 });
@@ -27,6 +28,6 @@ test('the cache knows exactly the keys and ranges that were read (brute force)',
         if (last !== undefined) expect(last.begin < name).toBe(true);
       }
     }),
-    { numRuns: 2_000, seed: 40_001 },
+    { numRuns: scaled(2_000), seed: 40_001 },
   );
 });

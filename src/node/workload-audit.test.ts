@@ -8,6 +8,7 @@ import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../runner/testing/run-here.js';
 import type { Run } from '../core/run.js';
+import { scaled } from '../fixtures/effort.js';
 import type { HostContext, HostProgram, Sim, SimulationOptions, SimulationProgram } from '../simulation-api/sim.js';
 import { simulation } from './simulation.js';
 
@@ -111,7 +112,7 @@ test('a simulation whose clients ignore errors passes plainly, but never with a 
   const masked = { protocol: 'handle', restart: 'never', profile: 'swarm', requests: 1, isAwaited: false } as const;
   await fc.assert(property, {
     examples: [[{ ...masked, breakage: 'never responds', seed: 4 }], [{ ...masked, breakage: 'throws after a wait', seed: 1_551_071_771 }]],
-    numRuns: 60,
+    numRuns: scaled(60),
     seed: 1,
   });
 });

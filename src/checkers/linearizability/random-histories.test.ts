@@ -4,6 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import type { Random } from '../../core/ports.js';
+import { scaled } from '../../fixtures/effort.js';
 import { randomOf } from '../../sim/random.js';
 import { checkLinearizability } from './checker.js';
 import { type CounterInput, counterModel, type FifoInput, fifoQueueModel, type MutexInput, mutexModel } from './coordination-models.js';
@@ -23,7 +24,7 @@ import type { HistoryOperation, SequentialModel } from './sequential-model.js';
 import { type SetInput, setModel } from './set-model.js';
 import type { Json } from './value-text.js';
 
-const HISTORIES = 3_000;
+const HISTORIES = scaled(3_000);
 const NEVER = Number.POSITIVE_INFINITY;
 
 type Drawn<Input> = { -readonly [Field in keyof HistoryOperation<Input, Json>]: HistoryOperation<Input, Json>[Field] };
@@ -124,7 +125,7 @@ function agreesWithBruteForce<State, Input extends { readonly kind: string }>(
     const { prefix, stuck } = result;
     expect([answersIn(prefix), fits(prefix, model), fits([...prefix, stuck], model)], shown).toEqual([most, true, false]);
   }
-  expect(refused).toBeGreaterThan(20);
+  expect(refused).toBeGreaterThan(scaled(20));
 }
 
 const value = (random: Random): number => random.between(1, 2);

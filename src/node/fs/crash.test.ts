@@ -1,6 +1,7 @@
 /** Files of ordinary programs meet crashes, full disks, and the verdicts of faults. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import { inOneIncarnation, judged, outcomesOf, Rig, type RigOptions } from '../../sim/disk/fixtures/rig.js';
 import type { CrashBehaviour, DiskOperation, DiskVerdict } from '../../core/seams.js';
 import { type Fs, fsOf } from './fixtures/both.js';
@@ -142,7 +143,7 @@ describe('after a power loss', () => {
         );
         expect(seen[1]).toEqual(seen[0]);
       }),
-      { numRuns: 300, seed: 1 },
+      { numRuns: scaled(300), seed: 1 },
     );
   });
 

@@ -1,6 +1,7 @@
 /** The same calls on Node's own `fs` in a temporary folder and on the simulated disk have the same results and errors. */
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import { BothWorlds, type Fs } from './fixtures/both.js';
 import { anyStep, type Form, outcomes, type Step, treeOf } from './fixtures/calls.js';
 
@@ -196,6 +197,6 @@ test.each<[Form, number]>([
   const steps = fc.array(anyStep, { minLength: 5, maxLength: 40 });
   await fc.assert(
     fc.asyncProperty(steps, fc.nat(), (calls, seed) => compare(form, calls, seed)),
-    { numRuns: Number(process.env.LIKE_NODE_RUNS ?? runs), seed: Number(process.env.LIKE_NODE_SEED ?? 1) },
+    { numRuns: Number(process.env.LIKE_NODE_RUNS ?? scaled(runs)), seed: Number(process.env.LIKE_NODE_SEED ?? 1) },
   );
 });

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import type { Fact } from '../facts.js';
 import { Comparer } from './comparer.js';
 
@@ -32,7 +33,7 @@ test('two bags are equal exactly if some renaming of their ids makes them so', (
       seen.add(isRenaming);
       expect(plain.isEqual(factsOf(left), factsOf(right.toReversed()))).toBe(isRenaming);
     }),
-    { seed: 1, numRuns: 1_500 },
+    { seed: 1, numRuns: scaled(1_500) },
   );
   expect(seen.size).toBe(2);
 });

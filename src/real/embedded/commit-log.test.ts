@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import { ConflictWindow, type WrittenKeys } from './commit-log.js';
 import { compareKeys, keyAfter, type KeyRange, mergeRanges } from './key-order.js';
 
@@ -32,6 +33,6 @@ test('a commit conflicts exactly with the later writes of the keys that it read'
         expect(window.conflicts(readVersion, reads)).toBe(expected);
       },
     ),
-    { numRuns: 2_000 },
+    { numRuns: scaled(2_000) },
   );
 });

@@ -4,12 +4,13 @@ import { describe, expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';
 import { draw } from '../../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../../runner/testing/run-here.js';
+import { scaled } from '../../fixtures/effort.js';
 import { resultOf } from '../../node/fixtures/result-of.js';
 import { simulation } from '../../node/simulation.js';
 import { postgres } from './server.js';
 
 const SCHEMA = 'create table balance (id int primary key, amount int, at timestamptz default now()); insert into balance values (1, 100)';
-const SEEDS = 20;
+const SEEDS = scaled(20);
 const STARTED_MS = 100;
 const address = { host: 'database', user: 'postgres', database: 'postgres' };
 

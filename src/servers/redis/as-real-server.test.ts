@@ -2,6 +2,7 @@
 import net from 'node:net';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import { hasRedis, type RedisServer, startRedis } from '../../fixtures/redis-server.js';
 import { RedisState } from './redis-state.js';
 import { Session } from './session.js';
@@ -9,7 +10,7 @@ import type { RunningProcess } from '../../core/environment.js';
 import { Settings } from './settings.js';
 
 /** `REDIS_RUNS` and `REDIS_SEED` try more sequences, and others. */
-const RUNS = Number(process.env.REDIS_RUNS ?? 200);
+const RUNS = Number(process.env.REDIS_RUNS ?? scaled(200));
 const NAME = hasRedis
   ? 'answers as a redis-server'
   : 'SKIPPED, since no redis-server can be started here (Debian: apt install redis-server)';

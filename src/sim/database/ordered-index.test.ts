@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import { type Keyed, OrderedIndex } from './ordered-index.js';
 
 /** The result that a sorted array would give. */
@@ -49,7 +50,7 @@ test('returns the same as a sorted array while it grows and shrinks', () => {
         for (const key of insert.slice(0, 20)) expect(index.get(key)?.key).toBe(keys.has(key) ? key : undefined);
       }
     }),
-    { numRuns: 60, seed: 30_001 },
+    { numRuns: scaled(60), seed: 30_001 },
   );
 });
 

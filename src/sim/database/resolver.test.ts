@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import { Resolver } from './resolver.js';
 
 const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 2 });
@@ -37,7 +38,7 @@ test('finds the same conflicts as a table of the last write of every key', () =>
         resolver.prune(version - 9);
       }
     }),
-    { numRuns: 600, seed: 30_004 },
+    { numRuns: scaled(600), seed: 30_004 },
   );
   expect(conflicts).toBeGreaterThan(1_000);
 });

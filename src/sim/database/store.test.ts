@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bytes, DatabaseModel, text } from '../../fixtures/database-model.js';
 import type { ScanLimits } from '../../database-client/scan.js';
+import { scaled } from '../../fixtures/effort.js';
 import { Store } from './store.js';
 
 const UNBOUND: ScanLimits = { items: 0, bytes: 0 };
@@ -69,7 +70,7 @@ describe('the store', () => {
           }
         },
       ),
-      { numRuns: 400, seed: 30_003 },
+      { numRuns: scaled(400), seed: 30_003 },
     );
   });
 

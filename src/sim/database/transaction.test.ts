@@ -12,6 +12,7 @@ import {
   type ReadTransaction,
   type Transaction,
 } from '../../core/ports.js';
+import { scaled } from '../../fixtures/effort.js';
 import { SimCluster } from './cluster.js';
 import { FakeHost, FakeProcess } from './fixtures/fake-host.js';
 
@@ -177,7 +178,7 @@ describe('reading one’s own writes', () => {
             );
           }),
       ),
-      { numRuns: 700, seed: 31_001 },
+      { numRuns: scaled(700), seed: 31_001 },
     );
   });
 
@@ -220,7 +221,7 @@ describe('reading one’s own writes', () => {
             }
           }),
       ),
-      { numRuns: 700, seed: 31_002 },
+      { numRuns: scaled(700), seed: 31_002 },
     );
     expect(refused).toBeGreaterThan(50);
     expect(allowed).toBeGreaterThan(50);
@@ -333,7 +334,7 @@ describe('conflicts', () => {
         const expected = written === name && !isKnown(own, name);
         expect(await conflicts(stored, own, (tx) => tx.get(bytes(name)), written, clears)).toBe(expected);
       }),
-      { numRuns: 400, seed: 32_001 },
+      { numRuns: scaled(400), seed: 32_001 },
     );
   });
 
@@ -351,7 +352,7 @@ describe('conflicts', () => {
         const read = (tx: Transaction) => tx.getRange(bytes(begin), bytes(end), { limit, reverse });
         expect(await conflicts(stored, own, read, written, clears)).toBe(inside && !isKnown(own, written));
       }),
-      { numRuns: 600, seed: 32_002 },
+      { numRuns: scaled(600), seed: 32_002 },
     );
   });
 
@@ -365,7 +366,7 @@ describe('conflicts', () => {
         const inside = at.offset > 0 ? start <= written && written <= found : found <= written && written < start;
         expect(await conflicts(stored, own, (tx) => tx.getKey(select(at)), written, clears)).toBe(inside && !isKnown(own, written));
       }),
-      { numRuns: 600, seed: 32_003 },
+      { numRuns: scaled(600), seed: 32_003 },
     );
   });
 
@@ -391,7 +392,7 @@ describe('conflicts', () => {
           unchanged++;
         }
       }),
-      { numRuns: 1_000, seed: 32_004 },
+      { numRuns: scaled(1_000), seed: 32_004 },
     );
     expect(changed).toBeGreaterThan(100);
     // Without this check, conflicting with everything would pass.

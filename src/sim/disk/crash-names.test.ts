@@ -1,6 +1,7 @@
 /** Every outcome of a crash for names is legal, and every legal outcome occurs. The brute force of `legal.ts` is the oracle. */
 import { describe, expect, test } from 'vitest';
 import { type Disk, PortError, type Random } from '../../core/ports.js';
+import { scaled } from '../../fixtures/effort.js';
 import { randomOf } from '../random.js';
 import type { CrashBehaviour } from '../../core/seams.js';
 import { NameOracle, type NameStep } from './fixtures/legal.js';
@@ -115,7 +116,7 @@ describe('names after a crash', () => {
     const random = randomOf(2);
     let cases = 0;
     let outcomes = 0;
-    for (let program = 0; program < 250; program++) {
+    for (let program = 0; program < scaled(250); program++) {
       const steps = randomNameSteps(random, 12);
       for (let done = 4; done <= steps.length; done += 2) {
         const before = steps.slice(0, done);
@@ -129,7 +130,7 @@ describe('names after a crash', () => {
         }
       }
     }
-    expect(cases).toBeGreaterThan(7_000);
+    expect(cases).toBeGreaterThan(scaled(7_000));
     expect(outcomes / cases).toBeGreaterThan(2);
   });
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../../core/ports.js';
+import { scaled } from '../../../fixtures/effort.js';
 import { NodeClock } from '../../hosts/clock.js';
 import { Kernel } from '../../kernel/kernel.js';
 import { Network } from '../network.js';
@@ -211,7 +212,7 @@ it('under any actions and outages, what arrives is a prefix of what was written,
         if (!isOver[side]) expect(ears[side]!.events.at(-1)?.slice(0, 5)).toMatch(/ended|reset/);
       }
     }),
-    { numRuns: Number(process.env.TCP_RUNS ?? 100), seed: 1 },
+    { numRuns: Number(process.env.TCP_RUNS ?? scaled(100)), seed: 1 },
   );
 });
 
