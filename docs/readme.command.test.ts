@@ -89,8 +89,11 @@ function take(step: Step, cwd: string): void {
 
 /** CI does not run the commands of these pages. */
 const FULL_ONLY = [
+  'docs/kelpie/testing-actors.md',
   'docs/races/findings.md',
   'docs/races/production-trials.md',
+  'docs/races/your-service.md',
+  'docs/reference/kelpie-storms.md',
   'docs/simulations/assertions.md',
   'docs/simulations/crashes.md',
   'docs/simulations/workloads.md',

@@ -54,8 +54,8 @@ const ignoring = (id: string, setting: string, factor: number): Scenario<KelpieP
 
 test.each([
   ['invocationMicros', 1 / 4, 'slow-calls', NONE],
-  ['forwardMicros', 1 / 4, 'forwarding', only('crash/kill', 'network/isolate')],
   ...fullOnly(
+    ['forwardMicros', 1 / 4, 'forwarding', only('crash/kill', 'network/isolate')],
     ['storeMicros', 1 / 4, 'placement', only('database/stuck-commits')],
     ['idleMicros', 1 / 2, 'idle-deactivation', NONE],
     ['idleMicros', 4, 'idle-deactivation', NONE],

@@ -1,7 +1,6 @@
-// @module-tag slow
+// @module-tag full
 import { expect, test } from 'vitest';
 import { draw, faults, simulate, simulation } from '../../runner/entries/index.js';
-import { fullOnly } from '../../src/fixtures/effort.js';
 import { CONSENSUS } from './consensus.js';
 
 /** The number of failures in the seeds that rotate isolations. It stops at the first. */
@@ -16,10 +15,7 @@ async function failures(system, hasBug: boolean, seeds: number): Promise<number>
   return 0;
 }
 
-test.each([CONSENSUS[0], ...fullOnly(...CONSENSUS.slice(1))])(
-  'rotating isolations find $name, and nothing in the repaired Raft',
-  async (system) => {
-    expect(await failures(system, true, 1_000)).toBe(1);
-    expect(await failures(system, false, 50)).toBe(0);
-  },
-);
+test.each(CONSENSUS)('rotating isolations find $name, and nothing in the repaired Raft', async (system) => {
+  expect(await failures(system, true, 1_000)).toBe(1);
+  expect(await failures(system, false, 50)).toBe(0);
+});

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag full
 import { spawnSync } from 'node:child_process';
 import { simTest } from 'kelpie-dst/vitest';
 import { describe, expect, test } from 'vitest';
@@ -10,7 +10,7 @@ const hasServer = spawnSync(process.env['KELPIE_DST_MYSQLD'] ?? 'mysqld', ['--ve
 describe.skipIf(!hasServer)('with MySQL', () => {
   simTest(enrolments, { seeds: 10, timeout: 600_000 });
 
-  test('200 seeds find the bug', { tags: 'full' }, () => {
+  test('200 seeds find the bug', () => {
     expect(stormWithBug('enrolments')).toContain('the course is not overbooked');
   });
 });

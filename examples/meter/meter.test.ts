@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag full
 import { simTest } from 'kelpie-dst/vitest';
 import { expect, test } from 'vitest';
 import { stormWithBug } from '../storm-with-bug.js';
@@ -6,6 +6,6 @@ import meter from './meter.sim.js';
 
 simTest(meter, { seeds: 20 });
 
-test('200 seeds find the bug', { tags: 'full' }, () => {
+test('200 seeds find the bug', () => {
   expect(stormWithBug('meter')).toContain('the collector has');
 });

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag full
 import { simTest } from 'kelpie-dst/vitest';
 import { expect, test } from 'vitest';
 import { stormWithBug } from '../storm-with-bug.js';
@@ -6,6 +6,6 @@ import orders from './orders.sim.js';
 
 simTest(orders, { seeds: 20, timeout: 600_000 });
 
-test('200 seeds find the bug', { tags: 'full' }, () => {
+test('200 seeds find the bug', () => {
   expect(stormWithBug('orders')).toContain('the service counts');
 });

@@ -65,7 +65,7 @@ test('storm finds the lost update, and run repeats it with the same hash in anot
   expect(run.stdout).toMatch(/server +handles PUT \/ 1 from a -> 200 +\(counter\.sim\.ts:8\)/);
 });
 
-test('simTest finds it too', () => {
+test('simTest finds it too', { tags: 'full' }, () => {
   const { code, stderr } = node(join(root, 'node_modules', 'vitest', 'vitest.mjs'), 'run', '--root', folder);
   expect(code).toBe(1);
   expect(stderr).toContain(LOST);

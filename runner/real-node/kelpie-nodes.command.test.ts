@@ -1,14 +1,13 @@
 /** The program of a production node, unchanged, under faults. */
-// @module-tag slow
+// @module-tag full
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { fullOnly } from '../../src/fixtures/effort.js';
 import { bin } from '../fixtures/built.js';
 
 test.each([
   ['kelpie-nodes.sim.ts', 'loses no acknowledged call', 12],
-  ...fullOnly(['kelpie-http.sim.ts', 'loses nothing that it answered as done over HTTP, and does nothing twice', 8]),
+  ['kelpie-http.sim.ts', 'loses nothing that it answered as done over HTTP, and does nothing twice', 8],
 ])('%s: kelpie-node on simulated machines %s', (file, _, seeds) => {
   const scenario = join(import.meta.dirname, file);
   const { stdout, stderr } = spawnSync(process.execPath, [bin, 'storm', '--scenario', scenario, '--seeds', String(seeds), '--json'], {

@@ -120,7 +120,7 @@ describe('the embedded store with several processes', () => {
     expect(done.size).toBeLessThanOrEqual(acknowledged + all.length);
   });
 
-  test('loses no acknowledged write while other processes open the store', async () => {
+  test('loses no acknowledged write while other processes open the store', { tags: 'full' }, async () => {
     const opening = `
       import { openStore } from '${compiled.url('src/real/embedded/open-store.ts')}';
       await database.close();

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag full
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -40,7 +40,7 @@ test.each(['20.19.0', ...fullOnly('22', '24', '26')])('Node %s has the same hash
   expect(readFileSync(page, 'utf8')).toContain('id="simulator"');
 });
 
-test('packages have the same hashes in a second process', () => {
+test('packages have the same hashes in a second process', { tags: 'full' }, () => {
   expect(passingHashes(process.execPath, PACKAGES)).toEqual(passingHashes(process.execPath, PACKAGES));
 });
 

@@ -102,14 +102,14 @@ test('trials on two instances of an app that polls are warm, and find what cold 
   expect(idsOf(races('polls.races.js --workers 1 --cold'))).toEqual(idsOf(warm));
 });
 
-test('a rare job that falls into a trial is no part of its request', () => {
+test('a rare job that falls into a trial is no part of its request', { tags: 'full' }, () => {
   const { findings, notes, tried } = races('jobs.races.js --workers 1');
   expect(idsOf({ findings })).toEqual(['lost-update/a', 'lost-update/b']);
   expect(notes.filter((note) => /start/.test(note))).toEqual([]);
   expect(tried).toMatchObject({ pairs: 2, crashPoints: 2 });
 });
 
-test('jobs that run every few minutes are neither late work of a request nor state in memory', () => {
+test('jobs that run every few minutes are neither late work of a request nor state in memory', { tags: 'full' }, () => {
   const { findings, notes, tried, caveats = [] } = races('cron.races.js --workers 1');
   expect(findings).toEqual([]);
   expect(notes.filter((note) => /start/.test(note))).toEqual([]);
@@ -117,7 +117,7 @@ test('jobs that run every few minutes are neither late work of a request nor sta
   expect(tried.runs - tried.warmRuns).toBeLessThan(40);
 });
 
-test('the jobs that a restarted app begins after random delays are no partial write', () => {
+test('the jobs that a restarted app begins after random delays are no partial write', { tags: 'full' }, () => {
   const { findings, excuses } = races('statistics.races.js --workers 1');
   expect(findings).toEqual([]);
   expect(excuses).toMatchObject([{ what: 'redis statistics', why: expect.stringContaining('after a restart') }]);

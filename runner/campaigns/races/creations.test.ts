@@ -16,8 +16,10 @@ const ADD = ['POST', '/lines', {}];
 
 test.each([
   ['cart', { setUp: [ADD], requests: { add: ADD } }, 'On the data from before request 1 of setUp, add was held before `insert into carts'],
-  ['clock', { requests: { join: ['PUT', '/members/m2'] } }, 'join ran together with join .../a2'],
-  ...fullOnly(['position', { requests: { join: ['POST', '/members', { name: 'ann' }] } }, 'while join + {"name":"bnn"} ran']),
+  ...fullOnly(
+    ['clock', { requests: { join: ['PUT', '/members/m2'] } }, 'join ran together with join .../a2'],
+    ['position', { requests: { join: ['POST', '/members', { name: 'ann' }] } }, 'while join + {"name":"bnn"} ran'],
+  ),
 ])('the service %s fails with its bug, and passes without it', async (service, more, how) => {
   expect((await search(service, '1', more)).findings).toContainEqual(
     expect.objectContaining({ level: 'error', how: expect.stringContaining(how) }),

@@ -23,12 +23,13 @@ test.each([
     ['breaker', 'drop', 'error', 'no-recovery-from-a-lost-connection'],
   ),
   ['leak', 'drop', 'error', 'slot-lost-with-each-failure'],
-  ...fullOnly(['permit', 'drop', 'error', 'slot-lost-with-each-failure']),
-  ['retried write', 'drop', 'error', 'repeated-after-a-lost-connection'],
-  ...fullOnly(['overlap', 'stall', 'error', 'repeated-while-still-in-progress']),
+  ...fullOnly(
+    ['permit', 'drop', 'error', 'slot-lost-with-each-failure'],
+    ['retried write', 'drop', 'error', 'repeated-after-a-lost-connection'],
+    ['overlap', 'stall', 'error', 'repeated-while-still-in-progress'],
+  ),
   ['timeout', 'stall', 'error', 'repeated-while-still-in-progress'],
-  ['lease', 'stall', 'error', 'lease-shorter-than-its-work'],
-  ...fullOnly(['silent consumer', 'stall', 'error', 'call-without-a-timeout']),
+  ...fullOnly(['lease', 'stall', 'error', 'lease-shorter-than-its-work'], ['silent consumer', 'stall', 'error', 'call-without-a-timeout']),
 ])('the service %s fails with its bug, and passes without it', async (SERVICE, kind, level, id) => {
   expect(await search(kind, { SERVICE, BUG: '1' })).toMatchObject({ findings: [{ id: `${id}/act`, level }], caveats: [] });
   const { findings, tried } = await search(kind, { SERVICE });

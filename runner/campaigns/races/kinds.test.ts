@@ -29,9 +29,9 @@ test.each([
   ...fullOnly(['webhook', 'late', 'webhook-out-of-order/act', {}], ['webhook', 'late', 'webhook-out-of-order/act', EVENTS]),
   ['stall', 'stall', 'call-without-a-timeout/act', {}],
   ['token', 'token', 'one-time-token-used-twice/act', {}],
-  ...fullOnly(['start', 'start', 'race-at-startup/start', { env: { START_MS: '3000' } }]),
-  ['burst', 'standstill', 'exhausted-pool/act', { env: { POOL: '70' } }],
   ...fullOnly(
+    ['start', 'start', 'race-at-startup/start', { env: { START_MS: '3000' } }],
+    ['burst', 'standstill', 'exhausted-pool/act', { env: { POOL: '70' } }],
     ['burst', 'held connection', 'exhausted-pool/act', { env: { POOL_TIMEOUT_MS: '2000' } }],
     ['burst', 'leak', 'exhausted-pool/act', { env: { POOL_TIMEOUT_MS: '2000' } }],
     ['job', 'interest', 'race-with-a-periodic-job/act', { instances: 1 }],

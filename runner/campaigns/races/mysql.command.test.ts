@@ -102,7 +102,7 @@ describe.skipIf(!hasServer || process.platform !== 'linux')('the private server'
     for (const pid of pids) expect(() => process.kill(pid, 0)).toThrow('ESRCH');
   });
 
-  test('is an error of the tool when it dies', async () => {
+  test('is an error of the tool when it dies', { tags: 'full' }, async () => {
     const { ended, pids } = await storming();
     for (const pid of pids) process.kill(pid, 'SIGKILL');
     expect(await ended).toEqual({

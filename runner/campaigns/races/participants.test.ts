@@ -33,9 +33,7 @@ test.each([
   ...fullOnly(
     ['leftover', 'the app', 'job', 'race-with-a-job/one', 'repeats its condition', TWO],
     ['expiry', 'a worker', 'job', 'race-with-a-periodic-job/two', "job's condition", TWO],
-  ),
-  ['billing', 'the app', 'job', 'unsafe-recovery/job', 'one transaction', { ...ONE, instances: 1 }],
-  ...fullOnly(
+    ['billing', 'the app', 'job', 'unsafe-recovery/job', 'one transaction', { ...ONE, instances: 1 }],
     ['digest', 'a worker', 'job', 'duplicate-work-on-two-instances/job', 'claim each item', ONE],
     ['early', 'a worker', 'schedule', 'race-with-its-own-work/one', 'Queue the job after', ONE],
     ['upsert', 'the app', 'concurrent', 'lost-update/one', 'Compute the new value', { ...ONE, instances: 1 }],

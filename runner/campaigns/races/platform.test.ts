@@ -13,7 +13,7 @@ async function search(kind: string, env: Record<string, string>, more = {}) {
   return { ...report, found: report.findings.map(({ level, id }) => `${level} ${id}`), caveats: report.caveats.map(({ id }) => id) };
 }
 
-test('a signed webhook still meets a job after ten minutes', async () => {
+test('a signed webhook still meets a job after ten minutes', { tags: 'full' }, async () => {
   const requests = () => ({ act: ['POST', '/', '', { 'x-signature': `${Date.now()}` }] });
   expect((await search('job', { SERVICE: 'signed' }, { requests })).found).toEqual(['error race-with-a-periodic-job/act']);
 });
@@ -66,7 +66,7 @@ test('two operations of one route are two findings, and two requests with one op
   expect(found).toEqual(['error lost-update/code', 'error lost-update/refresh']);
 });
 
-test('two lost updates of one request are two findings', async () => {
+test('two lost updates of one request are two findings', { tags: 'full' }, async () => {
   const { findings } = await search('concurrent', { SERVICE: 'two counts' });
   expect(findings.map(({ id }) => id)).toEqual(['lost-update/act', 'lost-update/act#2']);
   expect(findings.map(({ exactId }) => exactId).join()).toMatch(/views.*coins/);

@@ -60,9 +60,15 @@ function expectFinding(variables: string, kind: string | undefined) {
 }
 
 test.each([
-  ...fullOnly(['idempotent', undefined], ['delayed', undefined], ['retried', undefined]),
-  ['leased', undefined],
-  ...fullOnly(['counting', 'unsafe recovery'], ['not retried', 'failed job'], ['added after a write', 'partial write']),
+  ...fullOnly(
+    ['idempotent', undefined],
+    ['delayed', undefined],
+    ['retried', undefined],
+    ['leased', undefined],
+    ['counting', 'unsafe recovery'],
+    ['not retried', 'failed job'],
+    ['added after a write', 'partial write'],
+  ),
   ['added after a check', 'check then update'],
 ])('a job that is %s has the finding %s', (job, kind) => expectFinding(`JOB='${job}'`, kind));
 

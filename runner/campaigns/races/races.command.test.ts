@@ -201,7 +201,7 @@ test('tells correct rejections of overlapping requests from those that leave wor
   expect(project.shell(of('lease')[0].reproduce).output).toContain('reproduced');
 });
 
-test('a rate limit may count a killed or rejected request, but must keep its TTL and its limit', () => {
+test('a rate limit may count a killed or rejected request, but must keep its TTL and its limit', { tags: 'full' }, () => {
   project.write({
     'limited.js': `import http from 'node:http';
       import { Redis } from 'ioredis';
@@ -270,7 +270,7 @@ test('finds bugs at commands that polling sends too, and in values of Date.now()
 });
 
 describe('a small description', () => {
-  test('gives the same report with any number of workers', () => {
+  test('gives the same report with any number of workers', { tags: 'full' }, () => {
     describing(COUNTS);
     const [one, two] = [1, 2].map((workers) => ({ ...races(`small.races.js --workers ${workers}`), wallMs: 0 }));
     expect(one.findings).toMatchObject([{ id: 'race-in-the-app/add' }]);

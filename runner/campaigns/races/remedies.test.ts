@@ -37,9 +37,7 @@ test.each([
     ['call', 'concurrent', 'repeated call', ['idempotency key']],
     ['transfer', 'kill', 'partial write', ['one transaction']],
     ['late', 'kill', 'work lost after the response', ['before the response']],
-  ),
-  ['branches', 'schedule', 'race with its own work', ['Await each']],
-  ...fullOnly(
+    ['branches', 'schedule', 'race with its own work', ['Await each']],
     ['redisCounter', 'concurrent', 'lost update', ['INCRBY']],
     ['redisClaim', 'concurrent', 'check then update', ['check the reply']],
     ['redisTransfer', 'kill', 'half done until retried', ['one transaction']],

@@ -58,7 +58,7 @@ test('Ctrl-C leaves a report, after a line of progress for each phase', async ()
   expect(report().findings[0].id).toBe('lost-update/sell');
 });
 
-test('Ctrl-C ends a search whose main thread is busy', async () => {
+test('Ctrl-C ends a search whose main thread is busy', { tags: 'full' }, async () => {
   const { child, output, ended } = start(project, SEARCH, { NODE_OPTIONS: '--require ./busy.cjs' });
   await vi.waitUntil(() => output.stderr.includes('studying'), { interval: 10, timeout: 120_000 });
   child.kill('SIGINT');

@@ -2,10 +2,9 @@
  * The verdict on a service follows from what it does. Each is searched once, with a name that suggests that its data does not matter. The rules
  * themselves are tested on data, in `src/races/tolerances/`.
  */
-// @module-tag slow
+// @module-tag full
 import http from 'node:http';
 import { expect, test } from 'vitest';
-import { fullOnly } from '../../../src/fixtures/effort.js';
 import { postgres } from '../../../src/servers/postgres/server.js';
 import { redis } from '../../../src/servers/redis/server.js';
 import { searchHere } from './fixtures/search.js';
@@ -33,22 +32,21 @@ async function expectVerdicts(service: string, store: string, kind: string, env:
 }
 
 test.each([
-  ...fullOnly(
-    ['column', 'columns', 'partial write', 'attempts'],
-    ['ledger', 'tables', 'partial write', 'audit'],
-    ['announcement', 'tables', 'partial write', 'audit'],
-    ['delivery', 'tables', 'partial write', 'event_logs'],
-    ['count beside a stock', 'columns', 'partial write', 'attempts'],
-    ['tracked call', 'columns', 'partial write', 'retry_count'],
-    ['limiter', 'redis', 'partial write', 'attempts'],
-  ),
+  ['column', 'columns', 'partial write', 'attempts'],
+  ['ledger', 'tables', 'partial write', 'audit'],
+  ['announcement', 'tables', 'partial write', 'audit'],
+  ['delivery', 'tables', 'partial write', 'event_logs'],
+  ['count beside a stock', 'columns', 'partial write', 'attempts'],
+  ['tracked call', 'columns', 'partial write', 'retry_count'],
+  ['limiter', 'redis', 'partial write', 'attempts'],
   ['counter', 'redis', 'partial write', 'next_id'],
-  ...fullOnly(['credential', 'redis', 'repeated call', 'token'], ['file', 'redis', 'partial write', 'audit']),
+  ['credential', 'redis', 'repeated call', 'token'],
+  ['file', 'redis', 'partial write', 'audit'],
 ])('the verdicts on the %s do not depend on its name', (service, store, kind, NAME) =>
   expectVerdicts(service, store, kind, { NAME, STYLE: '0' }),
 );
 
-test.each(['1', '2'])('a limiter and a counter are recognized with other commands, style %s', { tags: 'full' }, async (STYLE) => {
+test.each(['1', '2'])('a limiter and a counter are recognized with other commands, style %s', async (STYLE) => {
   for (const service of ['limiter', 'counter']) await expectVerdicts(service, 'redis', 'partial write', { NAME: 'parts', STYLE });
 });
 
@@ -56,11 +54,9 @@ test.each([
   ['deadline', 'columns', 'lost update'],
   ['duration', 'columns', 'lost update'],
   ['pipeline', 'redis', 'pipeline that is not atomic'],
-])('the bug in the %s is found, and its fix passes', { tags: 'full' }, (service, store, kind) =>
-  expectVerdicts(service, store, kind, { NAME: 'parts' }),
-);
+])('the bug in the %s is found, and its fix passes', (service, store, kind) => expectVerdicts(service, store, kind, { NAME: 'parts' }));
 
-test('the declaration that a finding prints accepts it, and the report shows that excuse', { tags: 'full' }, async () => {
+test('the declaration that a finding prints accepts it, and the report shows that excuse', async () => {
   const env = { NAME: 'parts', BUG: '1' };
   const [{ bestEffort }] = (await search('ledger', 'tables', env)).errors;
   expect(bestEffort).toEqual(['parts']);

@@ -1,7 +1,6 @@
 /** Trials in a running app find what trials in new ones find, whatever the app keeps in memory. */
 // @module-tag slow
 import { afterAll, expect, test } from 'vitest';
-import { fullOnly } from '../../../src/fixtures/effort.js';
 import { UserProject } from '../../fixtures/user-project.js';
 
 const project = new UserProject({
@@ -82,8 +81,9 @@ test('trials are warm after the work that the start leaves to a timer', { tags: 
 
 test.each([
   ['files', [/^Trials of render start .* writes file \/app\/page\.html, .* 'ignore'/]],
-  ...fullOnly(['ignored', []], ['binary', [/^Every trial .* the Redis key logo \(binary data\) cannot be restored/]]),
-])('a note names what makes trials cold, which is never a file of the start: %s', (name, notes) => {
+  ['ignored', []],
+  ['binary', [/^Every trial .* the Redis key logo \(binary data\) cannot be restored/]],
+])('a note names what makes trials cold, which is never a file of the start: %s', { tags: 'full' }, (name, notes) => {
   const report = races(`${name}.races.js --workers 1`);
   expect(report.tried.onTwoInstances).toBeGreaterThan(0);
   expect(coldNotes(report)).toEqual(notes.map((note) => expect.stringMatching(note)));

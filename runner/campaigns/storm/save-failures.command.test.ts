@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag full
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -24,7 +24,7 @@ afterAll(() => project.remove());
 const kelpie = (words: string) => project.shell(`node_modules/.bin/kelpie-dst ${words}`);
 const savedIn = (out: string) => readdirSync(join(project.directory, out, 'failures')).sort();
 
-test("a storm replaces the failures that it saved earlier, and leaves the user's files", { tags: 'full' }, () => {
+test("a storm replaces the failures that it saved earlier, and leaves the user's files", () => {
   const storm = 'storm --scenario ./fails.js --seeds 1 --out own';
   expect(kelpie(storm).code).toBe(1);
   expect(savedIn('own')).toContain('01-assert-wrong.min.json');
@@ -32,12 +32,12 @@ test("a storm replaces the failures that it saved earlier, and leaves the user's
   expect(savedIn('own')).toEqual(['01-assert-wrong.html', '01-assert-wrong.json', '01-assert-wrong.txt', '07-outage.json', 'notes.md']);
 });
 
-test('a storm saves a case that hangs its thread without shrinking it', { tags: 'full' }, () => {
+test('a storm saves a case that hangs its thread without shrinking it', () => {
   expect(kelpie('storm --scenario ./hangs.js --seeds 1 --out hung').code).toBe(1);
   expect(savedIn('hung').map((name) => name.replace(/^01-hang[^.]*/, ''))).toEqual(['.html', '.json', '.txt']);
 });
 
-test('replay and shrink do not blame changed code for a saved nondeterminism', { tags: 'full' }, () => {
+test('replay and shrink do not blame changed code for a saved nondeterminism', () => {
   expect(kelpie('storm --scenario ./leaks.js --seeds 45 --workers 1 --out leaked').code).toBe(1);
   const replayed = kelpie('replay leaked/failures/01-*.json');
   expect(replayed.code).toBe(1);
@@ -50,7 +50,7 @@ test('state that survives a run is found even if the second process repeats ever
   expect([code, output]).toEqual([1, expect.stringContaining('nondeterminism')]);
 });
 
-test('an interrupted storm names no report that it did not write', { tags: 'full' }, () => {
+test('an interrupted storm names no report that it did not write', () => {
   const { code, output } = project.shell(
     'NODE_OPTIONS=--require=./interrupt.cjs node_modules/.bin/kelpie-dst storm --scenario ./fails.js --seeds 1 --out stopped',
   );
@@ -58,7 +58,7 @@ test('an interrupted storm names no report that it did not write', { tags: 'full
   expect(output).not.toContain('.txt');
 });
 
-test('report rejects shards that ran different sources', { tags: 'full' }, () => {
+test('report rejects shards that ran different sources', () => {
   const shard = (index: number) => kelpie(`storm --scenario ./fails.js --seeds 3 --shard ${index}/3 --no-shrink --out shard-${index}`);
   shard(1);
   shard(2);

@@ -1,5 +1,5 @@
 /** Starts TLC once for each model, which takes minutes for all. So only the full suite checks more than a sample. */
-// @module-tag slow
+// @module-tag full
 import { expect, test } from 'vitest';
 import { isFull } from '../../../src/fixtures/effort.js';
 import { tlc } from '../../fixtures/installed-tlc.js';
