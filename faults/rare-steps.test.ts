@@ -35,7 +35,7 @@ async function* runs(program: SimulationProgram, options: SimulationOptions, see
 
 const isHeal = ({ body }: TraceEvent): boolean => 'phase' in body && body.phase === 'heal';
 
-test('the faults that hit replace the chooser in the case, and repeat the run', async () => {
+test('the faults that hit replace the chooser in the case, and repeat the run', { tags: 'slow' }, async () => {
   let scripts = 0;
   for await (const { run, again, placed } of runs(relays(), { faults: 'swarm' }, 60)) {
     expect((await again()).traceHash).toBe(run.traceHash);
@@ -47,7 +47,7 @@ test('the faults that hit replace the chooser in the case, and repeat the run', 
   expect(scripts).toBeLessThan(55);
 });
 
-test('only servers are hit, and no more than crashesMax are down at once', async () => {
+test('only servers are hit, and no more than crashesMax are down at once', { tags: 'slow' }, async () => {
   const hosts = new Set<string>();
   for await (const { trace, placed } of runs(relays(), { faults: RARE }, 60)) {
     for (const { before } of placed) hosts.add(before?.host ?? '');
@@ -73,7 +73,7 @@ test('a list of faults gets only its own kinds at steps', async () => {
   expect(await idsWith(['network/loss'])).toEqual([]);
 });
 
-test('outages outlast a timeout of the program, although the workload takes milliseconds', async () => {
+test('outages outlast a timeout of the program, although the workload takes milliseconds', { tags: 'slow' }, async () => {
   const longest = async (timeoutMs: number): Promise<number> => {
     let micros = 0;
     for await (const { placed } of runs(relays(timeoutMs), { faults: RARE }, 80)) {

@@ -35,7 +35,7 @@ test('an entry that was confirmed before it was on the disk', async () => {
   ]);
 });
 
-test('two nodes that take an actor at the same time, and nothing about other actors', async () => {
+test('two nodes that take an actor at the same time, and nothing about other actors', { tags: 'slow' }, async () => {
   const { run, trace } = await failureOf('kelpie-cluster', 28, 'racy-claim');
   const { events, related } = explain(run, trace);
   const lines = textOf(trace, events);

@@ -31,7 +31,7 @@ describe.each(FILES)('src/%s.ts', (file) => {
   });
 });
 
-test('every event of a run reads as a sentence', async () => {
+test('every event of a run reads as a sentence', { tags: 'slow' }, async () => {
   const [scenario] = catalogue.scenarios.filter(({ id }) => id === 'kelpie-cluster');
   if (scenario === undefined) throw new Error('the default scenario is missing');
   const simulated = await simulateCase(draw(3, scenario, catalogue), catalogue, { record: true });
@@ -41,7 +41,7 @@ test('every event of a run reads as a sentence', async () => {
   for (const event of sentences) expect(plainWords(event)).not.toMatch(/undefined|NaN|\[object|=|^$/);
 });
 
-test('a scenario brings the sentences of its own types', async () => {
+test('a scenario brings the sentences of its own types', { tags: 'slow' }, async () => {
   const [plain] = catalogue.scenarios.filter(({ id }) => id === 'wal-recovery');
   if (plain === undefined) throw new Error('the scenario is missing');
   const scenario = { ...plain, sentences: { 'op.ok': ({ op }: Readonly<Record<string, unknown>>) => `has done ${String(op)}` } };

@@ -9,7 +9,7 @@ test.each([
   ['two handovers in a row do not move that clock forward', 286],
   ['a node that has missed many versions of it waits for close bounds', 226],
   ['reminders that have overloaded their actor together do not keep doing so', 225],
-])('%s', async (_name, seed) => {
+])('%s', { tags: 'slow' }, async (_name, seed) => {
   const { run } = await simulate(draw(seed, scenario, { faults }), { scenario, faults });
   expect(run).toMatchObject({ verdict: 'pass', violations: [] });
 });

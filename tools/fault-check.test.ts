@@ -146,7 +146,7 @@ describe('a check of planted faults', async () => {
   });
 });
 
-test('each fault is checked in the first scenario that can draw it, and is listed if none can', async () => {
+test('each fault is checked in the first scenario that can draw it, and is listed if none can', { tags: 'slow' }, async () => {
   const disks: Scenario = defineScenario({ ...listener, id: 'disks', offers: ['network', 'disk'] });
   const checks = await checkEachFault(PLANTED, [listener, disks], SEEDS);
   expect(checks.map(({ id, scenario, outOfReach }) => [id, scenario, outOfReach])).toEqual([

@@ -4,7 +4,7 @@ import { measure } from './measure.js';
 const options = { cwd: '.', cpuSecondsMax: 1.5, isWanted: (line: string) => line === 'found' };
 
 describe.runIf(process.platform === 'linux')('a measured command', () => {
-  test('has its CPU time at the wanted line and its memory, and is killed at the limit', async () => {
+  test('has its CPU time at the wanted line and its memory, and is killed at the limit', { tags: 'slow' }, async () => {
     const program = `Buffer.alloc(1e8, 1); console.log('other');
       while (process.cpuUsage().user < 250_000); console.log('found'); for (;;);`;
     const measured = await measure(['-e', program], options);

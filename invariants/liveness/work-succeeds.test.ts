@@ -58,17 +58,13 @@ describe.each<[string, Scenario<KelpieParts>, KelpieParts, string]>([
   ['commits that always fail', kelpieCluster, { ...correctParts, commit: refuse('store-unavailable') }, 'work-succeeds'],
   ['conflicts without a retry', kelpieCluster, { ...correctParts, commit: refuse('transaction-conflict') }, 'errors-tell-the-truth'],
 ])('%s', (_, scenario, parts, invariantId) => {
-  it(
-    `violates ${invariantId}`,
-    async () => {
-      const { verdict, violations } = await firstFailure(scenario, parts);
-      expect({ verdict, invariants: violations.map(({ invariant }) => invariant) }).toEqual({
-        verdict: 'violation',
-        invariants: [invariantId],
-      });
-    },
-    TIMEOUT_MS,
-  );
+  it(`violates ${invariantId}`, { tags: 'slow', timeout: TIMEOUT_MS }, async () => {
+    const { verdict, violations } = await firstFailure(scenario, parts);
+    expect({ verdict, invariants: violations.map(({ invariant }) => invariant) }).toEqual({
+      verdict: 'violation',
+      invariants: [invariantId],
+    });
+  });
 });
 
 describe('a lease that expires without a fault', () => {

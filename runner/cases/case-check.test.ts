@@ -40,7 +40,7 @@ describe('a case from a file', () => {
     }
   });
 
-  test('can run after every step of shrinking it', async () => {
+  test('can run after every step of shrinking it', { tags: 'full' }, async () => {
     for (const one of catalogue.scenarios) {
       const whole = draw(3, one, { faults: catalogue.faults, profile: 'all' });
       let judged = 0;

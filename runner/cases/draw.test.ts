@@ -170,7 +170,7 @@ describe('faults', () => {
     expect(subsets.some((ids) => ids.filter((id) => id === 'crash/one').length > 1)).toBe(true);
   });
 
-  test('number four to twelve in most seeds, and many in a few, where any two meet', () => {
+  test('number four to twelve in most seeds, and many in a few, where any two meet', { tags: 'slow', timeout: 60_000 }, () => {
     const everything: DrawableScenario = { ...scenario, offers: CAPABILITIES, budget: roomy };
     const drawable = registry
       .filter((fault) => fault.beyondBudget !== true && fault.scripted !== true && fault.chooseSteps === undefined)
@@ -190,7 +190,7 @@ describe('faults', () => {
     expect(share(25, 200)).toBeGreaterThan(0.05);
     expect(share(25, 200)).toBeLessThan(0.2);
     expect(met.size).toBe((drawable.length * (drawable.length - 1)) / 2);
-  }, 60_000);
+  });
 
   test('that make disks lie choose the same disks, as many as the budget allows', () => {
     const lies = ['bit-rot', 'fsync-lie', 'misdirected-read', 'misdirected-write', 'phantom-write', 'stale-read', 'swapped', 'wiped'];

@@ -2,6 +2,7 @@
  * Case files and node configurations after one random edit each. Every file is either refused with its name and the field, or it does what it
  * says, within bounds on memory and time.
  */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** `replay` and `shrink` reject saved cases that cannot run, name the mistake, and leave no files behind. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
 /** What the commands pay once, and what they print and leave out when runs are slow. */
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../fixtures/user-project.js';
 
@@ -34,7 +35,7 @@ const project = new UserProject({
 });
 afterAll(() => project.remove());
 
-test('a slow failure and its command are printed before the report', () => {
+test('a slow failure and its command are printed before the report', { tags: 'full' }, () => {
   const { code, output } = project.shell('kelpie-dst run --scenario ./long.sim.js --seed 3 2>&1');
   expect(code).toBe(1);
   expect(output).toMatch(

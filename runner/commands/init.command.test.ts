@@ -1,3 +1,4 @@
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -31,7 +32,7 @@ test('writes a simulation that runs, and keeps what is there', () => {
   expect(readFileSync(join(folder, 'sim/counter.test.ts'), 'utf8')).toBe('mine');
 });
 
-test('writes a config that also finds later simulations', () => {
+test('writes a config that also finds later simulations', { tags: 'full' }, () => {
   writeFileSync(join(folder, 'package.json'), '{}');
   expect(kelpie('init').stdout).toContain('written  kelpie-dst.config.ts');
   const later = "import { simulation } from 'kelpie-dst'; export default simulation('later', async (sim) => sim.assert(false, 'no'));";

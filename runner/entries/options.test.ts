@@ -2,6 +2,7 @@
  * Every option of every public function changes something, and an unknown one is reported. The names of the options come from the functions'
  * own messages, so a new function or option fails here until it has a case.
  */
+// @module-tag slow
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';

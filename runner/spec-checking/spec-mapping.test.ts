@@ -110,11 +110,11 @@ describe.each(tlc === undefined ? (['embedded'] as const) : (['embedded', 'tlc']
     return rows;
   }
 
-  test('parse whatever the spec extends and defines', async () => {
+  test('parse whatever the spec extends and defines', { tags: 'slow' }, async () => {
     expect(await rowsOf(ODD, ['a Trace1 k1', 'a Trace1 k2'])).toMatchObject([{ verdict: 'matched' }]);
   });
 
-  test('violate an invariant only if every execution of an instance does', async () => {
+  test('violate an invariant only if every execution of an instance does', { tags: 'slow' }, async () => {
     expect(await rowsOf(WAYS, ['a Arrive', 'b Fall'], ['Cliff', 'Road'])).toMatchObject([
       { verdict: 'violated', violation: { invariant: 'Safe', instance: 'b', observation: 'Fall', event: 1 } },
     ]);

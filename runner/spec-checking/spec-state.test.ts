@@ -28,7 +28,7 @@ test('a violated invariant of a spec comes with the state of its latest instance
   expect(await specStateOf({ run: { ...run, violations: [] }, trace }, catalogue)).toEqual({});
 });
 
-test('the state belongs to the actor that broke, whichever actor took the last step', async () => {
+test('the state belongs to the actor that broke, whichever actor took the last step', { tags: 'slow' }, async () => {
   const { run, trace } = await recorded(undefined, 'placement');
   const audits = trace.filter(({ body }) => body.type === 'audit.actor');
   expect(audits.length).toBeGreaterThan(1);

@@ -58,7 +58,7 @@ describe('what only a catch block uses gets faults', () => {
     ['disk/full', spill],
     ['resource/fd-exhaustion', spill],
     ['database/slow-read', (host) => twenty(host, () => host.database.transaction().get(Uint8Array.of(1)))],
-  ])('%s', async (id, recover) => {
+  ])('%s', { tags: 'slow' }, async (id, recover) => {
     expect(firedIn(await runsOf({ faults: ['network/isolate', id] }, recovering(recover)), id)).toBeGreaterThan(0);
   });
 
@@ -88,12 +88,12 @@ describe('a host that only a recovery starts', () => {
     return restarts;
   };
 
-  test('is killed if it handles requests or listens', async () => {
+  test('is killed if it handles requests or listens', { tags: 'slow' }, async () => {
     expect(await restartsOf((host) => host.handle(() => 'ok'))).toBeGreaterThan(0);
     expect(await restartsOf(() => net.createServer().listen(80))).toBeGreaterThan(0);
   });
 
-  test('is not killed if it only runs to its end', async () => {
+  test('is not killed if it only runs to its end', { tags: 'slow' }, async () => {
     expect(await restartsOf((host) => host.sleep(1_000))).toBe(0);
   });
 });
@@ -132,7 +132,7 @@ test('a server with only connections runs out of memory too', async () => {
   expect(firedIn(runs, id)).toBeGreaterThan(0);
 });
 
-test('a fault that never wakes changes nothing, and the case of the run repeats it', async () => {
+test('a fault that never wakes changes nothing, and the case of the run repeats it', { tags: 'slow' }, async () => {
   const scenario = await prepared({ faults: 'swarm' }, recovering(spill));
   let dropped = 0;
   for (let seed = 0; seed < 60; seed++) {
@@ -156,6 +156,7 @@ test('a run has the goals that only it states', async () => {
 
 test.each(['network/partition', 'network/partition-oneway', 'network/flap', 'network/slow-pair'])(
   '%s reaches the link between a server and a host that ends by itself',
+  { tags: 'slow' },
   async (id) => {
     const program: SimulationProgram = async (sim) => {
       sim.host('server', (host) => host.handle(() => 'ok'));

@@ -62,7 +62,7 @@ describe('checks', () => {
     expect(await violationOf(program(false))).toBeUndefined();
   });
 
-  test('a history that is too hard for the search does not count as valid', async () => {
+  test('a history that is too hard for the search does not count as valid', { tags: 'slow' }, async () => {
     const scenario = simulation('hard', {}, async (sim) => {
       const history = sim.history('counter');
       await Promise.all(Array.from({ length: 30 }, (_, bit) => history.operation(`c${bit}`, 'add', 2 ** bit, () => sim.sleep(1))));

@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
+import { scaled } from '../../src/fixtures/effort.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import type { Run } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
@@ -13,7 +14,7 @@ import { kelpieCluster } from '../kelpie-cluster.js';
 import { bugs, type KnownBug } from './index.js';
 
 const SEEDS = 100;
-const CLEAN_SEEDS = 15;
+const CLEAN_SEEDS = scaled(15);
 const TIMEOUT_MS = 60_000;
 /** One bug each of keys, state and claims. */
 const QUICKLY_FOUND = ['kv-write-through', 'state-only-commit', 'racy-claim'];
@@ -44,22 +45,18 @@ it('every spec that a bug names has the configuration with that bug', () => {
 });
 
 describe.each(QUICKLY_FOUND)('%s', (id) => {
-  it(
-    `violates an invariant within ${SEEDS} seeds`,
-    async () => {
-      const bug = bugs.find((one) => one.id === id);
-      if (bug === undefined) throw new Error(`there is no bug ${id}`);
-      for (let seed = 1; seed <= SEEDS; seed++) {
-        const { verdict, violations, reason } = await runOf(seed, bug);
-        if (verdict === 'pass') continue;
-        expect({ seed, verdict, reason }).toMatchObject({ seed, verdict: 'violation' });
-        expect(violations[0]?.expected).toBeTruthy();
-        return;
-      }
-      expect.fail(`${bug.id} was not found in ${SEEDS} seeds`);
-    },
-    TIMEOUT_MS,
-  );
+  it(`violates an invariant within ${SEEDS} seeds`, { tags: 'slow', timeout: TIMEOUT_MS }, async () => {
+    const bug = bugs.find((one) => one.id === id);
+    if (bug === undefined) throw new Error(`there is no bug ${id}`);
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const { verdict, violations, reason } = await runOf(seed, bug);
+      if (verdict === 'pass') continue;
+      expect({ seed, verdict, reason }).toMatchObject({ seed, verdict: 'violation' });
+      expect(violations[0]?.expected).toBeTruthy();
+      return;
+    }
+    expect.fail(`${bug.id} was not found in ${SEEDS} seeds`);
+  });
 });
 
 it(

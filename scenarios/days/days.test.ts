@@ -82,7 +82,7 @@ test('a check that hangs after a long sleep is reported', async () => {
   expect(run).toMatchObject({ verdict: 'liveness', pending: ['reading everything back after healing has not completed'] });
 });
 
-test('a loop that sleeps forever ends the run', async () => {
+test('a loop that sleeps forever ends the run', { tags: 'slow' }, async () => {
   const run = await runOf({
     nodes: 1,
     async check({ sleep }) {

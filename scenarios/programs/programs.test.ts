@@ -58,7 +58,7 @@ describe('generated programs', () => {
     expect(await outcomeOf(caseOf([call([], { deadlineMicros: 0 }), call([], { deadlineMicros: 0, from: 'n1' })]))).toBe('pass');
   });
 
-  it('name the place of a mistake in a saved case', () => {
+  it('name the place of a mistake in a saved case', { tags: 'slow' }, () => {
     expect(wrongInWorkload(caseOf([call([{ do: 'sleep', micros: 'long' }])]), generatedActors)).toMatch(
       /^workload\.operations\.0 is wrong at steps\.0\.micros/,
     );
@@ -126,7 +126,7 @@ describe('bugs of the runtime that the model has shown', () => {
 it.each([
   [phantomList, { kind: 'rearrange', shelf: 's1', puts: ['i1', 'i2'], takes: ['i1'], spoils: false }, 'item/i2'],
   [largeState, { kind: 'change', archive: 'a1', clears: true, values: { k1: 100_001, k2: null }, state: 10, resultBytes: 0 }, 'k1'],
-])('$id runs the operations that 0.4.0 has saved', async (scenario, operation, key) => {
+])('$id runs the operations that 0.4.0 has saved', { tags: 'slow' }, async (scenario, operation, key) => {
   const run = caseOf([{ ...operation, deadlineMicros: 4_000_000 }], scenario);
   expect(wrongInWorkload(run, scenario)).toBeUndefined();
   const result = await simulate(run, { scenario, faults, record: true });

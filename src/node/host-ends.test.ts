@@ -30,7 +30,7 @@ test.each<[string, SimulationProgram, string | undefined]>([
 test.each([
   ['always', ['server', 'worker']],
   ['never', ['server']],
-] as const)('with a worker that ends by itself and restarts %s, faults kill %j', async (restart, expected) => {
+] as const)('with a worker that ends by itself and restarts %s, faults kill %j', { tags: 'slow' }, async (restart, expected) => {
   const runs = await runsOf(
     async (sim) => {
       sim.host('server', (host) => host.handle(() => null));
@@ -44,22 +44,26 @@ test.each([
   expect([...new Set(killed)].sort()).toEqual(expected);
 });
 
-test.each(['network/connection-reset', 'clock/jump-forward'])('%s reaches a server on the machine of a host that has ended', async (id) => {
-  const runs = await runsOf(
-    async (sim) => {
-      sim.host('migration', () => undefined);
-      await sim
-        .host('api', () => void http.createServer((_request, response) => response.end()).listen(80), { machine: 'migration' })
-        .listening();
-      await sim.host('client', async (host) => {
-        for (let left = 20; left > 0; left--) await host.sleep(100).then(() => fetch('http://api/', { method: 'HEAD' }).catch(String));
-      }).finished;
-    },
-    { faults: [id], timeoutMs: 600_000 },
-    10,
-  );
-  expect(runs.filter(({ run }) => run.faults.some(({ fired }) => fired > 0)).length).toBeGreaterThan(2);
-});
+test.each(['network/connection-reset', 'clock/jump-forward'])(
+  '%s reaches a server on the machine of a host that has ended',
+  { tags: 'full' },
+  async (id) => {
+    const runs = await runsOf(
+      async (sim) => {
+        sim.host('migration', () => undefined);
+        await sim
+          .host('api', () => void http.createServer((_request, response) => response.end()).listen(80), { machine: 'migration' })
+          .listening();
+        await sim.host('client', async (host) => {
+          for (let left = 20; left > 0; left--) await host.sleep(100).then(() => fetch('http://api/', { method: 'HEAD' }).catch(String));
+        }).finished;
+      },
+      { faults: [id], timeoutMs: 600_000 },
+      10,
+    );
+    expect(runs.filter(({ run }) => run.faults.some(({ fired }) => fired > 0)).length).toBeGreaterThan(2);
+  },
+);
 
 test('a host ends when all of its stop handlers have', async () => {
   const ended: string[] = [];

@@ -21,7 +21,7 @@ const tried = Object.keys(programs).flatMap((name) =>
     .map((kind) => [name, kind as keyof typeof KINDS] as const),
 );
 
-test.each(tried)('%s gives a %s the same twice', async (name, kind) => {
+test.each(tried)('%s gives a %s the same twice', { tags: 'slow' }, async (name, kind) => {
   const seen: string[] = [];
   const scenario = simulation('twice', async (sim) => {
     const program = KINDS[kind](name);

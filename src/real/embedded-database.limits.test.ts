@@ -1,4 +1,5 @@
 /** The embedded store at its limits, damaged, full, and opened in unusual ways. */
+// @module-tag slow
 import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** The production adapter under faults, over the package `foundationdb` and its simulated native layer. */
+// @module-tag slow
 import { simTest } from '../../runner/entries/vitest.js';
 import { scaled } from '../fixtures/effort.js';
 

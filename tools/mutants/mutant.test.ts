@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../src/fixtures/effort.js';
 import { isDrawn, keyOf, mutated, type Mutation, originalAt, parseSample, type Span } from './mutant.js';
 
 const TEXT = 'function lease(a: number) {\n  if (a > 1) {\n    return a;\n  }\n  if (a > 1) return -a;\n  return 0;\n}\n';
@@ -62,7 +63,7 @@ test('a sample is reproducible, has about the requested size, and contains the s
       expect(drawn.length).toBeLessThan((1.6 * KEYS.length) / oneIn);
       expect(drawn).toEqual(expect.arrayContaining(rarer));
     }),
-    { numRuns: 20 },
+    { numRuns: scaled(20) },
   );
   expect(KEYS.every((key) => isDrawn(key, { oneIn: 1, seed: 3 }))).toBe(true);
   expect(KEYS.filter((key) => isDrawn(key, { oneIn: 9, seed: 1 }))).not.toEqual(KEYS.filter((key) => isDrawn(key, { oneIn: 9, seed: 2 })));

@@ -116,7 +116,7 @@ test('tries each fault once at each occurrence of each step', async () => {
   expect(notTried).toEqual({ occurrences: 0, overBudget: 0, stepsOutsideChaos: 0, hosts: ['client'], timeoutMicros: null });
 });
 
-test('counts the occurrences that it leaves out, and the crash points beyond its bound on runs', async () => {
+test('counts the occurrences that it leaves out, and the crash points beyond its bound on runs', { tags: 'slow' }, async () => {
   expect(await swept(echo(20), { occurrencesMax: 2, actions: ['kill'] })).toMatchObject({
     crashPoints: { tried: 5, total: 5 },
     notTried: { occurrences: 35 },
@@ -140,7 +140,7 @@ describe('finds', () => {
     expect(cases.map((run) => run.faults[0]?.params['disk'])).toEqual(expect.arrayContaining(['lose', 'keep', 'tear', 'lose-names']));
   });
 
-  test('a bug that needs a second crash during recovery, with any concurrency', async () => {
+  test('a bug that needs a second crash during recovery, with any concurrency', { tags: 'slow' }, async () => {
     expect((await swept(recovery(true))).cutShort).toBeUndefined();
     const { cases: _, ...found } = await swept(recovery(true), { pairsMax: 100 });
     expect(found.script).toHaveLength(2);

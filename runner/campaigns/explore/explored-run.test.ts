@@ -146,24 +146,20 @@ describe('what pruning and reduction leave out', () => {
   test.each([
     ['two clients of one register', ADDERS],
     ['three clients of two registers', APART],
-  ])(
-    'changes no outcome if an invariant reads all events: %s',
-    async (_, operations) => {
-      const scenario = lab(operations, neverViolated());
-      const everything = await search(scenario, false, false);
-      expect(everything.outcomes.length).toBeGreaterThan(2);
-      for (const [prunes, reduces] of [
-        [true, false],
-        [false, true],
-        [true, true],
-      ] as const) {
-        const found = await search(scenario, prunes, reduces);
-        expect(found.outcomes).toEqual(everything.outcomes);
-        expect(found.runs).toBeLessThanOrEqual(everything.runs);
-      }
-    },
-    120_000,
-  );
+  ])('changes no outcome if an invariant reads all events: %s', { tags: 'slow', timeout: 120_000 }, async (_, operations) => {
+    const scenario = lab(operations, neverViolated());
+    const everything = await search(scenario, false, false);
+    expect(everything.outcomes.length).toBeGreaterThan(2);
+    for (const [prunes, reduces] of [
+      [true, false],
+      [false, true],
+      [true, true],
+    ] as const) {
+      const found = await search(scenario, prunes, reduces);
+      expect(found.outcomes).toEqual(everything.outcomes);
+      expect(found.runs).toBeLessThanOrEqual(everything.runs);
+    }
+  });
 
   test('saves runs: some by known states, and more when no invariant depends on the order', async () => {
     const scenario = lab(APART, neverViolated([]));

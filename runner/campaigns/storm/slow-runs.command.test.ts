@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 

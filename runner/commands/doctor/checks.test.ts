@@ -54,7 +54,7 @@ describe('doctor', () => {
     expect(text).toMatch(/Missing and needed: node\.\n$/);
   });
 
-  test('reads the versions that programs print', async () => {
+  test('reads the versions that programs print', { tags: 'slow' }, async () => {
     const findings = await examine(everything);
     expect(['node', 'java', 'git', 'redis', 'chromium'].map((id) => by(findings, id)?.version)).toEqual([
       '24.1.0',
@@ -67,7 +67,7 @@ describe('doctor', () => {
     expect(doctorText(findings, false)).toMatch(/^git +found +2\.47\.3; for storm --from-git/m);
   });
 
-  test('tries in another process whether the client of FoundationDB accepts the API version', async () => {
+  test('tries in another process whether the client of FoundationDB accepts the API version', { tags: 'slow' }, async () => {
     const folder = await mkdtemp(join(tmpdir(), 'kelpie-doctor-'));
     try {
       const clientOf = async (body: string): Promise<Finding | undefined> => {
@@ -86,7 +86,7 @@ describe('doctor', () => {
     }
   });
 
-  test('finds the required programs on this machine', async () => {
+  test('finds the required programs on this machine', { tags: 'slow' }, async () => {
     for (const finding of await examine(thisHost)) {
       if (finding.required) expect(finding).toMatchObject({ found: true, problem: '', remedy: '' });
     }

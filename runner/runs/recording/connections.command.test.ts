@@ -1,4 +1,5 @@
 /** What reports say about connections that stay open. */
+// @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 

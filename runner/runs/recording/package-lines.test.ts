@@ -54,7 +54,7 @@ test.each([
   ['an ORM', `new (require('typeorm').DataSource)({ type: 'postgres', url: ${URL} }).initialize()`, HANDLER],
   ["the product's own adapter", "require('@product/database')", HANDLER],
   ["a pool, behind the user's route", POOL, `async (request, response) => ${HANDLER}(request, response)`],
-])('an application in node_modules has its own lines, through %s', async (_name, store, handler) => {
+])('an application in node_modules has its own lines, through %s', { tags: 'slow' }, async (_name, store, handler) => {
   expect(await linesOf(store, handler)).toEqual(['3 index.js:3', '4 index.js:4', '5 index.js:5']);
 });
 

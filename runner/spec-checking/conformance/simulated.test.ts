@@ -33,7 +33,7 @@ const wrong: Mapping = {
 };
 
 describe('conformance', { timeout: 120_000 }, () => {
-  test('does not change a run, with or without a divergence', async () => {
+  test('does not change a run, with or without a divergence', { tags: 'slow' }, async () => {
     const runs: SimulatedCase[] = [];
     for (const parts of [catalogue, without, { ...catalogue, mappings: [wrong] }]) runs.push(await simulated(1, parts));
     expect(new Set(runs.map(({ run }) => run.traceHash)).size).toBe(1);
@@ -51,7 +51,7 @@ describe('conformance', { timeout: 120_000 }, () => {
     }
   });
 
-  test('finds a planted step, and reports its module, instance, state, event and the allowed steps', async () => {
+  test('finds a planted step, and reports its module, instance, state, event and the allowed steps', { tags: 'slow' }, async () => {
     const { run } = await simulated(1, { ...catalogue, mappings: [wrong] });
     const [first] = run.violations;
     expect(run.spec['KelpieActorState']?.divergences).toBeGreaterThan(0);

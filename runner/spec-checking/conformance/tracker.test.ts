@@ -131,7 +131,7 @@ describe('the cache', () => {
     expect(first.next && tracker.step(first.next, look('open')).next).toBe(first.next);
   });
 
-  test('does not change any answer', () => {
+  test('does not change any answer', { tags: 'slow' }, () => {
     const choices = [see('Open'), see('Lock'), see('Jam'), look('open', 'shut'), look('stuck-1'), see('Lock', 'Jam')];
     const kept = new Tracker(door, mapping);
     const forgetful = new Tracker(door, mapping, { bytesMax: 0 });

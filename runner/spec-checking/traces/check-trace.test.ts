@@ -61,13 +61,13 @@ const check = (instances: readonly RecordedInstance[], engine: 'embedded' | 'tlc
   checkTrace([{ spec, mapping, instances }], engine);
 
 describe.each(engines)('%s', { timeout: TIMEOUT_MS }, (engine) => {
-  test('accepts what the spec allows, with all instances in one module', async () => {
+  test('accepts what the spec allows, with all instances in one module', { tags: 'slow' }, async () => {
     const { rows, rejections, disagreements } = await check(instancesOf(both), engine);
     expect({ rejections, disagreements }).toEqual({ rejections: [], disagreements: [] });
     expect(rows).toMatchObject([{ module: 'KelpieActorStateTrace1', engine, instances: 2, observations: both.length, verdict: 'matched' }]);
   });
 
-  test.each(engine === 'tlc' ? [7] : [0, 3, 7, both.length - 1])('rejects it when step %i is another one', async (at) => {
+  test.each(engine === 'tlc' ? [7] : [0, 3, 7, both.length - 1])('rejects it when step %i is another one', { tags: 'slow' }, async (at) => {
     const altered = both.map((actions, index) => (index === at ? ([actions[0], 'Restart'] as const) : actions));
     const { rows, rejections, disagreements } = await check(instancesOf(altered), engine);
     const [instance] = both[at] ?? [];

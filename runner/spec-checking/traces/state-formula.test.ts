@@ -65,7 +65,7 @@ describe('for the states of the write-ahead log', { timeout: TIMEOUT_MS }, () =>
       (state: SpecState) =>
         (state['client'] as Record<string, string>)['k2'] === 'Waiting' && (state['effect'] as Record<string, number>)['k2'] === 1,
     ],
-  ] as const)('%s', async (_, predicate) => {
+  ] as const)('%s', { tags: 'slow' }, async (_, predicate) => {
     const model = spec?.good.model as Model;
     const asked = formulas.of(predicate);
     const end = model.source.lastIndexOf('\n====');

@@ -241,7 +241,7 @@ describe('linearizability checker', () => {
     expect(result.steps).toBeLessThan(5_000);
   });
 
-  it('returns unknown at its bound', () => {
+  it('returns unknown at its bound', { tags: 'slow' }, () => {
     const history: Operation<SetInput, unknown>[] = Array.from({ length: 14 }, (_, i) => ({
       client: `c${i}`,
       input: { kind: 'add', value: i },

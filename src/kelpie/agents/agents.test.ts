@@ -89,7 +89,9 @@ const isA =
     event.body.type === type;
 
 describe('an agent', () => {
-  test('gets no repetition of a call of its driver after the outcome may have expired, and answers all the same', async () => {
+  test('gets no repetition of a call of its driver after the outcome may have expired, and answers all the same', {
+    tags: 'slow',
+  }, async () => {
     let isBusy = false;
     const conflict = { kind: 'conflict', error: new DatabaseError(databaseErrorCode.notCommitted, 'a test') } as const;
     const { result, eventLog } = await agentLab({
@@ -113,7 +115,9 @@ describe('an agent', () => {
     expect(result).toBe('done');
   });
 
-  test('that has as many idempotency keys as it may says when it takes the next, and does so although it only refused meanwhile', async () => {
+  test('that has as many idempotency keys as it may says when it takes the next, and does so although it only refused meanwhile', {
+    tags: 'full',
+  }, async () => {
     const { result } = await agentLab({
       nodes: 1,
       options: { keptMicros: 200 * SECOND },

@@ -36,7 +36,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-test.each([1, 150_000])('a call writes 8,000 keys beside a value of %i bytes', async (length) => {
+test.each([1, 150_000])('a call writes 8,000 keys beside a value of %i bytes', { tags: 'slow' }, async (length) => {
   const shelf = node.actor(Shelf, `s${length}`);
   await shelf.store(length);
   await shelf.fill(8_000);

@@ -208,7 +208,9 @@ describe('a partition', () => {
       return { primary, cut, during, answer: await client.invoke(ACTOR, 'add', null) };
     }, play_);
 
-  test('with the primary in the minority: it steps down, the majority elects another, and the minority joins again with new incarnations', async () => {
+  test('with the primary in the minority: it steps down, the majority elects another, and the minority joins again with new incarnations', {
+    tags: 'slow',
+  }, async () => {
     for (let seed = 0; seed < 4; seed++) {
       const minority = (primary: string): string[] => [primary, names(5).find((node) => node !== primary) ?? 'none'];
       const { eventLog, result } = await cutOff(minority, 15, { nodes: 5, seed });
@@ -389,7 +391,7 @@ describe('a late heartbeat', () => {
 });
 
 describe('elections', () => {
-  test('a primary that is killed at any moment is replaced, again and again', async () => {
+  test('a primary that is killed at any moment is replaced, again and again', { tags: 'slow' }, async () => {
     for (let seed = 0; seed < 3; seed++) {
       const { eventLog } = await play(
         async ({ world, sleep, eventLog: sofar, platform }) => {

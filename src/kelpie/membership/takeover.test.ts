@@ -100,7 +100,7 @@ describe('a node that cannot reach the members', () => {
     expect(clusterAfter(eventLog).states).toEqual(allActive(3));
   });
 
-  test('does not take the cluster over after a time without a database, in which nobody could show life', async () => {
+  test('does not take the cluster over after a time without a database, in which nobody could show life', { tags: 'slow' }, async () => {
     const { eventLog } = await play(
       async ({ world, judges, sleep }) => {
         await sleep(4);

@@ -311,7 +311,7 @@ const expectServed = ({ acknowledged, last }: { readonly acknowledged: number; r
 };
 
 describe('a node that dies during a migration', () => {
-  test.each(['source', 'target'] as const)('as the %s, at each of its steps', async (role) => {
+  test.each(['source', 'target'] as const)('as the %s, at each of its steps', { tags: 'slow' }, async (role) => {
     const tries = 40;
     const { result, eventLog } = await sweep(role, tries, (k) => ({ judges, eventLog: sofar }, { from, to }) => {
       const victim = role === 'source' ? from : to;
@@ -465,7 +465,7 @@ describe('a database failure during a migration', () => {
 });
 
 describe('known bugs', () => {
-  test('a failed migration that is not aborted leaves the actor without an owner', async () => {
+  test('a failed migration that is not aborted leaves the actor without an owner', { tags: 'slow' }, async () => {
     const noAbort: KelpieParts = {
       ...correctParts,
       migrate: async (steps) => {

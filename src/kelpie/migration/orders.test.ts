@@ -110,7 +110,7 @@ test('a target agrees to a thousand migrations, and keeps each for an invocation
     expect(eventsOf(eventLog, 'claim.release-void')).toHaveLength(1);
   }));
 
-test('a source moves a thousand actors at once, and no more', () => {
+test('a source moves a thousand actors at once, and no more', { tags: 'full' }, () => {
   const ends = [];
   return cluster(
     async ({ nodes, order, sleep }) => {

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { type Micros, transact } from '../../core/ports.js';
 import { AgentNode } from '../agents/agent-node.js';

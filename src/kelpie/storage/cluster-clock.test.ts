@@ -11,7 +11,7 @@ import { SECOND } from '../../core/time.js';
 
 const MEASURED = 8 * SECOND;
 
-test('the clock of a cluster never runs faster than real time, and hardly slower while a node runs', async () => {
+test('the clock of a cluster never runs faster than real time, and hardly slower while a node runs', { tags: 'slow' }, async () => {
   for (let seed = 1; seed <= 6; seed++) {
     const clocks = new Map<string, ClusterClock>();
     const { result } = await simulateCluster({

@@ -88,7 +88,7 @@ async function onActor({ kv }: LabContext, one: Step): Promise<Json> {
 }
 
 describe('the key-value space', () => {
-  test('is one ordered map over buffer and database, for any sequence of operations', async () => {
+  test('is one ordered map over buffer and database, for any sequence of operations', { tags: 'slow' }, async () => {
     const rounds = fc.sample(
       fc.array(fc.record({ steps: fc.array(step, { maxLength: 25 }), fails: fc.boolean() }), { minLength: 20, maxLength: 20 }),
       {

@@ -115,13 +115,13 @@ async function sweep(parts: CheckpointParts): Promise<{ readonly cases: number; 
 }
 
 describe('crash sweep: the process dies at every step of saving four checkpoints', () => {
-  it('loses no acknowledged checkpoint and restores no torn one', async () => {
+  it('loses no acknowledged checkpoint and restores no torn one', { tags: 'slow', timeout: 60_000 }, async () => {
     const { cases, broken } = await sweep(correctCheckpointParts);
     expect([...broken]).toEqual([]);
     expect(cases).toBeGreaterThan(2_000);
-  }, 60_000);
+  });
 
-  it('detects a checkpoint that is named before it is complete', async () => {
+  it('detects a checkpoint that is named before it is complete', { tags: 'slow', timeout: 60_000 }, async () => {
     const { broken } = await sweep({
       async publish(disk, directory, path, bytes) {
         const file = await disk.open(path, 'write');
@@ -132,9 +132,9 @@ describe('crash sweep: the process dies at every step of saving four checkpoints
       },
     });
     expect([...broken]).toContain('a torn one is visible');
-  }, 60_000);
+  });
 
-  it('detects a name that is not durable', async () => {
+  it('detects a name that is not durable', { tags: 'slow', timeout: 60_000 }, async () => {
     const { broken } = await sweep({
       async publish(disk, _, path, bytes) {
         const file = await disk.open(`${path}.draft`, 'write');
@@ -145,5 +145,5 @@ describe('crash sweep: the process dies at every step of saving four checkpoints
       },
     });
     expect([...broken]).toContain('acknowledged and lost');
-  }, 60_000);
+  });
 });

@@ -840,14 +840,17 @@ describe('crash sweep: the process dies at every step of a small workload, twice
   // The second process works on data in the cache, which the power failure must not take away.
   const of = ['process', 'machine'] as const;
   for (const [what, workload] of Object.entries({ asking, tidying })) {
-    it(`violates none when the process dies, starts again, and then the power fails (${what})`, async () => {
+    it(`violates none when the process dies, starts again, and then the power fails (${what})`, {
+      tags: 'full',
+      timeout: 120_000,
+    }, async () => {
       const behaviours = ALL.slice(0, scaled(ALL.length));
       const anywhere = await sweep(correctWalParts, { behaviours, seeds: 1, workload, of, second: 'every' });
       const afterwards = await sweep(correctWalParts, { behaviours: ALL, seeds: scaled(10), workload, of, second: 'end' });
       expect([...anywhere.broken, ...afterwards.broken]).toEqual([]);
       expect(anywhere.cases).toBeGreaterThan(scaled(5_000));
       expect(afterwards.cases).toBeGreaterThan(scaled(1_500));
-    }, 120_000);
+    });
   }
 
   it('detects a log that does not sync', async () => {

@@ -1,4 +1,5 @@
 /** Child processes and worker threads behave as in Node. */
+// @module-tag slow
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';

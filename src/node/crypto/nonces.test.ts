@@ -43,7 +43,9 @@ const PROGRAMS: Readonly<Record<string, string>> = {
     "console.log(codeOf(() => crypto.generateKeyPairSync('rsa', {})), codeOf(() => crypto.generateKeySync('aes', { length: 5 })), codeOf(() => crypto.generateKeySync('hmac', { length: 2 ** 31 })));",
 };
 
-test.each(Object.entries(PROGRAMS))('as in Node: %s', (_name, program) => expectAsInNode(`${TOOLS} (async () => { ${program} })()`));
+test.each(Object.entries(PROGRAMS))('as in Node: %s', { tags: 'slow' }, (_name, program) =>
+  expectAsInNode(`${TOOLS} (async () => { ${program} })()`),
+);
 
 test('a key of a named group is refused', async () => {
   const program = "console.log(codeOf(() => crypto.getDiffieHellman('modp14').generateKeys()));";

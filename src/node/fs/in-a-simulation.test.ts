@@ -1,5 +1,6 @@
 /** Files of hosts in a whole simulation, where a guard refuses Node's own `fs`. */
 import { simTest } from '../../../runner/entries/vitest.js';
+import { scaled } from '../../fixtures/effort.js';
 import { simulatedFs } from './simulated-fs.js';
 
 simTest('a host keeps a log on its simulated disk', { seeds: 5, faults: 'none' }, async (sim) => {
@@ -24,7 +25,7 @@ simTest('a host keeps a log on its simulated disk', { seeds: 5, faults: 'none' }
 
 const VALUE = 'x'.repeat(5_000);
 
-simTest('a file that is replaced after a sync is always whole, under all faults', { seeds: 40, faults: 'swarm' }, async (sim) => {
+simTest('a file that is replaced after a sync is always whole, under all faults', { seeds: scaled(40), faults: 'swarm' }, async (sim) => {
   sim.host('server', async (platform) => {
     const fs = simulatedFs({ ...platform, workingDirectory: () => '/app' });
     for (;;) {

@@ -206,7 +206,7 @@ async function afterPowerLoss(write: (host: Host, text: string) => unknown, seed
   return seen;
 }
 
-test('after a power loss, write-file-atomic leaves the old or the new content, and lowdb may leave none', async () => {
+test('after a power loss, write-file-atomic leaves the old or the new content, and lowdb may leave none', { tags: 'slow' }, async () => {
   const atomic = await afterPowerLoss(({ packages }, text) => packages.writeFileAtomic('f', text), 60);
   expect([...atomic].sort()).toEqual(['"old"', 'newnew']);
   // It renames a file that it has not synced.

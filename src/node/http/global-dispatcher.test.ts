@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { test } from 'vitest';
 import { expectAsInNode } from '../fixtures/as-in-node.js';
 
-test.each(['', 'await fetch(url);'])('fetch has the timeouts of the global dispatcher of undici, after %j', (before) =>
+test.each(['', 'await fetch(url);'])('fetch has the timeouts of the global dispatcher of undici, after %j', { tags: 'slow' }, (before) =>
   expectAsInNode({
     'main.cjs': `const server = require('http').createServer((request, response) => request.url === '/' && response.end());
       server.listen(0, '127.0.0.1', async () => {

@@ -96,7 +96,7 @@ testBothWays({
   },
 });
 
-test('a client sees a killed server, and a timer of the test runner is not taken for its code', async () => {
+test('a client sees a killed server, and a timer of the test runner is not taken for its code', { tags: 'slow' }, async () => {
   const clock = setInterval(() => setTimeout(() => Date.now(), 1), 1);
   const result = await resultOf(async (sim) => {
     const server = sim.host(

@@ -81,7 +81,7 @@ describe('an outside service', () => {
     ['service/timeout', [/^UND_ERR_SOCKET late, [01]x/, /^UND_ERR_HEADERS_TIMEOUT late, [01]x/, 'cut body late, 1x']],
     ['network/lost-response', ['ECONNRESET, 1x']],
     ['network/connection-reset', [/^ECONNRESET, 0x/]],
-  ])('under %s', async (id, expected) => {
+  ])('under %s', { tags: 'slow' }, async (id, expected) => {
     const noted = await notedUnder([id], paying(true), id === 'service/timeout' ? 40 : 8);
     for (const one of expected) expect(noted).toContainEqual(expect.stringMatching(one));
     expect(noted.filter((one) => one !== '200, 1x' && !expected.some((other) => one.match(other)))).toEqual(
@@ -89,7 +89,7 @@ describe('an outside service', () => {
     );
   });
 
-  test('that is slow gets the body of a request whose client has given up', async () => {
+  test('that is slow gets the body of a request whose client has given up', { tags: 'slow' }, async () => {
     const noted = await notedUnder(['service/slow-start'], async (sim, note) => {
       const app = () => express().post('/', express.json(), ({ body }, response) => (note(`gets ${JSON.stringify(body)}`), response.end()));
       await sim.host('bank', () => void app().listen(80), { outside: true }).listening();
@@ -142,7 +142,7 @@ describe('an outside service', () => {
   });
 });
 
-test('a host that is not marked gets faults of services only when they are named', async () => {
+test('a host that is not marked gets faults of services only when they are named', { tags: 'slow' }, async () => {
   expect(await notedUnder(['service/rate-limited'], paying(false))).toContain('429 retry-after, 0x');
   expect((await notedUnder('swarm', paying(false), 30)).filter((one) => /^[45]\d\d/.test(one))).toEqual([]);
 });
@@ -185,7 +185,7 @@ describe('a process', () => {
   ])('under %s', async (id, expected) => expect(await notedUnder([id], ticking)).toEqual(expected));
 });
 
-test('a client that calls a service gets its faults, as a server does', async () => {
+test('a client that calls a service gets its faults, as a server does', { tags: 'slow' }, async () => {
   const noted = await notedUnder(['service/error-5xx'], async (sim, note) => {
     await sim.host('api', () => void http.createServer((_request, response) => response.end()).listen(80)).listening();
     await sim.host('client', async (host) => {

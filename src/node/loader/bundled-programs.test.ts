@@ -68,7 +68,7 @@ test.each<readonly [string, string, Files?]>([
   ['main.js', "import { word } from './lib/word.js'; console.log(word)", { 'package.json': '{ "type": "commonjs" }' }],
   ['main.mjs', "import { word } from '@lib/word.js'; console.log(word)", { 'tsconfig.json': ALIASES }],
   ['main.cjs', "console.log(require('@lib/word'), require('lib/word'))", { 'jsconfig.json': ALIASES }],
-])('as in a bundle: %s %s', async (...[name, source, more]) => {
+])('as in a bundle: %s %s', { tags: 'slow' }, async (...[name, source, more]) => {
   const root = projectWith({ ...FILES, ...more, [name]: source });
   const entry = join(root, name);
   const outfile = join(root, 'bundle.cjs');

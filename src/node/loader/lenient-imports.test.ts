@@ -73,7 +73,7 @@ test.each([
   "await import('./data.json', { with: { type: 'json' } })",
   "await import(new URL('./a.js', import.meta.url))",
   "import.meta.resolve('plain/package.json')",
-])('%s', async (source) => {
+])('%s', { tags: 'slow' }, async (source) => {
   const entry = join(projectWith({ ...FILES, 'main.js': source }), 'main.js');
   expect(await caveatsOf(entry)).toHaveLength(spawnSync(process.execPath, [entry]).status === 0 ? 0 : 1);
 });

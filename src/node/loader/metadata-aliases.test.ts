@@ -43,7 +43,7 @@ const tsconfig = (more: object) =>
     },
   });
 
-test.each([true, false])('aliases have the metadata that tsc gives them, with strict %s', async (strict) => {
+test.each([true, false])('aliases have the metadata that tsc gives them, with strict %s', { tags: 'slow' }, async (strict) => {
   const files = {
     'main.ts': `import type * as all from './barrel'; import { type Color, Renamed, Service } from './barrel'; import Usual from './types';
       import { Ambient } from './ambient'; ${REFLECT}

@@ -41,7 +41,7 @@ describe.each(Object.entries(PACKAGES))('a package that %s', (_kind, files) => {
     "const load = () => require('fast'); try { load() } catch { fallBack() }",
     "require('o' + 's'); const load = require; try { load('fast') } catch { fallBack() }",
     "import('fast').catch(fallBack)",
-  ])('fails at once for a program that can do without it: %s', async (load) => {
+  ])('fails at once for a program that can do without it: %s', { tags: 'slow' }, async (load) => {
     const main = `const fallBack = () => console.log('slow'); ${load}`;
     expect(await printed({ 'main.cjs': main, ...installed(files) })).toEqual(['slow']);
   });

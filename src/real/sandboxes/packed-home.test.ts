@@ -17,7 +17,7 @@ beforeEach(async () => {
 });
 afterEach(() => Promise.all([from, to].map((home) => rm(home, { recursive: true }))));
 
-test('packed files are the JSON that earlier versions read and write, whatever their sizes and holes', async () => {
+test('packed files are the JSON that earlier versions read and write, whatever their sizes and holes', { tags: 'slow' }, async () => {
   const sizes = [0, 1, 2, 3, 49_151, 49_152, 49_153, 196_607, 196_608, 196_609, 600_000];
   const contents = sizes.flatMap((size) => [
     randomBytes(size),
@@ -40,7 +40,7 @@ test('packed files are the JSON that earlier versions read and write, whatever t
   }
 });
 
-test('sparse files take neither memory nor disk space', async () => {
+test('sparse files take neither memory nor disk space', { tags: 'slow' }, async () => {
   await writeFile(join(from, 'sparse'), '');
   await truncate(join(from, 'sparse'), 200 * MEGABYTE);
   const kilobytesBefore = process.resourceUsage().maxRSS;

@@ -37,7 +37,7 @@ const EXPRESSIONS = Object.entries(SAMPLES).flatMap(([type, samples]) => {
   return [...values, row, `array[${row}, ${row}]`, `'{}'::${type}[]`];
 });
 
-test('values and their arrays read as PostgreSQL writes them', async () => {
+test('values and their arrays read as PostgreSQL writes them', { tags: 'slow' }, async () => {
   const pairs = await resultOf(async (sim) => {
     const db = await database(sim);
     return EXPRESSIONS.map((expression) => {

@@ -33,7 +33,7 @@ test.each([
   expect((run.caveats ?? []).map(({ id }) => id.replace('postgres/', ''))).toEqual(expected);
 });
 
-test('a collation of the schema is a caveat in every run', async () => {
+test('a collation of the schema is a caveat in every run', { tags: 'slow' }, async () => {
   const all = await runs(2, async (sim) => void (await database(sim, { schema: COLLATION })));
   expect(all.map(({ caveats }) => caveats?.map(({ id }) => id))).toEqual([['postgres/collation'], ['postgres/collation']]);
 });

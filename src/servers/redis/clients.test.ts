@@ -36,7 +36,7 @@ test('ioredis gets the answers of a server through a bad network', async () => {
   ]);
 });
 
-test.each(['2', '3'])('node-redis gets answers in version %s of the protocol', async (version) => {
+test.each(['2', '3'])('node-redis gets answers in version %s of the protocol', { tags: 'slow' }, async (version) => {
   const result = await resultOf(
     async (sim) => {
       sim.host('redis', redis());
@@ -58,7 +58,7 @@ test.each(['2', '3'])('node-redis gets answers in version %s of the protocol', a
   ]);
 });
 
-test('BullMQ does jobs, also later', async () => {
+test('BullMQ does jobs, also later', { tags: 'slow' }, async () => {
   const result = await resultOf(
     async (sim) => {
       sim.host('redis', redis());
@@ -90,7 +90,7 @@ test('ioredis finds a killed server again, which is empty', async () => {
   expect(result).toEqual([['1'], ['2']]);
 });
 
-test('a server that syncs before it answers loses nothing that it acknowledged', async () => {
+test('a server that syncs before it answers loses nothing that it acknowledged', { tags: 'slow' }, async () => {
   const result = await resultOf(
     async (sim) => {
       sim.host('redis', redis({ appendOnly: 'always' }), { restart: 'always' });

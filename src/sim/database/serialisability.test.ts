@@ -126,6 +126,7 @@ const plain = (items: readonly { key: Uint8Array; value: Uint8Array }[]) => item
 const tally = { transactions: 0, committed: 0, conflicts: 0, unknownApplied: 0, unknownLost: 0, killed: 0, readOnly: 0, shared: 0 };
 
 test('with any mixture of transactions and faults, the results equal a serial order of the applied transactions that respects real time', {
+  tags: 'slow',
   timeout: 60_000,
 }, async () => {
   await fc.assert(

@@ -74,7 +74,7 @@ describe('the store', () => {
     );
   });
 
-  test('keeps only the versions of the window, however often keys are written and cleared', () => {
+  test('keeps only the versions of the window, however often keys are written and cleared', { tags: 'slow' }, () => {
     const store = new Store();
     for (let version = 1; version <= 200_000; version++) {
       store.set('hot', bytes(String(version)), version);

@@ -1,6 +1,7 @@
 /** The disk as programs use it: a small log that is killed at any moment, in a correct and in incorrect versions. */
 import { describe, expect, test } from 'vitest';
 import { type Disk, readFully, writeFully } from '../../core/ports.js';
+import { scaled } from '../../fixtures/effort.js';
 import { randomOf } from '../random.js';
 import { Rig } from './fixtures/rig.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
@@ -74,9 +75,11 @@ async function lossesOf(rules: LogRules, seeds: number): Promise<number> {
   return losses;
 }
 
+const KILLS = scaled(3_000);
+
 describe('a small write-ahead log', () => {
-  test('loses no acknowledged record in 3,000 kills when it syncs file and directory', { timeout: 30_000 }, async () => {
-    expect(await lossesOf({ syncFile: true, syncDirectory: true }, 3_000)).toBe(0);
+  test(`loses no acknowledged record in ${KILLS} kills when it syncs file and directory`, { timeout: 30_000 }, async () => {
+    expect(await lossesOf({ syncFile: true, syncDirectory: true }, KILLS)).toBe(0);
   });
 
   test('loses acknowledged records if it leaves out either sync', async () => {

@@ -16,7 +16,7 @@ async function traceOf(run: Case, redraw?: Redraw): Promise<readonly TraceEvent[
 }
 
 describe('a run that is drawn anew after a moment', () => {
-  test.each([1, 2, 3, 4])('is the same up to that moment, and another one later (seed %i)', async (seed) => {
+  test.each([1, 2, 3, 4])('is the same up to that moment, and another one later (seed %i)', { tags: 'slow' }, async (seed) => {
     const run = draw(seed, scenario, catalogue);
     const whole = await traceOf(run);
     const afterMicros = whole[Math.floor(whole.length / 3)]?.at ?? 0;
@@ -34,7 +34,7 @@ describe('a run that is drawn anew after a moment', () => {
     expect(await traceOf(run, redraw)).toEqual(await traceOf(run, redraw));
   });
 
-  test('shows that a kill decides whether an entry is lost that was never synced', async () => {
+  test('shows that a kill decides whether an entry is lost that was never synced', { tags: 'slow' }, async () => {
     const run = draw(5, scenario, { faults: catalogue.faults, bug: 'wal-no-fsync' });
     const losses = async (afterMicros: number): Promise<number> => {
       let lost = 0;

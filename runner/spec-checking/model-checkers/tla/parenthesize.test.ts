@@ -41,23 +41,15 @@ Agreed == ~over
 const engines: readonly ModelChecker[] = [embeddedChecker, ...(tlc === undefined ? [] : [tlc])];
 
 describe.each(engines)('$name', (checker) => {
-  test(
-    'gives every expression its value',
-    async () => {
-      const graph = await checker.graph(SYNTAX_MODEL);
-      const values = graph.states[0]?.['values'] as readonly unknown[];
-      expect(SYNTAX.map(([expression], at) => [expression, values[at]])).toEqual(SYNTAX);
-    },
-    TIMEOUT_MS,
-  );
+  test('gives every expression its value', { tags: 'slow', timeout: TIMEOUT_MS }, async () => {
+    const graph = await checker.graph(SYNTAX_MODEL);
+    const values = graph.states[0]?.['values'] as readonly unknown[];
+    expect(SYNTAX.map(([expression], at) => [expression, values[at]])).toEqual(SYNTAX);
+  });
 
-  test(
-    'reads a list before => as the condition',
-    async () => {
-      expect(await checker.check(COMMIT)).toMatchObject({ verdict: 'violated', invariant: 'Agreed', depth: 4 });
-    },
-    TIMEOUT_MS,
-  );
+  test('reads a list before => as the condition', { tags: 'slow', timeout: TIMEOUT_MS }, async () => {
+    expect(await checker.check(COMMIT)).toMatchObject({ verdict: 'violated', invariant: 'Agreed', depth: 4 });
+  });
 });
 
 describe('integers in the embedded engine', () => {

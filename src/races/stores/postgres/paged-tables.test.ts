@@ -49,7 +49,7 @@ const REWRITES = ['truncate t', 'vacuum t', 'vacuum full t', 'delete from t'];
 test.each([
   ['a table', PLAIN],
   ['a partitioned table', PARTITIONED],
-])('random changes of %s are seen and undone', async (_what, schema) => {
+])('random changes of %s are seen and undone', { tags: 'slow' }, async (_what, schema) => {
   const random = randomOf(1);
   const pairs = await resultOfOneRun(async (sim) => {
     const db = sim.host('db', postgres({ schema }));
@@ -79,32 +79,36 @@ test.each([
   for (const [paged, scanned] of pairs) expect(paged).toEqual(scanned);
 });
 
-test.each(['select', 'alter table t set unlogged'])('a run does not take the changes of another for its own, after `%s`', async (first) => {
-  const place = placeOfThread();
-  const states = [];
-  let saved: unknown;
-  for (const note of ['one', 'two']) {
-    const state = await resultOfOneRun(async (sim) => {
-      const db = sim.host('db', postgres({ schema: PLAIN }));
-      await db.ready;
-      // Both runs write at the same place of the log.
-      db.query(`update t set note = '${note}' where id = 7`);
-      const store = postgresKind.open(db, place);
-      saved ??= store.save();
-      db.query(first);
-      store.restore(saved);
-      db.query("update t set note = 'three' where id = 8");
-      db.crash();
-      store.restore(saved);
-      return [...contentOf(db), ...db.query('select note from t where id = 7')];
-    });
-    states.push(state);
-  }
-  expect(states[1]).toEqual(states[0]);
-  expect(states[1]).toContainEqual({ note: 'one' });
-});
+test.each(['select', 'alter table t set unlogged'])(
+  'a run does not take the changes of another for its own, after `%s`',
+  { tags: 'slow' },
+  async (first) => {
+    const place = placeOfThread();
+    const states = [];
+    let saved: unknown;
+    for (const note of ['one', 'two']) {
+      const state = await resultOfOneRun(async (sim) => {
+        const db = sim.host('db', postgres({ schema: PLAIN }));
+        await db.ready;
+        // Both runs write at the same place of the log.
+        db.query(`update t set note = '${note}' where id = 7`);
+        const store = postgresKind.open(db, place);
+        saved ??= store.save();
+        db.query(first);
+        store.restore(saved);
+        db.query("update t set note = 'three' where id = 8");
+        db.crash();
+        store.restore(saved);
+        return [...contentOf(db), ...db.query('select note from t where id = 7')];
+      });
+      states.push(state);
+    }
+    expect(states[1]).toEqual(states[0]);
+    expect(states[1]).toContainEqual({ note: 'one' });
+  },
+);
 
-test('a later run reads and writes only the rows near a change', async () => {
+test('a later run reads and writes only the rows near a change', { tags: 'slow' }, async () => {
   const place = placeOfThread();
   let saved: unknown;
   const bytesOfRun = () =>
@@ -130,7 +134,7 @@ test('a later run reads and writes only the rows near a change', async () => {
   expect(await bytesOfRun()).toBeLessThan(ofCensus / 5);
 });
 
-test('a census does not hold for another schema, even with the same LSNs', async () => {
+test('a census does not hold for another schema, even with the same LSNs', { tags: 'full' }, async () => {
   for (const note of ['one', 'two']) {
     const rows = await resultOfOneRun(async (sim) => {
       const db = sim.host('db', postgres({ schema: `${PLAIN}; insert into t values (-1, '${note}')` }));

@@ -10,7 +10,7 @@ test.each([
     `create table old as select 1e20 + 5 a, -1.000000000000000001 b, 10::numeric(30, 18) c, 'a "12345678901234567890' d, 1.234567890123456e-30::float e`,
     [['old', { a: '100000000000000000005', b: '-1.000000000000000001', c: 10, d: 'a "12345678901234567890', e: 1.234567890123456e-30 }]],
   ],
-])('a table that is created after the setup `%s` is part of the state', async (schema, old) => {
+])('a table that is created after the setup `%s` is part of the state', { tags: 'slow' }, async (schema, old) => {
   const facts = await resultOf(async (sim) => {
     const db = sim.host('db', postgres({ schema }));
     await db.ready;
@@ -23,7 +23,9 @@ test.each([
   expect(facts).toEqual([...old, ['tenant_#/orders', { n: 2 }]]);
 });
 
-test('a restore fires no trigger, survives a crash of the server, and leaves triggers on for the queries of the user', async () => {
+test('a restore fires no trigger, survives a crash of the server, and leaves triggers on for the queries of the user', {
+  tags: 'slow',
+}, async () => {
   const schema = `create table a (id serial); create table log (id int); insert into a default values;
     create function logs() returns trigger language plpgsql as 'begin insert into log values (new.id); return new; end';
     create trigger logs after insert on a for each row execute function logs()`;
@@ -88,7 +90,7 @@ test.each([
     before: [...rows('t', 1), ['pg_largeobject', { md5: '0cc175b9c0f1b6a831c399e269772661' }]],
     after: [...rows('t', 1), ['pg_largeobject', { md5: 'd41d8cd98f00b204e9800998ecf8427e' }]],
   },
-])('$what is compared and restored', async ({ schema, write, before, after }) => {
+])('$what is compared and restored', { tags: 'slow' }, async ({ schema, write, before, after }) => {
   const states = await resultOf(async (sim) => {
     const db = sim.host('db', postgres());
     await db.ready;

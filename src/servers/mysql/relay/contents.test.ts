@@ -9,7 +9,10 @@ const ROWS = ROWS_SENT_MAX + 1;
 const SCHEMA = `create table t (k int primary key, v int); insert into t values ${Array.from({ length: ROWS }, (_, k) => `(${k}, 0)`).join()}`;
 
 describe.skipIf(!hasServer)('a very large table', () => {
-  test('shows only the rows that a trial has written, even if a client names the database later', async () => {
+  test('shows only the rows that a trial has written, even if a client names the database later', {
+    tags: 'slow',
+    timeout: 120_000,
+  }, async () => {
     const relay = await startRelay(cacheDirectory());
     await relay.begin({ scripts: [{ name: 'the schema', sql: SCHEMA }] });
     const image = await relay.image();
@@ -24,5 +27,5 @@ describe.skipIf(!hasServer)('a very large table', () => {
     expect(await after('select 1')).toMatchObject({ rows: [], others: ROWS });
     expect(await after('delete from t where k = 8')).toMatchObject({ rows: [], others: ROWS - 1 });
     expect(await after('update t set v = 2 where k = 7')).toMatchObject({ rows: [{ k: 7, v: 2 }], others: ROWS - 1 });
-  }, 120_000);
+  });
 });

@@ -14,7 +14,7 @@ const WORK = [
   'checkpoint',
 ];
 
-test('no write to memory escapes the barrier, as a comparison of all pages shows', async () => {
+test('no write to memory escapes the barrier, as a comparison of all pages shows', { tags: 'slow' }, async () => {
   const build = buildIn(installedDirectory());
   const prepared = await PreparedCluster.start(build);
   await prepared.reset(scriptSetup([]));
@@ -35,7 +35,7 @@ test('no write to memory escapes the barrier, as a comparison of all pages shows
   expect(cluster.machine.unnoticed()).toEqual([page]);
 });
 
-test('backends keep their own memory when it is larger than their slots, even while they wait', async () => {
+test('backends keep their own memory when it is larger than their slots, even while they wait', { tags: 'full' }, async () => {
   const prepared = await PreparedCluster.start(buildIn(installedDirectory()));
   await prepared.reset(scriptSetup([]));
   const world = new InstantWorld();
