@@ -59,7 +59,12 @@ const PROJECTS = [
   { name: 'last', include: [BENCH_TEST], sequence: { groupOrder: 1 }, ...BUILT },
   { name: 'built', include: [...BUILT_TESTS, ...SLOW_FILES], ...BUILT },
   { name: 'isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS] },
-  { name: 'shared', include: ['**/*.test.ts'], isolate: false, setupFiles: ['./tools/suite/shared-process.ts'] },
+  {
+    name: 'shared',
+    include: ['**/*.test.ts'],
+    isolate: false,
+    setupFiles: ['./tools/suite/shared-process.ts', './tools/suite/equal-bytes.ts'],
+  },
 ];
 
 function projectsOf(mode: string): TestProjectConfiguration[] {

@@ -1,6 +1,5 @@
 /** Runs before each test file that shares its process. The modules of worker threads turn stack traces off when a test imports them. */
 import { afterAll } from 'vitest';
-import './equal-bytes.js';
 
 const { stackTraceLimit } = Error;
 afterAll(() => {

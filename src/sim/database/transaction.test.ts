@@ -221,7 +221,7 @@ describe('reading one’s own writes', () => {
             }
           }),
       ),
-      { numRuns: scaled(700), seed: 31_002 },
+      { numRuns: 700, seed: 31_002 },
     );
     expect(refused).toBeGreaterThan(50);
     expect(allowed).toBeGreaterThan(50);
@@ -392,7 +392,7 @@ describe('conflicts', () => {
           unchanged++;
         }
       }),
-      { numRuns: scaled(1_000), seed: 32_004 },
+      { numRuns: 1_000, seed: 32_004 },
     );
     expect(changed).toBeGreaterThan(100);
     // Without this check, conflicting with everything would pass.
