@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { scaled } from '../../fixtures/effort.js';
 import { checkLinearizability } from './checker.js';
 import { type CounterInput, counterModel, type FifoInput, fifoQueueModel } from './coordination-models.js';
 import type { HistoryOperation, SequentialModel } from './sequential-model.js';
@@ -99,7 +98,7 @@ const agent: fc.Arbitrary<AgentInput> = fc.oneof(
   fc.record({ kind: fc.constant('delete' as const), agent: account }),
 );
 
-const RUNS_PER_MODEL = scaled(3_400);
+const RUNS_PER_MODEL = 3_400;
 
 function agreesWithBruteForce<S, I, O>(model: SequentialModel<S, I, O>, input: fc.Arbitrary<I>): void {
   const seen = { yes: 0, no: 0 };
