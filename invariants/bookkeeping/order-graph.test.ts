@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { scaled } from '../../src/fixtures/effort.js';
 import { OrderGraph } from './order-graph.js';
 
 const NODES = 7;
@@ -38,7 +37,7 @@ it('finds a cycle if and only if there is one, with the fewest reasons', () => {
       // Each edge starts where the previous one ended.
       for (const [i, { from }] of cycle.entries()) expect(from).toBe(cycle.at(i - 1)?.to);
     }),
-    { numRuns: scaled(2_000) },
+    { numRuns: 2_000 },
   );
   expect(cycles).toBeGreaterThan(200);
 });

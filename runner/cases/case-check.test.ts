@@ -30,7 +30,7 @@ const withOperation = (change: Readonly<Record<string, unknown>>): Case => {
 };
 
 describe('a case from a file', () => {
-  test('can run as a seed draws it, in every scenario and every profile', () => {
+  test('can run as a seed draws it, in every scenario and every profile', { tags: 'slow' }, () => {
     for (const one of catalogue.scenarios) {
       for (const profile of ['swarm', 'all', 'beyond-budget', 'none'] as const) {
         for (let seed = 0; seed < scaled(5); seed++) {

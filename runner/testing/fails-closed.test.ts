@@ -1,4 +1,5 @@
 /** However a run ends, the next one is guarded, and so is whatever the ended one had queued. */
+// @module-tag slow
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';

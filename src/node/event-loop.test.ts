@@ -1,4 +1,5 @@
 /** The event loop of a host has the orders of Node's, and only those. */
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { expectAsInNode, outputsOf } from './fixtures/as-in-node.js';
 import { resultOf } from './fixtures/result-of.js';

@@ -1,4 +1,5 @@
 /** What the report of a failure says about small systems, each with one known cause. */
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';
 import { faultBefore, type StepAction } from '../../../faults/step-actions.js';
@@ -73,7 +74,7 @@ const lostUpdate =
     sim.assert((await sim.host('reader', read).finished) === 2, 'an increment is lost');
   };
 
-test('a lost update over HTTP shows both reads with their bodies, and the run with the other order', { tags: 'slow' }, async () => {
+test('a lost update over HTTP shows both reads with their bodies, and the run with the other order', async () => {
   const { story, failingSide, passingSide, trace } = await report(lostUpdate(programs({ 'counter.js': COUNTER })('counter.js')));
   expect(story.match(/handles GET \/count\?api_key=\*\*\* from (?:ann|ben) -> 200 0/g)).toHaveLength(2);
   expect(story.match(/handles PUT \/count 1 from \w+ -> 201 \{"password":"\*\*\*"\}/g)).toHaveLength(2);
@@ -98,7 +99,7 @@ const BANK = `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgre
     response.end();
   }).listen(80);`;
 
-test('a lost update that db.query finds is shown, although its requests end with a write to another table', { tags: 'slow' }, async () => {
+test('a lost update that db.query finds is shown, although its requests end with a write to another table', async () => {
   const server = `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgres' });
     require('http').createServer(async (request, response) => {
       const { rows } = await pool.query('select n from counter');
@@ -137,7 +138,7 @@ test('a lost update is shown although its requests read another row before they 
   expect(story).toMatch(/read table t, another request has written to it/);
 });
 
-test('a kill shows the interrupted request with its statements, and only the fault that is needed', { tags: 'slow' }, async () => {
+test('a kill shows the interrupted request with its statements, and only the fault that is needed', async () => {
   const bank = programs({ 'bank.js': BANK })('bank.js');
   const { story, passingSide, explanation } = await report(
     async (sim) => {
@@ -205,7 +206,7 @@ test('a deadlock of the application shows who waits for whom, with bars for the 
 test.each([
   ['power-loss', true],
   ['kill', false],
-] as const)('a transaction whose client has died of a %s is named if it still blocks others', { tags: 'slow' }, async (action, isNamed) => {
+] as const)('a transaction whose client has died of a %s is named if it still blocks others', async (action, isNamed) => {
   const file = programs({
     'app.js': `const client = new (require('pg').Client)({ host: 'db', user: 'postgres' });
       setInterval(String, 60_000);
@@ -326,14 +327,14 @@ test.each([
     "console.error('no configuration'); process.exit(2)",
     /^app failed at each of its last 20 starts: exit code 2, after printing "no configuration"/,
   ],
-])('a program that fails at every start ends the run: %s', { tags: 'slow' }, async (source, reason) => {
+])('a program that fails at every start ends the run: %s', async (source, reason) => {
   const app = programs({ 'app.js': source })('app.js');
   const { run } = await report((sim) => sim.host('app', app, { restart: 'always' }).listening());
   expect(run.verdict).toBe('crash');
   expect(run.reason).toMatch(reason);
 });
 
-test('a program that fails until its database is there goes on restarting', { tags: 'slow' }, async () => {
+test('a program that fails until its database is there goes on restarting', async () => {
   const app = programs({ 'app.js': "require('net').connect(6379, 'cache', () => process.exit(0))" })('app.js');
   const { run, trace } = await report(async (sim) => {
     const { finished } = sim.host('app', app, { restart: 'on-failure' });
