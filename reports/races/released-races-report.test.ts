@@ -23,7 +23,7 @@ const FOR_0_4 = `
   export const wrong: RacesReport = { ...rest, tried: { ...counts, warmRuns: 0, kinds: 1 } };`;
 
 test('programs that were typed against 0.3.0 and 0.4.0 compile', () => {
-  const packages = join(import.meta.dirname, '../node_modules');
+  const packages = join(import.meta.dirname, '../../node_modules');
   const compilerOptions = { strict: true, module: 'nodenext', noEmit: true, skipLibCheck: true, types: [] };
   const project = projectWith({
     'tsconfig.json': JSON.stringify({ compilerOptions }),
