@@ -25,6 +25,8 @@ const ISOLATED_TESTS = [
   'src/sim/{guard/*,kernel/rejections}.test.ts',
   'runner/testing/{fails-closed,rules}.test.ts',
   'src/node/probes.test.ts',
+  // It changes flags of V8, and must begin with those of a user's test runner.
+  'src/servers/postgres/engine/compiler-flags.test.ts',
 ];
 /** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */
 const REAL_TESTS = ['{src/real,src/fixtures/database/recorded,src/kelpie/hosting,runner/real-node}/**/*.test.ts'];
@@ -37,10 +39,11 @@ const MODES: Readonly<Record<string, { tier: Tier; tagsFilter: string[] }>> = {
   samples: { tier: 'slow', tagsFilter: ['slow && !full'] },
 };
 
+const ENGINE_FLAGS = [...BUSY_PROCESS_FLAGS, `--max-semi-space-size=${YOUNG_MB / 3}`];
 const COMMON = {
   // Processes, not threads: the guard replaces globals, and a test of it must not reach into another file's test.
   pool: 'forks',
-  execArgv: [...BUSY_PROCESS_FLAGS, ...WITHOUT_CALL_COUNTS, `--max-semi-space-size=${YOUNG_MB / 3}`],
+  execArgv: [...ENGINE_FLAGS, ...WITHOUT_CALL_COUNTS],
   // Tests are bounded by seeds. This only ends one that hangs.
   testTimeout: 120_000,
   hookTimeout: 120_000,
@@ -58,7 +61,7 @@ const PROJECTS = [
   { name: 'releases', include: RELEASE_TESTS, ...BUILT },
   { name: 'last', include: [BENCH_TEST], sequence: { groupOrder: 1 }, ...BUILT },
   { name: 'built', include: [...BUILT_TESTS, ...SLOW_FILES], ...BUILT },
-  { name: 'isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS] },
+  { name: 'isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS], execArgv: ENGINE_FLAGS },
   {
     name: 'shared',
     include: ['**/*.test.ts'],
