@@ -5,6 +5,7 @@ import { noteSecrets } from '../../core/secrets/known-secrets.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
 import { decodedWithin, encoded, firstHalfOf } from '../bodies.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from '../definition.js';
+import { TEXT_LENGTH_MAX } from '../judge/digests.js';
 import { structured } from '../sources.js';
 import type { Sent } from '../trial.js';
 
@@ -34,9 +35,14 @@ export function contentOf({ body, headers: { location } }: RaceResponse, apps: r
   return { location: target, ...(body !== '' && { body: body as JsonValue }) };
 }
 
+export interface Received extends RaceResponse {
+  /** Of a large response that is compared: a string with all that its content is made from. */
+  readonly source?: string;
+}
+
 export interface Exchange {
   /** Never rejects. Without a response, the status is 0 and the body says why. */
-  readonly response: Promise<RaceResponse>;
+  readonly response: Promise<Received>;
   disconnect(): void;
 }
 
@@ -63,7 +69,7 @@ export function send(
     agent: false,
   });
   const timer = setTimeout(() => request.destroy(new Error(`no response in ${timeoutMs / 1_000} s`)), timeoutMs);
-  const response = new Promise<RaceResponse>((resolve) => {
+  const response = new Promise<Received>((resolve) => {
     const failed = ({ message }: Error): void => resolve({ status: 0, headers: {}, body: message });
     request.on('error', failed).on('response', (message) => {
       const parts: Buffer[] = [];
@@ -78,7 +84,9 @@ export function send(
       message.on('error', failed).on('end', () => {
         const text = decodedWithin(bytesMax, Buffer.concat(parts), message.headers['content-encoding']);
         if (text === undefined) return failed(new Error(TOO_LARGE));
-        resolve({ status: message.statusCode ?? 0, headers: message.headers, body: structured(text, message.headers['content-type']) });
+        const { 'content-type': type, location } = message.headers;
+        const large = isCompared && text.length > TEXT_LENGTH_MAX && { source: JSON.stringify([type, location]) + text };
+        resolve({ status: message.statusCode ?? 0, headers: message.headers, body: structured(text, type), ...large });
       });
     });
   }).finally(() => clearTimeout(timer));

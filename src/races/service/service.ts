@@ -20,7 +20,7 @@ import type { Store } from '../stores/store.js';
 import { TOLERANCES } from '../tolerances/index.js';
 import type { Sent } from '../trial.js';
 import { AppFiles } from './app-files.js';
-import { contentOf, type Exchange, send } from './client.js';
+import { contentOf, type Exchange, type Received, send } from './client.js';
 import { ServiceHosts, type Surroundings } from './hosts.js';
 import { SignedRequests } from './signed-requests.js';
 import type { Tap } from './tap.js';
@@ -83,6 +83,8 @@ export class Service {
   #setup: unknown;
   #requests: SignedRequests | undefined;
   readonly #files: AppFiles;
+  /** The last large response at each path. Most trials get the same one again. */
+  readonly #digested = new Map<string, { readonly source: string; readonly compared: JsonValue }>();
   readonly #isExempt: (path: string) => boolean;
   #setupPeriod: Period = { fromMs: 0, toMs: 0 };
   #sinceMs = Date.now();
@@ -147,8 +149,13 @@ export class Service {
   }
 
   /** What is compared of a response. @param path that of its body */
-  comparedOf(response: RaceResponse, path: string): JsonValue {
-    return withDigests(contentOf(response, this.tap.apps), path, this.#isExempt);
+  comparedOf(response: Received, path: string): JsonValue {
+    const { source } = response;
+    const known = this.#digested.get(path);
+    if (source !== undefined && known?.source === source) return known.compared;
+    const compared = withDigests(contentOf(response, this.tap.apps), path, this.#isExempt);
+    if (source !== undefined) this.#digested.set(path, { source, compared });
+    return compared;
   }
 
   /** Sends a request of another host again. */
