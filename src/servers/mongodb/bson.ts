@@ -49,14 +49,6 @@ export function decodeAll(bytes: Buffer): readonly Document[] {
   return documents;
 }
 
-/** The BSON of each packed document, as a string of its bytes. */
-export function bytesOfEach(packed: string): readonly string[] {
-  const bytes = Buffer.from(packed, 'base64');
-  const each: string[] = [];
-  for (let at = 0; at < bytes.length; at += bytes.readInt32LE(at)) each.push(bytes.toString('latin1', at, at + bytes.readInt32LE(at)));
-  return each;
-}
-
 export const decodeBytes = (bytes: string): Document => decodeAt(Buffer.from(bytes, 'latin1'));
 
 /** Documents as a string, which JSON can carry. */

@@ -1,6 +1,7 @@
 /** Reads the documents of a collection as facts. */
-import { asDocument, bytesOfEach, decodeBytes, type Document } from '../../../servers/mongodb/bson.js';
+import { asDocument, decodeBytes, type Document } from '../../../servers/mongodb/bson.js';
 import { type Definition, definitionIn, type TtlIndex, ttlIndexesOf } from '../../../servers/mongodb/definition.js';
+import { differencesOf } from '../../../servers/mongodb/packed-differences.js';
 import type { Collection } from '../../../servers/mongodb/relay/contract.js';
 import { plain } from '../../../servers/mongodb/values.js';
 import type { JsonValue } from '../../../simulation-api/sim.js';
@@ -38,7 +39,7 @@ function expiryOf(document: Document, indexes: readonly TtlIndex[]): number {
 }
 
 /** The first large contents of each collection that this thread has read. Later runs and trials decode only the documents that differ. */
-const decoded = new Map<string, { readonly contents: Contents; readonly byBytes: ReadonlyMap<string, Stored | undefined> }>();
+const decoded = new Map<string, Contents>();
 
 function storedOf({ database, name }: Collection, indexes: readonly TtlIndex[], document: Document): Stored {
   const json = JSON.stringify(plain(document), exactly);
@@ -55,15 +56,20 @@ export function contentsOf(collection: Collection): Contents {
   const { database, name, documents, definition: packedDefinition } = collection;
   const key = JSON.stringify([database, name, packedDefinition]);
   const known = decoded.get(key);
-  if (known?.contents.documents === documents) return known.contents;
+  if (known?.documents === documents) return known;
 
   const definition = definitionIn(packedDefinition);
   const indexes = ttlIndexesOf(definition);
-  const each = bytesOfEach(documents);
-  const stored = each.map((bytes) => known?.byBytes.get(bytes) ?? storedOf(collection, indexes, decodeBytes(bytes)));
+  const stored = [...(known?.stored ?? [])];
+  const { differences } = differencesOf(known?.documents ?? '', documents);
+  // A delete moves all later documents.
+  const moved = new Map(differences.map(({ position, before }) => [before, stored[position]]));
+  for (const { position, after } of differences) {
+    if (after === undefined) stored.pop();
+    else stored[position] = moved.get(after) ?? storedOf(collection, indexes, decodeBytes(after));
+  }
   const contents = { database, name, documents, packedDefinition, definition, stored };
-  if (known === undefined && stored.length > DOCUMENTS_READ_MAX)
-    decoded.set(key, { contents, byBytes: new Map(each.map((bytes, at) => [bytes, stored[at]])) });
+  if (known === undefined && stored.length > DOCUMENTS_READ_MAX) decoded.set(key, contents);
   return contents;
 }
 

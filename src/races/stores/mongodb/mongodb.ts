@@ -29,7 +29,7 @@ const keyOf = ({ database, name }: Pick<Contents, 'database' | 'name'>): string 
 function writtenSince(earlier: readonly Stored[], now: readonly Stored[]): readonly Stored[] {
   // Most documents are still in their places, and those cannot be elsewhere too, since each has its own `_id`.
   const moved = (own: readonly Stored[], others: readonly Stored[]): readonly Stored[] =>
-    own.filter(({ json }, at) => json !== others[at]?.json);
+    own.filter((one, at) => one !== others[at] && one.json !== others[at]?.json);
   const known = new Set(moved(earlier, now).map(({ json }) => json));
   return moved(now, earlier).filter(({ json }) => !known.has(json));
 }

@@ -1,6 +1,7 @@
 /** The collections of the server. It knows which were written, so that it reads and resets only those. */
-import { bytesOfEach, decodeBytes, type Document, encode, pack, unpack } from '../bson.js';
+import { decodeBytes, type Document, encode, pack, unpack } from '../bson.js';
 import { definitionIn, isView } from '../definition.js';
+import { differencesOf } from '../packed-differences.js';
 import { type Catalog, type Entry, namespaceIn, readCatalog } from './catalog.js';
 import type { Changed, Collection, Image } from './contract.js';
 import type { Mongod } from './mongod.js';
@@ -143,21 +144,20 @@ export class Data {
 
   /** Undoes a few updates and inserts in a large collection, which keeps its natural order. False if it must be filled again. */
   async #undo({ database: $db, name, documents, definition }: Collection, present: string): Promise<boolean> {
-    const wanted = bytesOfEach(documents);
-    const found = bytesOfEach(present);
-    const updated = [...wanted.keys()].filter((at) => wanted[at] !== found[at]);
-    const inserted = found.slice(wanted.length);
-    const isFew = found.length >= wanted.length && updated.length + inserted.length <= UNDONE_WRITES_MAX;
+    const { count, differences } = differencesOf(documents, present);
+    const updated = differences.filter(({ before }) => before !== undefined);
+    const inserted = differences.filter(({ before }) => before === undefined);
+    const isFew = differences.length <= UNDONE_WRITES_MAX && differences.every(({ after }) => after !== undefined);
     // Options may give documents another order, or let ids that differ be equal.
-    if (!isFew || wanted.length <= UNDONE_DOCUMENTS_MIN || Object.keys(definitionIn(definition).options).length > 0) return false;
+    if (!isFew || count <= UNDONE_DOCUMENTS_MIN || Object.keys(definitionIn(definition).options).length > 0) return false;
 
     const filterOf = (bytes = ''): Document => ({ _id: { $eq: decodeBytes(bytes)['_id'] } });
-    if (updated.some((at) => pack([filterOf(wanted[at])]) !== pack([filterOf(found[at])]))) return false;
+    if (updated.some(({ before, after }) => pack([filterOf(before)]) !== pack([filterOf(after)]))) return false;
     // One may fail, as if two documents have exchanged a unique value.
     const works = async (write: Document): Promise<boolean> => Number((await this.#server.ask({ ...write, $db }))['n']) === 1;
-    for (const bytes of inserted) if (!(await works({ delete: name, deletes: [{ q: filterOf(bytes), limit: 1 }] }))) return false;
-    for (const at of updated) {
-      const updates = [{ q: filterOf(wanted[at]), u: decodeBytes(wanted[at] ?? '') }];
+    for (const { after } of inserted) if (!(await works({ delete: name, deletes: [{ q: filterOf(after), limit: 1 }] }))) return false;
+    for (const { before = '' } of updated) {
+      const updates = [{ q: filterOf(before), u: decodeBytes(before) }];
       if (!(await works({ update: name, updates }))) return false;
     }
     return true;
