@@ -33,7 +33,7 @@ describe.skipIf(!hasServer)('pairs', () => {
     ['version', 'lost-update/act', 'optimisticConcurrency'],
     ['session', 'write-outside-the-transaction/act', 'Pass the session'],
     ['lists', 'partial-write/act', 'one transaction'],
-    ['counter', 'lost-update/act', '$inc'],
+    ['counter', 'write-skew/act', 'unique index'],
     ['lock', 'lost-update/act', '$inc'],
     ['booking', 'write-skew/act', 'the same document'],
   ])('the service %s has the finding %s only with its bug', { tags: 'full' }, (service, id, remedy) => {
