@@ -4,7 +4,6 @@ import { type Access, ANY, joined } from './access.js';
 import type { Fact } from './facts.js';
 import { type Change, changesBetween } from './judge/changes.js';
 import type { FactComparer } from './judge/comparing.js';
-import { unique } from './judge/paths.js';
 import type { AppStep, Message, RequestFacts, Result } from './observation.js';
 import { isKept, kindOf } from './sources.js';
 import { isToStore } from './stores/lookup.js';
@@ -66,7 +65,8 @@ export function effectsBetween(before: readonly Fact[], after: readonly Fact[], 
   const changes = changesBetween(before, after, comparer);
   const replaced = comparer.minus(before, after).filter(([source]) => isKept(source));
   return {
-    changed: unique(changes.map(({ source }) => source)),
+    // A value that moves to another item, as the flag of a default address does, is in none of the changes.
+    changed: comparer.differing(before, after),
     cells: changes.map(({ path }) => path),
     overwrites: replaced.map((fact) => ({ source: fact[0], shape: comparer.formsOf(fact).shape })),
   };

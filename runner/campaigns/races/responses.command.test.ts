@@ -27,6 +27,11 @@ test('a slow reply puts an old value into a cache in memory, unless the cache ho
   expect(races(add, "return cached ??= redis.mget('n');")).toEqual([]);
 });
 
+test('an old response is found if only a flag has moved to another item', () => {
+  const show = "const [n] = cached ??= await redis.mget('n'); return [0, 1, 2, 3].map((id) => ({ id, isCurrent: id === Number(n) }));";
+  expect(races("await redis.incr('n'); cached = undefined;", show)).toEqual(['error: stale cache']);
+});
+
 test('an error in the body marks a limit', () =>
   expect(races("if (await redis.get('sold') >= 3) return { errors: [{ message: 'sold out' }] }; await redis.incr('sold');")).toEqual([
     'error: check then update',
