@@ -25,13 +25,19 @@ function isEqualToSerial(serial: (seed: number) => JsonValue, value: JsonValue, 
 
 const changed = (items: readonly object[], changes: Record<number, object>) => items.map((item, n) => ({ ...item, ...changes[n] }));
 const prices = () => many((n) => ({ name: `item ${n}`, price: n }));
+const signed = (seed: number) => many((id) => ({ id, price: id, etag: `e${seed}-${id}`, url: `u${seed}` }));
+const exchanged = (items: readonly object[]) => changed(items, { 1: { price: 2 }, 2: { price: 1 } });
+const keyed = (items: readonly object[]) => Object.fromEntries(items.map((item, n) => [`key${n}`, { ...item, id: 0 }]));
 
 test.each<[string, (seed: number) => JsonValue, JsonValue, boolean]>([
   ['other ids, times and random values, in another order', itemsOf, itemsOf(3).toReversed(), true],
   ['one other value beside random ones', itemsOf, changed(itemsOf(3), { 5000: { price: 0 } }), false],
   ['a random field that is not set', itemsOf, changed(itemsOf(3), { 7: { etag: null } }), false],
   ['a missing random item', (seed) => many((n) => `e${seed}-${n}`, VALUES_MAX + 2), many((n) => `e3-${n}`), false],
-  ['two items that have exchanged a value', prices, changed(prices(), { 1: { price: 2 }, 2: { price: 1 } }), false],
+  ['two items that have exchanged a value', prices, exchanged(prices()), false],
+  ['fixed ids beside random fields, in another order', signed, signed(3).toReversed(), true],
+  ['an exchanged value beside random fields', signed, exchanged(signed(3)), false],
+  ['an exchanged value beside random fields of a map', (seed) => keyed(signed(seed)), keyed(exchanged(signed(3))), false],
   ['a random field beside many keys', mapOf, mapOf(3), true],
   ['one other value among many keys', mapOf, { ...mapOf(3), key77: 0 }, false],
   ['two keys that have exchanged a value', mapOf, { ...mapOf(3), key1: 2, key2: 1 }, false],
@@ -45,6 +51,7 @@ test('`ignore` reaches into a large list, and hides nothing else', () => {
   const ignored = [`${SOURCE}[].price`];
   expect(isEqualToSerial(prices, changed(prices(), { 1: { price: 0 } }), ignored)).toBe(true);
   expect(isEqualToSerial(prices, changed(prices(), { 1: { name: '' } }), ignored)).toBe(false);
+  expect(isEqualToSerial(prices, changed(prices(), { 1: { name: '' } }), [`${SOURCE}[].name`])).toBe(true);
 });
 
 test('a response at the limit stays as it is, and a larger one of any form keeps few values', () => {

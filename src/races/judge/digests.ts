@@ -15,6 +15,7 @@ export const TEXT_LENGTH_MAX = 100_000;
 const FIELDS_MAX = 200;
 const SHOWN_LENGTH = 200;
 const ANY_KEY = '#';
+const IDENTIFYING_FIELDS = ['id', '_id', 'key', 'name'];
 
 type Field = readonly [key: string, value: JsonValue];
 /** Whether a tolerance may hide this path without having seen it vary. */
@@ -58,6 +59,8 @@ class Column {
   readonly #isExempt: IsExempt;
   readonly #counts: boolean;
   readonly #leaves = new Bag();
+  /** Which item has which value. The digest of whole items tells that too, but a single random field makes it useless. */
+  readonly #byItem = new Bag();
   readonly #fields = new Map<string, { readonly hash: number; readonly column: Column }>();
   /** Whether a random field is set is still compared. */
   #nulls = 0;
@@ -70,9 +73,10 @@ class Column {
     this.#counts = !isExempt(path);
   }
 
-  /** Returns the hash of the whole value, without its exempt parts. */
-  add(value: JsonValue): number {
-    const hash = this.#hashOf(value);
+  /** Returns the hash of the whole value, without its exempt parts. @param owner a hash of what identifies its item in the large list or map */
+  add(value: JsonValue, owner: number): number {
+    const hash = this.#hashOf(value, owner);
+    this.#byItem.add(mixed(hash + mixed(owner)));
     return this.#counts ? hash : 0;
   }
 
@@ -80,7 +84,11 @@ class Column {
   get digest(): JsonValue {
     const named = this.#fields.size > FIELDS_MAX ? [] : [...this.#fields];
     const fields = named.map(([key, { column }]): Field => [key, column.digest]);
-    for (const [key, { column }] of named) if (column.#nulls > 0 && column.#counts) fields.push([`(nulls in ${key})`, column.#nulls]);
+    for (const [key, { column }] of named) {
+      if (!column.#counts) continue;
+      fields.push([`(${key} by item)`, column.#byItem.digest]);
+      if (column.#nulls > 0) fields.push([`(nulls in ${key})`, column.#nulls]);
+    }
     if (this.#ofMaps !== undefined) fields.push([ANY_KEY, this.#ofMaps.digest]);
     if (fields.length === 0 && this.#items === undefined) return this.#leaves.digest;
     if (fields.length === 0 && this.#leaves.count === 0) return [this.#items?.digest ?? null];
@@ -89,19 +97,19 @@ class Column {
     return Object.fromEntries(fields);
   }
 
-  #hashOf(value: JsonValue): number {
+  #hashOf(value: JsonValue, owner: number): number {
     if (value === null) this.#nulls++;
     if (!isObject(value)) return this.#leaves.add(hashOfText(shapeOfLeaf(value)));
     let sum = 0;
     if (isList(value)) {
       this.#items ??= new Column(`${this.#path}[]`, this.#isExempt);
-      for (const item of value) sum = (sum + this.#items.add(item)) | 0;
+      for (const item of value) sum = (sum + this.#items.add(item, owner)) | 0;
       return mixed(sum + 1);
     }
     const keys = Object.keys(value);
     for (const key of keys) {
       const { hash, column } = this.#fields.get(key) ?? this.#fieldOf(key, keys.length > FIELDS_MAX);
-      sum = (sum + mixed(hash ^ column.add((value as Readonly<Record<string, JsonValue>>)[key] ?? null))) | 0;
+      sum = (sum + mixed(hash ^ column.add((value as Readonly<Record<string, JsonValue>>)[key] ?? null, owner))) | 0;
     }
     return mixed(sum + 2);
   }
@@ -129,10 +137,17 @@ function ofText(text: string): string {
   return `${shape.slice(1, SHOWN_LENGTH)}... ${shape.length} characters, hash ${hexOf(hashOfText(shape))}`;
 }
 
+function identityOf(item: JsonValue, keys: readonly string[]): number {
+  if (!isObject(item) || isList(item)) return 0;
+  const values = keys.map((key) => item[key]).filter((value) => typeof value === 'string' || typeof value === 'number');
+  return hashOfText(values.map(shapeOfLeaf).join());
+}
+
 function ofList(items: readonly JsonValue[], path: string, isExempt: IsExempt): JsonValue {
   const column = new Column(`${path}[]`, isExempt);
   const whole = new Bag();
-  for (const item of items) whole.add(column.add(item));
+  const identifying = IDENTIFYING_FIELDS.filter((key) => !isExempt(`${path}[].${key}`));
+  for (const item of items) whole.add(column.add(item, identityOf(item, identifying)));
   return [column.digest, { '(items)': items.length, '(whole items)': whole.digest }];
 }
 
@@ -140,7 +155,10 @@ function ofMap(entries: readonly Field[], name: string, path: string, isExempt: 
   const column = new Column(`${path}.${name}`, isExempt);
   const keys = new Bag();
   const whole = new Bag();
-  for (const [key, value] of entries) whole.add(mixed(keys.add(hashOfKey(key)) ^ column.add(value)));
+  for (const [key, value] of entries) {
+    const owner = keys.add(hashOfKey(key));
+    whole.add(mixed(owner ^ column.add(value, owner)));
+  }
   return [
     [name, column.digest],
     [`(entries of ${name})`, entries.length],
