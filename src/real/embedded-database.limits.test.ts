@@ -79,6 +79,17 @@ describe('the embedded store', () => {
     expect(['committed', code.operationCancelled]).toContain(outcome);
   });
 
+  test('`close` cancels a commit that waits for a read', async () => {
+    const directory = await folder();
+    const database = openAt(directory);
+    const tx = database.transaction();
+    const reading = tx.snapshot.get(bytes('b'));
+    tx.set(bytes('a'), bytes('1'));
+    const [committed] = await Promise.allSettled([tx.commit(), reading, database.close()]);
+    expect(committed).toMatchObject({ reason: { code: code.operationCancelled } });
+    expect(await read(openAt(directory), 'a')).toBe('absent');
+  });
+
   test('two instances in one process share the data and see their conflicts', async () => {
     const directory = await folder();
     const [first, second] = [openAt(directory), openAt(directory)];

@@ -113,7 +113,10 @@ export class EmbeddedSession implements Session {
   #serve<T>(waiter: Waiter<T>, work: () => Promise<T>): void {
     const reject = (error: DatabaseError): void => void (this.#pending.delete(reject) && waiter.reject(error));
     this.#pending.add(reject);
-    work().then((result) => this.#pending.delete(reject) && waiter.resolve(result), reject);
+    // A request that has waited for another may begin after the store was closed.
+    const closed = this.#store.closedError();
+    const outcome = closed === undefined ? work() : Promise.reject(closed);
+    outcome.then((result) => this.#pending.delete(reject) && waiter.resolve(result), reject);
   }
 
   /** Throws 1007 when the read version is too old, and 1009 when it lies ahead. */
