@@ -9,6 +9,7 @@ import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { readSpecs } from '../runner/spec-checking/model-checkers/spec-catalogue.js';
 import { mappings } from '../specs/index.js';
 import type { SourceFile } from './imports.js';
+import { LAYERS } from './layers.js';
 import {
   ambient,
   cycles,
@@ -298,7 +299,7 @@ describe("the linter's ban on ambient time and chance", () => {
     'process.hrtime()',
     'crypto.randomUUID()',
   ])('finds %s in every pure room', (text) => {
-    const paths = ['src/sim', 'src/kelpie', 'faults/network', 'scenarios', 'invariants'].map((room) => `${room}/planted.ts`);
+    const paths = LAYERS.filter(({ isPure }) => isPure).map(({ path }) => path.replace(/\/$/, '/planted.ts'));
     const output = lint(paths, `export const planted = ${text};\n`);
     for (const path of paths) expect(output).toMatch(new RegExp(`${path}:.*no-restricted`));
   });
