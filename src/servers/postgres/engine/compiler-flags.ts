@@ -1,6 +1,7 @@
 /**
- * Lets V8 optimise PostgreSQL only where that saves more than it costs. V8 has no such setting for one module, so the flags are set only in a
- * process that starts PostgreSQL, and then hold for all its threads. None changes what a program does.
+ * Lets V8 optimise PostgreSQL only where that saves more than it costs. V8 has no such setting for one module, so a flag holds for all
+ * WebAssembly of its process. Our commands may set one at their start, and the library only when it starts PostgreSQL. None changes what a
+ * program does.
  */
 import { setFlagsFromString } from 'node:v8';
 
