@@ -34,9 +34,10 @@ const REAL_TESTS = ['{src/real,src/fixtures/database/recorded,src/kelpie/hosting
 const FILES = testFiles(import.meta.dirname);
 const SLOW_FILES = FILES.filter(({ source }) => tierOfFile(source) !== 'quick').map(({ path }) => path);
 /** Any other mode runs all tests. */
-const MODES: Readonly<Record<string, { tier: Tier; tagsFilter: string[] }>> = {
+const MODES: Readonly<Record<string, { tier?: Tier; tagsFilter: string[] }>> = {
   quick: { tier: 'quick', tagsFilter: ['!slow && !full'] },
   samples: { tier: 'slow', tagsFilter: ['slow && !full'] },
+  packed: { tagsFilter: ['!full'] },
 };
 
 const ENGINE_FLAGS = [...BUSY_PROCESS_FLAGS, `--max-semi-space-size=${YOUNG_MB / 3}`];
@@ -73,7 +74,7 @@ const PROJECTS = [
 function projectsOf(mode: string): TestProjectConfiguration[] {
   const { tier, ...selection } = MODES[mode] ?? {};
   const otherTiers = tier ? [...RELEASE_TESTS, ...FILES.filter(({ source }) => !mayHaveTests(source, tier)).map(({ path }) => path)] : [];
-  const env = { ...CERTIFICATES, KELPIE_DST_FULL: mode === 'full' ? '1' : '', KELPIE_DST_TIER: tier ?? '' };
+  const env = { ...CERTIFICATES, KELPIE_DST_FULL: mode === 'full' ? '1' : '', KELPIE_DST_TIER: mode in MODES ? mode : '' };
   return PROJECTS.map((project, nth) => {
     const taken = PROJECTS.slice(0, nth).flatMap(({ include }) => include);
     const exclude = ['**/node_modules/**', 'dist/**', ...otherTiers, ...taken];

@@ -89,7 +89,7 @@ try {
   console.log(`${modules.length} examples of the manual and ${examples.size - 1} of the reference compile in a strict project`);
 
   const env = { ...process.env, KELPIE_DST_PACKED_PROJECT: project };
-  execFileSync('npx', ['vitest', 'run', '--project=releases'], { cwd: root, env, stdio: 'inherit' });
+  execFileSync('npx', ['vitest', 'run', '--project=releases', '--mode=packed'], { cwd: root, env, stdio: 'inherit' });
 
   const lean = install('lean', '--omit=optional', packed);
   run(lean, 'npx', 'kelpie-dst', 'run', '--seed', '42');

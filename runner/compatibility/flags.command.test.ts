@@ -2,9 +2,9 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { copyOf, kelpie } from './fixtures/command.js';
 import { type Fields, fieldsOf, lostFields } from './fixtures/fields.js';
-import { selected } from './fixtures/selection.js';
 
 interface Recorded {
   readonly command: string;
@@ -33,11 +33,14 @@ const CORRECTED: Readonly<Record<string, number>> = {
   'spec trace cases/wal-no-fsync.min.json --module wal --json': 1,
 };
 
-const USUAL_COMMANDS = /^(?:run .*--trace|report|check-history|list) /;
-const commands = documents.map((document) => [document.command, document] as const);
+/** They take most of the time, and CI leaves them out. */
+const FULL_ONLY = ['spec', 'storm', 'replay', 'shrink', 'explore', 'bugs', 'doctor'];
+const commands = documents
+  .flatMap((document) => (FULL_ONLY.some((name) => document.command.startsWith(`${name} `)) ? fullOnly(document) : document))
+  .map((document) => [document.command, document] as const);
 
 /** In this order, because some read what others have written. */
-test.each(selected(USUAL_COMMANDS, commands))('%s', (command, { code, shows, fields }) => {
+test.each(commands)('%s', (command, { code, shows, fields }) => {
   const ended = kelpie(folder, command.split(' '));
   expect(ended.code, ended.stderr).toBe(CORRECTED[command] ?? code);
   const document: unknown = JSON.parse(ended.stdout);

@@ -7,10 +7,10 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, describe, expect, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { freePorts } from '../../src/fixtures/free-ports.js';
 import { copyOf, kelpie, node, packageDirectory } from './fixtures/command.js';
 import { fieldsOf, lostFields } from './fixtures/fields.js';
-import { selected } from './fixtures/selection.js';
 
 interface Release {
   readonly version: string;
@@ -33,7 +33,6 @@ const SHELF = 'storm --scenario ./shelf.sim.ts --workers 1 --no-shrink';
 const KELPIE = 'storm --scenario wal-recovery --bug wal-no-fsync --workers 1 --no-shrink';
 const TRIALS = ['start', 'burst', 'abort', 'sigterm', 'job', 'webhook', 'events', 'stall', 'token'];
 const WITHOUT_SERVERS = 'KELPIE_DST_MYSQLD=/no-server KELPIE_DST_MONGOD=/no-server';
-const USUAL_COMMANDS = /(?:^| )replay |^report |^check-history |^run --seed |storm-bare|shelf.*--resume/;
 
 const second = copyOf('dec4951');
 const third = copyOf('5138d65');
@@ -52,14 +51,16 @@ const RELEASES: readonly Release[] = [
       ...['shelf.min', 'seats', 'kelpie'].map((name) => [`replay cases/saved/${name}.json`, 1, AGAIN] as const),
       ['report storm-finished', 1, /7 of 12 runs passed, 5 failed/],
       ['report storm-killed', 1, /5 of (8|40) runs passed, 3 failed/],
-      [`${KELPIE} --seeds 40 --out storm-killed --resume`, 1, / of 40 runs passed/],
+      ...fullOnly([`${KELPIE} --seeds 40 --out storm-killed --resume`, 1, / of 40 runs passed/]),
       ['storm --seeds 1 --workers 1 --out storm-bare --resume', 0, /not your code[\s\S]*1 of 1 runs? passed/],
       ['run --seed 42 --sim-time 1s', 0, /kelpie-cluster, not your code/],
-      ['spec trace events.jsonl', 0, /all allowed/],
-      ['run --scenario wal-recovery --seed 3 --trace new-events.jsonl', 0, PASSES, 'run'],
-      ['run --scenario ./seats.sim.ts --seed 0', 1, FAILS, 'run-failed'],
-      [`${SHELF} --seeds 12 --out new-storm`, 1, FAILS, 'storm'],
-      ['shrink cases/saved/shelf.json --workers 1 --runs 20 --out new.min.json', 1, /new\.min\.json/, 'shrink'],
+      ...fullOnly(
+        ['spec trace events.jsonl', 0, /all allowed/],
+        ['run --scenario wal-recovery --seed 3 --trace new-events.jsonl', 0, PASSES, 'run'],
+        ['run --scenario ./seats.sim.ts --seed 0', 1, FAILS, 'run-failed'],
+        [`${SHELF} --seeds 12 --out new-storm`, 1, FAILS, 'storm'],
+        ['shrink cases/saved/shelf.json --workers 1 --runs 20 --out new.min.json', 1, /new\.min\.json/, 'shrink'],
+      ),
       ['check-history history.edn --model register', 1, /not linearizable/, 'check-history'],
     ],
     programs: ['table.mjs', 'node.mjs'],
@@ -73,14 +74,18 @@ const RELEASES: readonly Release[] = [
       ['replay saved/shelf.json', 1, AGAIN, 'replay'],
       ...['shelf.min', 'crash-point', 'seats', 'races', 'kelpie'].map((name) => [`replay saved/${name}.json`, 1, AGAIN] as const),
       ['report ../storm-finished', 1, /"passed": ?7,/, 'report'],
-      [`${KELPIE} --seeds 24 --out ../storm-killed-kelpie --resume`, 1, / of 24 runs passed/],
-      ['spec trace ../events.jsonl', 0, /"observations": ?[1-9]/, 'spec-trace'],
-      ['run --scenario wal-recovery --seed 3 --sim-time 2s --trace ../new-events.jsonl', 0, PASSES, 'run'],
-      ['run --scenario ./seats.sim.ts --seed 0', 1, FAILS, 'run-failed'],
+      ...fullOnly(
+        [`${KELPIE} --seeds 24 --out ../storm-killed-kelpie --resume`, 1, / of 24 runs passed/],
+        ['spec trace ../events.jsonl', 0, /"observations": ?[1-9]/, 'spec-trace'],
+        ['run --scenario wal-recovery --seed 3 --sim-time 2s --trace ../new-events.jsonl', 0, PASSES, 'run'],
+        ['run --scenario ./seats.sim.ts --seed 0', 1, FAILS, 'run-failed'],
+      ),
       [`${SHELF} --seeds 150 --out ../storm-killed --resume`, 1, /^(?![\s\S]*resumed-after-change)[\s\S]*"notRun": ?0/, 'storm'],
-      ['shrink saved/shelf.json --workers 1 --runs 20 --out ../new.min.json', 1, /new\.min\.json/, 'shrink'],
-      ['explore --scenario ./shelf.sim.ts --crash-points --workers 1 --out ../new-point.json', 1, /new-point\.json/, 'crash-points'],
-      ['races ./stock.races.js --workers 1 --triples 0 --out ../new-races', 1, /lost-update/, 'races'],
+      ...fullOnly(
+        ['shrink saved/shelf.json --workers 1 --runs 20 --out ../new.min.json', 1, /new\.min\.json/, 'shrink'],
+        ['explore --scenario ./shelf.sim.ts --crash-points --workers 1 --out ../new-point.json', 1, /new-point\.json/, 'crash-points'],
+        ['races ./stock.races.js --workers 1 --triples 0 --out ../new-races', 1, /lost-update/, 'races'],
+      ),
       ['check-history ../history.edn --model register', 1, /not linearizable/, 'check-history'],
     ],
     programs: ['library.mjs', 'hosts.mjs', 'accepted.mjs', 'node.mjs'],
@@ -97,7 +102,12 @@ const RELEASES: readonly Release[] = [
       ),
       ['report ../shard-1 ../shard-2 --out ../new-merged', 1, /lost-update\/take/, 'merged'],
       ['report ../shard-stopped ../shard-2 --json', 3, /"verdict": ?"unknown"/],
-      ['races ./shop.races.js --workers 1 --triples 0 --out ../new-races', 1, /the index comes with the next release/, 'races'],
+      ...fullOnly([
+        'races ./shop.races.js --workers 1 --triples 0 --out ../new-races',
+        1,
+        /the index comes with the next release/,
+        'races',
+      ]),
     ],
     programs: ['options.mjs', 'KIND=events events.mjs', 'verdict.mjs ../new-merged/report.json'],
     hasCluster: false,
@@ -129,7 +139,7 @@ function parsed(command: string): { readonly words: readonly string[]; readonly 
 }
 
 describe.each(RELEASES)('$version', ({ samples, project, commands, programs }) => {
-  test.each(selected(USUAL_COMMANDS, commands))('%s', (...[command, expected, output, document]) => {
+  test.each(commands)('%s', (...[command, expected, output, document]) => {
     const { words, variables } = parsed(command);
     const { code, stdout, stderr } = kelpie(project, [...words, ...(document === undefined ? [] : ['--json'])], variables);
     expect(code, stderr).toBe(expected);
