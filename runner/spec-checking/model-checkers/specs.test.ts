@@ -1,6 +1,7 @@
 /** Checks every configuration under `specs/` with the embedded engine, and compares it with TLC. */
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
+import { fullUnless } from '../../../src/fixtures/effort.js';
 import { embeddedChecker } from './embedded.js';
 import { cachedGraph, packagedGraphs } from './graph-cache.js';
 import { encodeGraph } from './graph-file.js';
@@ -82,6 +83,8 @@ const noExploration: ModelChecker = {
 
 const STATES_MIN = 20;
 const STATES_MAX = 100_000;
+/** The embedded engine takes minutes for them. CI checks their packaged graphs and TLC's results, both stored under a digest of the spec. */
+const LARGE = ['KelpieClusterMembership', 'KelpieLease', 'KelpieRegistry'];
 
 /** The constant `Bug` of a configuration, and its other constants. */
 function constantsOf({ parsed }: SpecConfig): { readonly others: readonly string[]; readonly bug: string | undefined } {
@@ -108,6 +111,8 @@ test('every required module exists', () => {
 
 describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', ({ spec, module }) => {
   const { good, bugs, liveness } = spec;
+  const exploring = { tags: fullUnless(!LARGE.includes(module)) };
+  const packagedGraph = () => cachedGraph(good.model, { folder: packagedGraphs(), checker: noExploration });
 
   describe('its files', () => {
     test('are in the folder of its name', () => {
@@ -144,9 +149,7 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
 
   test('holds, is finite and small, and takes every action', async (context) => {
     // The graph exists only if every invariant holds and there is no deadlock.
-    const graph = await embeddedChecker.graph(good.model);
-    const packaged = await cachedGraph(good.model, { folder: packagedGraphs(), checker: noExploration });
-    expect(encodeGraph(packaged).equals(encodeGraph(graph)), 'specs/graphs/ is old; run npm run graphs').toBe(true);
+    const graph = await packagedGraph();
     expect(graph.size).toBeGreaterThanOrEqual(STATES_MIN);
     expect(graph.size).toBeLessThanOrEqual(STATES_MAX);
     const taken = new Set<string | undefined>();
@@ -155,14 +158,24 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
     expect(await resultOfTlc(good.model, context)).toMatchObject({ verdict: 'holds', distinctStates: graph.size, depth: graph.depth });
   });
 
-  test.for(bugs.map((config) => ({ config, name: config.variant, expects: config.parsed.expects })))(
-    '$name violates $expects',
-    async ({ config, expects }, context) => {
-      const embedded = await embeddedChecker.check(config.model);
-      expect(embedded).toMatchObject({ verdict: 'violated', invariant: expects });
-      expect(embedded.trace.slice(1).every(({ action }) => action !== null)).toBe(true);
-      const byTlc = await resultOfTlc(config.model, context);
-      expect(byTlc).toMatchObject({ verdict: 'violated', invariant: expects, depth: embedded.depth, namesActions: true });
+  test('has the packaged graph', exploring, async () => {
+    const explored = encodeGraph(await embeddedChecker.graph(good.model));
+    expect(encodeGraph(await packagedGraph()).equals(explored), 'specs/graphs/ is old; run npm run graphs').toBe(true);
+  });
+
+  describe.each(bugs.map(({ model, variant, parsed }) => [variant, parsed.expects, model] as const))(
+    '%s violates %s',
+    (_bug, invariant, model) => {
+      test('in TLC', async (context) => {
+        expect(await resultOfTlc(model, context)).toMatchObject({ verdict: 'violated', invariant, namesActions: true });
+      });
+
+      test('in the embedded engine, at the same depth', exploring, async (context) => {
+        const embedded = await embeddedChecker.check(model);
+        expect(embedded).toMatchObject({ verdict: 'violated', invariant });
+        expect(embedded.trace.slice(1).every(({ action }) => action !== null)).toBe(true);
+        expect(await resultOfTlc(model, context)).toMatchObject({ depth: embedded.depth });
+      });
     },
   );
 
