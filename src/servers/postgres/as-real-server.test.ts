@@ -7,13 +7,14 @@ import pg from 'pg';
 import { expect, test } from 'vitest';
 import { runHere } from '../../../runner/testing/run-here.js';
 import type { Random } from '../../core/ports.js';
+import { scaled } from '../../fixtures/effort.js';
 import { simulation } from '../../node/simulation.js';
 import { randomOf } from '../../sim/random.js';
 import { plainCase } from '../../simulation-api/discovery.js';
 import { answer, database, sleep } from './fixtures/clients.js';
 
 const REAL = process.env['KELPIE_DST_REAL_POSTGRES'];
-const SCHEDULES = Number(process.env['KELPIE_DST_SCHEDULES'] ?? 100);
+const SCHEDULES = Number(process.env['KELPIE_DST_SCHEDULES'] ?? scaled(150));
 const STEPS = 24;
 const SESSIONS_MAX = 4;
 const POLL_MS = 2;
