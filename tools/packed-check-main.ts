@@ -93,8 +93,7 @@ try {
 
   const lean = install('lean', '--omit=optional', packed);
   run(lean, 'npx', 'kelpie-dst', 'run', '--seed', '42');
-  const count = (at: string): number => run(at, 'npm', 'ls', '--all', '--parseable', '--omit=dev').trim().split('\n').length - 1;
-  console.log(`${count(install('whole', packed))} packages are installed, ${count(lean)} of them with --omit=optional`);
+  console.log('the command runs without the optional packages');
 } finally {
   rmSync(folder, { recursive: true });
 }
