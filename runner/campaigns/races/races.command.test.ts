@@ -458,7 +458,7 @@ test('a setup runs once, unless the app keeps its result in memory', { tags: 'fu
   project.write({
     'rooms.js': `import express from 'express';
       import pg from 'pg';
-      const pool = new pg.Pool({ host: 'db', user: 'postgres' });
+      const pool = new pg.Pool({ host: 'db', user: 'postgres' }).on('error', () => {});
       let isOpen = !process.env.IN_MEMORY;
       express()
         .post('/rooms', async (_, response) => {
