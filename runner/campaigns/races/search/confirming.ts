@@ -100,15 +100,15 @@ export class Confirming {
     const recorded = await runs.run({ run, baselines, sources: [...wrongSourcesOf(suspicion, comparer), ...ofJobs] });
     const isAssessed = suspicion.isCold || (recorded.observation !== undefined && recorded.run.verdict !== 'pass');
     const cold = suspicion.isCold ? suspicion : assessedBy({ ...suspicion, observation: recorded.observation }, baselines, comparer);
-    if (!isAssessed || levelOf(cold) !== levelOf(suspicion)) return this.#runCold(planned);
+    if (!isAssessed || levelOf(cold) !== levelOf(suspicion)) return this.considerCold(planned);
     if (!this.#isDue(cold)) return;
     const observe = async (trial: Trial): Promise<Observation | undefined> => (await this.#runner.play({ trial })).observation;
     const declaration = await declarationFor(cold, baselines, comparer, { ...this.#study, observe });
     await this.#onFinding(this.#findings.add(cold, recorded, comparer, declaration));
   }
 
-  /** The memory of the running app has played a part, so its result says nothing. */
-  async #runCold(planned: PlannedTrial): Promise<void> {
+  /** For a trial whose result depends on the memory or the timing of a running app. Only a newly started one can decide. */
+  async considerCold(planned: PlannedTrial): Promise<void> {
     const { suspicions } = await this.#runner.run({ ...planned, isCold: true });
     for (const suspicion of suspicions) await this.consider(suspicion);
   }

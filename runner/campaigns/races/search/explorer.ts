@@ -229,6 +229,7 @@ export class Explorer {
       this.#options.share?.onResult?.(planned, summary);
       this.#count(summary, this.#options.share?.isBorrowed?.(planned));
       this.#leads.push(...summary.leads);
+      if (summary.suspicions.length === 0 && this.#options.share?.isSuspected?.(planned) === true) await confirming.considerCold(planned);
 
       // A suspicion on two instances waits for the rest of its pair, which may show the same on one.
       const pair = pairOf(planned);

@@ -43,6 +43,8 @@ const ENTRY = z.strictObject({
   batch: z.string(),
   /** For each trial. Null for one that every machine must play. */
   results: z.array(PASSED.nullable()),
+  /** For each trial, whether it has raised a suspicion. */
+  suspected: z.array(z.boolean()),
   caveats: z.array(z.object({ id: z.string(), text: z.string() })),
   /** Digests of the patterns of `ignore` and `bestEffort` that its machine has not seen match. */
   unmatched: STRINGS,
@@ -61,6 +63,7 @@ export class QueuedSearch implements Share {
   readonly #workers: number;
   /** By batch. The first counts, even if a lost lease has led to a second. */
   readonly #entries = new Map<string, Entry>();
+  readonly #suspected = new Set<PlannedTrial>();
   #onEntry: (entry: Entry) => void = () => undefined;
 
   private constructor(queue: RedisQueue, workers: number) {
@@ -107,7 +110,14 @@ export class QueuedSearch implements Share {
     // What the search's own lane sees must not depend on the batches that this machine gets.
     await round.lane.rest();
     await Promise.all(Array.from({ length: this.#workers }, () => this.#work(batches, round)));
-    return [...batches].flatMap(([name, batch]) => batch.filter((_one, at) => !this.#entries.get(name)?.results[at]));
+    const trialsWith = (test: (entry: Entry | undefined, at: number) => boolean): readonly PlannedTrial[] =>
+      [...batches].flatMap(([name, batch]) => batch.filter((_one, at) => test(this.#entries.get(name), at)));
+    for (const planned of trialsWith((entry, at) => entry?.suspected[at] === true)) this.#suspected.add(planned);
+    return trialsWith((entry, at) => !entry?.results[at]);
+  }
+
+  isSuspected(planned: PlannedTrial): boolean {
+    return this.#suspected.has(planned);
   }
 
   /** Gives its batches back. Never rejects. */
@@ -166,6 +176,7 @@ export class QueuedSearch implements Share {
 
   #send(batch: string, summary: readonly TrialSummary[], { runs }: Lane): Promise<void> {
     const { results, caveats } = storedData({ results: summary.map(passedOf), caveats: [...runs.caveats.all()] });
-    return this.#queue.append({ batch, results, caveats, unmatched: runs.ignored.unmatched.map(digestOfData) } satisfies Entry);
+    const suspected = summary.map(({ suspicions }) => suspicions.length > 0);
+    return this.#queue.append({ batch, results, suspected, caveats, unmatched: runs.ignored.unmatched.map(digestOfData) } satisfies Entry);
   }
 }

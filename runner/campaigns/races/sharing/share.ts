@@ -30,6 +30,8 @@ export interface Share {
   select(round: PlannedRound): readonly PlannedTrial[] | Promise<readonly PlannedTrial[]>;
   /** Called before the suspicions of a trial are considered. */
   onResult?(planned: PlannedTrial, summary: TrialSummary): void;
+  /** Whether it has raised a suspicion in another running service, whose timing this one may not repeat. */
+  isSuspected?(planned: PlannedTrial): boolean;
   /** Whether another machine counts this trial. */
   isBorrowed?(planned: PlannedTrial): boolean;
   /** Called after the last finding. */

@@ -121,11 +121,8 @@ describe.skipIf(!hasRedis)('a queue', () => {
     await untilBatchIsTaken('one');
     dying.child.kill('SIGKILL');
     await Promise.all([kelpie(`${shared('one')} --out q1`), kelpie(`${shared('one').replace('workers 1', 'workers 2')} --out q2`)]);
-    // Whether two tickets without a hold overlap depends on the timing, which a queue changes as another seed does.
-    const single = essenceOf('single');
-    const findings = single.findings.map((one) => (one.id.endsWith('/ticket') ? { ...one, count: expect.any(Number) } : one));
-    expect(essenceOf('q1')).toEqual({ ...single, findings });
-    expect(essenceOf('q2')).toEqual(essenceOf('q1'));
+    expect(essenceOf('q1')).toEqual(essenceOf('single'));
+    expect(essenceOf('q2')).toEqual(essenceOf('single'));
 
     expect(await kelpie(`${shared('one')} --cold`)).toMatchObject(refusal(/has --cold false, and this command/));
     expect(await kelpie(shared('one'), { TILLS_KEY: 'other' })).toMatchObject(refusal(/behaves differently/));
