@@ -31,6 +31,8 @@ export const HABITS = z.strictObject({
   setupPoint: z.int().min(1).optional(),
   /** The requests whose responses are state. */
   reads: NAMES,
+  /** The random fields of responses that are compared by digests. */
+  randomInDigests: NAMES.optional(),
   /** The counters that give out ids. */
   counters: NAMES,
   /** Sources that exist only during a request, such as locks and temporary files. */

@@ -32,6 +32,13 @@ test('an old response is found if only a flag has moved to another item', () => 
   expect(races("await redis.incr('n'); cached = undefined;", show)).toEqual(['error: stale cache']);
 });
 
+test('a moved flag is found in a large list with a random name, unless the cache holds the promise', { tags: 'full' }, () => {
+  const add = "await redis.incr('n'); cached = undefined;";
+  const list = 'Array.from({ length: 3400 }, (_, sku) => ({ sku, isCurrent: sku === Number(n), name: Math.random().toFixed(4) }))';
+  expect(races(add, `const [n] = cached ??= await redis.mget('n'); return ${list};`)).toEqual(['error: stale cache']);
+  expect(races(add, `const [n] = await (cached ??= redis.mget('n')); return ${list};`)).toEqual([]);
+});
+
 test('an error in the body marks a limit', () =>
   expect(races("if (await redis.get('sold') >= 3) return { errors: [{ message: 'sold out' }] }; await redis.incr('sold');")).toEqual([
     'error: check then update',

@@ -5,8 +5,9 @@
  */
 import { isObject } from '../../core/values.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
+import type { Fact } from '../facts.js';
 import { keyOf, render, shapeOfLeaf } from './masked.js';
-import { groupedBy, isGeneratedKey, isList, pathOfField } from './paths.js';
+import { groupedBy, isGeneratedKey, isList, isWithin, leavesIn, pathOfField, unique } from './paths.js';
 
 /** A response with more has digests. */
 export const VALUES_MAX = 10_000;
@@ -15,11 +16,17 @@ export const TEXT_LENGTH_MAX = 100_000;
 const FIELDS_MAX = 200;
 const SHOWN_LENGTH = 200;
 const ANY_KEY = '#';
-const IDENTIFYING_FIELDS = ['id', '_id', 'key', 'name'];
+const DIGEST = /^\d+ values, hash [\da-f]{8}$/;
 
 type Field = readonly [key: string, value: JsonValue];
-/** Whether a tolerance may hide this path without having seen it vary. */
-type IsExempt = (path: string) => boolean;
+
+/** What the digest of whole items leaves out. Only that digest tells which item has which value, and one varying field would make it useless. */
+export interface LeftOut {
+  /** Whether a tolerance may hide this path without having seen it vary. */
+  readonly isExempt: (path: string) => boolean;
+  /** From `randomInDigests`. */
+  readonly random: readonly string[];
+}
 
 /** The finalizer of MurmurHash3, without which a sum would not notice that two items have exchanged a value. */
 function mixed(hash: number): number {
@@ -56,39 +63,39 @@ class Bag {
 /** All values at one path. */
 class Column {
   readonly #path: string;
-  readonly #isExempt: IsExempt;
+  readonly #leftOut: LeftOut;
   readonly #counts: boolean;
+  readonly #isRandom: boolean;
   readonly #leaves = new Bag();
-  /** Which item has which value. The digest of whole items tells that too, but a single random field makes it useless. */
-  readonly #byItem = new Bag();
   readonly #fields = new Map<string, { readonly hash: number; readonly column: Column }>();
   /** Whether a random field is set is still compared. */
   #nulls = 0;
   #items: Column | undefined;
   #ofMaps: Column | undefined;
 
-  constructor(path: string, isExempt: IsExempt) {
+  constructor(path: string, leftOut: LeftOut) {
     this.#path = path;
-    this.#isExempt = isExempt;
-    this.#counts = !isExempt(path);
+    this.#leftOut = leftOut;
+    this.#counts = !leftOut.isExempt(path);
+    this.#isRandom = leftOut.random.includes(path);
   }
 
-  /** Returns the hash of the whole value, without its exempt parts. @param owner a hash of what identifies its item in the large list or map */
-  add(value: JsonValue, owner: number): number {
-    const hash = this.#hashOf(value, owner);
-    this.#byItem.add(mixed(hash + mixed(owner)));
-    return this.#counts ? hash : 0;
+  /** Returns the hash of the whole value, without the parts that are left out. */
+  add(value: JsonValue): number {
+    const hash = this.#hashOf(value);
+    return this.#counts && !this.#varies(value) ? hash : 0;
+  }
+
+  /** The digest without random fields has its own path, since the tolerances may have learned that the other varies. */
+  nameOfWhole(noun: string): string {
+    return this.#leftOut.random.some((path) => isWithin(path, this.#path)) ? `(${noun} without random fields)` : `(whole ${noun})`;
   }
 
   /** Which fields exist may be random too, so too many of them are left to the digest of the whole. */
   get digest(): JsonValue {
     const named = this.#fields.size > FIELDS_MAX ? [] : [...this.#fields];
     const fields = named.map(([key, { column }]): Field => [key, column.digest]);
-    for (const [key, { column }] of named) {
-      if (!column.#counts) continue;
-      fields.push([`(${key} by item)`, column.#byItem.digest]);
-      if (column.#nulls > 0) fields.push([`(nulls in ${key})`, column.#nulls]);
-    }
+    for (const [key, { column }] of named) if (column.#nulls > 0 && column.#counts) fields.push([`(nulls in ${key})`, column.#nulls]);
     if (this.#ofMaps !== undefined) fields.push([ANY_KEY, this.#ofMaps.digest]);
     if (fields.length === 0 && this.#items === undefined) return this.#leaves.digest;
     if (fields.length === 0 && this.#leaves.count === 0) return [this.#items?.digest ?? null];
@@ -97,27 +104,33 @@ class Column {
     return Object.fromEntries(fields);
   }
 
-  #hashOf(value: JsonValue, owner: number): number {
+  #varies(value: JsonValue): boolean {
+    return this.#isRandom && !isObject(value);
+  }
+
+  #hashOf(value: JsonValue): number {
     if (value === null) this.#nulls++;
     if (!isObject(value)) return this.#leaves.add(hashOfText(shapeOfLeaf(value)));
     let sum = 0;
     if (isList(value)) {
-      this.#items ??= new Column(`${this.#path}[]`, this.#isExempt);
-      for (const item of value) sum = (sum + this.#items.add(item, owner)) | 0;
+      this.#items ??= new Column(`${this.#path}[]`, this.#leftOut);
+      for (const item of value) sum = (sum + this.#items.add(item)) | 0;
       return mixed(sum + 1);
     }
     const keys = Object.keys(value);
     for (const key of keys) {
       const { hash, column } = this.#fields.get(key) ?? this.#fieldOf(key, keys.length > FIELDS_MAX);
-      sum = (sum + mixed(hash ^ column.add((value as Readonly<Record<string, JsonValue>>)[key] ?? null, owner))) | 0;
+      const field = (value as Readonly<Record<string, JsonValue>>)[key] ?? null;
+      const ofField = mixed(hash ^ column.add(field));
+      if (!column.#varies(field)) sum = (sum + ofField) | 0;
     }
     return mixed(sum + 2);
   }
 
   #fieldOf(key: string, isOfMap: boolean): { readonly hash: number; readonly column: Column } {
     const hash = hashOfKey(key);
-    if (isOfMap || isGeneratedKey(key)) return { hash, column: (this.#ofMaps ??= new Column(`${this.#path}.${ANY_KEY}`, this.#isExempt)) };
-    const field = { hash, column: new Column(`${this.#path}.${key}`, this.#isExempt) };
+    if (isOfMap || isGeneratedKey(key)) return { hash, column: (this.#ofMaps ??= new Column(`${this.#path}.${ANY_KEY}`, this.#leftOut)) };
+    const field = { hash, column: new Column(`${this.#path}.${key}`, this.#leftOut) };
     this.#fields.set(key, field);
     return field;
   }
@@ -137,38 +150,28 @@ function ofText(text: string): string {
   return `${shape.slice(1, SHOWN_LENGTH)}... ${shape.length} characters, hash ${hexOf(hashOfText(shape))}`;
 }
 
-function identityOf(item: JsonValue, keys: readonly string[]): number {
-  if (!isObject(item) || isList(item)) return 0;
-  const values = keys.map((key) => item[key]).filter((value) => typeof value === 'string' || typeof value === 'number');
-  return hashOfText(values.map(shapeOfLeaf).join());
-}
-
-function ofList(items: readonly JsonValue[], path: string, isExempt: IsExempt): JsonValue {
-  const column = new Column(`${path}[]`, isExempt);
+function ofList(items: readonly JsonValue[], path: string, leftOut: LeftOut): JsonValue {
+  const column = new Column(`${path}[]`, leftOut);
   const whole = new Bag();
-  const identifying = IDENTIFYING_FIELDS.filter((key) => !isExempt(`${path}[].${key}`));
-  for (const item of items) whole.add(column.add(item, identityOf(item, identifying)));
-  return [column.digest, { '(items)': items.length, '(whole items)': whole.digest }];
+  for (const item of items) whole.add(column.add(item));
+  return [column.digest, { '(items)': items.length, [column.nameOfWhole('items')]: whole.digest }];
 }
 
-function ofMap(entries: readonly Field[], name: string, path: string, isExempt: IsExempt): readonly Field[] {
-  const column = new Column(`${path}.${name}`, isExempt);
+function ofMap(entries: readonly Field[], name: string, path: string, leftOut: LeftOut): readonly Field[] {
+  const column = new Column(`${path}.${name}`, leftOut);
   const keys = new Bag();
   const whole = new Bag();
-  for (const [key, value] of entries) {
-    const owner = keys.add(hashOfKey(key));
-    whole.add(mixed(owner ^ column.add(value, owner)));
-  }
+  for (const [key, value] of entries) whole.add(mixed(keys.add(hashOfKey(key)) ^ column.add(value)));
   return [
     [name, column.digest],
     [`(entries of ${name})`, entries.length],
     [`(keys of ${name})`, keys.digest],
-    [`(whole entries of ${name})`, whole.digest],
+    [column.nameOfWhole(`entries of ${name}`), whole.digest],
   ];
 }
 
 /** A map may have a few fields beside its entries, as a random `requestId` beside `item1`, `item2` and so on. */
-function ofObject(all: readonly Field[], path: string, limit: number, isExempt: IsExempt): JsonValue {
+function ofObject(all: readonly Field[], path: string, limit: number, leftOut: LeftOut): JsonValue {
   const fieldsMax = Math.min(FIELDS_MAX, limit);
   const kindOf = ([key]: Field): string => (isGeneratedKey(key) ? ANY_KEY : key.replace(/\d+/g, ANY_KEY));
   const kinds = [...groupedBy(all, kindOf)];
@@ -177,10 +180,10 @@ function ofObject(all: readonly Field[], path: string, limit: number, isExempt: 
 
   const fields = rare.length > fieldsMax ? [] : rare;
   const digests = maps.flatMap(([name, entries]) => {
-    const counted = entries.filter(([key]) => !isExempt(`${path}.${key}`));
-    return ofMap(counted, name, path, isExempt);
+    const counted = entries.filter(([key]) => !leftOut.isExempt(`${path}.${key}`));
+    return ofMap(counted, name, path, leftOut);
   });
-  const own = fields.map(([key, value]): Field => [key, withDigests(value, pathOfField(path, key), isExempt, limit / fields.length)]);
+  const own = fields.map(([key, value]): Field => [key, withDigests(value, pathOfField(path, key), leftOut, limit / fields.length)]);
   return Object.fromEntries([...own, ...digests]);
 }
 
@@ -193,7 +196,14 @@ function withShortTexts(value: JsonValue): JsonValue {
 }
 
 /** @param limit how many values it may keep */
-export function withDigests(value: JsonValue, path: string, isExempt: IsExempt, limit = VALUES_MAX): JsonValue {
+export function withDigests(value: JsonValue, path: string, leftOut: LeftOut, limit = VALUES_MAX): JsonValue {
   if (!isObject(value) || valuesIn(value, limit) <= limit) return withShortTexts(value);
-  return isList(value) ? ofList(value, path, isExempt) : ofObject(Object.entries(value), path, limit, isExempt);
+  return isList(value) ? ofList(value, path, leftOut) : ofObject(Object.entries(value), path, limit, leftOut);
+}
+
+/** The fields of large lists and maps whose digests are among the volatile paths. */
+export function randomInDigests(facts: readonly Fact[], volatile: readonly string[]): readonly string[] {
+  const digests = leavesIn(facts).filter(({ path, value }) => typeof value === 'string' && DIGEST.test(value) && volatile.includes(path));
+  const ofFields = digests.filter(({ path }) => !/\.\((?:whole|keys of) /.test(path));
+  return unique(ofFields.map(({ path }) => path.replaceAll('.(lists)', '[]').replace('.(values)', '')));
 }

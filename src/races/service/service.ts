@@ -84,7 +84,7 @@ export class Service {
   #requests: SignedRequests | undefined;
   readonly #files: AppFiles;
   /** The last large response at each path. Most trials get the same one again. */
-  readonly #digested = new Map<string, { readonly source: string; readonly compared: JsonValue }>();
+  readonly #digested = new Map<string, { readonly source: string; readonly random: readonly string[]; readonly compared: JsonValue }>();
   readonly #isExempt: (path: string) => boolean;
   #setupPeriod: Period = { fromMs: 0, toMs: 0 };
   #sinceMs = Date.now();
@@ -151,10 +151,11 @@ export class Service {
   /** What is compared of a response. @param path that of its body */
   comparedOf(response: Received, path: string): JsonValue {
     const { source } = response;
+    const random = this.tap.habits.randomInDigests ?? [];
     const known = this.#digested.get(path);
-    if (source !== undefined && known?.source === source) return known.compared;
-    const compared = withDigests(contentOf(response, this.tap.apps), path, this.#isExempt);
-    if (source !== undefined) this.#digested.set(path, { source, compared });
+    if (source !== undefined && known?.source === source && isDeepStrictEqual(known.random, random)) return known.compared;
+    const compared = withDigests(contentOf(response, this.tap.apps), path, { isExempt: this.#isExempt, random });
+    if (source !== undefined) this.#digested.set(path, { source, random, compared });
     return compared;
   }
 

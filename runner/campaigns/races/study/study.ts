@@ -7,6 +7,7 @@ import { type Excuse, type Fact, factsIn, isAppendOnly, sourcesOf } from '../../
 import type { Habits } from '../../../../src/races/habits.js';
 import { type Change, changesBetween, exactChanges } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
+import { randomInDigests } from '../../../../src/races/judge/digests.js';
 import { withLearned } from '../../../../src/races/judge/learning.js';
 import { isWithin, unique } from '../../../../src/races/judge/paths.js';
 import type { Allowance, Rules } from '../../../../src/races/judge/rules.js';
@@ -16,6 +17,7 @@ import {
   type Observation,
   type Outcome,
   type RequestFacts,
+  responseFacts,
   type Result,
   type Survey,
   usualStepsOf,
@@ -103,6 +105,11 @@ async function originsOf(
   );
   // Equal runs may shuffle one of them.
   return ordered.length === 0 ? learned : withLearned({ ...learned, ordered: unique(ordered) }, groups);
+}
+
+function responsesIn(base: Outcome, all: readonly Sampled[]): readonly Fact[] {
+  const outcomes = [base, ...all.flatMap(({ state, result, twice: [second] }) => [{ state, results: [result] }, second])];
+  return outcomes.flatMap(({ state, results }) => [...state.filter(([source]) => isRead(source)), ...responseFacts(results)]);
 }
 
 /** Only within one run does a new time show as a change. */
@@ -221,6 +228,10 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
   );
 
   const origins = await originsOf(studying, plain.rules, sampled, bases, fresh);
+  // A digest cannot be masked afterwards, so the runs are repeated with digests that leave the random fields out.
+  const random = basics.habits.randomInDigests === undefined ? randomInDigests(responsesIn(bases[0], sampled), origins.volatile) : [];
+  if (random.length > 0) return study(lane, { ...basics, habits: { ...basics.habits, randomInDigests: random } }, preview);
+
   const comparer = new Comparer(origins);
   const all = sampled.map((one): Studied => {
     const [{ state, results }] = one.twice;
