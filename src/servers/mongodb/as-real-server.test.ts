@@ -118,7 +118,7 @@ describe.skipIf(!hasServer)('schedules', () => {
     return until('settled', async () => {
       if (open() === 0) return true;
       const before = open();
-      const { inprog } = await real.db('admin').command({ currentOp: 1, active: true, ns: /^app\./ });
+      const { inprog } = await real.db('admin').command({ currentOp: 1, active: true, ns: /^app\b/ });
       const waiting = (inprog as Document[]).filter(waits).length;
       streak = waiting === before && before === open() ? streak + 1 : 0;
       return streak > CONFLICTS;
@@ -137,6 +137,10 @@ describe.skipIf(!hasServer)('schedules', () => {
     ['createIndex', (db) => db.collection('fresh').createIndex({ k: 1 })],
     ['insertOne', (db) => db.collection<Item>('fresh').insertOne({ _id: 2 })],
     ['drop', (db) => db.collection('fresh').drop()],
+    ['dropIndexes', (db) => db.command({ dropIndexes: 'fresh', index: '*' }).then(() => 'ok')],
+    ['collMod', (db) => db.command({ collMod: 'fresh', validationLevel: 'off' }).then(() => 'ok')],
+    ['a view', (db) => db.command({ create: 'fresh', viewOn: 'items' }).then(() => 'ok')],
+    ['dropDatabase', (db) => db.dropDatabase()],
   ])('of %s beside a transaction that creates the collection', { tags: 'full' }, async (_name, act) => {
     async function beside(client: MongoClient, settle: Settle): Promise<unknown> {
       const session = client.startSession();
@@ -148,7 +152,20 @@ describe.skipIf(!hasServer)('schedules', () => {
       return [open, await codeOf(session.commitTransaction().then(() => 'ok')), await acting];
     }
     await real.db().collection('fresh').drop();
+    await itemsOf(real).createIndex({ k: 1 }, { unique: true });
     expect(await resultIn((client) => beside(client, () => sleep(500)))).toEqual(await beside(real, untilAllWait));
+  });
+
+  test('are refused if a $out waits for a collection that a transaction creates', { tags: 'full' }, async () => {
+    const result = resultIn(async (client) => {
+      const session = client.startSession();
+      session.startTransaction();
+      await client.db().collection('fresh').insertOne({}, { session });
+      return itemsOf(client)
+        .aggregate([{ $out: 'fresh' }])
+        .toArray();
+    });
+    await expect(result).rejects.toThrow('a $out that waits for a transaction');
   });
 
   test.each([['a sample', 3, 12], ...fullOnly(['two sessions', 2, 60], ['three sessions', 3, 60])])('of %s', async (name, count, seeds) => {

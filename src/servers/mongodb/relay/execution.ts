@@ -1,5 +1,5 @@
 /**
- * Runs pinned commands. The real server must never wait for a lock, so this decides who would: a change of the schema waits for the
+ * Runs pinned commands. The real server must never be left waiting for a lock, so this decides who would: a change of the schema waits for the
  * transactions that have used its collection, later writes queue behind it, and a transaction fails rather than queue.
  */
 import { asDocument, asDocuments, without } from '../bson.js';
@@ -39,7 +39,7 @@ export function targetsOf(command: Command, catalog: Catalog): readonly string[]
   return writesDocuments(command) || changesSchema(command) ? [namespaceOf(command)] : [];
 }
 
-/** The namespaces on which a change of the schema needs an exclusive lock. One that finds nothing to change needs none. */
+/** The namespaces on which a change of the schema needs an exclusive lock with every version of the server. */
 function claimsOf(command: Command, catalog: Catalog): readonly string[] {
   const name = nameOf(command);
   const present = catalog.get(namespaceOf(command))?.indexes.map((index) => index['name']) ?? [];
@@ -105,6 +105,13 @@ export class Execution {
     return yield* new Write({ ask, writers: () => writers().map(partyOf), newId: () => pins.objectId() }).run(command);
   }
 
+  /** The namespaces within reach of a change of the schema on which transactions have a lock. */
+  #lockedFor(command: Command, targets: readonly string[]): readonly string[] {
+    const isReached = (namespace: string): boolean =>
+      nameOf(command) === 'dropDatabase' ? namespace.startsWith(`${command.$db}.`) : targets.includes(namespace);
+    return this.#parts.transactions.open.flatMap(({ locked }) => [...locked].filter(isReached));
+  }
+
   async *#changeSchema(command: Command): Work {
     const { server, data, transactions } = this.#parts;
     for (;;) {
@@ -116,13 +123,17 @@ export class Execution {
       }
       const targets = targetsOf(command, catalog);
       await server.failOnConflict(transactions.open.length > 0);
-      const reply = await server.ask(command);
+      // Whether a command locks a collection that is missing, or needs no change, depends on the version. So the server decides.
+      const locked = this.#lockedFor(command, targets);
+      const reply = await (locked.length > 0 ? server.askUnlessLocked(command) : server.ask(command));
       data.changedSchema(targets);
-      if (!isConflict(reply)) return reply;
-      // It may have written a part of its result, so it cannot be sent again.
-      if (outputOf(command) !== undefined) throw new Refusal('a $merge that waits for a transaction', 'write the result with bulkWrite()');
-      // A transaction is creating the same collection.
-      yield { kind: 'wait', blockers: this.holders(targets).map(partyOf) };
+      if (reply !== undefined && !isConflict(reply)) return reply;
+      // It has done a part of its work, so it cannot be sent again.
+      const output = outputOf(command);
+      if (output !== undefined)
+        throw new Refusal(`a ${output.replaces ? '$out' : '$merge'} that waits for a transaction`, 'write the result with bulkWrite()');
+      // A conflict means that a transaction is creating the same collection, and nothing queues behind that.
+      yield { kind: 'wait', blockers: this.holders(locked).map(partyOf), ...(reply === undefined && { claims: locked }) };
     }
   }
 

@@ -1,9 +1,9 @@
 /** A private `mongod`, as a replica set of one. Sessions and cursors belong to no connection, so one connection serves all clients. */
 import { join } from 'node:path';
-import { PrivateServer, until } from '../../lockstep/private-server.js';
+import { PrivateServer, resolvesWithin, until } from '../../lockstep/private-server.js';
 import { MONGOD, requireProgram } from '../../lockstep/programs.js';
 import { Wire } from '../../lockstep/wire.js';
-import { decodeWithRawBatch, type Document } from '../bson.js';
+import { asDocuments, decodeWithRawBatch, type Document } from '../bson.js';
 import { apiOf, batchOf, type Command, failureOf, isOk, type Reply } from '../commands.js';
 import { bodyOf, commandMessage, messageLength } from '../messages.js';
 
@@ -33,6 +33,13 @@ export const PARAMETERS = {
   minSnapshotHistoryWindowInSeconds: 0,
 };
 
+const LOCK_POLL_MS = 5;
+/** Only these modes conflict with the locks of a transaction. */
+const WAITS_FOR_TRANSACTION = {
+  waitingForLock: true,
+  $or: ['locks.Collection', 'locks.Database'].map((lock) => ({ [lock]: { $in: ['R', 'W'] } })),
+};
+
 const socketIn = (directory: string): string => join(directory, 'mongod.sock');
 
 const argsIn = (directory: string): readonly string[] => [
@@ -58,10 +65,14 @@ export class Mongod {
   /** Its own reply to `hello`. */
   hello: Reply = {};
   readonly #wire: Wire;
+  readonly #path: string;
+  /** A second connection, for when the first is blocked. */
+  #observer: Mongod | undefined;
   #failsOnConflict = false;
 
-  private constructor(wire: Wire) {
+  private constructor(wire: Wire, path: string) {
     this.#wire = wire;
+    this.#path = path;
   }
 
   static async start(): Promise<Mongod> {
@@ -69,13 +80,27 @@ export class Mongod {
     server.start();
     const path = socketIn(server.directory);
     const connected = until('opened its socket', () => Wire.connect(path, messageLength).catch(() => undefined));
-    return server.whileStarting(connected.then((wire) => new Mongod(wire).#initiate(path)));
+    return server.whileStarting(connected.then((wire) => new Mongod(wire, path).#initiate()));
   }
 
   readonly ask: Ask = async (command) => {
     this.#wire.write(commandMessage(command));
     return bodyOf(await this.#wire.read());
   };
+
+  /** Ends the command and returns undefined if it begins to wait for the lock of a transaction. */
+  async askUnlessLocked(command: Command): Promise<Reply | undefined> {
+    this.#observer ??= new Mongod(await Wire.connect(this.#path, messageLength), this.#path);
+    const asked = this.ask(command);
+    while (!(await resolvesWithin(asked, LOCK_POLL_MS))) {
+      const own = { connectionId: this.hello['connectionId'], ...WAITS_FOR_TRANSACTION };
+      const [waiting] = asDocuments((await this.#observer.must({ currentOp: 1, ...own, $db: 'admin' }))['inprog']);
+      if (waiting === undefined) continue;
+      await this.#observer.must({ killOp: 1, op: waiting['opid'], $db: 'admin' });
+      if (!isOk(await asked)) return undefined;
+    }
+    return asked;
+  }
 
   /** Rejects with the server's message. */
   async must(command: Command, ask = this.ask): Promise<Reply> {
@@ -108,8 +133,8 @@ export class Mongod {
     this.#failsOnConflict = fails;
   }
 
-  async #initiate(path: string): Promise<this> {
-    const replSetInitiate = { _id: 'rs0', members: [{ _id: 0, host: `${path}:27017` }], writeConcernMajorityJournalDefault: false };
+  async #initiate(): Promise<this> {
+    const replSetInitiate = { _id: 'rs0', members: [{ _id: 0, host: `${this.#path}:27017` }], writeConcernMajorityJournalDefault: false };
     await this.must({ replSetInitiate, $db: 'admin' });
     this.hello = await until('become primary', async () => {
       const reply = await this.ask({ hello: 1, $db: 'admin' });
