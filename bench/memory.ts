@@ -8,7 +8,7 @@ import { type BenchRow, median } from './bench.js';
 import { BUILT_IN_URL, DEFAULT_SCENARIO } from '../runner/cases/built-in.js';
 
 const FEW = 100;
-const MORE = [1_000, 10_000];
+const MORE = [1_000, 2_000];
 
 export async function memory(): Promise<readonly BenchRow[]> {
   const seeds = Math.max(...MORE);
