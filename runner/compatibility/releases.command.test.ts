@@ -1,6 +1,7 @@
 /**
- * What 0.2.0 (dec4951), 0.3.0 (5138d65) and 0.4.0 (7c0aaada) have stored still opens, and their programs, commands, documents and exports still
- * work. The samples were made with those releases. Never edit or record their projects again: stored storms and cases have digests of them.
+ * What 0.2.0 (dec4951), 0.3.0 (5138d65), 0.4.0 (7c0aaada) and 0.5.0 (959c4da4) have stored still opens, and their programs, commands, documents
+ * and exports still work. The samples were made with those releases. Never edit or record their projects again: stored storms and cases have
+ * digests of them.
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,20 +9,23 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, describe, expect, test } from 'vitest';
 import { fullOnly } from '../../src/fixtures/effort.js';
-import { freePorts } from '../../src/fixtures/free-ports.js';
+import { freePortPair, freePorts } from '../../src/fixtures/free-ports.js';
+import { tlcPlace } from '../fixtures/installed-tlc.js';
 import { copyOf, kelpie, node, packageDirectory } from './fixtures/command.js';
 import { fieldsOf, lostFields } from './fixtures/fields.js';
+
+/** A command, its exit code, and what it prints. With the name of a document, it runs with `--json`, and must have every field of that. */
+type Command = readonly [command: string, code: number, output: RegExp, document?: string];
 
 interface Release {
   readonly version: string;
   readonly samples: string;
   /** Where its commands and programs run. */
   readonly project: string;
-  /** A command, its exit code, and what it prints. With the name of a document, it runs with `--json`, and must have every field of that. */
-  readonly commands: readonly (readonly [command: string, code: number, output: RegExp, document?: string])[];
+  readonly commands: readonly Command[];
   /** A program with its arguments. They run after the commands. Both may begin with variables, as in a shell. */
   readonly programs: readonly string[];
-  /** Whether it has samples of the data of real nodes. */
+  /** Whether it has samples of the data of a cluster of real nodes. */
   readonly hasCluster: boolean;
 }
 
@@ -33,12 +37,22 @@ const SHELF = 'storm --scenario ./shelf.sim.ts --workers 1 --no-shrink';
 const KELPIE = 'storm --scenario wal-recovery --bug wal-no-fsync --workers 1 --no-shrink';
 const TRIALS = ['start', 'burst', 'abort', 'sigterm', 'job', 'webhook', 'events', 'stall', 'token'];
 const WITHOUT_SERVERS = 'KELPIE_DST_MYSQLD=/no-server KELPIE_DST_MONGOD=/no-server';
+const WEAK_MODELS = ['set-full', 'total-queue', 'unique-ids', 'jepsen-set', 'jepsen-counter', 'jepsen-bank'];
+
+const replayOf = (name: string, variable?: string): Command => [
+  [variable, `replay saved/${name}.json`].filter(Boolean).join(' '),
+  1,
+  AGAIN,
+];
+const trialOf = (kind: string): Command => replayOf(`trial-${kind}`, `KIND=${kind}`);
+const workloadOf = (guarantee: string): Command => replayOf(`workload-${guarantee}`, `GUARANTEE=${guarantee}`);
 
 const second = copyOf('dec4951');
 const third = copyOf('5138d65');
 const fourth = copyOf('7c0aaada');
+const fifth = copyOf('959c4da4');
 afterAll(() => {
-  for (const path of [second, third, fourth]) rmSync(path, { recursive: true });
+  for (const path of [second, third, fourth, fifth]) rmSync(path, { recursive: true });
 });
 
 const RELEASES: readonly Release[] = [
@@ -112,17 +126,46 @@ const RELEASES: readonly Release[] = [
     programs: ['options.mjs', 'KIND=events events.mjs', 'verdict.mjs ../new-merged/report.json'],
     hasCluster: false,
   },
+  {
+    version: '0.5.0',
+    samples: fifth,
+    project: join(fifth, 'project'),
+    commands: [
+      ...['worker', 'lease', 'retried'].map(trialOf),
+      ...['list-append', 'set'].map(workloadOf),
+      replayOf('actors.min'),
+      ...fullOnly(
+        ...['monthly', 'own-job', 'slot', 'resent', 'other-body', 'other-item'].map(trialOf),
+        ...['register', 'bank', 'counter', 'queue', 'broadcast', 'convergence', 'once'].map(workloadOf),
+        ...['actors-generated-actors', 'actors-phantom-list'].map((name) => replayOf(name)),
+      ),
+      ['run --scenario single-activation-race --seed 1 --sim-time 3s', 0, PASSES, 'run'],
+      ['report ../storm-with-tlc', 0, /"tlc"/, 'report'],
+      ['races ./till.races.js --workers 1 --triples 0 --fail-on warning --out ../new-races', 0, /"exactId"/, 'accepted'],
+      ['replay saved/fixed.json', 0, /"outcome": ?"gone"/, 'replay-gone'],
+      ...WEAK_MODELS.map(
+        (model): Command => [`check-history histories/${model}.jsonl --model ${model}`, 1, /"violations"/, `history-${model}`],
+      ),
+    ],
+    programs: ['library.mjs', 'accepted.mjs ../new-races/report.json'],
+    hasCluster: false,
+  },
 ];
 
 /** Fields that describe one run, and that another run of the same command need not have. */
-const RUN_DATA = /(?:^|\.)(?:case|specState|pairs|body|event|instances|counts|sometimes|judgements|spec|params|knobs|left)[.[]/;
+const RUN_DATA = [
+  /(?:^|\.)(?:case|specState|pairs|body|event|instances|counts|sometimes|judgements|spec|params|knobs|left|trials|value)[.[]/,
+  /^overview\.operations\.(?:kinds|outcomes)\./,
+  /^overview\..*\.(?:idleEpisodes|toMicros|host|words)$/,
+];
 
 function lostSince(sample: string, output: string): readonly string[] {
   const now = fieldsOf(JSON.parse(output));
   const isInEmptyList = (path: string): boolean =>
     [...path.matchAll(/\[\]/g)].some(({ index }) => path.slice(0, index) in now && !(path.slice(0, index + 2) in now));
   const then = Object.entries(fieldsOf(JSON.parse(readFileSync(sample, 'utf8'))));
-  return lostFields(Object.fromEntries(then.filter(([path]) => !RUN_DATA.test(path) && !isInEmptyList(path))), now);
+  const promised = then.filter(([path]) => !RUN_DATA.some((data) => data.test(path)) && !isInEmptyList(path));
+  return lostFields(Object.fromEntries(promised), now);
 }
 
 /** What a program prints. It must succeed. */
@@ -155,6 +198,12 @@ describe.each(RELEASES)('$version', ({ samples, project, commands, programs }) =
   });
 });
 
+test.skipIf(tlcPlace === undefined)('`run --tlc` has every field of 0.5.0', { tags: 'full' }, () => {
+  const { code, stdout, stderr } = kelpie(fifth, 'run --scenario wal-recovery --seed 3 --sim-time 2s --tlc --json'.split(' '));
+  expect(code, stderr).toBe(0);
+  expect(lostSince(join(fifth, 'documents', 'run-tlc.json'), stdout)).toEqual([]);
+});
+
 test('a test of 0.3.0 passes under Vitest', () => {
   // Vitest transforms a linked checkout, but not an installed package.
   writeFileSync(join(third, 'vitest.config.mjs'), 'export default { test: { server: { deps: { external: [/\\/dist\\//] } } } };');
@@ -181,5 +230,16 @@ test.skipIf(process.arch !== 'x64').concurrent.each(CLUSTERS)(
     const ports = await freePorts(5);
     const { stdout } = await promisify(execFile)(process.execPath, ['cluster.mjs', 'read', name, ports.join(',')], { cwd });
     expect(stdout).toMatch(/\] all as expected$/m);
+  },
+);
+
+test.skipIf(process.arch !== 'x64').concurrent.each(['SIGTERM', 'SIGKILL'])(
+  'a node goes on with the store that 0.5.0 has left after %s',
+  async (signal) => {
+    const cwd = join(fifth, 'cluster');
+    execFileSync('tar', ['xzf', `after-${signal}.tar.gz`], { cwd });
+    const env = { ...process.env, PORT: `${await freePortPair()}` };
+    const { stdout } = await promisify(execFile)(process.execPath, ['node.mjs', 'read', `after-${signal}`], { cwd, env });
+    expect(stdout).toMatch(/^all as expected$/m);
   },
 );
