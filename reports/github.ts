@@ -1,6 +1,7 @@
 /** Reports a storm as annotations of GitHub Actions, which its runner reads from the log of a step (workflow commands). */
 import type { StormReporter } from './reporter.js';
-import { failsCoverage, gapsOf } from './storm-report.js';
+import { originText } from './origin.js';
+import { failingGapsOf, failsCoverage, gapsOf } from './storm-report.js';
 import { counted } from './text.js';
 
 /** GitHub shows ten errors for each step. */
@@ -9,13 +10,14 @@ const ANNOTATIONS_MAX = 10;
 export const github: StormReporter = {
   id: 'github',
   report(storm) {
-    const { failures, coverage } = storm;
+    const { failures, coverage, origin } = storm;
+    const version = origin === undefined ? '' : ` with ${originText(origin)}`;
     const lines = failures
       .slice(0, ANNOTATIONS_MAX)
       .map(({ scenario, signature, message = signature, count, reproduce }) =>
-        annotation('error', `${scenario}: ${message}`, `${counted(count, 'failing seed')}\n${reproduce}`),
+        annotation('error', `${scenario}: ${message}`, `${counted(count, 'failing seed')}${version}\n${reproduce}`),
       );
-    const missed = gapsOf(storm);
+    const missed = failsCoverage(storm) ? failingGapsOf(storm) : gapsOf(storm);
     if (missed.length > 0)
       lines.push(
         annotation(failsCoverage(storm) ? 'error' : 'notice', 'not covered by this storm', `${missed.join('\n')}\n${coverage.rule}`),

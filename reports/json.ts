@@ -4,10 +4,11 @@ import type { RunReporter } from './reporter.js';
 
 export const json: RunReporter = {
   id: 'json',
-  report({ run, wallMs, reproduce, shrink, traceFile, determinismCheck, faultEffects, specState, explanation, overview, tlc }) {
+  report({ run, origin, wallMs, reproduce, shrink, traceFile, determinismCheck, faultEffects, specState, explanation, overview, tlc }) {
     const { profile, bug } = run.case;
     return jsonDocument({
       seed: run.seed,
+      ...(origin === undefined ? {} : { origin }),
       scenario: run.scenario,
       profile,
       ...(bug === undefined ? {} : { bug }),

@@ -1,6 +1,6 @@
 /** Reports a storm as JUnit XML, which most CI systems show: a test case for each scenario, and one for the coverage. */
 import type { StormReporter } from './reporter.js';
-import { failsCoverage, gapsOf, type StormReport, whyUndecided } from './storm-report.js';
+import { failingGapsOf, failsCoverage, type StormReport, whyUndecided } from './storm-report.js';
 import { counted } from './text.js';
 
 export const junit: StormReporter = {
@@ -49,7 +49,7 @@ function undecidedCases(storm: StormReport): TestCase[] {
 }
 
 function coverageCase(storm: StormReport): TestCase {
-  const failure = failsCoverage(storm) ? { message: storm.coverage.rule, text: gapsOf(storm).join('\n') } : undefined;
+  const failure = failsCoverage(storm) ? { message: storm.coverage.rule, text: failingGapsOf(storm).join('\n') } : undefined;
   return { name: 'every fault fires and every coverage goal is reached', failure };
 }
 

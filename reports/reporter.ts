@@ -3,11 +3,14 @@ import type { Case, Run } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import type { CrossCheck } from './cross-check.js';
 import type { Explanation, FaultImpact } from './explanation.js';
+import type { Origin } from './origin.js';
 import type { Overview } from './overview/overview.js';
 import type { StormReport } from './storm-report.js';
 
 export interface RunReportInput {
   readonly run: Run;
+  /** What its seed belongs to. */
+  readonly origin?: Origin;
   /** Wall time of the run in milliseconds. */
   readonly wallMs: number;
   /** The command that runs the case again. */

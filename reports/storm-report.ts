@@ -6,6 +6,7 @@ import type { Caveat, Profile, Seed, Verdict } from '../src/core/run.js';
 import { wasSerialized } from '../src/core/serialized.js';
 import type { CodeCoverage } from './code-coverage.js';
 import { specsOf, type StormCrossCheck, whyUnconfirmed, withResult } from './cross-check.js';
+import type { Origin } from './origin.js';
 import { counted } from './text.js';
 
 /** Failures with the same signature. */
@@ -114,9 +115,13 @@ export interface Untried {
 }
 
 export interface StormReport {
+  /** What its seeds belong to. Absent if the storm began before 0.6.0. */
+  readonly origin?: Origin;
   /** With --coverage only. */
   readonly codeCoverage?: CodeCoverage;
   readonly scenarios: readonly { readonly id: string; readonly seeds: number; readonly failed: number }[];
+  /** Each seed ran only in the scenario that it chose. `scenarios` then has those that ran, the most frequent first. */
+  readonly chosenBySeed?: true;
   readonly profile: Profile;
   /** No profile was named, so each simulation had its own faults. `profile` is `swarm` if these differ or are a list. */
   readonly ownFaults?: true;
@@ -156,6 +161,8 @@ export interface StormReport {
     readonly rule: string;
     /** Coverage goals alone decide: a small system of a user's own need not feel every fault of a profile. */
     readonly goalsOnly?: true;
+    /** Where seeds choose their scenarios, only these decide: goals never reached and faults that never fired, although they are common. */
+    readonly unexplained?: { readonly goals: readonly string[]; readonly faults: readonly string[] };
   };
   /** Runs that were repeated in another process, and how many of them differed there. */
   readonly determinismChecks: { readonly checked: number; readonly differed: number };
@@ -214,19 +221,33 @@ export const faultsText = ({ profile, ownFaults }: StormReport): string =>
   ownFaults === true && profile === 'swarm' ? "each simulation's own faults" : `profile ${profile}`;
 
 /** What no run covered, one line each. */
-export const gapsOf = ({ inert, withoutEffect, neverReached }: StormReport): readonly string[] => [
+export const gapsOf = ({
+  inert,
+  withoutEffect,
+  neverReached,
+}: Pick<StormReport, 'inert' | 'withoutEffect' | 'neverReached'>): readonly string[] => [
   ...inert.map((id) => `never fired: ${id}`),
   ...(withoutEffect ?? []).map((id) => `without effect: ${id}`),
   ...neverReached.map((name) => `never reached: ${name}`),
 ];
 
-/** Whether a gap in its coverage fails the storm. */
-export const failsCoverage = (storm: StormReport): boolean =>
-  storm.coverage.decides && (storm.coverage.goalsOnly === true ? storm.neverReached : gapsOf(storm)).length > 0;
+/** The gaps in its coverage that fail the storm, one line each. */
+export function failingGapsOf(storm: StormReport): readonly string[] {
+  const { decides, goalsOnly, unexplained } = storm.coverage;
+  if (!decides) return [];
+  if (unexplained !== undefined) return gapsOf({ inert: unexplained.faults, withoutEffect: null, neverReached: unexplained.goals });
+  return gapsOf(goalsOnly === true ? { inert: [], withoutEffect: null, neverReached: storm.neverReached } : storm);
+}
+
+export const failsCoverage = (storm: StormReport): boolean => failingGapsOf(storm).length > 0;
+
+/** Whether a fault without effect fails a storm with this rule. */
+export const needsFaultEffects = ({ decides, goalsOnly, unexplained }: StormReport['coverage']): boolean =>
+  decides && goalsOnly !== true && unexplained === undefined;
 
 /** Whether a fault without effect would fail the storm, and nothing has looked for one. */
 export const lacksFaultEffects = ({ coverage, withoutEffect }: StormReport): boolean =>
-  coverage.decides && coverage.goalsOnly !== true && withoutEffect === null;
+  needsFaultEffects(coverage) && withoutEffect === null;
 
 /** Why the storm cannot pass even if no run failed. Undefined if it can. */
 export function whyUndecided(storm: StormReport): string | undefined {

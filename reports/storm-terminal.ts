@@ -1,12 +1,15 @@
 /** Reports a storm at the terminal: a few lines for each group of failures, the coverage, and what is missing in it. */
 import { Chalk } from 'chalk';
 import { sampledRunText, type StormCrossCheck, stormCrossCheckLines } from './cross-check.js';
+import { storedOriginText } from './origin.js';
 import type { StormReporter } from './reporter.js';
 import {
+  failingGapsOf,
   failsCoverage,
   type FailureGroup,
   faultsText,
   lacksFaultEffects,
+  needsFaultEffects,
   singleShardCaveats,
   type SpecFigures,
   type StepFigures,
@@ -26,6 +29,7 @@ const SEEDS_MAX = 8;
 /** Names shown of missing coverage that does not fail the storm. */
 const NAMED_MAX = 8;
 const STEPS_MAX = 3;
+const SCENARIOS_MAX = 3;
 const WIDTH = 120;
 
 export function stormTerminal({ colour, verbose = false }: TerminalOptions): StormReporter {
@@ -40,7 +44,7 @@ export function stormTerminal({ colour, verbose = false }: TerminalOptions): Sto
       const clean = whyUndecided(storm) === undefined ? paint.green.bold('none failed') : paint.yellow.bold('but the storm is incomplete');
       const verdict = storm.failed > 0 ? paint.red.bold(`${grouped(storm.failed)} failed`) : clean;
       lines.push(`${grouped(storm.passed)} of ${counted(storm.seeds, 'run')} passed, ${verdict}`);
-      for (const [name, value] of verbose ? figures(storm) : briefFigures(storm)) lines.push(label(name, value));
+      for (const [name, value] of verbose ? figures(storm, true) : briefFigures(storm)) lines.push(label(name, value));
       return `${lines.join('\n')}\n`;
     },
   };
@@ -82,15 +86,20 @@ function caveatsOf(storm: StormReport): readonly string[] {
   ];
 }
 
-function figures(storm: StormReport): (readonly [string, string])[] {
-  const { shard, scenarios, faults, determinismChecks } = storm;
+function scenariosText({ scenarios, chosenBySeed }: StormReport, verbose: boolean): string {
+  const each = scenarios.map(({ id, seeds, failed }) => `${id} ${grouped(seeds)}${failed === 0 ? '' : ` (${grouped(failed)} failed)`}`);
+  if (chosenBySeed !== true) return each.join(', ');
+  const shown = verbose ? each : each.slice(0, SCENARIOS_MAX);
+  return `chosen by the seeds: ${shown.join(', ')}${shown.length === each.length ? '' : `, and ${each.length - shown.length} more`}`;
+}
+
+function figures(storm: StormReport, verbose: boolean): (readonly [string, string])[] {
+  const { shard, scenarios, faults, determinismChecks, coverage } = storm;
   const fired = faults.filter(({ seedsFired }) => seedsFired > 0).length;
   const goals = Object.keys(storm.sometimes);
   return [
-    [
-      'scenarios',
-      scenarios.map(({ id, seeds, failed }) => `${id} ${grouped(seeds)}${failed === 0 ? '' : ` (${grouped(failed)} failed)`}`).join(', '),
-    ],
+    ['version', storedOriginText(storm.origin)],
+    ['scenarios', scenariosText(storm, verbose)],
     [
       'seeds',
       `from ${storm.from}, ${faultsText(storm)}${storm.bug === null ? '' : `, bug ${storm.bug}`}${shard.of === 1 ? '' : `, shard ${shard.index} of ${shard.of}`}`,
@@ -105,7 +114,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
     ...(storm.stopped === null ? [] : [['stopped', `by ${STOPPED[storm.stopped]}; ${counted(storm.notRun, 'run')} not done`] as const]),
     ...caveatsOf(storm).flatMap((text) => folded(text, WIDTH).map((line, at) => [at === 0 ? 'caveat' : '', line] as const)),
     ['faults', `${fired} of ${faults.length} generated faults fired`],
-    ...notCovered('never fired', storm.inert, storm.coverage.decides && storm.coverage.goalsOnly !== true),
+    ...notCovered('never fired', storm.inert, needsFaultEffects(coverage)),
     ...(storm.withoutEffect === null
       ? []
       : [
@@ -119,8 +128,9 @@ function figures(storm: StormReport): (readonly [string, string])[] {
       ? []
       : [['reached', `${goals.length - storm.neverReached.length} of ${counted(goals.length, 'coverage goal')}`] as const]),
     // What none of several scenarios reaches is a gap of the project, so each goal is named.
-    ...notCovered('never reached', storm.neverReached, storm.coverage.decides || scenarios.length > 1),
-    ...(storm.inert.length + storm.neverReached.length === 0 ? [] : [['rule', storm.coverage.rule] as const]),
+    ...notCovered('never reached', storm.neverReached, coverage.decides || (scenarios.length > 1 && storm.chosenBySeed !== true)),
+    ...(coverage.unexplained === undefined ? [] : failingGapsOf(storm)).map((gap, at) => [at === 0 ? 'not by chance' : '', gap] as const),
+    ...(storm.inert.length + storm.neverReached.length === 0 && !failsCoverage(storm) ? [] : [['rule', storm.coverage.rule] as const]),
     ...(storm.checks === undefined ? [] : checkLines(storm.checks)),
     ...(storm.tlc === undefined ? [] : tlcLines(storm.tlc)),
     ...(storm.untried === undefined ? [] : untriedLines(storm.untried)),
@@ -153,6 +163,7 @@ const BRIEF_LINES_MAX = 12;
 const KEPT = [
   'stopped',
   'caveat',
+  'version',
   'cross-check',
   'invariants',
   'spec steps',
@@ -169,12 +180,12 @@ const KEPT = [
 /** One line for each figure. What fails the storm stays whole. */
 function briefFigures(storm: StormReport): (readonly [string, string])[] {
   const groups: { readonly name: string; readonly values: string[] }[] = [];
-  for (const [name, value] of figures(storm)) {
+  for (const [name, value] of figures(storm, false)) {
     if (name === '') groups.at(-1)?.values.push(value);
     else groups.push({ name, values: [value] });
   }
   const fails = failsCoverage(storm);
-  const isCause = (name: string): boolean => fails && /^(?:never (?:fired|reached)|without effect|rule)$/.test(name);
+  const isCause = (name: string): boolean => fails && /^(?:never (?:fired|reached)|without effect|not by chance|rule)$/.test(name);
   const rankOf = ({ name }: { readonly name: string }): number =>
     isCause(name) ? -1 : KEPT.includes(name) ? KEPT.indexOf(name) : KEPT.length;
   const shown = groups.filter(({ name }) => !DETAILS.has(name) || (name === 'seeds' && storm.shard.of > 1));

@@ -10,6 +10,7 @@ import { crossCheckLines } from './cross-check.js';
 import { eventLog } from './event-log.js';
 import { explain } from './explain.js';
 import { faultsSentence, turningSentence } from './explanation-text.js';
+import { type Origin, originText } from './origin.js';
 import { resultsOf } from './overview/checks.js';
 import type { CheckedInvariant } from './overview/overview.js';
 import { having } from './overview/sentences.js';
@@ -33,20 +34,22 @@ export interface TerminalOptions {
   readonly colour: boolean;
   /** Prints everything that is known. */
   readonly verbose?: boolean;
+  /** Stands beside the seed. */
+  readonly origin?: Origin;
 }
 
-export function terminal({ colour, verbose = false }: TerminalOptions): RunReporter {
+export function terminal({ colour, verbose = false, origin }: TerminalOptions): RunReporter {
   const paint = new Chalk({ level: colour ? 1 : 0 });
   return {
     id: 'terminal',
-    opening: (run) => joined(openingLines(run, paint).slice(0, verbose ? undefined : 1)),
+    opening: (run) => joined(openingLines(run, paint, origin).slice(0, verbose ? undefined : 1)),
     report: (input) => joined(input.run.verdict === 'pass' ? passLines(input, paint, verbose) : failureLines(input, paint, verbose)),
   };
 }
 
 const joined = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
 
-function openingLines(run: Case, paint: ChalkInstance): string[] {
+function openingLines(run: Case, paint: ChalkInstance, origin?: Origin): string[] {
   const { network, workload } = run;
   const label = labels(paint);
   const drawn = described(run.faults).map((line, at) => (run.faults[at]?.dormant === undefined ? line : `${line}  (dormant)`));
@@ -54,8 +57,9 @@ function openingLines(run: Case, paint: ChalkInstance): string[] {
   const isListed = 'hosts' in workload && run.profile === 'swarm';
   const knobs = Object.entries(run.knobs).map(([name, value]) => `${name}=${value}`);
   const buggifyPoints = Object.entries(run.choices ?? {}).map(([point, oneIn]) => `${point} 1 in ${oneIn}`);
+  const version = origin === undefined ? '' : `  ${paint.dim(`(${originText(origin)})`)}`;
   return [
-    `${paint.bold(`seed ${run.seed}`)}  scenario ${run.scenario}${isListed ? '' : `  profile ${run.profile}`}${run.bug === undefined ? '' : `  bug ${run.bug}`}`,
+    `${paint.bold(`seed ${run.seed}`)}  scenario ${run.scenario}${isListed ? '' : `  profile ${run.profile}`}${run.bug === undefined ? '' : `  bug ${run.bug}`}${version}`,
     label(
       'world',
       `${counted(workload.nodes, 'server')}, ${counted(workload.clients, 'client')}, ${counted(workload.operations.length, 'operation')}`,

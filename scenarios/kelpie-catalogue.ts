@@ -4,7 +4,8 @@ import { invariants } from '../invariants/index.js';
 import { programEvents } from '../invariants/programs/program-events.js';
 import { bugs } from './bugs/index.js';
 import { scenarios } from './index.js';
-import { weights } from './builders/weights.js';
+import { usualCoverage } from './builders/usual-coverage.js';
+import { shares, weights } from './builders/weights.js';
 import { mappings } from '../specs/index.js';
 import type { Catalogue } from '../src/core/catalogue.js';
 import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
@@ -12,6 +13,8 @@ import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
 export const catalogue: Catalogue = {
   scenarios,
   weights,
+  shares,
+  usualCoverage,
   faults,
   invariants,
   bugs,

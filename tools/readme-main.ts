@@ -18,8 +18,11 @@ function writeOutput(output: string): void {
   const readme = readFileSync(path, 'utf8');
   if (!readme.includes(COMMAND)) throw new Error(`README.md has no console block with: ${COMMAND}`);
   const begin = readme.indexOf(COMMAND) + COMMAND.length;
-  // The wall time differs between machines.
-  const shown = output.slice(0, output.indexOf('\nRun it again')).replace(/\d+ ms of wall time/, '... ms of wall time');
+  // The wall time differs between machines, and the commit changes with the README.
+  const shown = output
+    .slice(0, output.indexOf('\nRun it again'))
+    .replace(/\d+ ms of wall time/, '... ms of wall time')
+    .replace(/\(kelpie-dst .*\)/, '(kelpie-dst ..., commit ...)');
   writeFileSync(path, `${readme.slice(0, begin)}${shown}${readme.slice(readme.indexOf('```', begin))}`);
 }
 

@@ -1,4 +1,5 @@
 /** The page of a storm: its failures with their own pages, its coverage, and what further seeds would add. */
+import { storedOriginText } from '../origin.js';
 import {
   failsCoverage,
   type FailureGroup,
@@ -37,7 +38,8 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
     ...(objection === undefined ? [] : [`<p class="caveat">${text(objection)}</p>`]),
     ...singleShardCaveats(storm).map((caveat) => `<p class="caveat">${text(caveat)}</p>`),
     ...(storm.caveats ?? []).map((caveat) => `<p class="caveat">${text(`Caveat in ${counted(caveat.runs, 'run')}: ${caveat.text}`)}</p>`),
-    `<p class="hint">${text(scenarios)}</p></header>`,
+    `<p class="hint">${text(scenarios)}</p>`,
+    `<p class="hint">${text(`The seeds belong to ${storedOriginText(storm.origin)}.`)}</p></header>`,
     ...(failures.length === 0 ? [] : [section('Failures, the smallest first', failureTable(failures, pages))]),
     ...(storm.checks === undefined ? [] : [checksSection(storm.checks, storm.scenarios.length > 1)]),
     ...(storm.tlc === undefined ? [] : [crossCheckSection(storm.tlc)]),

@@ -3,7 +3,7 @@ import type { Case, Seed } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { find } from './catalogue.js';
 import { type DrawOptions, draw } from './draw.js';
-import { onlyScenario, type Project, type ProjectPlace } from './project.js';
+import { onlyScenario, type Project, type ProjectPlace, scenarioFor } from './project.js';
 
 export interface AskedCase {
   readonly project: ProjectPlace;
@@ -14,7 +14,7 @@ export interface AskedCase {
 /** Throws UsageError for a part that the project does not have, and for options that contradict each other. */
 export function drawAsked({ seed, options }: AskedCase, project: Project): Case {
   const { faults, bugs } = project.catalogue;
-  const scenario = onlyScenario(project);
+  const scenario = scenarioFor(seed, project);
   const { only, profile, bug } = options;
   for (const id of only ?? []) find('fault', faults, id);
   if (only !== undefined && profile !== undefined && profile !== 'swarm' && profile !== 'beyond-budget') {
@@ -22,5 +22,11 @@ export function drawAsked({ seed, options }: AskedCase, project: Project): Case 
     throw new UsageError(`--profile ${profile} asks for ${what}, and --fault for ${only.join(', ')} only; leave one of the two out`);
   }
   if (bug !== undefined) find('bug', bugs, bug);
-  return draw(seed, scenario, { ...options, faults });
+  try {
+    return draw(seed, scenario, { ...options, faults });
+  } catch (error) {
+    // A seed may choose a scenario that cannot have the named faults. The default one can have most.
+    if (project.mix === undefined || !(error instanceof UsageError)) throw error;
+    return draw(seed, onlyScenario(project), { ...options, faults });
+  }
 }

@@ -6,7 +6,7 @@ import type { FormerScenarioFields } from './former-names.js';
 /** The module that exports its `catalogue`. */
 export const BUILT_IN_URL = new URL('../../scenarios/kelpie-catalogue.js', import.meta.url);
 
-/** The scenario of `run` and `storm` in a project without its own. It tests everything at once. */
+/** It tests everything at once. Commands take it where no flag names a scenario, and no seed chooses one. */
 export const DEFAULT_SCENARIO = 'kelpie-cluster';
 
 /** Matches a path below the root of the package that belongs to it, and captures it without `dist`. */

@@ -11,7 +11,8 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { useSavedAnswers } from '../../src/servers/lockstep/saved-answers.js';
 import { writeResult } from '../files/write-whole.js';
 import type { CaseFile } from './case.js';
-import { SEED_SCHEMA } from '../campaigns/storm/plan.js';
+import { currentOrigin } from '../files/current-origin.js';
+import { ORIGIN_SCHEMA, SEED_SCHEMA } from '../campaigns/storm/plan.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
 
 const FORMAT = 'kelpie-dst-case';
@@ -85,6 +86,7 @@ export const CASE_SCHEMA = z.strictObject({
 const CASE_FILE = z.strictObject({
   format: z.literal(FORMAT),
   version: z.literal(VERSION),
+  origin: ORIGIN_SCHEMA.optional(),
   case: CASE_SCHEMA,
   expected: z.strictObject({
     verdict: z.enum(VERDICTS),
@@ -124,9 +126,17 @@ export const recordedPartsOf = (
 });
 
 /** Writes the file whole or not at all. Throws UsageError when it cannot be written. */
-export async function writeCaseFile(path: string, saved: Omit<CaseFile, 'format' | 'version'>): Promise<void> {
+export async function writeCaseFile(path: string, saved: Omit<CaseFile, 'format' | 'version' | 'origin'>): Promise<void> {
   const { reproduce, files, serverAnswers } = saved;
-  const file: CaseFile = { format: FORMAT, version: VERSION, ...maskedData(saved), reproduce, files, serverAnswers };
+  const file: CaseFile = {
+    format: FORMAT,
+    version: VERSION,
+    ...maskedData(saved),
+    origin: currentOrigin(),
+    reproduce,
+    files,
+    serverAnswers,
+  };
   await writeResult(path, 'case', `${JSON.stringify(file, undefined, 2)}\n`);
 }
 

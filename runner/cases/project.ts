@@ -17,6 +17,8 @@ import { simulationFiles, simulationFilesLike } from './simulation-files.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
 import type { Config } from './config.js';
 import { BUILT_IN_URL, DEFAULT_SCENARIO, loadBuiltIn } from './built-in.js';
+import { type Mix, mixOf, scenarioOfSeed } from './seed-scenario.js';
+import type { Seed } from '../../src/core/run.js';
 
 export interface Project {
   readonly catalogue: Catalogue;
@@ -24,10 +26,12 @@ export interface Project {
   readonly workers: { readonly catalogueUrl: URL };
   /** The named scenarios, or the default. */
   readonly scenarios: readonly Scenario[];
+  /** Set if nothing names a scenario, and the project has none. A seed then chooses one of these instead of the default. */
+  readonly mix?: Mix;
   /** The value of `--scenario` that selects a scenario. */
   flagOf(id: string): string;
-  /** The words that select a scenario in a printed command. None for the built-in default where a command falls back to it. */
-  flagsOf(id: string): readonly string[];
+  /** The words that select a scenario in a printed command. None if the command has a seed that chooses it. */
+  flagsOf(id: string, seed?: Seed): readonly string[];
   /** The module of a scenario, relative to the current folder. Undefined for a built-in one. */
   moduleOf(id: string): string | undefined;
 }
@@ -87,10 +91,20 @@ const builtInOnly = (catalogue: Catalogue, scenarios: readonly Scenario[]): Proj
   workers: { catalogueUrl: BUILT_IN_URL },
   scenarios,
   flagOf: (id) => id,
-  flagsOf: (id) =>
-    id === DEFAULT_SCENARIO && configFile() === undefined && simulationFiles().length === 0 ? [] : flagWords('scenario', id),
+  flagsOf: (id) => flagWords('scenario', id),
   moduleOf: () => undefined,
 });
+
+function builtInMix(catalogue: Catalogue): Project {
+  const mix = mixOf(catalogue);
+  const isChosen = (id: string, seed: Seed | undefined): boolean =>
+    seed !== undefined && scenarioOfSeed(seed, mix) === id && configFile() === undefined && simulationFiles().length === 0;
+  return {
+    ...builtInOnly(catalogue, [find('scenario', catalogue.scenarios, DEFAULT_SCENARIO)]),
+    mix,
+    flagsOf: (id, seed) => (isChosen(id, seed) ? [] : flagWords('scenario', id)),
+  };
+}
 
 /** Where the parts of a project are, before any of them is loaded. It can be sent to a thread. */
 export interface ProjectPlace {
@@ -100,15 +114,15 @@ export interface ProjectPlace {
 }
 
 /**
- * What `--scenario` says: ids, paths of modules, or `PATH#ID`. Undefined: the project's scenarios, or the built-in default. `all` takes every
- * scenario of the project, or every built-in one where there is no project.
+ * What `--scenario` says: ids, paths of modules, or `PATH#ID`. Undefined: the project's scenarios, or else `built-in`, where the seed chooses one
+ * of Kelpie's. `all` takes every scenario of the project, or every built-in one where there is no project.
  */
-type Named = readonly string[] | 'all' | undefined;
+type Named = readonly string[] | 'all' | 'built-in' | undefined;
 
-/** What the flags of a command name. `--bug` alone selects the default of the built-in scenarios. */
+/** What the flags of a command name. `--bug` alone selects the built-in scenarios. */
 export function namedBy(flags: { readonly scenario: string | readonly string[] | undefined; readonly bug: string | undefined }): Named {
   if (flags.scenario !== undefined) return [flags.scenario].flat();
-  return flags.bug === undefined ? undefined : [DEFAULT_SCENARIO];
+  return flags.bug === undefined ? undefined : 'built-in';
 }
 
 /** The project of the current directory if its config has such parts, and else the built-in one. */
@@ -119,7 +133,7 @@ export async function projectWith(parts: 'bugs' | 'invariants' | 'faults'): Prom
   return openProject((config?.[parts] ?? []).length > 0 ? 'all' : [DEFAULT_SCENARIO]);
 }
 
-const textsOf = (named: Named): readonly string[] => (named === 'all' || named === undefined ? [] : named);
+const textsOf = (named: Named): readonly string[] => (typeof named === 'object' ? named : []);
 const idsOf = (named: Named): readonly string[] => textsOf(named).filter((text) => !isModulePath(text));
 
 async function builtInScenarios(ids: readonly string[]): Promise<readonly Scenario[]> {
@@ -130,6 +144,7 @@ export const openProject = async (named: Named): Promise<Project> => loadProject
 
 /** Bundles the modules of the user. Throws UsageError for one that is missing or does not compile. */
 export async function findProject(named: Named): Promise<ProjectPlace> {
+  if (named === 'built-in') return { named, modules: [] };
   const paths = textsOf(named).filter(isModulePath);
   const ids = idsOf(named);
   const mayBeOwn = ids.length > 0 && (configFile() !== undefined || simulationFiles().length > 0);
@@ -158,12 +173,9 @@ export async function loadProject({ named, modules }: ProjectPlace): Promise<Pro
   const ids = idsOf(named);
   if (modules.length === 0) {
     const builtIn = await loadBuiltIn();
-    return builtInOnly(
-      builtIn,
-      named === 'all'
-        ? builtIn.scenarios
-        : (ids.length > 0 ? ids : [DEFAULT_SCENARIO]).map((id) => find('scenario', builtIn.scenarios, id)),
-    );
+    if (named === 'all') return builtInOnly(builtIn, builtIn.scenarios);
+    const scenarios = ids.map((id) => find('scenario', builtIn.scenarios, id));
+    return scenarios.length === 0 ? builtInMix(builtIn) : builtInOnly(builtIn, scenarios);
   }
   const withBuiltIn = (await builtInScenarios(ids)).length > 0;
   const catalogueUrl = new URL('./project-catalogue.js', import.meta.url);
@@ -206,4 +218,10 @@ export function onlyScenario({ scenarios, flagsOf }: Project): Scenario {
     );
   }
   return first;
+}
+
+/** The scenario in which a command runs this seed. Throws like `onlyScenario`. */
+export function scenarioFor(seed: Seed, project: Project): Scenario {
+  const { mix, catalogue } = project;
+  return mix === undefined ? onlyScenario(project) : find('scenario', catalogue.scenarios, scenarioOfSeed(seed, mix));
 }

@@ -1,7 +1,7 @@
 /** Draws the case of a seed for `shrink` and `replay`, which take a seed or a file. */
 import type { Case } from '../../src/core/run.js';
 import { find } from './catalogue.js';
-import { onlyScenario, type Project } from './project.js';
+import { type Project, scenarioFor } from './project.js';
 import { isModulePath } from './bundle.js';
 import { draw } from './draw.js';
 import { once } from '../commands/flags.js';
@@ -12,7 +12,8 @@ import { flagWords } from '../../reports/shell-command.js';
 export const SEED_CASE_FLAGS = {
   scenario: {
     type: 'string',
-    describe: "A file that exports a simulation, or the id of a scenario; by default, the project's only simulation",
+    describe:
+      "A file that exports a simulation, or the id of a scenario; by default, the project's only simulation, or the seed chooses one of Kelpie's",
     coerce: once('scenario'),
   },
   bug: { type: 'string', describe: "Known bug to run the seed with; 'list bugs' shows them", coerce: once('bug') },
@@ -23,11 +24,12 @@ interface SeedCaseArguments {
   readonly bug: string | undefined;
 }
 
-export function seedCase(seed: string, { bug }: Pick<SeedCaseArguments, 'bug'>, project: Project): Case {
+export function seedCase(text: string, { bug }: Pick<SeedCaseArguments, 'bug'>, project: Project): Case {
   const { catalogue } = project;
-  const scenario = onlyScenario(project);
+  const seed = parseSeed(text);
+  const scenario = scenarioFor(seed, project);
   const bugId = bug === undefined ? undefined : find('bug', catalogue.bugs, bug).id;
-  return draw(parseSeed(seed), scenario, { faults: catalogue.faults, ...(bugId === undefined ? {} : { bug: bugId }) });
+  return draw(seed, scenario, { faults: catalogue.faults, ...(bugId === undefined ? {} : { bug: bugId }) });
 }
 
 /** Throws UsageError when flags that describe a seed come with a file. */
@@ -37,7 +39,7 @@ export function refuseSeedFlags(path: string, { scenario, bug }: SeedCaseArgumen
 }
 
 /** The flags that a command needs to draw this case again from its seed. */
-export const seedFlagsOf = ({ scenario, bug }: Case, project: Pick<Project, 'flagsOf'>): readonly string[] => [
-  ...project.flagsOf(scenario),
+export const seedFlagsOf = ({ scenario, seed, bug }: Case, project: Pick<Project, 'flagsOf'>): readonly string[] => [
+  ...project.flagsOf(scenario, seed),
   ...flagWords('bug', bug),
 ];

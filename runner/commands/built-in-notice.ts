@@ -5,7 +5,6 @@ import { projectFolder } from '../../src/node/loader/project-folder.js';
 import { findProject, loadProject, type Project, type ProjectPlace } from '../cases/project.js';
 import { isClone } from '../cases/simulation-files.js';
 import { printError, printText } from '../output/print.js';
-import { DEFAULT_SCENARIO } from '../cases/built-in.js';
 import { configFile } from '../cases/config-file.js';
 import { shellCommand } from '../../reports/shell-command.js';
 
@@ -23,9 +22,8 @@ function printNotice(line: string, json: boolean): void {
 /** Prints the notice if no scenario was named and the project has none. */
 export function noticeFallback({ named, modules }: ProjectPlace, json: boolean): void {
   if (modules.length > 0 || (named !== undefined && named !== 'all')) return;
-  const what = named === 'all' ? 'scenarios' : `scenario ${DEFAULT_SCENARIO}`;
   printBuiltInNotice(
-    `No simulations found (*.sim.* files): using the built-in ${what}, not your code. 'npx kelpie-dst init' writes a first one.`,
+    "No simulations found (*.sim.* files): using the built-in scenarios, not your code. 'npx kelpie-dst init' writes a first one.",
     json,
   );
 }
@@ -38,7 +36,7 @@ export async function openWithNotice(named: ProjectPlace['named'], json: boolean
 }
 
 /**
- * For a command that takes one scenario. Where neither a flag nor a config chooses among several simulations, it runs the built-in default, as
+ * For a command that takes one scenario. Where neither a flag nor a config chooses among several simulations, it runs a built-in scenario, as
  * scripts from before 0.3.0 expect.
  */
 export async function placeOfOne(place: ProjectPlace, json: boolean): Promise<ProjectPlace> {
@@ -46,9 +44,9 @@ export async function placeOfOne(place: ProjectPlace, json: boolean): Promise<Pr
   const { scenarios, flagsOf } = await loadProject(place);
   if (scenarios.length === 1) return place;
   const choices = scenarios.map(({ id }) => shellCommand(flagsOf(id))).join(', or ');
-  const line = `The project has ${scenarios.length} simulations: using the built-in scenario ${DEFAULT_SCENARIO}, not your code. Choose one with ${choices}`;
+  const line = `The project has ${scenarios.length} simulations: using the built-in scenarios, not your code. Choose one with ${choices}`;
   printNotice(line, json);
-  return findProject([DEFAULT_SCENARIO]);
+  return findProject('built-in');
 }
 
 /** `openWithNotice` for a command that takes one scenario. */

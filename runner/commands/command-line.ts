@@ -1,9 +1,9 @@
 /** Reads the command line and runs it. Each subcommand is a file in this folder. This file has what they share: error messages and exit codes. */
-import { readFileSync } from 'node:fs';
 import yargs from 'yargs';
 import { EXIT } from '../../src/core/run.js';
 import { nearest } from '../../src/core/nearest.js';
 import { STANDARD_INPUT } from '../histories/standard-input.js';
+import { packageVersion } from '../files/current-origin.js';
 import { remedyOf } from '../files/write-whole.js';
 import { printError } from '../output/print.js';
 import { catchOutput, ownStream } from '../output/program-output.js';
@@ -64,7 +64,6 @@ function endedEarly(): void {
 }
 
 async function parseAndCall(): Promise<void> {
-  const manifest = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')) as { readonly version: string };
   // yargs drops an argument that is only a hyphen.
   const parser = yargs(given.map((argument) => (argument === '-' ? STANDARD_INPUT : argument)))
     .scriptName('kelpie-dst')
@@ -78,7 +77,7 @@ async function parseAndCall(): Promise<void> {
     .strict()
     .help()
     .alias('help', 'h')
-    .version(manifest.version)
+    .version(packageVersion())
     .epilogue('Exit codes: 0 no bug found, 1 bug found, 2 wrong usage or environment, 3 undecided, 130 interrupted.')
     .middleware(({ help, version }) => {
       // yargs prints these itself.

@@ -15,6 +15,8 @@ import { type CaseOutcome, runCase } from '../runs/run-case.js';
 import { isWrittenAsSeed } from '../cases/seed.js';
 import { refuseSeedFlags, SEED_CASE_FLAGS, seedCase, seedFlagsOf } from '../cases/seed-case.js';
 import { specStateOf } from '../spec-checking/spec-state.js';
+import { originText, storedOriginText } from '../../reports/origin.js';
+import { currentOrigin } from '../files/current-origin.js';
 import { logOf } from '../cases/case-file.js';
 import { caseCode } from '../cases/case-code.js';
 import { find } from '../cases/catalogue.js';
@@ -102,6 +104,7 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   const isNondeterministic = isWrittenAsSeed(what) && judged.outcome !== 'reproduced';
   const replayed: Replayed = {
     ...judged,
+    ...otherOriginOf(file),
     ...(tlcDisagrees && { explanation: `${judged.explanation}, but TLC disagrees` }),
     ...(isNondeterministic && { explanation: NONDETERMINISTIC }),
     ...(judged.outcome === 'reproduced' ? {} : await differenceFrom(file, first === own ? outcome : own, () => record(before.run))),
@@ -157,6 +160,14 @@ async function differenceFrom(
   return { ...(differs === undefined ? {} : { differs }), ...(changedFiles.length === 0 ? {} : { changedFiles }) };
 }
 
+function otherOriginOf(file: CaseFile | undefined): Pick<Replayed, 'savedBy'> {
+  if (file === undefined) return {};
+  const { origin: saved = null } = file;
+  const { version, commit } = currentOrigin();
+  const isOtherCommit = commit !== undefined && saved?.commit !== undefined && saved.commit !== commit;
+  return saved?.version !== version || isOtherCommit ? { savedBy: saved } : {};
+}
+
 interface Before {
   readonly project: Project;
   readonly run: Case;
@@ -195,10 +206,12 @@ async function beforeOf(what: string, flags: Pick<ReplayArguments, 'scenario' | 
   };
 }
 
-function documentOf({ outcome, explanation, recheck, differs, changedFiles }: Replayed, ran: RunReportInput): string {
+function documentOf({ outcome, explanation, recheck, differs, changedFiles, savedBy }: Replayed, ran: RunReportInput): string {
   const document = {
     outcome,
     explanation,
+    origin: currentOrigin(),
+    ...(savedBy === undefined ? {} : { savedBy }),
     ...(recheck === undefined ? {} : { recheck }),
     ...(differs === undefined ? {} : { differs }),
     ...(changedFiles === undefined ? {} : { changedFiles }),
@@ -211,11 +224,17 @@ function documentOf({ outcome, explanation, recheck, differs, changedFiles }: Re
   return jsonDocument(document);
 }
 
-function textOf({ outcome, explanation, recheck, differs, changedFiles }: Replayed, ran: RunReportInput, style: TerminalOptions): string {
+function textOf(replayed: Replayed, ran: RunReportInput, style: TerminalOptions): string {
+  const { outcome, explanation, recheck, differs, changedFiles, savedBy } = replayed;
   const reporter = terminalReporter(style);
   const changed = changedFiles === undefined ? '' : `Changed since the case was saved: ${printable(changedFiles.join(', '))}\n`;
-  return `${reporter.opening?.(ran.run.case) ?? ''}${reporter.report(ran)}\n${outcome}: ${printable(explanation)}\n${recheckText(recheck)}${changed}${differs === undefined ? '' : differenceText(differs)}`;
+  return `${reporter.opening?.(ran.run.case) ?? ''}${reporter.report(ran)}\n${outcome}: ${printable(explanation)}\n${savedByText(savedBy)}${recheckText(recheck)}${changed}${differs === undefined ? '' : differenceText(differs)}`;
 }
+
+const savedByText = (savedBy: Replayed['savedBy']): string =>
+  savedBy === undefined
+    ? ''
+    : `The case was saved by ${printable(storedOriginText(savedBy ?? undefined))}, and this is ${originText(currentOrigin())}\n`;
 
 /** So many other failures are named. */
 const OTHERS_MAX = 3;

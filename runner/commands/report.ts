@@ -74,13 +74,15 @@ async function reportRaces({ folders, out, scenario, verbose, json, color }: Rep
 }
 
 async function report({ folders, out, scenario, json, color, verbose }: ReportArguments): Promise<number> {
-  const { plan, missingShards, tally, stopped, wallMs, runs, machines, faultEffects, tlc } = await readStorms(folders);
+  const { plan, origin, missingShards, tally, stopped, wallMs, runs, machines, faultEffects, tlc } = await readStorms(folders);
   const { catalogue, flagsOf } = await openStorm(plan, scenario);
   const tallied = tally.report(plan, catalogue, {
+    origin,
     stopped,
     wallMs,
     runs,
-    commandOf: (id, seed, isGuided) => (isGuided ? guidedCommandOf(folders[0] ?? '', id, seed) : runCommandOf(plan, flagsOf(id), seed)),
+    commandOf: (id, seed, isGuided) =>
+      isGuided ? guidedCommandOf(folders[0] ?? '', id, seed) : runCommandOf(plan, flagsOf(id, seed), seed),
     ...(machines === undefined ? {} : { machines }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });

@@ -14,6 +14,7 @@ import { interruptible } from './interrupt.js';
 import { type CaseOutcome, drawAndRun, runCase } from '../runs/run-case.js';
 import { HANG_TIMEOUT_MS } from '../runs/stall.js';
 import { freshSeed, parseSeed } from '../cases/seed.js';
+import { currentOrigin } from '../files/current-origin.js';
 import { errorOf } from '../files/write-whole.js';
 import { TraceFile } from '../runs/trace-file.js';
 import { withTrace } from '../runs/with-trace.js';
@@ -30,7 +31,8 @@ import { noticeFallback, placeOfOne } from './built-in-notice.js';
 const RUN_FLAGS = {
   scenario: {
     type: 'string',
-    describe: "A file that exports a simulation, or the id of a scenario ('list scenarios'); by default, the project's only simulation",
+    describe:
+      "A file that exports a simulation, or the id of a scenario ('list scenarios'); by default, the project's only simulation, or the seed chooses one of Kelpie's",
     coerce: once('scenario'),
   },
   seed: { type: 'string', describe: 'Integer from 0, or a 40-digit git hash; random by default', coerce: once('seed') },
@@ -187,6 +189,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
       ...(isFailure && explanation !== undefined ? { explanation } : {}),
       ...(isFailure ? await (await import('../spec-checking/spec-state.js')).specStateOf(outcome, (await project()).catalogue) : {}),
       ...told,
+      origin: currentOrigin(),
       wallMs: first.wallMs,
       ...commands,
       ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),

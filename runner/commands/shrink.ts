@@ -29,6 +29,8 @@ import { logOf, recordedPartsOf, writeCaseFile } from '../cases/case-file.js';
 import { readSavedCase } from '../cases/saved-case.js';
 import { formerPartKind } from '../../src/core/former-fields.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { originText, storedOriginText } from '../../reports/origin.js';
+import { currentOrigin } from '../files/current-origin.js';
 import { errorOf, probeWritable } from '../files/write-whole.js';
 import { FailureFile } from '../pages/failure-file.js';
 import { jsonDocument } from '../../reports/json-document.js';
@@ -166,7 +168,9 @@ async function given({ what, scenario, bug, out, json }: ShrinkArguments): Promi
     const project = await openOneWithNotice(namedBy({ scenario, bug }), json);
     const run = seedCase(what, { bug }, project);
     const name = [run.scenario, ...(run.bug === undefined ? [] : [run.bug]), what].join('-');
-    return { project, run, path: out ?? `${name}.min.json`, flags: run.bug === undefined ? '' : ` with bug ${run.bug}` };
+    const withBug = run.bug === undefined ? '' : ` with bug ${run.bug}`;
+    const belongs = `a seed fails only with the code that logged it, and this is ${originText(currentOrigin())}`;
+    return { project, run, path: out ?? `${name}.min.json`, flags: `${withBug}; ${belongs}` };
   }
   refuseSeedFlags(what, { scenario, bug });
   const { file, project } = await readSavedCase(what, scenario);
@@ -180,7 +184,7 @@ async function given({ what, scenario, bug, out, json }: ShrinkArguments): Promi
     project,
     run,
     path: out ?? `${what.replace(/\.json$/, '')}.min.json`,
-    flags: '; the code or Node.js has changed since it was saved',
+    flags: `; the code or Node.js has changed since ${storedOriginText(file.origin)} saved it`,
   };
 }
 
@@ -203,6 +207,7 @@ function documentOf(shrunk: Shrunk, rows: readonly Necessity[], input: RunReport
     ...judgedRun(input),
     ...(input.explanation === undefined ? {} : { explained: input.explanation }),
     seed: shrunk.case.seed,
+    origin: currentOrigin(),
     fromSeed,
     from,
     to,

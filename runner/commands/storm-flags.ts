@@ -38,10 +38,10 @@ export const STORM_FLAGS = {
     array: true,
     requiresArg: true,
     describe:
-      "A file that exports simulations, or the id of a scenario ('list scenarios'); may be repeated; by default, all simulations of the project",
+      "A file that exports simulations, or the id of a scenario ('list scenarios'); may be repeated; by default, all simulations of the project, or each seed chooses one of Kelpie's",
   },
   all: { type: 'boolean', default: false, describe: 'All scenarios of the project, or else all built-in ones' },
-  seeds: { type: 'string', describe: `How many seeds, each in every scenario; ${SEEDS_DEFAULT} by default`, coerce: once('seeds') },
+  seeds: { type: 'string', describe: `How many seeds, each in every named scenario; ${SEEDS_DEFAULT} by default`, coerce: once('seeds') },
   runs: RUNS_FLAG,
   from: {
     type: 'string',
@@ -105,7 +105,7 @@ export const STORM_FLAGS = {
 export type StormArguments = InferredOptionTypes<typeof STORM_FLAGS>;
 
 /** The plan that the flags describe. Throws UsageError for flags that are wrong or contradict each other. */
-export async function planOf(args: StormArguments, { catalogue, scenarios, workers, flagOf }: Project): Promise<Plan> {
+export async function planOf(args: StormArguments, { catalogue, scenarios, mix, workers, flagOf }: Project): Promise<Plan> {
   if (args.all && args.scenario !== undefined)
     throw new UsageError('--all has every scenario, and --scenario some; leave one of the two out');
   if (args['from-git'] && args.from !== undefined)
@@ -131,7 +131,7 @@ export async function planOf(args: StormArguments, { catalogue, scenarios, worke
       ? undefined
       : spreadOf(runsAsked(args.runs, ids.length, { seeds: args.seeds, shard: args.shard }), ids, catalogue);
   const plan: Plan = {
-    scenarios: ids,
+    ...(mix === undefined || spread !== undefined ? { scenarios: ids } : { scenarios: mix.scenarios, mix: mix.weights }),
     profile: args.profile === undefined ? profileOf(scenarios) : oneOf('profile', PROFILES, args.profile),
     bug: args.bug === undefined ? null : find('bug', catalogue.bugs, args.bug).id,
     from: args['from-git'] ? await headCommit() : args.from === undefined ? 0 : parseSeed(args.from),

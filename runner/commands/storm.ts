@@ -5,10 +5,10 @@ import { z } from 'zod';
 import { github } from '../../reports/github.js';
 import { stormJson } from '../../reports/storm-json.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
-import { type StormReport, withCrossCheck } from '../../reports/storm-report.js';
+import { needsFaultEffects, type StormReport, withCrossCheck } from '../../reports/storm-report.js';
 import { counted } from '../../reports/text.js';
 import { EXIT, type Seed } from '../../src/core/run.js';
-import { namedBy, type Project } from '../cases/project.js';
+import { namedBy, openProject, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { CrossChecker } from '../spec-checking/cross-check/cross-checker.js';
 import { parseDuration } from './duration.js';
@@ -46,6 +46,7 @@ import { replayCommandOf } from '../cases/case-module.js';
 import type { Stopped } from '../campaigns/storm/storm-options.js';
 import { codeCoverageText } from '../../reports/code-coverage.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
+import { currentOrigin } from '../files/current-origin.js';
 import { isOutOfSpace } from '../files/write-whole.js';
 import { CHECKED_ONE_IN, COVERAGE_DIRECTORY, planOf, QUEUE_NAME_DEFAULT, STORM_FLAGS, type StormArguments } from './storm-flags.js';
 
@@ -57,10 +58,10 @@ export const stormCommand: Command<StormArguments> = {
   builder: (yargs) =>
     yargs
       .options(STORM_FLAGS)
-      .example('$0 storm --seeds 1000 --tlc', '1000 seeds, and TLC on a sample of them')
+      .example('$0 storm --seeds 1000 --tlc', 'all of Kelpie, and TLC on a sample of the runs')
       .example('$0 storm --seeds 200', '200 seeds of each simulation')
       .example('$0 storm --scenario ./bank.sim.ts --out found', 'keep and shrink its failures')
-      .example('$0 storm --all --runs 1000 --from-git', 'as CI does for a commit')
+      .example('$0 storm --from-git', 'other seeds for each commit, for CI')
       .example('$0 storm --queue redis://redis.lan:6379', 'one storm on several machines'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => storm(args, signal));
@@ -70,7 +71,7 @@ export const stormCommand: Command<StormArguments> = {
 async function storm(args: StormArguments, signal: AbortSignal): Promise<number> {
   // Before the project is loaded, which may start PostgreSQL. `planOf` checks the numbers.
   expectRuns(Number(args.runs ?? args.seeds ?? Number.POSITIVE_INFINITY));
-  const project = await openWithNotice((await resumedBuiltIns(args)) ?? (args.all ? 'all' : namedBy(args)), args.json);
+  const project = (await resumedBuiltIns(args)) ?? (await openWithNotice(args.all ? 'all' : namedBy(args), args.json));
   const plan = await planOf(args, project);
   const checker = await crossCheckerOf(args, project.catalogue, plan.scenarios, signal);
   const gathered = new Gathered(plan.scenarios);
@@ -95,17 +96,17 @@ async function storm(args: StormArguments, signal: AbortSignal): Promise<number>
   }
 }
 
-/** Before 0.3.0, a storm without `--scenario` ran built-in scenarios even beside simulations. The same command continues it. */
-async function resumedBuiltIns({ resume, out, scenario, all, json }: StormArguments): Promise<readonly string[] | undefined> {
+/** The command that began a storm continues it, even if this version would give that command other scenarios or weights. */
+async function resumedBuiltIns({ resume, out, scenario, all, json }: StormArguments): Promise<Project | undefined> {
   if (!resume || out === undefined || scenario !== undefined) return undefined;
   // `Store.resume` explains a missing or damaged storm.
   const stored = await Store.headerIn(out).catch(() => undefined);
   if (stored === undefined || stored.plan.modules !== undefined) return undefined;
-  const { scenarios } = stored.plan;
-  const isDefault = scenarios.includes(DEFAULT_SCENARIO) && (all ? scenarios.length > 1 : scenarios.length === 1);
-  if (!isDefault) return undefined;
+  const { scenarios, mix } = stored.plan;
+  const hasAll = mix === undefined && scenarios.length > 1;
+  if (!scenarios.includes(DEFAULT_SCENARIO) || all !== hasAll) return undefined;
   printBuiltInNotice(`The storm in '${out}' runs built-in scenarios, not your code.`, json);
-  return scenarios;
+  return mix === undefined ? openProject(scenarios) : { ...(await openProject('built-in')), mix: { scenarios, weights: mix } };
 }
 
 interface Prepared {
@@ -137,7 +138,7 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
   const view = progressView(runsOf(plan), before, process.stderr, args.json);
   const showing = setInterval(() => view.update(tally.runs, tally.failed), SHOW_EVERY_MS);
   const reproduce = (scenario: string, seed: Seed, isGuided: boolean): string =>
-    isGuided ? guidedCommandOf(args.out ?? '', scenario, seed) : runCommandOf(plan, project.flagsOf(scenario), seed);
+    isGuided ? guidedCommandOf(args.out ?? '', scenario, seed) : runCommandOf(plan, project.flagsOf(scenario, seed), seed);
   const begunMs = performance.now();
   const ends = shared === undefined ? signal : AbortSignal.any([signal, shared.lost]);
   const pool = new WatchedPool({ workers, signal: ends });
@@ -199,8 +200,7 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
       gathered.seal();
       store?.close();
     }
-    const { decides, goalsOnly = false } = tally.coverage(plan, catalogue);
-    if (stopped === undefined && decides && !goalsOnly) {
+    if (stopped === undefined && needsFaultEffects(tally.coverage(plan, catalogue))) {
       faultEffects = await faultEffectsOf(plan, tally, project, pool, signal, shared);
       if (faultEffects === undefined && ends.aborted) stopped = signal.aborted ? 'interrupted' : 'queue-lost';
     }
@@ -208,6 +208,7 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
     await pool.end();
   }
   const tallied = tally.report(plan, catalogue, {
+    origin: store === undefined ? currentOrigin() : store.origin,
     stopped,
     wallMs: performance.now() - begunMs,
     runs: tally.runs - before,

@@ -3,9 +3,10 @@ import type { RunReporter, RunReportInput, StormReporter } from '../../reports/r
 import { terminal } from '../../reports/terminal.js';
 import { printable, printableData, printableLines } from '../../reports/text.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { currentOrigin } from '../files/current-origin.js';
 
 export function terminalReporter(options: Parameters<typeof terminal>[0]): RunReporter {
-  const reporter = terminal(options);
+  const reporter = terminal({ ...options, origin: currentOrigin() });
   return {
     id: reporter.id,
     opening: (run) => reporter.opening?.(printableData(run)) ?? '',

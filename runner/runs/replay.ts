@@ -1,5 +1,6 @@
 /** Compares a run with an earlier result of the same case. */
 import { masked } from '../../reports/credentials.js';
+import type { Origin } from '../../reports/origin.js';
 import type { Run } from '../../src/core/run.js';
 import type { Recheck } from '../campaigns/recheck/recheck.js';
 import { type Expected, failsAlike, verdictOf } from './case-verdict.js';
@@ -22,6 +23,8 @@ export interface Replayed {
   readonly differs?: FirstDifference;
   /** Files of the project that the programs read, and that have changed since the case was saved. Absent if there are none. */
   readonly changedFiles?: readonly string[];
+  /** What saved the case, if that was another version or commit. Null for versions before 0.6.0, which did not say. */
+  readonly savedBy?: Origin | null;
 }
 
 export interface FirstDifference {

@@ -1,7 +1,9 @@
 /** A failing simulation as the message of a test: what went wrong, what led there, and how to run it again. */
 import { earlyNotice, plainFailure, plainLog } from '../../reports/plain-log.js';
+import { originText } from '../../reports/origin.js';
 import { counted, describeFault } from '../../reports/text.js';
 import type { Case, Run } from '../../src/core/run.js';
+import { currentOrigin } from '../files/current-origin.js';
 import { isPlainNetwork } from '../cases/plain-world.js';
 import type { SeedFailure } from './check-seeds.js';
 import type { CountedCaveat } from '../runs/caveat-counts.js';
@@ -22,6 +24,8 @@ export function failureMessage(name: string, { run, seed, file, tried, trace, sh
     ...(explanation?.outOfBudget === undefined ? [] : ['', explanation.outOfBudget]),
     ...(shrunk === undefined ? [] : ['', `Smallest case: ${caseText(shrunk.case)}`]),
     ...(run.caveats ?? []).flatMap(({ text }) => ['', `Caveat: ${text}`]),
+    '',
+    `Version: ${originText(currentOrigin())}`,
     '',
     `Run it again: ${again}`,
   ].join('\n');

@@ -7,10 +7,21 @@ import type { KnownBug } from './known-bug.js';
 import type { CounterexamplePlayer } from './counterexample.js';
 import type { EventDescriptions } from './event-descriptions.js';
 
+/** In how many runs of a large storm each coverage goal was reached, and each fault fired. */
+export interface UsualCoverage {
+  readonly runs: number;
+  readonly goals: Readonly<Record<string, number>>;
+  readonly faults: Readonly<Record<string, number>>;
+}
+
 export interface Catalogue {
   readonly scenarios: readonly Scenario[];
   /** How many times the runs of other scenarios each one gets in a storm with `--runs`, by its id; 1 for one that is not listed. */
   readonly weights?: ReadonlyMap<string, number>;
+  /** The same for the seeds that choose their scenario, because no flag names one. Only the built-in catalogue has such seeds. */
+  readonly shares?: ReadonlyMap<string, number>;
+  /** Of a storm of such seeds. It tells a gap in the coverage of another one from chance. */
+  readonly usualCoverage?: UsualCoverage | undefined;
   readonly faults: readonly Fault[];
   readonly invariants: readonly Invariant[];
   readonly bugs: readonly KnownBug[];

@@ -8,7 +8,7 @@ import type { Case } from '../../../src/core/run.js';
 import { randomOf } from '../../../src/sim/random.js';
 import { find } from '../../cases/catalogue.js';
 import { type Batch, type BatchSource, CountedBatches } from '../storm/batches.js';
-import { caseAt, type Plan, runAt, runsOf } from '../storm/plan.js';
+import { caseOf, type Plan, runAt, runsOf } from '../storm/plan.js';
 import { branchOf } from './branch.js';
 import { Corpus } from './corpus.js';
 import type { Signal } from './signal.js';
@@ -88,7 +88,8 @@ export class GuidedBatches implements BatchSource {
     const random = randomOf(seed).fork(`guided ${id}`);
     const prefix = random.chance(plan.guided ?? 0, 100) ? this.#corpora.get(id)?.pick(random) : undefined;
     if (prefix === undefined) return undefined;
-    const donors = [plan, { ...plan, from: random.int(2 ** 32) }].map((one) => caseAt(one, position, this.#catalogue));
+    const other = runAt({ ...plan, from: random.int(2 ** 32) }, position).seed;
+    const donors = [seed, other].map((donor) => caseOf(plan, { scenario: id, seed: donor }, this.#catalogue));
     const branch = branchOf(prefix, random, { scenario: find('scenario', scenarios, id), faults, donors });
     if (branch !== undefined) this.#branchMicros.set(position, prefix.atMicros);
     return branch;

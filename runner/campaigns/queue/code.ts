@@ -1,11 +1,12 @@
 /** A digest of the code that runs depend on. Machines can share a storm only when they run the same code. */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { sourceFiles } from '../../cases/simulation-files.js';
 import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
+import { packageVersion } from '../../files/current-origin.js';
 import { bundledFiles } from '../../cases/bundle.js';
 import { projectFilesRead } from '../../../src/node/loader/project-files.js';
 import { isPackaged } from '../../../src/node/loader/resolution.js';
@@ -40,10 +41,9 @@ export async function ownCode(project?: string): Promise<Code> {
   const present = FOLDERS.filter((folder) => existsSync(join(built, folder)));
   const programs = await Promise.all(present.map((folder) => filesOf(built, folder, /\.js$/)));
   const specs = await filesOf(packageRoot(), 'specs', /\.(?:tla|cfg)$/);
-  const manifest = JSON.parse(await readFile(join(packageRoot(), 'package.json'), 'utf8')) as { readonly version: string };
   const own = [...programs.flat(), ...specs].filter(({ name }) => !SUPPORT.test(name));
   const ofUser = project === undefined ? [] : codeIn(project, loadedFiles());
-  return { release: manifest.version, digest: digestOf([...own, ...ofUser]) };
+  return { release: packageVersion(), digest: digestOf([...own, ...ofUser]) };
 }
 
 /** What loading the project has bundled, and what hosts have loaded or read in the first run of each simulation. */

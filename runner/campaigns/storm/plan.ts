@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { find } from '../../cases/catalogue.js';
 import { draw } from '../../cases/draw.js';
 import { seedAfter } from '../../cases/seed.js';
+import { scenarioOfSeed } from '../../cases/seed-scenario.js';
 import { flagWords, toolCommand } from '../../../reports/shell-command.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 
@@ -13,8 +14,10 @@ export interface Plan {
   readonly profile: Profile;
   readonly bug: string | null;
   readonly from: Seed;
-  /** Seeds of all shards together. Each seed is run in every scenario. */
+  /** Seeds of all shards together. Without `mix`, each seed is run in every scenario. */
   readonly seeds: number;
+  /** Each seed runs only in the scenario that it chooses by these weights, which are in the order of the scenarios. */
+  readonly mix?: readonly number[] | undefined;
   /** With `--runs`: the seeds of each scenario, in their order. `seeds` is the largest of them. Such a storm has one shard. */
   readonly spread?: readonly number[] | undefined;
   /** `index` counts from 1. */
@@ -29,20 +32,25 @@ export interface Plan {
 
 export const SEED_SCHEMA = z.union([z.int().min(0), z.string().regex(/^[0-9a-f]{40}$/)]);
 
+export const ORIGIN_SCHEMA = z.object({ version: z.string(), commit: z.string().optional(), modified: z.literal(true).optional() });
+
 export const GUIDED_MAX = 90;
 
-export const PLAN_SCHEMA = z.strictObject({
+const PLAN_FIELDS = z.strictObject({
   scenarios: z.array(z.string()).min(1),
   profile: z.enum(PROFILES),
   bug: z.string().nullable(),
   from: SEED_SCHEMA,
   seeds: z.int().min(1),
+  mix: z.array(z.int().min(1)).optional(),
   spread: z.array(z.int().min(1)).optional(),
   shard: z.strictObject({ index: z.int().min(1), of: z.int().min(1) }),
   modules: z.array(z.string()).optional(),
   ownFaults: z.boolean().optional(),
   guided: z.int().min(1).max(GUIDED_MAX).optional(),
 });
+
+export const PLAN_SCHEMA = PLAN_FIELDS.refine(({ scenarios, mix }) => mix === undefined || mix.length === scenarios.length);
 
 /** The first setting that differs between two plans, as JSON: `there` in the stored plan, `here` in the other one. */
 export function settingThatDiffers(
@@ -89,21 +97,27 @@ function turnAt({ scenarios, spread }: Plan, position: number): Turn {
   throw new RangeError(`a storm of ${sum(spread)} runs has no position ${position}`);
 }
 
+const runsPerSeed = ({ scenarios, mix }: Plan): number => (mix === undefined ? scenarios.length : 1);
+
 /** Number of runs of this shard. */
-export function runsOf({ scenarios, seeds, spread, shard }: Plan): number {
+export function runsOf(plan: Plan): number {
+  const { seeds, spread, shard } = plan;
   if (spread !== undefined) return sum(spread);
-  return scenarios.length * Math.ceil((seeds - (shard.index - 1)) / shard.of);
+  return runsPerSeed(plan) * Math.ceil((seeds - (shard.index - 1)) / shard.of);
 }
 
 /** The run at a position of this shard. */
 export function runAt(plan: Plan, position: number): { readonly scenario: string; readonly seed: Seed } {
-  const { from, shard } = plan;
+  const { scenarios, mix, from, shard } = plan;
+  const seedAt = (nth: number): Seed => seedAfter(from, nth * shard.of + shard.index - 1);
+  if (mix !== undefined) return { scenario: scenarioOfSeed(seedAt(position), { scenarios, weights: mix }), seed: seedAt(position) };
   const { scenario, nth } = turnAt(plan, position);
-  return { scenario, seed: seedAfter(from, nth * shard.of + shard.index - 1) };
+  return { scenario, seed: seedAt(nth) };
 }
 
-/** Chooses one in `oneIn` runs of each scenario. Counting positions would never choose the second of two scenarios. */
+/** Chooses one in `oneIn` runs of each scenario. Where scenarios take turns, counting positions would never choose the second of two. */
 export function isSampled(plan: Plan, position: number, oneIn: number): boolean {
+  if (plan.mix !== undefined) return position % oneIn === 0;
   const { scenario, nth } = turnAt(plan, position);
   return nth % oneIn === plan.scenarios.indexOf(scenario) % oneIn;
 }
@@ -119,14 +133,16 @@ export const areOf = (
   });
 
 /** The position in the whole storm of a run of this shard. */
-export function wholePosition({ scenarios, shard }: Plan, position: number): number {
-  const nth = Math.floor(position / scenarios.length);
-  return (nth * shard.of + shard.index - 1) * scenarios.length + (position % scenarios.length);
+export function wholePosition(plan: Plan, position: number): number {
+  const runs = runsPerSeed(plan);
+  return (Math.floor(position / runs) * plan.shard.of + plan.shard.index - 1) * runs + (position % runs);
 }
 
 /** The case at a position. Throws UsageError when the catalogue lacks the scenario. */
-export function caseAt(plan: Plan, position: number, catalogue: Catalogue): Case {
-  const { scenario, seed } = runAt(plan, position);
+export const caseAt = (plan: Plan, position: number, catalogue: Catalogue): Case => caseOf(plan, runAt(plan, position), catalogue);
+
+/** The case of any seed and scenario, with the faults and the bug of a storm. */
+export function caseOf(plan: Plan, { scenario, seed }: ReturnType<typeof runAt>, catalogue: Catalogue): Case {
   return draw(seed, find('scenario', catalogue.scenarios, scenario), {
     faults: catalogue.faults,
     ...(plan.ownFaults === true ? {} : { profile: plan.profile }),

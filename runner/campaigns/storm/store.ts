@@ -11,7 +11,9 @@ import { storedData } from '../../../reports/credentials.js';
 import { VISITS_SCHEMA, type Visits } from '../../spec-checking/conformance/visits.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
-import { areOf, PLAN_SCHEMA, type Plan, settingThatDiffers } from './plan.js';
+import { currentOrigin } from '../../files/current-origin.js';
+import { type Origin, originText, storedOriginText } from '../../../reports/origin.js';
+import { areOf, ORIGIN_SCHEMA, PLAN_SCHEMA, type Plan, settingThatDiffers } from './plan.js';
 import { SEED_RESULT_SCHEMA, type SeedResult } from './seed-result.js';
 import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
 import type { ProjectDigests } from '../queue/code.js';
@@ -24,6 +26,8 @@ const RESULTS = 'results.jsonl';
 const HEADER = z.strictObject({
   format: z.literal('kelpie-dst-storm'),
   version: z.literal(VERSION),
+  /** Absent before 0.6.0. */
+  origin: ORIGIN_SCHEMA.optional(),
   plan: PLAN_SCHEMA,
   /** The digest of the user's project. Absent for built-in scenarios, and before 0.3.0. */
   code: z.string().optional(),
@@ -37,8 +41,10 @@ export type StoredBatch = z.infer<typeof BATCH_SCHEMA>;
 
 export class Store {
   readonly folder: string;
-  /** Set if the project has changed since the storm began, in a way that an upgrade of kelpie-dst explains. */
+  /** Set if kelpie-dst was upgraded since the storm began, or the project has changed in a way that an upgrade explains. */
   caveat: Caveat | undefined;
+  /** Of the command that began the storm. */
+  origin: Origin | undefined;
   #descriptor: number | undefined;
 
   private constructor(folder: string) {
@@ -51,11 +57,13 @@ export class Store {
     if (await exists(store.path('storm.json'))) {
       throw new UsageError(`--out: '${folder}' already has the results of a storm; continue it with --resume, or name another directory`);
     }
+    store.origin = currentOrigin();
+    const header = { format: 'kelpie-dst-storm', version: VERSION, origin: store.origin, plan, ...digests };
     try {
       await mkdir(folder, { recursive: true });
       store.#descriptor = openSync(store.path(RESULTS), 'w');
       // Last, because a folder with it counts as a storm.
-      await writeWhole(store.path('storm.json'), `${JSON.stringify({ format: 'kelpie-dst-storm', version: VERSION, plan, ...digests })}\n`);
+      await writeWhole(store.path('storm.json'), `${JSON.stringify(header)}\n`);
     } catch (error) {
       throw new UsageError(`--out: '${folder}' cannot be written: ${(error as Error).message}; ${remedyOf(error)}`);
     }
@@ -75,7 +83,8 @@ export class Store {
         `--resume: the storm in '${folder}' has ${other.name} ${other.there}, and this command has ${other.here}; use the same flags`,
       );
     }
-    store.caveat = changeOf(folder, stored, digests);
+    store.origin = stored.origin;
+    store.caveat = changeOf(folder, stored, digests) ?? upgradeSince(stored.origin);
     const whole = await readBatches(folder, plan, onBatch);
     const results = store.path(RESULTS);
     try {
@@ -89,7 +98,7 @@ export class Store {
   }
 
   /** The plan of the storm in a folder, and the digest of its project. Throws UsageError when there is none. */
-  static async headerIn(folder: string): Promise<{ readonly plan: Plan } & ProjectDigests> {
+  static async headerIn(folder: string): Promise<{ readonly plan: Plan; readonly origin?: Origin | undefined } & ProjectDigests> {
     if (!(await exists(join(folder, 'storm.json')))) {
       throw new UsageError(`'${folder}' has no storm; run one with: ${toolCommand('storm', ...flagWords('out', folder))}`);
     }
@@ -142,6 +151,15 @@ function changeOf(folder: string, stored: ProjectDigests, now: ProjectDigests): 
   return {
     id: 'resumed-after-change',
     text: `The project's ${what} have changed since the storm began. Unless you have only upgraded kelpie-dst, its earlier results are outdated: begin a new storm.`,
+  };
+}
+
+function upgradeSince(begun: Origin | undefined): Caveat | undefined {
+  const now = currentOrigin();
+  if (begun?.version === now.version) return undefined;
+  return {
+    id: 'resumed-after-upgrade',
+    text: `The storm began with ${storedOriginText(begun)}, and went on with ${originText(now)}. A seed repeats its run only with the version that ran it.`,
   };
 }
 

@@ -7,6 +7,9 @@ import { failsCoverage, type FailureGroup, type FaultFigures, type StormReport, 
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
 import { CrossCheckSample } from '../../spec-checking/cross-check/sample.js';
 import { CheckTally } from './check-tally.js';
+import { coverageRule } from './coverage-rule.js';
+import type { Origin } from '../../../reports/origin.js';
+import { packageVersion } from '../../files/current-origin.js';
 import { untriedOf } from './means.js';
 import { newBehaviour, Sightings } from './new-behaviour.js';
 import { type Plan, runsOf } from './plan.js';
@@ -20,8 +23,6 @@ import type { Stopped } from './storm-options.js';
 
 /** A fault that fewer seeds drew may have had nothing to affect. */
 const DRAWN_MIN = 5;
-/** With fewer default seeds, a rare fault or coverage goal may be missed by chance. */
-const DECIDING_SEEDS_MIN = 1_000;
 /** Seeds that the report names for one group; `count` counts all of them. */
 const SEEDS_NAMED_MAX = 100;
 
@@ -33,6 +34,8 @@ interface Group {
 }
 
 export interface Session {
+  /** Of the command that began the storm. Absent if that was before 0.6.0. */
+  readonly origin?: Origin | undefined;
   readonly stopped: Stopped | undefined;
   /** Wall time of this session, and how many runs it did. */
   readonly wallMs: number;
@@ -118,21 +121,28 @@ export class Tally {
     return this.#ordered().map(({ smallest }) => smallest);
   }
 
-  report(plan: Plan, catalogue: Catalogue, { stopped, wallMs, runs, commandOf, machines, faultEffects }: Session): StormReport {
+  report(plan: Plan, catalogue: Catalogue, session: Session): StormReport {
+    const { origin, stopped, wallMs, runs, commandOf, machines, faultEffects } = session;
     const ids = [...this.#drawn.keys()].sort();
     const faults: FaultFigures[] = ids.map((id) => ({
       id,
       seedsDrawn: this.#drawn.get(id) ?? 0,
       seedsFired: this.#fired.get(id) ?? 0,
     }));
-    const scenarios = catalogue.scenarios.filter(({ id }) => plan.scenarios.includes(id));
+    const all = [...this.#scenarios].map(([id, { seeds, failed }]) => ({ id, seeds, failed }));
+    const ran = plan.mix === undefined ? all : all.filter(({ seeds }) => seeds > 0).sort((a, b) => b.seeds - a.seeds);
+    const scenarios = catalogue.scenarios.filter(({ id }) => ran.some((one) => one.id === id));
+    // Another version may have had other goals and faults.
+    const usualCoverage = origin?.version === packageVersion() ? catalogue.usualCoverage : undefined;
     const untried = this.#tried.size === 0 ? undefined : untriedOf(scenarios, this.#tried);
     const goals = [...scenarios.flatMap((one) => Object.keys(one.sometimes ?? {})), ...this.#reached.keys(), ...this.#missed];
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
     const caveats = [...this.#caveats.all(), ...this.#idle.caveats(scenarios)];
     const steps = this.#steps.figures();
     return {
-      scenarios: [...this.#scenarios].map(([id, { seeds, failed }]) => ({ id, seeds, failed })),
+      ...(origin === undefined ? {} : { origin }),
+      scenarios: ran,
+      ...(plan.mix === undefined ? {} : { chosenBySeed: true }),
       profile: plan.profile,
       ...(plan.ownFaults === true ? { ownFaults: true } : {}),
       bug: plan.bug,
@@ -153,7 +163,7 @@ export class Tally {
       ...(steps === undefined ? {} : { steps }),
       ...(untried === undefined ? {} : { untried }),
       ...(plan.guided === undefined ? {} : { guidedRuns: this.#guidedRuns }),
-      coverage: this.coverage(plan, catalogue),
+      coverage: this.coverage(plan, { scenarios, usualCoverage }),
       determinismChecks: { ...this.#determinismChecks },
       spec: this.#visits.figures(),
       ...this.#checked.figures(scenarios, catalogue),
@@ -193,31 +203,12 @@ export class Tally {
   }
 
   /** Whether missing coverage fails a storm of this plan, and why. */
-  coverage({ profile, bug, scenarios, ownFaults, guided = 0 }: Plan, catalogue: Pick<Catalogue, 'scenarios'>): StormReport['coverage'] {
-    const runs = Math.min(...scenarios.map((id) => this.#scenarios.get(id)?.seeds ?? 0));
-    const seeds = Math.ceil((runs * (100 - guided)) / 100);
-    const names = 'faults that never fire or have no effect, and coverage goals never reached,';
-    if (profile !== 'swarm' && ownFaults !== true)
-      return {
-        decides: false,
-        rule: `${names} do not fail this storm: its profile is ${profile}, and only profile swarm must cover everything`,
-      };
-    if (bug !== null) return { decides: false, rule: `${names} do not fail this storm: runs with a known bug may end early` };
-    if (seeds < DECIDING_SEEDS_MIN) {
-      return {
-        decides: false,
-        rule: `${names} do not fail this storm: it has ${seeds} ${seeds === 1 ? 'seed' : 'seeds'} in a scenario, and the rule begins at ${DECIDING_SEEDS_MIN}`,
-      };
-    }
-    const isChosen = catalogue.scenarios.some(({ id, faults }) => scenarios.includes(id) && Array.isArray(faults));
-    if (ownFaults === true && !isChosen) {
-      return {
-        decides: true,
-        goalsOnly: true,
-        rule: `coverage goals never reached fail a storm from ${DECIDING_SEEDS_MIN} seeds in each scenario on; so do faults that the simulation names`,
-      };
-    }
-    return { decides: true, rule: `${names} fail a storm from ${DECIDING_SEEDS_MIN} seeds in each scenario on` };
+  coverage(plan: Plan, catalogue: Pick<Catalogue, 'scenarios' | 'usualCoverage'>): StormReport['coverage'] {
+    return coverageRule(plan, catalogue, {
+      runs: plan.scenarios.map((id) => this.#scenarios.get(id)?.seeds ?? 0),
+      reached: new Set(this.#reached.keys()),
+      fired: new Set(this.#fired.keys()),
+    });
   }
 
   /** A fault counts as new behaviour in each run that reaches another coverage goal, because goals mark phases of protocols. */

@@ -46,7 +46,7 @@ export async function crossCheckStorm(checker: CrossChecker, storm: StormToCheck
       seed,
       events,
       traceHash,
-      reproduce: runCommandOf(plan, [...checker.flags, ...project.flagsOf(scenario)], seed),
+      reproduce: runCommandOf(plan, [...checker.flags, ...project.flagsOf(scenario, seed)], seed),
       specs,
     };
   };
