@@ -88,7 +88,8 @@ function expectationOf({ violations: [violation], pending, reason = '' }: Run): 
 }
 
 function headlineOf({ violations: [violation], pending }: Run, { headline }: Explanation): string {
-  if (violation?.history?.stuck !== undefined) return 'No order of the operations explains every result.';
+  if (violation?.history?.stuck !== undefined && violation.history.isWeak !== true)
+    return 'No order of the operations explains every result.';
   // The label before the headline says already that something is violated.
   return sentence(violation === undefined ? (pending[0] ?? headline) : headline.replace(/^Violated: /, ''));
 }

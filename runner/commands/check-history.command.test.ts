@@ -77,7 +77,7 @@ describe('check-history', () => {
     const path = join(folder, 'killed.edn');
     writeFileSync(
       path,
-      Buffer.from(`[0 :invoke :write 1] [0 :ok :write 1] [0 :invoke :read nil]\n[0 :ok :read "${character}`).subarray(0, -1),
+      Buffer.from(`[0 :invoke :read nil] [0 :ok :read nil] [0 :invoke :read nil]\n[0 :ok :read "${character}`).subarray(0, -1),
     );
     expect(checkHistory(path, '--model', 'cas')).toMatchObject({ code: 0, stdout: expect.stringContaining('operation on line 2') });
   });
@@ -93,12 +93,14 @@ describe('check-history', () => {
       'array.json',
       '[',
       '{"type":"invoke","process":0,"f":"add","value":7},',
-      '{"type":"ok","process":0,"f":"add","value":7}',
+      '{"type":"ok","process":0,"f":"add","value":7},',
+      '{"type":"invoke","process":0,"f":"read"},',
+      '{"type":"ok","process":0,"f":"read","value":[7]}',
       ']',
     );
     for (const [args, operations] of [
       [['kv.jsonl', '--model', 'kv'], 4],
-      [[array, '--model', 'set'], 1],
+      [[array, '--model', 'set'], 2],
     ] as const) {
       const { code, stdout } = checkHistory(...args, '--json');
       expect(JSON.parse(stdout)).toEqual({ verdict: 'linearizable', operations, steps: expect.any(Number) });
@@ -283,7 +285,7 @@ test.each([
 ])('a history of a %s in which no operation succeeded is undecided', { tags: 'full' }, (model, operation) => {
   const file = written(`${model}.edn`, `[0 :invoke ${operation}]`, `[0 :info ${operation}]`);
   const { code, stdout } = checkHistory(file, '--model', model);
-  expect([code, stdout]).toEqual([3, expect.stringMatching(/: unknown\n {2}No operation succeeded/)]);
+  expect([code, stdout]).toEqual([3, expect.stringMatching(/: unknown\n {2}Too little was checked: no operation succeeded/)]);
   expect(JSON.parse(checkHistory(file, '--model', model, '--json').stdout)).toMatchObject({ verdict: 'unknown', operations: 1 });
 });
 
@@ -302,9 +304,28 @@ test('a weak model lists what was lost and what was duplicated', { tags: 'full' 
   expect(good.code).toBe(0);
   expect(JSON.parse(good.stdout)).toMatchObject({ verdict: 'valid', violations: [], allowed: [{ kind: 'duplicated', value: 1 }] });
   const bad = checkHistory(written('lost.json', ...twice, ...operation('enqueue', 2)), '--model', 'total-queue');
-  const undrained = checkHistory(written('undrained.json', ...operation('enqueue', 2)), '--model', 'total-queue', '--json');
+  const undrained = checkHistory(
+    written('undrained.json', ...twice.slice(0, 4), ...operation('enqueue', 2)),
+    '--model',
+    'total-queue',
+    '--json',
+  );
   expect(undrained.code).toBe(0);
   expect(JSON.parse(undrained.stdout)).toMatchObject({ verdict: 'linearizable', notes: [expect.stringContaining('never read')] });
   expect(bad.code).toBe(1);
   expect(bad.stdout).toContain('  1 lost:\n    2 was acknowledged, and never delivered (line 7)\n  1 duplicated, which is allowed:');
+});
+
+test.each([
+  ['total-queue', ['ok :enqueue 1', 'ok :enqueue 2', 'ok :dequeue 1', 'fail :dequeue nil'], '2 was acknowledged, and never delivered'],
+  ...fullOnly(
+    ['set-full', ['ok :add 1', 'fail :read nil'], 'no added element was read'],
+    ['jepsen-bank', ['ok :transfer {}', 'ok :read {0 3, 1 999}'], 'the only read has no total'],
+    ['counter', ['ok :add 1', 'ok :add 5'], 'no operation that shows the state'],
+    ['rw-register', ['ok :txn [[:w :x 1]]'], 'no operation that shows the state'],
+  ),
+])('a history of a %s that has compared nothing is undecided', (model, responses, reason) => {
+  const entries = responses.flatMap((response) => [`[0 :${response.replace(/^\w+/, 'invoke')}]`, `[0 :${response}]`]);
+  const { code, stdout } = checkHistory(written('nothing.edn', ...entries), '--model', model, '--json');
+  expect([code, JSON.parse(stdout)]).toMatchObject([3, { verdict: 'unknown', reason: expect.stringContaining(reason) }]);
 });

@@ -16,7 +16,7 @@ import { anomalyReport } from '../histories/anomaly-report.js';
 import { checkInThreads } from '../histories/check-in-threads.js';
 import { EdnError, parseEdn, parseJsonValues } from '../histories/edn.js';
 import { readHistory } from '../histories/history-file.js';
-import { type HistoryReport, uncheckedReport, whyUnchecked } from '../histories/history-report.js';
+import { type HistoryReport, uncheckedReport, whyEmpty } from '../histories/history-report.js';
 import { sourcesOf } from '../histories/history-sources.js';
 import { orderReport } from '../histories/order-report.js';
 import { weakOrOrderReport } from '../histories/weak-report.js';
@@ -86,11 +86,11 @@ async function check({ files, model, consistency: asked, initial, steps, html, j
   const checkOrder = async (): Promise<HistoryReport> =>
     orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, isFromFile: true, ...first }), notes, stepsMax);
   let checked: HistoryReport;
-  if (isWeak(name, input)) checked = await weakOrOrderReport(name, input, notes, checkOrder);
+  if (isWeak(name, input)) checked = await weakOrOrderReport(name, input, notes, checkOrder, json);
   else if (areTransactions(name, invocations))
     checked = transactionReport(name, title, invocations, notes, { stepsMax, consistency, initial: null, ...first });
   else checked = await checkOrder();
-  const unchecked = checked.verdict === 'yes' ? whyUnchecked(name, invocations) : undefined;
+  const unchecked = checked.verdict === 'yes' ? (whyEmpty(name, invocations) ?? checked.whyUnchecked) : undefined;
   const report = unchecked === undefined ? checked : uncheckedReport(title, checked, notes, unchecked);
   if (html !== undefined) await writeResult(html, 'page', historyPage(report.page, await pageAssets()));
   if (json) printJson(jsonDocument(report.document));

@@ -1,5 +1,5 @@
 /** Says which anomalies a history of transactions has: as text, as JSON and for a page. */
-import type { HistoryEvent, Invocation } from '../../src/checkers/histories/history.js';
+import { type HistoryEvent, type Invocation, ONLY_UPDATES } from '../../src/checkers/histories/history.js';
 import { anomalySentences, anomalyTitle, type CheckedTransactions } from '../../src/checkers/histories/transaction-history.js';
 import { documentValue, valueText } from '../../src/checkers/linearizability/value-text.js';
 import type { Anomaly, ConsistencyModel } from '../../src/checkers/transactions/transaction.js';
@@ -11,7 +11,7 @@ const SHOWN_MAX = 5;
 
 export function anomalyReport(
   title: string,
-  { result, operations, invocationOf, evidence }: CheckedTransactions,
+  { result, operations, hasCompared, invocationOf, evidence }: CheckedTransactions,
   notes: readonly string[],
   consistency: ConsistencyModel,
 ): HistoryReport {
@@ -30,6 +30,7 @@ export function anomalyReport(
   ];
   return {
     verdict,
+    whyUnchecked: hasCompared ? undefined : ONLY_UPDATES,
     text: `${lines.map(printable).join('\n')}\n`,
     document: {
       verdict: words,

@@ -6,6 +6,7 @@
  */
 import type { HistoryValue } from '../../src/checkers/histories/history.js';
 import { valueText } from '../../src/checkers/linearizability/value-text.js';
+import { amountOf, amountText } from '../../src/checkers/weak/amounts.js';
 
 /** EDN as JSON: keywords and symbols are strings, sets are sorted arrays, lists are arrays, and keys of maps are strings. */
 export type EdnValue = HistoryValue;
@@ -271,14 +272,16 @@ class Reader {
   }
 }
 
-/** Integers above 2^53 stay exact. */
-function numberOf(token: string): number | bigint | undefined {
+/** Integers above 2^53 stay exact. So does a decimal with the suffix `M`: if a number would round it, it becomes a string with that suffix. */
+function numberOf(token: string): number | bigint | string | undefined {
   const match = NUMBER.exec(token);
   if (match === null) return undefined;
   const digits = token.replace(/[NM]$/, '');
   const number = Number(digits);
   const isInteger = match[1] === undefined && match[2] === undefined;
-  return isInteger && !Number.isSafeInteger(number) ? BigInt(digits.replace(/^\+/, '')) : number;
+  if (isInteger) return Number.isSafeInteger(number) ? number : BigInt(digits.replace(/^\+/, ''));
+  const [exact, rounded] = token.endsWith('M') ? [amountOf(token), amountOf(number)] : [];
+  return exact && rounded && amountText(exact) !== amountText(rounded) ? `${amountText(exact)}M` : number;
 }
 
 /** Sets compare by their members. */

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import type { HistoryResult } from '../../reports/page/history-page.js';
 import { printable } from '../../reports/text.js';
-import type { Invocation } from '../../src/checkers/histories/history.js';
+import type { Invocation, Undecided } from '../../src/checkers/histories/history.js';
 
 /** The names of the files without their folders, which a page does not show to others. */
 export const shortTitle = (title: string): string =>
@@ -18,29 +18,25 @@ export interface HistoryReport {
   /** Several lines, for people. */
   readonly text: string;
   readonly page: HistoryResult;
+  /** Present if the verdict `yes` would say nothing about the system. */
+  readonly whyUnchecked?: Undecided | undefined;
 }
 
-const UNCHECKED = {
-  'no operation succeeded': 'No operation succeeded, so no result was checked. Record a history in which clients get responses.',
-  'no entry has a value': 'No entry has the field value, so no result was checked. Record inputs and results in that field.',
-} as const;
+const NO_SUCCESS: Undecided = { reason: 'no operation succeeded', remedy: 'Record a history in which clients get responses.' };
+const NO_VALUE: Undecided = { reason: 'no entry has a value', remedy: 'Record inputs and results in the field value.' };
 
-type Unchecked = keyof typeof UNCHECKED;
-
-/** Why a pass of this history would say nothing about the system. */
-export function whyUnchecked(model: string, invocations: readonly Invocation[]): Unchecked | undefined {
-  if (!invocations.some(({ answer }) => answer?.type === 'ok')) return 'no operation succeeded';
+/** Why a pass of this history would say nothing, whatever its model. */
+export function whyEmpty(model: string, invocations: readonly Invocation[]): Undecided | undefined {
+  if (!invocations.some(({ answer }) => answer?.type === 'ok')) return NO_SUCCESS;
   const hasValue = invocations.some(({ call, answer = call }) => 'value' in call.fields || 'value' in answer.fields);
-  return hasValue || model === 'mutex' ? undefined : 'no entry has a value';
+  return hasValue || model === 'mutex' ? undefined : NO_VALUE;
 }
 
-export function uncheckedReport(
-  title: string,
-  { document }: HistoryReport,
-  fileNotes: readonly string[],
-  reason: Unchecked,
-): HistoryReport {
-  const notes = [...fileNotes, UNCHECKED[reason]];
+export const undecidedText = ({ reason, remedy }: Undecided): string => `Too little was checked: ${reason}. ${remedy}`;
+
+export function uncheckedReport(title: string, { document }: HistoryReport, fileNotes: readonly string[], why: Undecided): HistoryReport {
+  const { reason } = why;
+  const notes = [...fileNotes, undecidedText(why)];
   return {
     verdict: 'unknown',
     document: { ...document, verdict: 'unknown', reason, notes },

@@ -27,6 +27,10 @@ describe('EDN', () => {
     expect(parseEdn('#{3 1 2}').values).toEqual(parseEdn('#{2 3 1}').values);
   });
 
+  it('keeps a decimal exact that a number would round', () => {
+    expect(parseEdn('0.10M 12345678901234567890.010M').values).toEqual([0.1, '12345678901234567890.01M']);
+  });
+
   it('reads characters, special numbers and several JSON values', () => {
     expect(parseEdn('\\a \\newline \\{ ##Inf').values).toEqual(['a', '\n', '{', 'Inf']);
     expect(parseJsonValues('{"a":1,} // comment\n[true, null, "\\u0041\\/"],').values).toEqual([{ a: 1 }, [true, null, 'A/']]);
@@ -283,6 +287,10 @@ describe('histories', () => {
     expect(check(model, text).result.verdict).toBe('yes');
     expect(text).toContain(from);
     expect(check(model, text.replaceAll(from, to)).result.verdict).toBe('no');
+  });
+
+  it('shows the state of an empty queue', () => {
+    expect(check('queue', call('dequeue', 'nil', '1')).result).toMatchObject({ verdict: 'no', states: ['[]'] });
   });
 
   it('lets a dequeue without an answer take any item', () => {

@@ -1,6 +1,6 @@
 /** Says whether a history is linearizable: as text, as JSON and for a page. */
 import { counted, printable } from '../../reports/text.js';
-import type { Checked, HistoryEvent, Invocation } from '../../src/checkers/histories/history.js';
+import { type Checked, type HistoryEvent, type Invocation, ONLY_UPDATES } from '../../src/checkers/histories/history.js';
 import { documentValue, valueText } from '../../src/checkers/linearizability/value-text.js';
 import { type HistoryReport, shortTitle } from './history-report.js';
 
@@ -15,6 +15,7 @@ export function orderReport(title: string, checked: Checked, fileNotes: readonly
   const { result, operations, evidence } = checked;
   return {
     verdict: result.verdict,
+    whyUnchecked: checked.hasCompared ? undefined : ONLY_UPDATES,
     document: asData(report),
     text: inWords(report),
     page: {

@@ -1,11 +1,11 @@
 /** Says what a weak checker has found: as text, as JSON and for a page. */
 import { counted, printable } from '../../reports/text.js';
 import type { HistoryEvent, Invocation } from '../../src/checkers/histories/history.js';
-import { passesIfLinearizable } from '../../src/checkers/histories/history-models.js';
+import { mayBeLinearizable, passesIfLinearizable } from '../../src/checkers/histories/history-models.js';
 import { documentValue } from '../../src/checkers/linearizability/value-text.js';
-import { checkWeak, type WeakModelName } from '../../src/checkers/weak/check-weak.js';
+import { checkWeak, UNREAD, type WeakModelName, type WeakResult } from '../../src/checkers/weak/check-weak.js';
 import { byValue, evidenceOf, type Finding, hasFailed, hasSucceeded, type WeakInput } from '../../src/checkers/weak/weak-checker.js';
-import { type HistoryReport, shortTitle } from './history-report.js';
+import { type HistoryReport, shortTitle, undecidedText } from './history-report.js';
 
 /** Findings of each kind, and operations of each finding, that the text shows; --json has all of them. */
 const SHOWN_MAX = 5;
@@ -39,13 +39,10 @@ function outcomesOf(invocations: readonly Invocation[]): Readonly<Record<'ok' | 
 }
 
 /** @param fileNotes sentences about the files. */
-function weakReport(model: WeakModelName, input: WeakInput, fileNotes: readonly string[]): HistoryReport {
-  const { verdict, statement, violations, allowed, whyUndecided } = checkWeak(model, input);
+function weakReport(model: WeakModelName, input: WeakInput, result: WeakResult, fileNotes: readonly string[]): HistoryReport {
+  const { verdict, statement, violations, allowed, whyUndecided } = result;
   const outcomes = outcomesOf(input.invocations);
-  const notes = [
-    ...fileNotes,
-    ...(whyUndecided === undefined ? [] : [`Too little was checked: ${whyUndecided}. End the test with a read.`]),
-  ];
+  const notes = [...fileNotes, ...(whyUndecided === undefined ? [] : [undecidedText(whyUndecided)])];
   const counts = `${counted(input.invocations.length, 'operation')}: ${outcomes.ok} ok, ${outcomes.failed} failed, ${outcomes.unknown} unknown`;
   const lines = [
     `${input.file}: ${VERDICTS[verdict]} as ${model} (${counts})`,
@@ -65,11 +62,11 @@ function weakReport(model: WeakModelName, input: WeakInput, fileNotes: readonly 
       violations: violations.map(findingDocument),
       allowed: allowed.map(findingDocument),
       ...(notes.length === 0 ? {} : { notes }),
-      ...(whyUndecided === undefined ? {} : { reason: whyUndecided }),
+      ...(whyUndecided === undefined ? {} : { reason: whyUndecided.reason }),
     },
     text: `${lines.map(printable).join('\n  ')}\n`,
     page: {
-      verdict: whyUndecided === undefined ? `${VERDICTS[verdict]} as ${model}` : `not decided: ${whyUndecided}`,
+      verdict: whyUndecided === undefined ? `${VERDICTS[verdict]} as ${model}` : `not decided: ${whyUndecided.reason}`,
       isValid: verdict === 'yes',
       about: [`${shortTitle(input.file)} has ${counts}.`, ...notes].join(' '),
       ...(worst === undefined ? {} : { evidence: evidenceOf(worst) }),
@@ -77,19 +74,32 @@ function weakReport(model: WeakModelName, input: WeakInput, fileNotes: readonly 
   };
 }
 
-/** A model that released versions checked for linearizability keeps its verdicts and fields, except for a history that only the weak checker accepts. */
+/**
+ * A model that released versions checked for linearizability keeps its verdicts and fields, except for a history that only the weak checker
+ * accepts, or that leaves a loss open.
+ * @param needsDocument if false, no order is searched only for the fields of the JSON document
+ */
 export async function weakOrOrderReport(
   model: WeakModelName,
   input: WeakInput,
   fileNotes: readonly string[],
   checkOrder: () => Promise<HistoryReport>,
+  needsDocument: boolean,
 ): Promise<HistoryReport> {
-  const weak = weakReport(model, input, fileNotes);
-  if (!passesIfLinearizable(model)) return weak;
-  const unread = 'Some values were never read, so a loss of them would not show. End the test with a read or a drain.';
+  const result = checkWeak(model, input);
+  const weak = weakReport(model, input, result, fileNotes);
+  const isOrderShown = mayBeLinearizable(model, result) || (needsDocument && passesIfLinearizable(model) && weak.verdict === 'no');
+  if (!isOrderShown) return weak;
   const order = await checkOrder();
-  if (order.verdict === 'yes' && weak.verdict === 'yes') return order;
-  if (order.verdict === 'yes')
-    return { ...order, text: `${order.text}  ${unread}\n`, document: { ...order.document, notes: [...fileNotes, unread] } };
-  return order.verdict === 'no' && weak.verdict === 'no' ? { ...weak, document: { ...weak.document, ...order.document } } : weak;
+  if (order.verdict !== 'yes')
+    return order.verdict === 'no' && weak.verdict === 'no' ? { ...weak, document: { ...weak.document, ...order.document } } : weak;
+  if (weak.verdict === 'yes') return order;
+  const unread = undecidedText(UNREAD);
+  return {
+    ...order,
+    whyUnchecked: result.whyOrderIsNotEnough,
+    text: `${order.text}  ${unread}\n`,
+    document: { ...order.document, notes: [...fileNotes, unread] },
+    page: { ...order.page, about: `${order.page.about} ${unread}` },
+  };
 }

@@ -206,3 +206,18 @@ describe.skipIf(!hasChromium)('a page made of hostile text', () => {
     await close(page);
   });
 });
+
+test('the page of a weak guarantee speaks of no order', () => {
+  writeFileSync(
+    join(folder, 'set.sim.mjs'),
+    `import { simulation } from ${JSON.stringify(built('runner/entries/index.js'))};
+    export default simulation('set', async (sim) => {
+      const history = sim.history('jepsen-set');
+      await history.operation('ann', 'add', 1, async () => {});
+      await history.operation('bob', 'read', null, async () => []);
+    });`,
+  );
+  expect(kelpie('run', '--scenario', './set.sim.mjs', '--seed', '0', '--html', 'set.html').code).toBe(1);
+  const title = /<title>([^<]*)/.exec(readFileSync(join(folder, 'set.html'), 'utf8'))?.[1];
+  expect(title).toContain('has every acknowledged element');
+});

@@ -188,6 +188,8 @@ export interface HistoryEvidence {
   }[];
   /** Position in `operations` of the one that fits nowhere in the order; absent for a cycle, in which each must come before the next. */
   readonly stuck?: number;
+  /** Present if the guarantee needs no order. `stuck` is then the operation that shows the violation. */
+  readonly isWeak?: true;
   /** Why it does not fit, one sentence each. */
   readonly reasons: readonly string[];
 }

@@ -1,9 +1,9 @@
 /** Operations that a simulation records while they run, checked when its function returns. */
-import { areTransactions, checkHistory, type HistoryModelName, passesIfLinearizable } from '../checkers/histories/history-models.js';
+import { areTransactions, checkHistory, type HistoryModelName, mayBeLinearizable } from '../checkers/histories/history-models.js';
 import { anomalySentences, anomalyTitle, checkTransactionHistory } from '../checkers/histories/transaction-history.js';
 import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
-import { type HistoryEvent, type Invocation, invocationText } from '../checkers/histories/history.js';
-import { checkWeak, findingsText, isWeak, type WeakModelName, type WeakResult } from '../checkers/weak/check-weak.js';
+import { type HistoryEvent, type Invocation, invocationText, ONLY_UPDATES, type Undecided } from '../checkers/histories/history.js';
+import { checkWeak, findingsText, isWeak, UNREAD, type WeakModelName, type WeakResult } from '../checkers/weak/check-weak.js';
 import { evidenceOf, hasSucceeded } from '../checkers/weak/weak-checker.js';
 import type { HistoryEvidence } from '../core/run.js';
 import type { JsonValue, OperationHistory } from './sim.js';
@@ -18,6 +18,13 @@ export interface HistoryViolation {
   readonly expected: string;
   readonly seen: string;
   readonly evidence: HistoryEvidence | undefined;
+}
+
+export interface Judgement {
+  /** 'unknown' when the search reached its bound. */
+  readonly violation?: HistoryViolation | 'unknown' | undefined;
+  /** Why a history without a violation shows too little. */
+  readonly whyUndecided?: Undecided | undefined;
 }
 
 /** An invocation whose answer is still to come. */
@@ -94,41 +101,39 @@ export class RecordedHistory implements OperationHistory {
     return areTransactions(this.#model, this.#invocations) ? this.#consistency : 'linearizability';
   }
 
-  /** Why a weak checker has had too little to check. */
-  get whyUndecided(): string | undefined {
-    return this.#weakResult()?.whyUndecided;
-  }
-
-  #weakResult(): WeakResult | undefined {
+  /** Checks the operations so far. */
+  judge(): Judgement {
     const model = this.#model;
-    return isWeak(model, this) ? checkWeak(model, { file: `the history of a ${model}`, invocations: this.#invocations }) : undefined;
+    const name = `the history of a ${model}`;
+    if (isWeak(model, this)) return this.#judgeWeak(model, name);
+    return areTransactions(model, this.#invocations) ? this.#judgeTransactions(name) : this.#judgeOrder(name);
   }
 
-  /** Why the operations fit no order; undefined when they fit one, and 'unknown' when the search reached its bound. */
-  violation(): HistoryViolation | 'unknown' | undefined {
-    const name = `the history of a ${this.#model}`;
-    const weak = this.#weakResult();
-    if (weak !== undefined) {
-      const mayPass = weak.verdict === 'no' && passesIfLinearizable(this.#model as WeakModelName);
-      const isLinearizable = mayPass && checkHistory(this.#model, name, this.#invocations, STEPS_MAX).result.verdict === 'yes';
-      return isLinearizable ? undefined : weakViolation(this.check, weak);
-    }
-    if (areTransactions(this.#model, this.#invocations)) return this.#anomaly(name);
+  #judgeWeak(model: WeakModelName, name: string): Judgement {
+    const weak = checkWeak(model, { file: name, invocations: this.#invocations });
+    const mayPass = weak.verdict === 'no' && mayBeLinearizable(model, weak);
+    if (mayPass && checkHistory(model, name, this.#invocations, STEPS_MAX).result.verdict === 'yes')
+      return { whyUndecided: weak.whyOrderIsNotEnough ?? UNREAD };
+    return { violation: weakViolation(this.check, weak), whyUndecided: weak.whyUndecided };
+  }
+
+  #judgeOrder(name: string): Judgement {
     const checked = checkHistory(this.#model, name, this.#invocations, STEPS_MAX);
     const { result } = checked;
-    if (result.verdict !== 'no') return result.verdict === 'unknown' ? 'unknown' : undefined;
+    if (result.verdict !== 'no') return withoutViolation(result.verdict, checked.hasCompared);
     const order = result.prefix.slice(-SHOWN_MAX).map((operation) => inWords(checked.invocationOf(operation)));
     const before = order.length === 0 ? 'at the beginning' : `after ${order.join(', ')}`;
-    return {
+    const violation = {
       check: this.check,
       expected: 'an order of the operations that gives every response',
       seen: `${inWords(checked.invocationOf(result.stuck))} is impossible ${before}`,
       evidence: checked.evidence,
     };
+    return { violation };
   }
 
-  #anomaly(name: string): HistoryViolation | 'unknown' | undefined {
-    const { result, invocationOf, evidence } = checkTransactionHistory(
+  #judgeTransactions(name: string): Judgement {
+    const { result, hasCompared, invocationOf, evidence } = checkTransactionHistory(
       name,
       this.#invocations,
       {
@@ -139,15 +144,19 @@ export class RecordedHistory implements OperationHistory {
       this.#model,
     );
     const [worst] = result.anomalies;
-    if (worst === undefined) return result.verdict === 'unknown' ? 'unknown' : undefined;
+    if (worst === undefined) return withoutViolation(result.verdict, hasCompared);
     const transactions = worst.transactions.map((index, at) => `T${at + 1} is ${inWords(invocationOf(index))}`);
-    return {
+    const violation = {
       check: this.check,
       expected: `transactions without the anomalies that ${this.#consistency} forbids`,
       seen: [`${anomalyTitle(worst)}.`, ...anomalySentences(worst), `${transactions.join('; ')}.`].join(' '),
       evidence,
     };
+    return { violation };
   }
 }
+
+const withoutViolation = (verdict: string, hasCompared: boolean): Judgement =>
+  verdict === 'unknown' ? { violation: 'unknown' } : { whyUndecided: hasCompared ? undefined : ONLY_UPDATES };
 
 const inWords = (invocation: Invocation): string => `${invocation.call.process}: ${invocationText(invocation)}`;

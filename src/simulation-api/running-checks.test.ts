@@ -161,8 +161,8 @@ test('an assertion without a message fails the run even if its error is caught',
 
 test.each([
   [() => Promise.reject(new Error('refused')), ['empty-history']],
-  [() => Promise.resolve(), []],
-])('a history is a caveat only if none of its operations succeeded', async (write, expected) => {
+  [() => Promise.resolve(), ['never-checked/linearizability']],
+])('a history is a caveat if it has compared nothing', async (write, expected) => {
   const scenario = simulation('history', (sim) =>
     sim
       .history('register')

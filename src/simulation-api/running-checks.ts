@@ -2,6 +2,7 @@
 import type { Environment } from '../core/environment.js';
 import type { Stage } from '../core/scenario.js';
 import { HISTORY_MODELS, type HistoryModelName } from '../checkers/histories/history-models.js';
+import type { Undecided } from '../checkers/histories/history.js';
 import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../checkers/transactions/transaction.js';
 import { type HistoryOptions, NotReadyError } from './sim.js';
 import type { Micros, Platform } from '../core/ports.js';
@@ -62,9 +63,9 @@ const EMPTY_HISTORY: Caveat = {
   text: 'No operation of a history succeeded, so it checked nothing. If that is so in every run, find out why the clients fail.',
 };
 
-const undecidedHistory = (check: string, why: string): Caveat => ({
+export const undecidedCheck = (check: string, { reason, remedy }: Undecided): Caveat => ({
   id: `never-checked/${check}`,
-  text: `The history of a ${check} checked too little: ${why}. End the simulation with a read that succeeds.`,
+  text: `The check '${check}' compared too little: ${reason}. ${remedy}`,
 });
 
 function notReady(error: unknown): NotReadyError {
@@ -227,9 +228,8 @@ export class Checks {
     this.step();
     for (const history of this.#histories) {
       if (!history.hasResult) this.#stage.caveat(EMPTY_HISTORY);
-      const { whyUndecided } = history;
-      if (history.hasResult && whyUndecided !== undefined) this.#stage.caveat(undecidedHistory(history.check, whyUndecided));
-      const violation = history.violation();
+      const { violation, whyUndecided } = history.judge();
+      if (history.hasResult && whyUndecided !== undefined) this.#stage.caveat(undecidedCheck(history.check, whyUndecided));
       this.#stage.held?.(history.check, history.hasResult && whyUndecided === undefined && violation === undefined ? 1 : 0);
       if (violation === undefined || this.#failed) continue;
       if (violation === 'unknown') this.#emit({ type: 'history.undecided' });

@@ -22,7 +22,15 @@ export const historyView = ({ verdict, isValid, about, evidence }: HistoryResult
   ...(evidence === undefined ? [] : [historyDrawing(evidence)]),
 ];
 
-export function historyDrawing({ part, operations, stuck, reasons }: HistoryEvidence): HTMLElement {
+function hintOf({ stuck, isWeak }: HistoryEvidence): string {
+  if (isWeak === true) return 'Time runs to the right. ✗ shows the violation.';
+  return stuck === undefined
+    ? 'Each operation must come before the next number, and the last one before the first. So no order is possible.'
+    : 'Time runs to the right. The numbers are the longest order that gives every result; ✗ fits nowhere in it.';
+}
+
+export function historyDrawing(evidence: HistoryEvidence): HTMLElement {
+  const { part, operations, stuck, reasons } = evidence;
   const places = placesOf(operations);
   const percent = (place: number): string => `${(100 * place) / places.size}%`;
   const bar = (operation: Operation, index: number): HTMLElement => {
@@ -45,15 +53,11 @@ export function historyDrawing({ part, operations, stuck, reasons }: HistoryEvid
     const own = operations.flatMap((operation, index) => (operation.client === client ? [bar(operation, index)] : []));
     return element('div', { class: 'client' }, element('bdi', {}, client), element('ul', {}, ...own));
   });
-  const hint =
-    stuck === undefined
-      ? 'Each operation must come before the next number, and the last one before the first. So no order is possible.'
-      : 'Time runs to the right. The numbers are the longest order that gives every result; ✗ fits nowhere in it.';
   return element(
     'section',
     { class: 'history', 'aria-label': 'The history' },
     element('h2', {}, `The operations${part === '' ? '' : ` on ${part}`}`),
-    element('p', { class: 'hint' }, hint),
+    element('p', { class: 'hint' }, hintOf(evidence)),
     ...lines,
     element('ul', { class: 'reasons' }, ...reasons.map((reason) => element('li', {}, element('bdi', {}, reason)))),
   );

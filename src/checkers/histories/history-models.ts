@@ -2,14 +2,14 @@
 import { checkLinearizability, isLinearizable } from '../linearizability/checker.js';
 import type { HistoryOperation, SequentialModel } from '../linearizability/sequential-model.js';
 import { type Json, valueText } from '../linearizability/value-text.js';
-import { WEAK_MODELS, type WeakModelName } from '../weak/check-weak.js';
+import { WEAK_MODELS, type WeakModelName, type WeakResult } from '../weak/check-weak.js';
 import { firstValues } from './first-values.js';
 import { type Checked, type HistoryEvent, type Invocation, invocationText, misread } from './history.js';
 import { historyEvidence } from './history-evidence.js';
 import { hasIndependentKeys, keyOf, refusePartialKeys, withKeyInResponse, withoutKey } from './independent-keys.js';
 import { keyNames } from './key-names.js';
 import { hasTransactions } from './transaction-history.js';
-import { type Complaint, type HistoryModel, OBJECTS } from './model-functions.js';
+import { type Complaint, type HistoryModel, noResult, OBJECTS } from './model-functions.js';
 import { UsageError } from '../../core/usage-error.js';
 
 /** An operation that returned has no output if its answer only says that it was done. */
@@ -94,6 +94,12 @@ export const divideHistory = (model: HistoryModelName, file: string, invocations
 /** `set-full` and `total-queue` are weak models that released versions checked for linearizability. A history that passed then still does. */
 export const passesIfLinearizable = (model: WeakModelName): boolean => model in JEPSEN_NAMES;
 
+/** Whether such a model still needs the search for an order. Of all violations, only values that stay in a queue can have one. */
+export const mayBeLinearizable = (model: WeakModelName, { violations, allowed }: WeakResult): boolean =>
+  passesIfLinearizable(model) &&
+  violations.every(({ kind }) => kind === 'lost' && model === 'total-queue') &&
+  allowed.every(({ kind }) => kind !== 'stale' && kind !== 'duplicated');
+
 function nameOf(model: HistoryModelName): ModelName {
   if (model in JEPSEN_NAMES) return JEPSEN_NAMES[model as keyof typeof JEPSEN_NAMES];
   if (model in checks) return model as ModelName;
@@ -150,7 +156,10 @@ function checkWith<State, Input>(object: HistoryModel<State, Input>) {
       if (second.verdict !== 'no' || second.prefix.length > result.prefix.length) [history, result] = [other, second];
     }
     const operations = invocations.reduce((count, { answer }) => (answer?.type === 'fail' ? count : count + 1), 0);
-    const checked = { result, operations, invocationOf };
+    const hasCompared = history.some(
+      ({ output, invocation }) => output !== undefined && object.functions[invocation.call.f]?.output !== noResult,
+    );
+    const checked = { result, operations, hasCompared, invocationOf };
     if (result.verdict !== 'no') return checked;
     const { part: failing } = result;
     const own = history.filter(({ part }) => part === failing);

@@ -31,10 +31,25 @@ export interface Invocation {
   readonly answerAt: number | undefined;
 }
 
+/** Why a pass of a history would say nothing about the system. */
+export interface Undecided {
+  /** A clause. */
+  readonly reason: string;
+  /** A sentence. */
+  readonly remedy: string;
+}
+
+export const ONLY_UPDATES: Undecided = {
+  reason: 'no operation that shows the state succeeded',
+  remedy: 'End the test with one, such as a read or a dequeue.',
+};
+
 export interface Checked {
   readonly result: Linearizability<unknown, unknown>;
   /** How many operations were checked. Failed ones had no effect, and reads without an answer show nothing. */
   readonly operations: number;
+  /** Whether a response has a result that could have been wrong. Mere acknowledgements fit every order. */
+  readonly hasCompared: boolean;
   /** Present if the history has no valid order. */
   readonly evidence?: HistoryEvidence;
   /** A first value from which the history would be linearizable, if it fails only because of the first value. */

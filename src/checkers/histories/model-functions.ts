@@ -48,6 +48,8 @@ export interface HistoryModel<State, Input> {
 
 const whole = ({ value }: HistoryEvent): Json => value;
 const always = (result: Json) => (): Json => result;
+/** Of an update that always takes effect. */
+export const noResult = always(null);
 /** A conditional operation returns `false` if its condition did not hold. Jepsen writes `fail` for that, which a simulation cannot. */
 const succeeded = ({ value }: HistoryEvent): Json => value !== false;
 /** The same where a response may have its key in front. One that repeats its call reports no result, even if the input is `false`. */
@@ -98,7 +100,7 @@ const accountsOf = (value: Json, wrong: () => Error): readonly (readonly [string
 type RegisterFunctions = HistoryModel<Json, Parameters<typeof registerModel.apply>[1]>['functions'];
 const reads: RegisterFunctions = {
   read: { input: () => ({ kind: 'read' }), output: whole },
-  write: { input: ({ value }) => ({ kind: 'write', value }), output: always(null) },
+  write: { input: ({ value }) => ({ kind: 'write', value }), output: noResult },
 };
 const compareAndSet: RegisterFunctions = {
   cas: {
@@ -115,7 +117,7 @@ const get: KvFunction = {
   input: (call, wrong) => ({ kind: 'get', key: keyed(call, wrong).key }),
   output: (answer, wrong) => keyed(answer, wrong).value,
 };
-const put: KvFunction = { input: (call, wrong) => ({ kind: 'put', ...keyed(call, wrong) }), output: always(null) };
+const put: KvFunction = { input: (call, wrong) => ({ kind: 'put', ...keyed(call, wrong) }), output: noResult };
 
 const agentFunction = (kind: 'create' | 'update'): ModelFunction<Parameters<typeof agentModel.apply>[1]> => ({
   input(call, wrong) {
@@ -147,7 +149,7 @@ const kv: HistoryModel<Json, Parameters<typeof kvModel.apply>[1]> = {
         if (typeof value !== 'string') throw wrong('value', 'a key and a string to append');
         return { kind: 'append', key, value };
       },
-      output: always(null),
+      output: noResult,
     },
     // The answer does not show whether the key existed.
     delete: { input: (call, wrong) => ({ kind: 'delete', key: keyed(call, wrong).key }) },
@@ -169,7 +171,7 @@ const listAppend: HistoryModel<readonly Json[], Parameters<typeof listAppendMode
   initialOf: (value, wrong) => listOf(value, () => wrong('a list')),
   reads: ['read'],
   functions: {
-    append: { input: (call, wrong) => ({ kind: 'append', ...keyed(call, wrong) }), output: always(null) },
+    append: { input: (call, wrong) => ({ kind: 'append', ...keyed(call, wrong) }), output: noResult },
     read: {
       input: (call, wrong) => ({ kind: 'read', key: keyed(call, wrong).key }),
       output(answer, wrong) {
@@ -187,11 +189,8 @@ const set: HistoryModel<SetState, Parameters<typeof setModel.apply>[1]> = {
     add: { input: ({ value }) => ({ kind: 'add', value }) },
     remove: { input: ({ value }) => ({ kind: 'remove', value }) },
     read: {
-      input: () => ({ kind: 'read' }),
-      output: ({ value }, wrong) =>
-        listOf(value, () => wrong('value', 'the members that were read'))
-          .map(valueText)
-          .sort(),
+      input: (_, __, answer) => (Array.isArray(answer?.value) ? { kind: 'read', size: answer.value.length } : { kind: 'read' }),
+      output: ({ value }, wrong) => listOf(value, () => wrong('value', 'the members that were read')).map(valueText),
     },
   },
 };
@@ -219,7 +218,7 @@ const ledger: HistoryModel<ReadonlyMap<string, number>, Parameters<typeof ledger
         const { to = null, amount } = namesOf(call, ['to', 'amount'], wrong);
         return { kind: 'deposit', to: plainName(to), amount: integerOf(amount, wrong, 0) };
       },
-      output: always(null),
+      output: noResult,
     },
     balance: {
       input: (call, wrong) => ({ kind: 'balance', of: keyed(call, wrong).key }),

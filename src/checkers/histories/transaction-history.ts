@@ -12,6 +12,8 @@ export interface CheckedTransactions {
   readonly result: TransactionsResult;
   /** How many transactions were checked. Failed ones count, because nobody may read what they wrote. */
   readonly operations: number;
+  /** Whether a committed transaction has a read. Writes alone show no anomaly. */
+  readonly hasCompared: boolean;
   /** Present if the model forbids an anomaly of the history. */
   readonly evidence?: HistoryEvidence;
   invocationOf(transaction: number): Invocation;
@@ -83,7 +85,8 @@ export function checkTransactionHistory(
   try {
     const result = checkTransactions(transactions, { ...bounds, isList });
     const [worst] = result.anomalies;
-    const checked = { result, operations: transactions.length, invocationOf };
+    const hasCompared = transactions.some(({ outcome, operations }) => outcome === 'ok' && readsIn(operations) > 0);
+    const checked = { result, operations: transactions.length, hasCompared, invocationOf };
     return worst === undefined ? checked : { ...checked, evidence: evidenceOf(worst, invocationOf) };
   } catch (error) {
     if (!(error instanceof RepeatedWriteError)) throw error;

@@ -91,5 +91,10 @@ export const unorderedQueueModel: SequentialModel<UnorderedQueue, UnorderedInput
       .map(([text, count]) => (count === 1 ? text : `${text} (${count} times)`))
       .sort()
       .join(' ')}${unknownTaken === 0 ? '' : `, without up to ${unknownTaken}`}`,
+  text({ items, unknownTaken }) {
+    const all = [...items].flatMap(([text, count]) => Array<string>(count).fill(text)).sort();
+    const taken = Number.isFinite(unknownTaken) ? `up to ${unknownTaken}` : 'any';
+    return `[${all.join(',')}]${unknownTaken === 0 ? '' : `, of which ${taken} may have been taken`}`;
+  },
   part: () => '',
 };

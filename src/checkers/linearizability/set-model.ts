@@ -5,7 +5,8 @@ import { type Json, sameValue, valueText } from './value-text.js';
 export type SetInput =
   | { readonly kind: 'add'; readonly value: Json }
   | { readonly kind: 'remove'; readonly value: Json }
-  | { readonly kind: 'read' };
+  /** With the size that it has returned, a read rules out most states without listing their members. */
+  | { readonly kind: 'read'; readonly size?: number };
 
 /** A set that shares most of its buckets with the one that it was made from. */
 export interface SetState {
@@ -55,29 +56,35 @@ function changedBy(state: SetState, text: string, isAdded: boolean): SetState {
 export const setStateOf = (members: readonly Json[]): SetState =>
   members.reduce<SetState>((state, member) => changedBy(state, valueText(member), true), EMPTY);
 
-const membersKnown = new WeakMap<SetState, readonly string[]>();
-
-/** The texts of the members in order. */
-function membersOf(state: SetState): readonly string[] {
-  const members = membersKnown.get(state) ?? state.buckets.flatMap((bucket) => [...bucket]).sort();
-  membersKnown.set(state, members);
+/** The texts of the members, in no particular order. */
+function membersOf({ buckets }: SetState): string[] {
+  const members: string[] = [];
+  for (const bucket of buckets) for (const member of bucket) members.push(member);
   return members;
 }
 
-/** One set. Add and remove return whether they changed it, read returns the texts of the members in order. */
+/** The members that were specified are all different. */
+function sameResult(specified: Json, seen: Json): boolean {
+  if (!Array.isArray(specified) || !Array.isArray(seen)) return sameValue(specified, seen);
+  if (specified.length !== seen.length) return false;
+  const members = new Set(seen);
+  return specified.every((member) => members.has(member));
+}
+
+/** One set. Add and remove return whether they changed it, read returns the texts of the members. */
 export const setModel: SequentialModel<SetState, SetInput, Json> = {
   name: 'set',
   isRead: ({ kind }) => kind === 'read',
   initial: () => EMPTY,
   apply(state, input) {
-    if (input.kind === 'read') return { state, output: membersOf(state) };
+    if (input.kind === 'read') return { state, output: (input.size ?? state.size) === state.size ? membersOf(state) : null };
     const next = changedBy(state, valueText(input.value), input.kind === 'add');
     return { state: next, output: next !== state };
   },
-  agrees: sameValue,
+  agrees: sameResult,
   inputText: valueText,
   fingerprint: ({ size, sums }) => `${size} ${sums.join(' ')}`,
-  text: (state) => `[${membersOf(state).join(',')}]`,
+  text: (state) => `[${membersOf(state).sort().join(',')}]`,
   leadsOn: (history) => (history.some(({ input }) => input.kind === 'remove') ? () => true : readsStayPossible(history)),
   part: () => '',
 };
@@ -105,6 +112,7 @@ function readsStayPossible(history: readonly HistoryOperation<SetInput, Json>[])
     if (same === undefined) bySize.set(size, [operation]);
     else same.push(operation);
   }
+  if (missesAnAdd(history, firstSize)) return () => false;
   const sizes = [...bySize.keys()];
   /** The size of the next larger read, by the size of a state. */
   const nextSize = new Map<number, number>();
@@ -115,4 +123,19 @@ function readsStayPossible(history: readonly HistoryOperation<SetInput, Json>[])
   };
   return ({ changed = '' }, isPlaced, { size }) =>
     (firstSize.get(changed) ?? Number.POSITIVE_INFINITY) <= nextAfter(size) && (bySize.get(size) ?? []).every(isPlaced);
+}
+
+/** Whether a read lacks a member whose add had returned before. The search would try every order of the adds around it to learn that. */
+function missesAnAdd(history: readonly HistoryOperation<SetInput, Json>[], firstSize: ReadonlyMap<string, number>): boolean {
+  const moments = history.flatMap(({ input, output, call, end }) => {
+    if (input.kind === 'read') return Array.isArray(output) ? [{ at: call, isRead: true, size: output.length }] : [];
+    return end === undefined ? [] : [{ at: end, isRead: false, size: firstSize.get(valueText(input.value)) ?? Number.POSITIVE_INFINITY }];
+  });
+  let due = 0;
+  // Equal positions are concurrent, so reads come first.
+  for (const { isRead, size } of moments.sort((a, b) => a.at - b.at || Number(b.isRead) - Number(a.isRead))) {
+    if (!isRead) due = Math.max(due, size);
+    else if (size < due) return true;
+  }
+  return false;
 }

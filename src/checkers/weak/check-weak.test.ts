@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../fixtures/effort.js';
 import type { HistoryEvent, Invocation } from '../histories/history.js';
-import { checkHistory } from '../histories/history-models.js';
+import { checkHistory, mayBeLinearizable } from '../histories/history-models.js';
 import type { Json } from '../linearizability/value-text.js';
 import { checkWeak, isWeak, type WeakModelName } from './check-weak.js';
 
@@ -46,6 +46,26 @@ const CASES: readonly (readonly [WeakModelName, string, readonly Step[]])[] = [
   ['jepsen-counter', 'unknown', [['add', 2]]],
   ['jepsen-bank', 'yes', [read({ a: 5, b: 5 }), read({ a: 0, b: 10 })]],
   ['jepsen-bank', 'no wrong-total negative', [read({ a: 5, b: 5 }), read({ a: -1, b: 5 })]],
+  // The least input: nothing here could have been wrong.
+  ['set-full', 'unknown', [read([])]],
+  ['jepsen-set', 'unknown', [['add', 1, 1, 'info'], read([])]],
+  ['total-queue', 'unknown', [['enqueue', 1, 1, 'fail'], dequeue(null), ['drain', null, []]]],
+  ['unique-ids', 'unknown', [['generate', null, 1], ['generate', null, 1, 'info']]],
+  ['jepsen-counter', 'unknown', [read(0), ['add', 2]]],
+  ['jepsen-counter', 'unknown', [['add', 2, 2, 'info'], read(0)]],
+  ['jepsen-bank', 'unknown', [['transfer', null], read({ a: 3, b: 999 })]],
+  ['jepsen-bank', 'unknown', [read({}), read({})]],
+  ['jepsen-bank', 'no negative', [read({ a: -3 })]],
+  // One key that has compared something is enough.
+  ['jepsen-counter', 'yes', [['add', ['x', 1]], ['read', ['x', null], ['x', 1]], ['read', ['y', null], ['y', 0]]]],
+  // Sums are exact, unless the balances are rounded floats.
+  ['jepsen-bank', 'yes', [read({ a: 0.3, b: 0 }), read({ a: 0.1, b: 0.2 }), read({ a: 0.1 + 0.2, b: 0 })]],
+  ['jepsen-bank', 'no wrong-total', [read({ a: 1e15, b: 0.02 }), read({ a: 1e15, b: 0.01 })]],
+  ['jepsen-bank', 'no wrong-total', [read({ a: 0.3, b: 0 }), read({ a: 0.1 + 0.2, b: 1e-9 })]],
+  ['jepsen-bank', 'yes', [read({ a: 2n ** 60n, b: 1 }), read({ a: 2n ** 60n + 1n, b: 0 })]],
+  ['jepsen-bank', 'no wrong-total', [read({ a: 2n ** 60n, b: 1 }), read({ a: 2n ** 60n, b: 0 })]],
+  ['jepsen-bank', 'yes', [read({ a: 1, b: 0 }), read({ a: '0.99999999999999999999M', b: 1e-20 })]],
+  ['jepsen-bank', 'no unexpected', [read({ a: 1, b: 0 }), read({ a: 1, b: Number.NaN })]],
 ];
 
 test.each(CASES)('%s: %s, in case %#', (model, expected, steps) => {
@@ -58,6 +78,31 @@ test('initial balances fix the accounts and the total', () => {
     'unexpected',
     'wrong-total',
   ]);
+});
+
+test('initial balances are what the only read is compared with', () => {
+  expect(check('jepsen-bank', serial([read({ a: 0.1, b: 0.2 })]), { a: 0.3, b: 0 }).verdict).toBe('yes');
+  expect(check('jepsen-bank', serial([read({ a: 0.1, b: 0.25 })]), { a: 0.3, b: 0 }).violations[0]?.text).toContain('total 0.35, not 0.3');
+});
+
+const EMPTY: Step = ['dequeue', null, null, 'fail'];
+
+test.each<[string, readonly Step[], boolean]>([
+  ['stops while values come', [EMPTY, dequeue(1)], true],
+  ['ends with dequeues that fail', [dequeue(1), EMPTY, EMPTY], false],
+  ['ends with a drain without a response', [dequeue(1), ['drain', null, null, 'info']], false],
+  ['is empty after a dequeue without a response', [['dequeue', null, null, 'info'], dequeue(1), dequeue(null)], false],
+  ['never dequeues', [], false],
+])('the order of a queue that %s', (_, steps, isEnough) => {
+  const history = serial([['enqueue', 1], ['enqueue', 2], ...steps]);
+  expect(checkHistory('total-queue', 'h', history, 1_000).result.verdict).toBe('yes');
+  expect(check('total-queue', history).whyOrderIsNotEnough === undefined).toBe(isEnough);
+});
+
+test('a lost element needs no search through the adds around it', () => {
+  const adds = Array.from({ length: 40 }, (_, at) => invocationOf(['add', at], at, 100 + at));
+  const last = invocationOf(read(adds.slice(1).map(({ call }) => call.value)), 200, 201);
+  expect(checkHistory('set-full', 'h', [...adds, last], 2_000).result.verdict).toBe('no');
 });
 
 test('wrong input is named', () => {
@@ -111,7 +156,10 @@ describe('against brute force', () => {
           const taken = out.filter((one) => one === value).length;
           return put === 0 ? taken === 0 : taken >= put;
         });
-      expect(check('total-queue', history).verdict === 'yes').toBe(subsets(possible(history, 'enqueue')).some(explains));
+      const result = check('total-queue', history);
+      expect(result.verdict !== 'no').toBe(subsets(possible(history, 'enqueue')).some(explains));
+      expect(result.verdict === 'yes' && out.length === 0).toBe(false);
+      if (!mayBeLinearizable('total-queue', result)) expect(checkHistory('total-queue', 'h', history, 100_000).result.verdict).toBe('no');
     });
   });
 

@@ -1,6 +1,6 @@
 /** The weak checkers by name, and the verdict of one on a history. */
 import { UsageError } from '../../core/usage-error.js';
-import { type Invocation, misread } from '../histories/history.js';
+import { type Invocation, misread, type Undecided } from '../histories/history.js';
 import { hasIndependentKeys, refusePartialKeys, withKeyInResponse, withoutKey } from '../histories/independent-keys.js';
 import { bankTotal } from './bank.js';
 import { counterBounds } from './counter.js';
@@ -35,7 +35,9 @@ export interface WeakResult {
   readonly violations: readonly Finding[];
   /** What the guarantee allows, such as a second delivery. */
   readonly allowed: readonly Finding[];
-  readonly whyUndecided?: string;
+  readonly whyUndecided?: Undecided;
+  /** For the models that pass a linearizable history: why this one must not pass even so. */
+  readonly whyOrderIsNotEnough: Undecided | undefined;
 }
 
 /** The operations of each independent key, without that key. */
@@ -64,16 +66,33 @@ export function checkWeak(model: WeakModelName, input: WeakInput): WeakResult {
     const own = { ...input, invocations };
     const found = checker.findings(own);
     const inKey = (text: string): string => (key === '' ? text : `in key ${key}, ${text}`);
-    const why = checker.whyUndecided(own, found);
-    return { findings: found.map((one) => ({ ...one, text: inKey(one.text) })), why: why === undefined ? undefined : inKey(why) };
+    const withKey = (why: Undecided | undefined): Undecided | undefined => why && { ...why, reason: inKey(why.reason) };
+    return {
+      findings: found.map((one) => ({ ...one, text: inKey(one.text) })),
+      undecided: withKey(checker.whyUndecided?.(own, found)),
+      notExcused: withKey(checker.whyNotExcused?.(own, found)),
+      nothingCompared: checker.whyNothingCompared(own, found),
+    };
   });
   const findings = parts.flatMap((part) => part.findings).sort((a, b) => FINDING_KINDS.indexOf(a.kind) - FINDING_KINDS.indexOf(b.kind));
   const violations = findings.filter(({ kind }) => forbids.includes(kind));
-  const common = { statement, violations, allowed: findings.filter(({ kind }) => !forbids.includes(kind)) };
+  const nothingCompared = parts.every((part) => part.nothingCompared) ? parts[0]?.nothingCompared : undefined;
+  const common = {
+    statement,
+    violations,
+    allowed: findings.filter(({ kind }) => !forbids.includes(kind)),
+    whyOrderIsNotEnough: parts.find((part) => part.notExcused)?.notExcused ?? nothingCompared,
+  };
   if (violations.length > 0) return { verdict: 'no', ...common };
-  const whyUndecided = parts.find(({ why }) => why !== undefined)?.why;
+  const whyUndecided = parts.find((part) => part.undecided)?.undecided ?? nothingCompared;
   return whyUndecided === undefined ? { verdict: 'yes', ...common } : { verdict: 'unknown', whyUndecided, ...common };
 }
+
+/** What a linearizable history has left unchecked, if the weak checker does not accept it. */
+export const UNREAD: Undecided = {
+  reason: 'some values were never read, so a loss of them would not show',
+  remedy: 'End the test with a read or a drain.',
+};
 
 const SHOWN_MAX = 3;
 

@@ -1,7 +1,16 @@
 /** A counter whose reads must lie between the least and the most that its adds allow. Unlike Jepsen's, it also takes negative amounts. */
 import type { HistoryEvent, Invocation } from '../histories/history.js';
 import { UsageError } from '../../core/usage-error.js';
-import { type Finding, hasFailed, hasSucceeded, type WeakChecker, withoutRead, wrongValue } from './weak-checker.js';
+import {
+  callsOf,
+  END_WITH_A_READ,
+  type Finding,
+  hasFailed,
+  hasSucceeded,
+  type WeakChecker,
+  withoutRead,
+  wrongValue,
+} from './weak-checker.js';
 
 function integerOf(file: string, event: HistoryEvent): number {
   if (typeof event.value === 'number' && Number.isSafeInteger(event.value)) return event.value;
@@ -48,4 +57,14 @@ export const counterBounds: WeakChecker = {
     return findings;
   },
   whyUndecided: withoutRead,
+  whyNothingCompared({ invocations, initial }) {
+    const firstEnd = callsOf(invocations, 'add')
+      .filter(hasSucceeded)
+      .reduce((first, { answerAt }) => Math.min(first, answerAt), Number.POSITIVE_INFINITY);
+    // A counter that ignores every add returns 0.
+    const isCompared = callsOf(invocations, 'read')
+      .filter(hasSucceeded)
+      .some(({ callAt, answer }) => callAt > firstEnd || (answer.value ?? 0) !== 0 || initial !== undefined);
+    return isCompared ? undefined : { reason: 'no read began after an add was acknowledged', remedy: END_WITH_A_READ };
+  },
 };

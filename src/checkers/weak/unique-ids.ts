@@ -20,5 +20,8 @@ export const uniqueIds: WeakChecker = {
         invocations: own,
       }));
   },
-  whyUndecided: () => undefined,
+  whyNothingCompared: ({ invocations }) =>
+    invocations.filter(hasSucceeded).length > 1
+      ? undefined
+      : { reason: 'fewer than two ids were generated', remedy: 'Generate more of them.' },
 };

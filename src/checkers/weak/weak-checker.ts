@@ -3,7 +3,7 @@
  * search for no order, so they always finish. Each lists what happened to the values of a history.
  */
 import type { HistoryEvidence } from '../../core/run.js';
-import { type HistoryEvent, type Invocation, invocationText, misread } from '../histories/history.js';
+import { type HistoryEvent, type Invocation, invocationText, misread, type Undecided } from '../histories/history.js';
 import { type Json, valueText } from '../linearizability/value-text.js';
 
 /**
@@ -51,8 +51,12 @@ export interface WeakChecker {
   readonly forbids: readonly FindingKind[];
   /** Throws UsageError for a value of the wrong type. */
   findings(input: WeakInput): readonly Finding[];
-  /** Why a history without a violation shows nothing; undefined if it does. */
-  whyUndecided(input: WeakInput, findings: readonly Finding[]): string | undefined;
+  /** Why a key without a violation lacks what the check needs. One such key leaves the history undecided. */
+  whyUndecided?(input: WeakInput, findings: readonly Finding[]): Undecided | undefined;
+  /** Why a system that breaks the guarantee would give the same results for a key. The history is undecided if that holds for all keys. */
+  whyNothingCompared(input: WeakInput, findings: readonly Finding[]): Undecided | undefined;
+  /** For a key that is linearizable: why its violations may be real nevertheless. */
+  whyNotExcused?(input: WeakInput, findings: readonly Finding[]): Undecided | undefined;
 }
 
 export interface Succeeded extends Invocation {
@@ -65,8 +69,10 @@ export const hasFailed = ({ answer }: Invocation): boolean => answer?.type === '
 export const callsOf = (invocations: readonly Invocation[], f: string): readonly Invocation[] =>
   invocations.filter(({ call }) => call.f === f);
 
-export const withoutRead = ({ invocations }: WeakInput): string | undefined =>
-  callsOf(invocations, 'read').some(hasSucceeded) ? undefined : 'no read succeeded';
+export const END_WITH_A_READ = 'End the test with a read that succeeds.';
+
+export const withoutRead = ({ invocations }: WeakInput): Undecided | undefined =>
+  callsOf(invocations, 'read').some(hasSucceeded) ? undefined : { reason: 'no read succeeded', remedy: END_WITH_A_READ };
 
 export const wrongValue = (file: string, event: HistoryEvent, expected: string): Error =>
   misread(event.file ?? file, event.line, `field value of ${event.f} is ${valueText(event.value).slice(0, 60)}; it must be ${expected}`);
@@ -104,6 +110,7 @@ export function evidenceOf({ invocations, text }: Finding): HistoryEvidence {
       ...(one.answerAt === undefined ? {} : { end: one.answerAt }),
     })),
     stuck: drawn.length - 1,
+    isWeak: true,
     reasons: [`${text}.`],
   };
 }

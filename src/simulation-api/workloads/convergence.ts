@@ -2,7 +2,7 @@
 import { valueText } from '../../checkers/linearizability/value-text.js';
 import { shownBody } from '../simulation-events.js';
 import type { JsonValue } from '../sim.js';
-import { aboutNodes, type Caller, checked, done, type Guarantee } from './guarantee.js';
+import { aboutNodes, type Caller, checked, done, type Guarantee, withoutSecondNode } from './guarantee.js';
 
 /** Names two nodes that differ. */
 export function disagreement(views: ReadonlyMap<string, JsonValue>): string | undefined {
@@ -23,7 +23,7 @@ export const convergence: Guarantee<'convergence', JsonValue> = {
   statement: 'all nodes have the same state',
   functions: { update: null, read: null },
   kinds: ['update', 'update', 'update', 'read'],
-  start(system, { next }) {
+  start(system, { next, nodeCount }) {
     const states = new Set<string>();
     const read = (caller: Caller) =>
       caller.call('read', null, async (client) => {
@@ -41,6 +41,7 @@ export const convergence: Guarantee<'convergence', JsonValue> = {
       // Replicas that ignore all updates are equal too.
       pending: (views, isLast) =>
         disagreement(views) ?? (isLast && states.size === 1 ? 'no update has changed what any read returns' : undefined),
+      whyUndecided: () => withoutSecondNode(nodeCount),
     };
   },
 };

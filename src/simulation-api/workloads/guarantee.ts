@@ -1,6 +1,6 @@
 /** Contract of this directory: a guarantee turns generated operations into calls of the user's system, and says what its nodes must show. */
 import type { HistoryModelName } from '../../checkers/histories/history-models.js';
-import type { Invocation } from '../../checkers/histories/history.js';
+import type { Invocation, Undecided } from '../../checkers/histories/history.js';
 import type { Finding } from '../../checkers/weak/weak-checker.js';
 import { UsageError } from '../../core/usage-error.js';
 import { shownBody } from '../simulation-events.js';
@@ -27,6 +27,8 @@ export interface Caller {
 
 export interface SessionContext {
   readonly options: WorkloadOptions;
+  /** How many different nodes the system has. */
+  readonly nodeCount: number;
   /** A value that no other operation has. */
   readonly next: () => number;
   /** What has been recorded so far. */
@@ -46,6 +48,8 @@ export interface Session<View> {
   probe?(caller: Caller): Promise<unknown>;
   /** What the final reads still lack. They are repeated until it is nothing. */
   pending(views: ReadonlyMap<string, View>, isLast: boolean): string | undefined;
+  /** After a pass: why a part of the guarantee could not have failed. */
+  whyUndecided?(): Undecided | undefined;
   /** For a weak model: which findings fail the run, and the state that its history starts from. */
   readonly weak?: { forbids(finding: Finding): boolean; readonly initial?: JsonValue };
 }
@@ -79,6 +83,10 @@ export const pick = <T>(items: readonly [T, ...T[]], number: number): T => items
 
 export const acknowledged = (invocations: readonly Invocation[], f: string): readonly Invocation[] =>
   invocations.filter(({ call, answer }) => call.f === f && answer?.type === 'ok');
+
+/** For a guarantee that only compares nodes with each other. */
+export const withoutSecondNode = (nodeCount: number): Undecided | undefined =>
+  nodeCount > 1 ? undefined : { reason: 'there is only one node', remedy: "Return at least two in 'nodes'." };
 
 /** The first complaint about a node. */
 export function aboutNodes<View>(

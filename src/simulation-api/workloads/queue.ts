@@ -9,11 +9,14 @@ export const queue: Guarantee<'queue', true> = {
   model: 'total-queue',
   start(system, { next, invocations }) {
     let enqueues = 0;
+    let hasAcknowledged = false;
     async function take(caller: Caller): Promise<number | null | undefined> {
       const value = await caller.call('dequeue', null, async (client) =>
         checked('dequeue', await system.dequeue(client), 'a number or null', isNumberOrNull),
       );
-      if (typeof value === 'number') await caller.call('acknowledge', value, (client) => done(system.acknowledge(value, client)));
+      if (typeof value !== 'number') return value;
+      const result = await caller.call('acknowledge', value, (client) => done(system.acknowledge(value, client)));
+      hasAcknowledged ||= result !== undefined;
       return value;
     }
     return {
@@ -37,6 +40,8 @@ export const queue: Guarantee<'queue', true> = {
         const lost = acknowledged(invocations(), 'enqueue').flatMap(({ call }) => (delivered.has(call.value) ? [] : [Number(call.value)]));
         return lost.length === 0 ? undefined : `lost: no node delivers ${listed(lost)}`;
       },
+      // A queue that never removes a value cannot lose one.
+      whyUndecided: () => (hasAcknowledged ? undefined : { reason: 'acknowledge never succeeded', remedy: 'Find out why it fails.' }),
       weak: { forbids: ({ kind }) => kind === 'unexpected' || kind === 'aborted' },
     };
   },

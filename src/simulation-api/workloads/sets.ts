@@ -1,7 +1,7 @@
 /** The guarantees whose state is a growing set of numbers: elements, delivered messages, and effects. */
 import type { Invocation } from '../../checkers/histories/history.js';
-import type { Finding } from '../../checkers/weak/weak-checker.js';
-import { aboutNodes, acknowledged, type Caller, checked, done, type Guarantee } from './guarantee.js';
+import { callsOf, type Finding } from '../../checkers/weak/weak-checker.js';
+import { aboutNodes, acknowledged, type Caller, checked, done, type Guarantee, withoutSecondNode } from './guarantee.js';
 import type { WorkloadOperations } from './workload-types.js';
 
 type Members = readonly number[];
@@ -66,7 +66,7 @@ export const broadcast: Guarantee<'broadcast', Members> = {
   kinds: ['broadcast', 'broadcast', 'broadcast', 'read'],
   model: 'set-full',
   options: ['bestEffort'],
-  start(system, { options, next, invocations }) {
+  start(system, { options, next, invocations, nodeCount }) {
     const read = reader(system);
     const send = (value: number, caller: Caller) => caller.call('broadcast', value, (client) => done(system.broadcast(value, client)));
     /** The node of each message that was sent after healing. */
@@ -87,6 +87,7 @@ export const broadcast: Guarantee<'broadcast', Members> = {
         await send(value, caller);
       },
       pending: (views) => (options.bestEffort === true ? unheard(views) : missing(views, added(invocations()), 'acknowledged')),
+      whyUndecided: () => (options.bestEffort === true ? withoutSecondNode(nodeCount) : undefined),
       weak: { forbids: isSurplus },
     };
   },
@@ -99,6 +100,14 @@ export const once: Guarantee<'once', Members> = {
   model: 'set-full',
   start(system, { next, invocations }) {
     let latest: number | undefined;
+    let hasReadSet = false;
+    const read = reader({
+      async read(client) {
+        const effects = await system.read(client);
+        hasReadSet ||= effects instanceof Set;
+        return effects;
+      },
+    });
     return {
       async perform({ size }, first) {
         const id = latest !== undefined && size % REPEAT_ONE_IN === 1 ? latest : next();
@@ -107,8 +116,17 @@ export const once: Guarantee<'once', Members> = {
           if ((await caller.call('request', id, (client) => done(system.request(id, client)))) !== undefined) return;
         }
       },
-      read: reader(system),
+      read,
       pending: (views) => missing(views, added(invocations()), 'acknowledged'),
+      whyUndecided() {
+        if (hasReadSet)
+          return {
+            reason: 'read returns a Set, which cannot show a second effect',
+            remedy: 'Return an array with one id for each effect.',
+          };
+        const ids = callsOf(invocations(), 'add').map(({ call }) => call.value);
+        return new Set(ids).size < ids.length ? undefined : { reason: 'no id was repeated', remedy: "Raise 'operations'." };
+      },
       weak: { forbids: isSurplus },
     };
   },

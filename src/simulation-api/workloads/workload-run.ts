@@ -6,6 +6,7 @@ import { checkWeak, isWeak } from '../../checkers/weak/check-weak.js';
 import { CONSISTENCY_DEFAULT } from '../../checkers/transactions/transaction.js';
 import { WITHOUT_FAULTS } from '../../core/invariant.js';
 import { RecordedHistory, weakViolation } from '../history.js';
+import { undecidedCheck } from '../running-checks.js';
 import type { HostContext } from '../sim.js';
 import type { Running } from '../simulation.js';
 import { choiceOf, type PlannedOperation } from './generate.js';
@@ -54,6 +55,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
     let values = 0;
     this.#session = guarantee.start(system, {
       options: settings,
+      nodeCount: new Set(system.nodes).size,
       next: () => ++values,
       invocations: () => this.#recorder.history?.invocations ?? [],
     });
@@ -76,6 +78,8 @@ export class WorkloadRun<Name extends GuaranteeName> {
       await this.#finalReads(host, true);
     }).finished;
     this.#checkWeakHistory();
+    const whyUndecided = this.#session.whyUndecided?.();
+    if (whyUndecided !== undefined) stage.caveat(undecidedCheck(this.#settings.guarantee, whyUndecided));
   }
 
   /** Other histories than weak ones are checked as those of `sim.history` are. */

@@ -154,11 +154,43 @@ const STORES: { readonly [Name in GuaranteeName]: (bug: string) => WorkloadOpera
   },
 };
 
+const distinctIds = new Set<number>();
+
 const onStore = <Name extends GuaranteeName>(guarantee: Name, bug: string, options: Partial<WorkloadOptions> = {}): Simulation =>
   workload('store', { faults: 'none', ...options, guarantee }, () => ({ nodes, ...STORES[guarantee](bug) }));
 
 test.each(Object.keys(STORES) as GuaranteeName[])('a correct %s passes, with operations that are ok, failed and unknown', async (name) => {
-  expect(await outcomeOf(onStore(name, ''))).toBe('pass');
+  const runs = await runsOf(onStore(name, ''));
+  expect(runs.map(({ verdict, caveats = [] }) => [verdict, ...caveats])).toEqual(runs.map(() => ['pass']));
+});
+
+test.each<[GuaranteeName, string, Partial<WorkloadOptions>, object]>([
+  ['convergence', 'only one node', {}, { nodes: ['a', 'a'] }],
+  ['broadcast', 'only one node', { bestEffort: true }, { nodes: ['a'], read: async () => [] }],
+  [
+    'queue',
+    'acknowledge never succeeded',
+    {},
+    {
+      enqueue: async (id: number) => distinctIds.add(id),
+      dequeue: async () => [...distinctIds].find((id) => distinctIds.delete(id)) ?? null,
+      acknowledge: () => Promise.reject(new Error('not implemented')),
+    },
+  ],
+  ['once', 'returns a Set', {}, { request: async (id: number) => distinctIds.add(id), read: async () => distinctIds }],
+  [
+    'once',
+    'no id was repeated',
+    { operations: 1 },
+    { request: async (id: number) => distinctIds.add(id), read: async () => [...distinctIds] },
+  ],
+])('a %s passes with the caveat: %s', async (guarantee, reason, options, changes) => {
+  const scenario = workload('w', { faults: 'none', ...options, guarantee }, () => {
+    distinctIds.clear();
+    return { nodes, ...STORES[guarantee](''), ...changes };
+  });
+  const caveat = { id: `never-checked/${guarantee}`, text: expect.stringContaining(reason) };
+  expect(await runsOf(scenario, 1)).toMatchObject([{ verdict: 'pass', caveats: [caveat] }]);
 });
 
 // biome-ignore format: a table
