@@ -66,19 +66,30 @@ test('one old value in a large response is found', { tags: 'full' }, () => {
 });
 
 test.each([
-  ['plain', "response.setHeader('content-length', 50_000_001).write('a')"],
-  ['compressed', "response.setHeader('content-encoding', 'gzip').end(zlib.gzipSync(Buffer.alloc(50_000_001), { level: 1 }))"],
+  ['plain', "response.setHeader('content-length', 500_000_001).write('a')"],
+  ['compressed', "response.setHeader('content-encoding', 'gzip').end(Buffer.concat(Array(51).fill(zlib.gzipSync(Buffer.alloc(1e7)))))"],
 ])('a %s response above the limit is refused', { tags: 'full' }, (_what, respond) => {
   project.write({
     'huge.js': `import http from 'node:http'; import zlib from 'node:zlib'; http.createServer((request, response) => ${respond}).listen(80);`,
     'huge.races.js': "export default { app: './huge.js', requests: { dump: ['POST', '/'] } };",
   });
   const { code, output } = project.shell('npx kelpie-dst races huge.races.js --workers 1 2>&1');
-  expect(output).toContain("request 'dump': the response has more than 50 MB");
+  expect(output).toContain("request 'dump': the response has more than 500 MB");
   expect(code).toBe(2);
 });
 
-test('setUp gets a response above the limit, since that one is never compared', () => {
+test('a response above 50 MB is compared', { tags: 'full' }, () => {
+  project.write({
+    'large.js': `import http from 'node:http'; import zlib from 'node:zlib';
+      const body = Buffer.concat(Array(51).fill(zlib.gzipSync(Buffer.alloc(1e6, 'a'))));
+      http.createServer((request, response) => response.setHeader('content-encoding', 'gzip').end(body)).listen(80);`,
+    'large.races.js': "export default { app: './large.js', instances: 1, skip: ['burst'], requests: { dump: ['POST', '/'] } };",
+  });
+  const { code, output } = project.shell('npx kelpie-dst races large.races.js --workers 1 --triples 0 2>&1');
+  expect(code, output).toBe(0);
+});
+
+test('setUp gets a large response whole', () => {
   project.write({
     'export.js': `import http from 'node:http'; import zlib from 'node:zlib';
       const body = zlib.gzipSync(Buffer.alloc(50_000_001, 'a'), { level: 1 });

@@ -1,5 +1,4 @@
 /** Sends one request to the service, on a connection of its own. */
-import { constants } from 'node:buffer';
 import http from 'node:http';
 import { noteSecrets } from '../../core/secrets/known-secrets.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
@@ -12,7 +11,8 @@ import type { Sent } from '../trial.js';
 /** Longer than any lock timeout that a service is likely to have. */
 const RESPONSE_TIMEOUT_MS = 120_000;
 const HOLD_MARGIN = 1.5;
-const RESPONSE_BYTES_MAX = 50_000_000;
+/** A string of V8 holds little more. */
+const RESPONSE_BYTES_MAX = 500_000_000;
 /** In place of the body of such a response. */
 export const TOO_LARGE = `the response has more than ${RESPONSE_BYTES_MAX / 1e6} MB, which is the limit of races; request a smaller page, or leave the request out`;
 
@@ -47,7 +47,6 @@ export interface Exchange {
 }
 
 interface Manner extends Pick<Sent, 'isCut' | 'timeoutMs'> {
-  /** A response that is not compared may be as long as a string. */
   readonly isCompared?: boolean;
 }
 
@@ -56,7 +55,6 @@ export function send(
   [method, path, given, headers]: RaceRequest,
   { isCut, timeoutMs = RESPONSE_TIMEOUT_MS, isCompared = true }: Manner = {},
 ): Exchange {
-  const bytesMax = isCompared ? RESPONSE_BYTES_MAX : constants.MAX_STRING_LENGTH;
   noteSecrets('', path);
   for (const [name, value] of Object.entries(plainHeaders(headers))) noteSecrets(name, value);
   const request = http.request({
@@ -77,12 +75,12 @@ export function send(
       message.on('data', (part: Buffer) => {
         parts.push(part);
         bytes += part.length;
-        if (Math.max(bytes, Number(message.headers['content-length']) || 0) <= bytesMax) return;
+        if (Math.max(bytes, Number(message.headers['content-length']) || 0) <= RESPONSE_BYTES_MAX) return;
         failed(new Error(TOO_LARGE));
         request.destroy();
       });
       message.on('error', failed).on('end', () => {
-        const text = decodedWithin(bytesMax, Buffer.concat(parts), message.headers['content-encoding']);
+        const text = decodedWithin(RESPONSE_BYTES_MAX, Buffer.concat(parts), message.headers['content-encoding']);
         if (text === undefined) return failed(new Error(TOO_LARGE));
         const { 'content-type': type, location } = message.headers;
         const large = isCompared && text.length > TEXT_LENGTH_MAX && { source: JSON.stringify([type, location]) + text };
