@@ -25,3 +25,12 @@ test.each<[RaceRequest, string]>([
   [['POST', '/hook', {}, { 'x-github-event': 'push' }], 'x-github-event=push'],
   [['POST', '/orders', { sku: 'mug', amount: 2 }], ''],
 ])('the operation of %j is %j', (request, operation) => expect(operationOf(request)).toBe(operation));
+
+test.each([
+  [{ program: './worker.js', instances: 3 }, []],
+  [{ program: './worker.js', instances: 0 }, ['it must be a whole number from 1, not 0']],
+  [{ program: './fake.js', outside: true, instances: 2 }, ['only a worker has it']],
+  [{ program: () => {}, instances: 2 }, ['only a worker has it']],
+])('the instances of %j give the caveats %j', (host, texts) => {
+  expect(check({ hosts: { host } })().map(({ text }) => text)).toEqual(texts.map((text) => expect.stringContaining(text)));
+});

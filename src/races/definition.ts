@@ -8,6 +8,7 @@ import { fileOfCaller } from '../node/loader/entry-file.js';
 import { PROGRAM_OPTIONS } from '../simulation-api/host-options.js';
 import type { HostProgram } from '../simulation-api/sim.js';
 import { type Ignored, refuseIfStrict } from '../core/ignored-input.js';
+import { unusedInstances } from './worker-instances.js';
 
 export type RaceHeaders = Readonly<Record<string, string>>;
 
@@ -23,7 +24,15 @@ export interface RaceResponse {
 }
 
 /** A server such as `postgres()`, a function, or an entry module. With options, it is the field `program`. */
-export type RaceHost = string | HostProgram<unknown> | ({ readonly program: string | HostProgram<unknown> } & HostOptions & ProgramOptions);
+export type RaceHost =
+  | string
+  | HostProgram<unknown>
+  | ({
+      readonly program: string | HostProgram<unknown>;
+      /** How many instances of a worker run at the same time. Without it, a finding that needs two of them is a warning. */
+      readonly instances?: number;
+    } & HostOptions &
+      ProgramOptions);
 
 /** A value, or a function of what `setUp` has returned. */
 type FromSetup<Setup, T> = T | ((setup: Setup) => T);
@@ -82,7 +91,7 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
   readonly gracePeriodMs?: number;
   /** Kinds of trial to leave out: `start`, `burst`, `abort`, `sigterm`, `job`, `webhook`, `stall`, `drop` or `token`. */
   readonly skip?: readonly string[];
-  /** 1 if neither the app nor a worker ever runs twice at the same time; 2 by default. */
+  /** 1 if the app never runs twice at the same time; 2 by default. 1 also holds for each worker without `instances` of its own. */
   readonly instances?: 1 | 2;
   /** The work of a request has ended when the service sends nothing for so many simulated milliseconds. By default 1,500, or more if it polls. */
   readonly settleMs?: number;
@@ -166,7 +175,7 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   need(isNames(skip), 'skip', "like ['burst']");
   need([1, 2].includes(instances), 'instances', '1 or 2');
   need(Number.isFinite(settleMs) && settleMs > 0, 'settleMs', 'above 0');
-  const ignored = unknownOptions('the description of races', definition, OPTIONS);
+  const ignored = [...unknownOptions('the description of races', definition, OPTIONS), ...unusedInstances(hosts)];
   refuseIfStrict(definition.strict, ignored);
   return ignored;
 }

@@ -120,6 +120,8 @@ export interface Survey {
     readonly ignore: readonly string[];
     readonly bestEffort: readonly string[];
     readonly instances: 1 | 2;
+    /** Of the workers that declare theirs. */
+    readonly workerInstances: Readonly<Record<string, 1 | 2>>;
     readonly settleMs: number | undefined;
     readonly gracePeriodMs: number | undefined;
     readonly hasSetup: boolean;

@@ -99,3 +99,8 @@ test('two holds that leave the same data wrong show one bug', () => {
   expect(explains(cause({ allCells }), cause({ ...later, allCells }))).toBe(true);
   expect(explains(cause({ allCells }), cause({ ...later, allCells: ['users.coins'] }))).toBe(false);
 });
+
+test('a finding that rests on an assumption explains its like, but no error', () => {
+  const assumed = cause({}, { isAssumed: true });
+  expect([explains(assumed, assumed), explains(cause(), assumed), explains(assumed, cause())]).toEqual([true, true, false]);
+});

@@ -16,7 +16,7 @@ import { isRead, patternOf } from '../../../src/races/sources.js';
 import type { Trial } from '../../../src/races/trial.js';
 import { trialKindOf } from '../../../src/races/trials/lookup.js';
 import { SCHEDULE_KIND } from '../../../src/races/trials/participants/schedule.js';
-import { type Diagnosis, levelOf, type PlannedTrial, type TrialResult } from '../../../src/races/trials/planned-trial.js';
+import { type Diagnosis, levelOf, type PlannedTrial, statedLevelOf, type TrialResult } from '../../../src/races/trials/planned-trial.js';
 import { FOR_CRASH, FOR_NO_RESPONSE } from '../../../src/races/trials/remedies.js';
 import type { Saved } from './report-of.js';
 import type { Recorded } from './running/order.js';
@@ -34,6 +34,8 @@ export interface Found extends Saved {
 
 interface Cause extends Diagnosis {
   readonly level: RaceFinding['level'];
+  /** Whether its trial rests on an assumption. It is grouped by `level` all the same, and shown as a warning. */
+  readonly isAssumed?: true;
   readonly sources: readonly string[];
   readonly isRace: boolean;
   /** The routes that may have the bug. */
@@ -45,7 +47,10 @@ interface Cause extends Diagnosis {
 }
 
 /** What decides whether one cause explains another. */
-export type Likeness = Pick<Cause, 'kind' | 'formerKind' | 'scope' | 'level' | 'sources' | 'isRace' | 'routes' | 'otherRoute' | 'site'>;
+export type Likeness = Pick<
+  Cause,
+  'kind' | 'formerKind' | 'scope' | 'level' | 'isAssumed' | 'sources' | 'isRace' | 'routes' | 'otherRoute' | 'site'
+>;
 
 /** Learns what becomes of each suspicion. */
 export interface FindingsObserver {
@@ -97,7 +102,7 @@ function diagnosisOf({ planned, objection, failure }: TrialResult, sources: read
 }
 
 function causeOf(suspicion: TrialResult, comparer: Comparer): Cause {
-  const { trial, profiles } = suspicion.planned;
+  const { trial, profiles, assumption } = suspicion.planned;
   const sources = wrongSourcesOf(suspicion, comparer);
   const diagnosis = diagnosisOf(suspicion, sources);
   const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined && diagnosis.kind !== 'race';
@@ -111,7 +116,8 @@ function causeOf(suspicion: TrialResult, comparer: Comparer): Cause {
   return {
     ...diagnosis,
     sources,
-    level: levelOf(suspicion) ?? 'warning',
+    level: statedLevelOf(suspicion) ?? 'warning',
+    ...(assumption !== undefined && { isAssumed: true, remedy: `${diagnosis.remedy} ${assumption}`.trim() }),
     isRace,
     routes: suspects.map(({ route }) => route),
     ...(alternative && { otherRoute: alternative.route }),
@@ -133,6 +139,8 @@ function variesWith(known: Likeness, { sources }: Likeness): boolean {
 }
 
 export function explains(known: Likeness, cause: Likeness): boolean {
+  // A warning must not hide an error.
+  if (known.isAssumed === true && cause.isAssumed !== true && cause.level === 'error') return false;
   // Data that varies by the schedule alone does so in every trial of its request.
   if (known.kind === SCHEDULE_KIND && cause.kind !== SCHEDULE_KIND) return variesWith(known, cause);
   if (isElsewhere(known, cause)) return false;
@@ -186,10 +194,13 @@ export function singleInstanceFirst(suspicions: readonly TrialResult[], comparer
 
 export const keyOf = ({ trial, faults = [] }: PlannedTrial): string => canonical([trial, faults]);
 
-/** Those that name one request come first, and explain the others. */
-export const rankOfWarning = ({ planned: { trial }, objection }: TrialResult): number =>
-  2 * Number(trial.sent.length > 2 || (trialKindOf(trial).isRace && trial.sent[0]?.holdAt === undefined)) +
-  Number(objection?.problem.isVague === true);
+/** Those that a declaration would make errors come first, then those that name one request. They explain the others. */
+export function rankOfWarning(warning: TrialResult): number {
+  if (statedLevelOf(warning) === 'error') return 0;
+  const { trial } = warning.planned;
+  const namesSeveral = trial.sent.length > 2 || (trialKindOf(trial).isRace && trial.sent[0]?.holdAt === undefined);
+  return 1 + 2 * Number(namesSeveral) + Number(warning.objection?.problem.isVague === true);
+}
 
 /** The second finding with one name ends in `#2`. */
 export function numbered(id: string, taken: readonly string[]): string {
@@ -220,7 +231,7 @@ export class Findings {
 
   /** False for a warning, which is kept for `warnings`, and for an error with a known cause, which is counted there. */
   isNewError(suspicion: TrialResult, comparer: Comparer): boolean {
-    if (causeOf(suspicion, comparer).level === 'error') return this.isDue(suspicion, comparer);
+    if (levelOf(suspicion) === 'error') return this.isDue(suspicion, comparer);
     // It is assessed again, so its serial runs need not stay in memory.
     this.#waiting.push({ ...suspicion, objection: suspicion.objection && { ...suspicion.objection, expected: [] } });
     this.observer?.onDeferred(suspicion);
@@ -258,7 +269,7 @@ export class Findings {
     const finding = {
       id: numbered(idOf(kind), takenIds(this.all)),
       exactId: exactIdOf(idOf(kind), cause),
-      level,
+      level: cause.isAssumed === true ? ('warning' as const) : level,
       kind,
       requests: [culprit, ...planned.profiles.toSpliced(planned.profiles.indexOf(culprit), 1)].map((one) => one.name),
       how: howOf(suspicion),

@@ -16,9 +16,9 @@ const TWO = { requests: { one: ['POST', '/one'], two: ['POST', '/two'] }, instan
 const updating = (body: object, more = {}) => ({ requests: { one: ['PATCH', '/one', body], ...more }, instances: 1 });
 const SHOWN = { show: ['GET', '/show'] };
 
-function search(kind: string, SERVICE: string, BUG: string, where: string, more: object) {
+function search(kind: string, SERVICE: string, BUG: string, where: string, more: object, declared: object = { instances: 2 }) {
   const env = { SERVICE, BUG };
-  const worker = where === 'a worker' && { worker: { program: app, env: { ...env, ROLE: 'worker' } } };
+  const worker = where === 'a worker' && { worker: { program: app, env: { ...env, ROLE: 'worker' }, ...declared } };
   const hosts = { db: postgres({ schema }), provider, ...worker };
   return searchHere({ app, hosts, env: { ...env, ROLE: worker ? 'app' : 'both' }, ...more }, import.meta.filename, kind);
 }
@@ -55,4 +55,19 @@ test('a request may come between another one and the work that it has left', { t
   const { findings, tried } = await search('concurrent', 'leftover', '', 'the app', TWO);
   expect(findings.filter(({ level }) => level === 'error')).toEqual([]);
   expect(tried.interleavings).toBeGreaterThan(0);
+});
+
+test('a finding that needs two workers is a warning that names the declaration, unless that is there', async () => {
+  const { findings } = await search('job', 'outbox', '1', 'a worker', ONE, {});
+  const remedy = expect.stringContaining('worker: { program, instances: 2 }');
+  expect(findings).toMatchObject([{ id: 'duplicate-work-on-two-instances/one', level: 'warning', remedy }]);
+});
+
+test.each([
+  [{}, { instances: 1 }, []],
+  [{ instances: 1 }, {}, []],
+  [{ instances: 1 }, { instances: 3 }, ['error']],
+])('an app with %j and a worker with %j have the findings %j', { tags: 'full' }, async (ofApp, ofWorker, levels) => {
+  const { findings } = await search('job', 'outbox', '1', 'a worker', { ...ONE, ...ofApp }, ofWorker);
+  expect(findings.map(({ level }) => level)).toEqual(levels);
 });

@@ -24,7 +24,7 @@ export interface Surroundings {
   readonly remembered: Map<string, unknown>;
 }
 
-type Described = Extract<RaceHost, { program: unknown }> & { readonly name: string };
+type Described = Omit<Extract<RaceHost, { program: unknown }>, 'instances'> & { readonly name: string };
 
 const isServer = ({ program }: Described): boolean => typeof program === 'function' && 'methodsOf' in program;
 
@@ -133,10 +133,11 @@ export class ServiceHosts {
   }
 
   #described(): readonly Described[] {
-    return Object.entries(this.#definition.hosts ?? {}).map(([name, one]) => ({
-      name,
-      ...(typeof one === 'object' ? one : { program: one }),
-    }));
+    return Object.entries(this.#definition.hosts ?? {}).map(([name, one]) => {
+      if (typeof one !== 'object') return { name, program: one };
+      const { instances: _instances, ...host } = one;
+      return { name, ...host };
+    });
   }
 
   #openStore(kind: StoreKind, handle: HostHandle<unknown>, image: unknown): void {

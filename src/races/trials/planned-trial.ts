@@ -17,6 +17,8 @@ export interface PlannedTrial<T extends Trial = Trial> {
   readonly nth?: number;
   /** It must be played in a newly started service. */
   readonly isCold?: boolean;
+  /** What it assumes although the description does not state it, and how to declare that. Its finding is then only a warning. */
+  readonly assumption?: string;
   /** Those of `trial.sent`. A finding is attributed to the first. */
   readonly profiles: readonly Profile[];
 }
@@ -68,9 +70,15 @@ export interface TrialResult<T extends Trial = Trial> extends Assessment {
   readonly failure: { readonly isCrash: boolean; readonly reason: string; readonly crash?: Crash | undefined } | undefined;
 }
 
-/** Undefined if nothing is wrong. */
-export const levelOf = ({ objection, failure }: TrialResult): Level | undefined =>
+/** The level if the description states all that the trial assumes. */
+export const statedLevelOf = ({ objection, failure }: TrialResult): Level | undefined =>
   failure === undefined ? objection?.problem.level : (failure.crash?.level ?? 'error');
+
+/** Undefined if nothing is wrong. */
+export function levelOf(result: TrialResult): Level | undefined {
+  const level = statedLevelOf(result);
+  return level === 'error' && result.planned.assumption !== undefined ? 'warning' : level;
+}
 
 export interface Diagnosis {
   /** Such as `lost update`. It is part of the finding's id, so an earlier name must stay in the next two fields. */

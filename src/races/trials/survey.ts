@@ -4,6 +4,7 @@ import type { Message, Survey } from '../observation.js';
 import type { TrialStage } from '../service/stage.js';
 import { sleep } from '../service/waiting.js';
 import { TRIAL_FIELDS } from '../trial.js';
+import { declaredInstances } from '../worker-instances.js';
 import type { Player } from './trial-kind.js';
 
 /** Long enough to see twice what a service does every 30 s. */
@@ -43,6 +44,7 @@ export const surveyPlayer: Player<typeof SURVEY> = {
       ignore = [],
       bestEffort = [],
       instances = 2,
+      hosts = {},
       settleMs,
       gracePeriodMs,
       setUp = [],
@@ -61,7 +63,18 @@ export const surveyPlayer: Player<typeof SURVEY> = {
       snapshot: { isUseful, obstacle: service.againstSnapshot },
       durationMs: IDLE_MS,
       writesAtStart: service.writesAtStart,
-      options: { skip, events, retried, ignore, bestEffort, instances, settleMs, gracePeriodMs, hasSetup },
+      options: {
+        skip,
+        events,
+        retried,
+        ignore,
+        bestEffort,
+        instances,
+        workerInstances: declaredInstances(hosts),
+        settleMs,
+        gracePeriodMs,
+        hasSetup,
+      },
     };
     return { results: [], state: [], survey };
   },

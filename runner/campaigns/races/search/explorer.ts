@@ -12,6 +12,7 @@ import { interleavings } from '../../../../src/races/trials/concurrent/pairs.js'
 import { FIRST_RACES, ROUNDS } from '../../../../src/races/trials/lookup.js';
 import { levelOf, type PlannedTrial, type Planning, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import type { Round } from '../../../../src/races/trials/trial-kind.js';
+import { copiesNotTried } from '../../../../src/races/worker-instances.js';
 import { randomOf } from '../../../../src/sim/random.js';
 import { Findings, type Found, singleInstanceFirst } from '../findings.js';
 import { EVERY_REQUEST } from '../running/app-memory.js';
@@ -113,6 +114,7 @@ export class Explorer {
     this.#study = whole;
     this.#confirming = confirming;
     if (whole.instances === 1) this.#tally.notTried.add("two instances, because of 'instances: 1'");
+    for (const copies of copiesNotTried(whole.survey.options.workerInstances, whole.survey.workers)) this.#tally.notTried.add(copies);
     await this.#rounds(whole, confirming);
 
     for (let warnings = this.findings.warnings(); warnings.length > 0; warnings = this.findings.warnings()) {

@@ -20,11 +20,23 @@ interface Noted extends Omit<Sighting, 'cause' | 'confirmed'> {
   suspicion?: TrialResult;
 }
 
-const likenessOf = ({ kind, formerKind = kind, scope, level, sources, isRace, routes, otherRoute, site }: Likeness): Likeness => ({
+const likenessOf = ({
+  kind,
+  formerKind = kind,
+  scope,
+  level,
+  isAssumed,
+  sources,
+  isRace,
+  routes,
+  otherRoute,
+  site,
+}: Likeness): Likeness => ({
   kind,
   formerKind,
   scope,
   level,
+  ...(isAssumed && { isAssumed }),
   sources,
   isRace,
   routes,

@@ -10,7 +10,7 @@ import { holdMsOf } from '../concurrent/pairs.js';
 import { oneOfEachHandler } from '../known-problem.js';
 import type { FollowUp, PlannedTrial, Planning } from '../planned-trial.js';
 import { type Job, type JobObservation, type PlannedJob, withJobsWaiting } from './job-trial.js';
-import { hasTwoInstances, heldOnTwoInstances, jobHeld, mayMeet, type Pairing, requestHeld } from './pairings.js';
+import { hasTwoInstances, heldOnTwoInstances, jobHeld, mayMeet, type Pairing, requestHeld, withAssumption } from './pairings.js';
 import { asProfile, hasEffect, isBookkeeping, jobOf, stepsOfWorkers, waitsFor, withResult, workerOf } from './work.js';
 
 /** Of the job of one request. */
@@ -126,5 +126,5 @@ async function trialsOf(cause: Profile, search: Planning): Promise<readonly Plan
 export async function planCaused(search: Planning): Promise<readonly PlannedJob[]> {
   const hasJob = (one: Profile): boolean => !one.causesWebhooks && !one.isQuery && jobOf(one, search.rules).some(hasEffect);
   const causes = oneOfEachHandler(search.profiles.filter(hasJob));
-  return (await Promise.all(causes.map((cause) => trialsOf(cause, search)))).flat();
+  return (await Promise.all(causes.map((cause) => trialsOf(cause, search)))).flat().map((one) => withAssumption(one, search));
 }

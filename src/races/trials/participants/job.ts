@@ -25,7 +25,8 @@ const REMEDIES = {
   twoJobs: 'Two jobs can run at once, and in any order. Compute the new value in the store, or lock the row and read it in the job.',
   blind: 'The job writes what was true when it was queued. Let it read the current data, or put its condition into its write.',
   twice:
-    "Let an instance claim each item before its work, with a write that only one can win (update ... where done_on < today) and that outlasts the run. If only one instance ever runs, declare 'instances: 1'.",
+    'Let an instance claim each item before its work, with a write that only one can win (update ... where done_on < today) and that outlasts the run.',
+  oneApp: "If only one instance ever runs, declare 'instances: 1'.",
   halfDone: 'Put the work on an item, and the mark that it is done, into one transaction.',
   unavoidable:
     'A kill can always fall between a call and its record. Claim first to risk a loss, or record afterwards to risk a repetition.',
@@ -48,9 +49,15 @@ function remedyOfCaused({ sent, holdsJobAt, mayWait: readsFirst, instances }: Jo
   return readsFirst === true && instances === 1 ? REMEDIES.jobHeld : REMEDIES.twoJobs;
 }
 
+function diagnosisOfOne({ worker, instances }: Job, problem: Problem): Pick<Diagnosis, 'kind' | 'remedy'> | undefined {
+  const named = OF_ONE_JOB.get(problem);
+  const isOfTwoApps = worker === undefined && instances === 2;
+  return named !== undefined && isOfTwoApps ? { ...named, remedy: `${named.remedy} ${REMEDIES.oneApp}` } : named;
+}
+
 function diagnose({ trial, profiles }: PlannedJob, { problem }: Objection): Diagnosis {
   const culprit = profiles[0] as Profile;
-  const ofOne = OF_ONE_JOB.get(problem);
+  const ofOne = diagnosisOfOne(trial, problem);
   if (trial.tick === undefined) return { culprit, ...(ofOne ?? { kind: CAUSED, remedy: remedyOfCaused(trial) }) };
   const named = ofOne ?? { kind: PERIODIC, remedy: remedyInStore(PERIODIC, culprit.result.messages) ?? REMEDIES.periodic };
   return { ...named, culprit, scope: 'route', subject: patternOf(trial.tick.text) };

@@ -3,9 +3,10 @@ import { type Access, conflict } from '../../access.js';
 import type { Message } from '../../observation.js';
 import type { Profile } from '../../profile.js';
 import { type Sent, serialOf } from '../../trial.js';
+import { undeclaredInstances } from '../../worker-instances.js';
 import { heldAt } from '../concurrent/pairs.js';
 import type { Planning } from '../planned-trial.js';
-import type { Job } from './job-trial.js';
+import type { Job, PlannedJob } from './job-trial.js';
 import { hasEffect, holdsAgainst } from './work.js';
 
 /** Each takes a new start of the service. */
@@ -38,8 +39,15 @@ export function heldOnTwoInstances(trial: Job, steps: readonly Message[]): reado
 }
 
 export async function hasTwoInstances(search: Planning, worker: string | undefined): Promise<boolean> {
-  if (search.instances === 1) return false;
-  return worker !== undefined || (await search.observe({ ...serialOf([]), instances: 2 })) !== undefined;
+  if (worker !== undefined) return (search.survey.options.workerInstances[worker] ?? search.instances) === 2;
+  return search.instances === 2 && (await search.observe({ ...serialOf([]), instances: 2 })) !== undefined;
+}
+
+/** Notes on a trial with two instances of a worker that the description does not state their number. */
+export function withAssumption(planned: PlannedJob, { survey }: Planning): PlannedJob {
+  const { worker, instances } = planned.trial;
+  const isAssumed = worker !== undefined && instances === 2 && survey.options.workerInstances[worker] === undefined;
+  return isAssumed ? { ...planned, assumption: undeclaredInstances(worker) } : planned;
 }
 
 /** A request that only reads may see a job before or after it, and between its steps. */

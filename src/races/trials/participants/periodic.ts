@@ -11,7 +11,7 @@ import { isMultiplexed, isToStore } from '../../stores/lookup.js';
 import { holdMsOf } from '../concurrent/pairs.js';
 import { type Planning, quoted } from '../planned-trial.js';
 import { isDueOnce, type Job, type PlannedJob, type Tick, withJobsWaiting } from './job-trial.js';
-import { hasTwoInstances, heldOnTwoInstances, jobHeld, mayMeet, type Pairing, requestHeld } from './pairings.js';
+import { hasTwoInstances, heldOnTwoInstances, jobHeld, mayMeet, type Pairing, requestHeld, withAssumption } from './pairings.js';
 import { HORIZON_DAYS, type Watched } from './watch.js';
 import { asProfile, hasEffect, isBookkeeping, waitsFor, withResult, workerOf } from './work.js';
 
@@ -159,5 +159,5 @@ export async function planPeriodic(search: Planning): Promise<readonly PlannedJo
     const meeting = profiles.filter((one) => mayMeet(asProfile(one, job.steps), one));
     return (await Promise.all([...meeting.map((one) => withRequest(job, one, search)), byItself(job, search)])).flat();
   };
-  return (await Promise.all((await periodicJobs(search)).map(trialsOf))).flat();
+  return (await Promise.all((await periodicJobs(search)).map(trialsOf))).flat().map((one) => withAssumption(one, search));
 }
