@@ -43,6 +43,7 @@ export interface RaceFinding {
   readonly accepted?: string;
 }
 
+/** The numbers of trials and runs of a search. */
 export interface Tried {
   readonly requests: number;
   readonly pairs: number;
@@ -68,6 +69,7 @@ export interface Participant {
   readonly trials: Readonly<Record<string, number>>;
 }
 
+/** The result of a search, as `kelpie-dst races --json` prints it. */
 export interface RacesReport {
   readonly file: string;
   readonly seed: number;
@@ -92,6 +94,9 @@ export interface RacesReport {
   readonly acceptedFile: string;
   readonly wallMs: number;
 }
+
+/** @deprecated Use `RacesReport`. */
+export type WholeRacesReport = RacesReport;
 
 /** Whether the finding makes the command exit with 1. */
 export const failsSearch = ({ level, accepted }: RaceFinding, failOn: RacesReport['failOn']): boolean =>

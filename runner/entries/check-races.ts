@@ -1,5 +1,5 @@
 /** `checkRaces`: races in a test of any runner. */
-import type { WholeRacesReport } from '../../reports/races/released-races-report.js';
+import type { RacesReport } from '../../reports/races/races-report.js';
 import { fileOfCaller } from '../../src/node/loader/entry-file.js';
 import type { RacesDefinition } from '../../src/races/definition.js';
 import type { CheckRacesOptions } from '../testing/check-races.js';
@@ -11,11 +11,8 @@ import type { CheckRacesOptions } from '../testing/check-races.js';
  * @example
  * test('the shop has no races', () => checkRaces('./shop.races.js'), 120_000);
  */
-export async function checkRaces<Setup>(
-  races: string | RacesDefinition<Setup>,
-  options: CheckRacesOptions = {},
-): Promise<WholeRacesReport> {
+export async function checkRaces<Setup>(races: string | RacesDefinition<Setup>, options: CheckRacesOptions = {}): Promise<RacesReport> {
   const test = fileOfCaller(checkRaces);
   const { runRaces } = await import('../testing/check-races.js');
-  return { ...(await runRaces(races, options, test)) };
+  return runRaces(races, options, test);
 }

@@ -58,8 +58,7 @@ export type { CheckOptions } from '../testing/check.js';
 export { checkRaces } from './check-races.js';
 export type { CheckRacesOptions } from '../testing/check-races.js';
 export { defineRaces, type RaceHost, type RaceRequest, type RaceResponse, type RacesDefinition } from '../../src/races/definition.js';
-export type { RaceFinding } from '../../reports/races/races-report.js';
-export type { RacesReport } from '../../reports/races/released-races-report.js';
+export type { Participant, RaceFinding, RacesReport, RaceStep, Tried, WholeRacesReport } from '../../reports/races/races-report.js';
 export { type Config, defineConfig } from '../cases/config.js';
 export {
   mongodb,
