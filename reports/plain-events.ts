@@ -27,6 +27,10 @@ function protocolWords({ body, observed, meaning }: TraceEvent): string | undefi
   return `runs for ${String(body.from)}${transaction}: ${exchange}`;
 }
 
+/** The simulator's `skip` belongs to no host. One with a host is an event of the user's program. */
+const worldWords = ({ body, node }: TraceEvent): string | undefined =>
+  body.type === 'skip' && node !== '' ? undefined : meaningOf(WORLD_EVENTS, body)?.sentence;
+
 /** What an event says, without its time and node. */
 export function plainWords(event: TraceEvent): string {
   const { body, text, words, meaning, details } = event;
@@ -36,7 +40,7 @@ export function plainWords(event: TraceEvent): string {
     messageWords(event) ??
     protocolWords(event) ??
     meaning?.sentence ??
-    meaningOf(WORLD_EVENTS, body)?.sentence ??
+    worldWords(event) ??
     `${body.type} ${fieldsOf(body, ['type'])}`.trimEnd();
   const error = details?.['error'];
   if (typeof error !== 'string' || sentence.includes(error)) return shownText(sentence);

@@ -15,7 +15,7 @@ export interface ConfigSpec extends SpecOptions {
   readonly scenarios?: readonly string[];
 }
 
-/** The catalogue of a project, for commands. `check` and `simTest` apply only `strict`, and name the checks that they leave out. */
+/** The catalogue of a project, for commands. `check` and `simTest` apply only `strict` and `failsOnCrash`, and name the checks that they leave out. */
 export interface Config {
   /** Simulations and scenarios, or paths of modules that export them. A path with `*` or `**` selects among the `*.sim.*` files. */
   readonly scenarios?: readonly (Scenario | string)[];
@@ -29,11 +29,10 @@ export interface Config {
   readonly bugs?: readonly KnownBug[];
   /** Describes the events of the project for reports. */
   readonly events?: EventDescriptions;
-  /**
-   * Makes an unknown or unused option an error instead of a caveat, and fails a run in which a host dies of an uncaught error and restarts.
-   * It applies to every simulation that does not set `strict` itself.
-   */
+  /** Makes an unknown or unused option an error instead of a caveat, in every simulation that does not set `strict` itself. */
   readonly strict?: boolean;
+  /** Fails a run in which a host dies of an uncaught error and restarts, in every simulation that does not set `failsOnCrash` itself. */
+  readonly failsOnCrash?: boolean;
 }
 
 export const CONFIG_OPTIONS: OptionNames<Config> = {
@@ -44,6 +43,7 @@ export const CONFIG_OPTIONS: OptionNames<Config> = {
   bugs: true,
   events: true,
   strict: true,
+  failsOnCrash: true,
 };
 
 /** The results of `defineConfig`, which are configs whatever fields they have. */
@@ -62,12 +62,14 @@ export function defineConfig(config: Config): Config {
   return keepIgnored(config, ignored);
 }
 
-/** Gives a scenario the `strict` and the ignored fields of its configs. Throws UsageError if it then is strict and has ignored input. */
+/** Gives a scenario `strict`, `failsOnCrash` and the ignored fields of its configs. Throws UsageError if it is strict and has ignored input. */
 export function applyStrictness(scenario: Scenario, configs: readonly Config[]): void {
   const strict = scenario.strict ?? configs.some((config) => isOn(config.strict));
   const specs = configs.flatMap((config) => config.specs ?? []);
   const inSpecs = specs.flatMap(({ scenarios: _scenarios, ...spec }) => ignoredInSpec('a spec of the config', spec));
   if (strict && scenario.strict === undefined) Reflect.set(scenario, 'strict', strict);
+  const failsOnCrash = configs.some((config) => isOn(config.failsOnCrash));
+  if (failsOnCrash && scenario.failsOnCrash === undefined) Reflect.set(scenario, 'failsOnCrash', true);
   keepIgnored(scenario, [...ignoredIn(...configs), ...inSpecs]);
   const parts = configs.flatMap(({ invariants = [], faults = [] }) => [...invariants, ...faults]);
   refuseIfStrict(strict, ignoredIn(scenario, ...(scenario.invariants ?? []), ...parts));

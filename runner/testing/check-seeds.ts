@@ -70,10 +70,30 @@ function seedFrom(where: string, text: string): Seed {
   }
 }
 
-/** The variables that select a single seed. The first one that is set counts. */
-const SEED_VARIABLES = ['KELPIE_SEED', 'DST_SEED'] as const;
+function isSeed(text: string): boolean {
+  try {
+    parseSeed(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
 
-const seedVariableOf = (environment: Environment): string | undefined => SEED_VARIABLES.find((name) => (environment[name] ?? '') !== '');
+/** The variable that selects a single seed. Other tools read DST_SEED too, so its value need not be one of our seeds. */
+function seedVariableOf({ KELPIE_SEED: own = '', DST_SEED: common = '' }: Environment): string | undefined {
+  if (own !== '') return 'KELPIE_SEED';
+  return common !== '' && isSeed(common) ? 'DST_SEED' : undefined;
+}
+
+/** What a test says about DST_SEED. It may be set for another tool, and would then reduce every test to one run unnoticed. */
+export function seedNotice(environment: Environment): string | undefined {
+  const { DST_SEED: seed = '' } = environment;
+  const variable = seedVariableOf(environment);
+  if (seed === '' || variable === 'KELPIE_SEED') return undefined;
+  return variable === undefined
+    ? `the environment variable DST_SEED is ignored, because ${JSON.stringify(seed)} is not a seed`
+    : `only seed ${seed} runs, because the environment variable DST_SEED selects it. Unset it to run all seeds.`;
+}
 
 /** The seeds and case files that the environment asks for, or those of the options. Never empty. Throws UsageError. */
 export function seedsOf({ seeds = SEEDS_DEFAULT, keep = [] }: SeedOptions, environment: Environment): readonly Seed[] {

@@ -12,7 +12,7 @@ import { noteEnvironment } from '../output/secret-sources.js';
 import { CaveatCounts } from '../runs/caveat-counts.js';
 import { tuneEngine } from '../runs/engine-flags.js';
 import { IdleInvariants } from '../runs/idle-invariants.js';
-import { checkSeeds, type SeedOptions, seedsOf } from './check-seeds.js';
+import { checkSeeds, type SeedOptions, seedNotice, seedsOf } from './check-seeds.js';
 import { applyStrictConfig, configCaveat } from './config-checks.js';
 import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
@@ -46,7 +46,7 @@ function throwMasked(error: unknown): never {
 }
 
 /**
- * Throws UsageError for a wrong option, and for a wrong value of KELPIE_SEED, DST_SEED or KELPIE_SEEDS. Returns the function that runs the seeds.
+ * Throws UsageError for a wrong option, and for a wrong value of KELPIE_SEED or KELPIE_SEEDS. Returns the function that runs the seeds.
  * @param caller names the user's call in errors.
  * @param isExported whether `replay` may find the simulation in the module that declares it.
  */
@@ -66,7 +66,7 @@ export function checkOf(
   const isReplayable =
     isExported &&
     !isVariant(given) &&
-    [settings.timeoutMs, settings.crashesMax, settings.invariants, settings.specs].every((one) => one === undefined);
+    [settings.timeoutMs, settings.crashesMax, settings.failsOnCrash, settings.invariants, settings.specs].every((one) => one === undefined);
   const source = isReplayable ? (given.definedIn ?? given.declaredIn) : undefined;
 
   // The paths of the test's own specs start at its file, which is known only when it runs.
@@ -90,6 +90,8 @@ export function checkOf(
       onSlowFailure: (run: Run, isKeptCase: boolean) =>
         console.warn(withoutSecrets(earlyMessage(name, run, test.again(isKeptCase ? undefined : run.case.seed)))),
     };
+    const notice = seedNotice(process.env);
+    if (notice !== undefined) console.warn(`${name}: ${notice}`);
     noteEnvironment();
     tuneEngine(1);
     const own = await besideTest(file);

@@ -13,7 +13,7 @@ async function load(path: string): Promise<Config> {
   const { bundle } = await import('../cases/bundle.js');
   const url = await bundle(path);
   // A config may have nothing for tests, and running it may load the whole project.
-  if (!/\b(?:invariants|specs|(?<!use )strict)\b/.test(await readFile(url, 'utf8'))) return {};
+  if (!/\b(?:invariants|specs|failsOnCrash|(?<!use )strict)\b/.test(await readFile(url, 'utf8'))) return {};
   const exported = (await import(url.href)) as { readonly default?: Config };
   return exported.default ?? {};
 }
@@ -24,7 +24,7 @@ function configAt(path: string): Promise<Config> {
   return config;
 }
 
-/** `strict` holds in tests too. Throws UsageError if it rejects an option. */
+/** `strict` and `failsOnCrash` hold in tests too. Throws UsageError if `strict` rejects an option. */
 export async function applyStrictConfig(scenario: Scenario, testFile: string): Promise<void> {
   const path = configFile(dirname(testFile));
   // `configCaveat` reports a config that does not load.

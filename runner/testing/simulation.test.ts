@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { draw, simulate } from '../entries/index.js';
 import type { Sim, SimulationOptions } from '../../src/simulation-api/sim.js';
 import { simulation } from '../../src/simulation-api/simulation.js';
-import { checkSeeds, seedsOf } from './check-seeds.js';
+import { checkSeeds, seedNotice, seedsOf } from './check-seeds.js';
 import { failureMessage } from './failure-message.js';
 
 const NO_ENVIRONMENT = {};
@@ -221,13 +221,21 @@ test.each([
   [{}, { DST_SEED: '8' }, [8]],
   [{}, { KELPIE_SEED: '7', DST_SEED: 'not read' }, [7]],
   [{}, { KELPIE_SEED: '', DST_SEED: '8', KELPIE_SEEDS: '2' }, [8]],
+  [{ seeds: 2 }, { DST_SEED: '7x' }, [0, 1]],
   [{ seeds: 5 }, { KELPIE_SEEDS: '2' }, [0, 1]],
   [{ seeds: 3, keep: [9, 1] }, {}, [9, 1, 0, 2]],
 ])('the seeds of %j with %j', (options, environment, seeds) => expect(seedsOf(options, environment)).toEqual(seeds));
 
+test.each([
+  [{}, undefined],
+  [{ KELPIE_SEED: '7', DST_SEED: '8' }, undefined],
+  [{ DST_SEED: '8' }, expect.stringContaining('only seed 8 runs, because the environment variable DST_SEED')],
+  [{ DST_SEED: '7x' }, expect.stringContaining('DST_SEED is ignored, because "7x" is not a seed')],
+])('the notice about %j', (environment, notice) => expect(seedNotice(environment)).toEqual(notice));
+
 test('a wrong number of seeds names where it comes from', () => {
   expect(() => seedsOf({}, { KELPIE_SEEDS: 'many' })).toThrow("KELPIE_SEEDS must be a whole number from 1 to 10000000, not 'many'");
-  expect(() => seedsOf({}, { DST_SEED: '7x' })).toThrow("DST_SEED: '7x' is not a seed");
+  expect(() => seedsOf({}, { KELPIE_SEED: '7x' })).toThrow("KELPIE_SEED: '7x' is not a seed");
   expect(() => seedsOf({ seeds: 0 }, {})).toThrow("seeds must be a whole number from 1 to 10000000, not '0'");
 });
 

@@ -38,10 +38,10 @@ export interface HostHandle<T> {
    * ends by itself and is not restarted.
    */
   listening(port?: number): Promise<void>;
-  /**
-   * Sends SIGTERM, and kills the process after `killAfterMs`, by default 60 s. Resolves when it has ended. After this or `crash`, only `restart`
-   * starts it again.
-   */
+  /** Sends SIGTERM, and kills the process after 60 s. Resolves when it has ended. After this or `crash`, only `restart` starts it again. */
+  stop(): Promise<void>;
+  /** The same, and kills the process after `killAfterMs`. */
+  // oxlint-disable-next-line typescript/unified-signatures -- only a signature without parameters fits every callback, as in `.then(host.stop)`
   stop(options?: { readonly killAfterMs?: number }): Promise<void>;
   /** Kills the process immediately. It loses its memory, and may lose data on the disk that was not synced. */
   crash(): void;

@@ -40,8 +40,15 @@ test('an uncaught error after a fault is one caveat that names it, in every run 
   }
 });
 
-test('with strict, it fails the run', async () => {
-  const failed = (await runsOf(THROWS, { strict: true }, 4)).filter(crashesOf);
+test('with strict, it is still a caveat, which names the option that fails the run', async () => {
+  const crashed = (await runsOf(THROWS, { strict: true }, 4)).filter(crashesOf);
+  expect(crashed.length).toBeGreaterThan(0);
+  for (const { run } of crashed)
+    expect(run).toMatchObject({ verdict: 'pass', caveats: [{ text: expect.stringContaining("'failsOnCrash: true'") }] });
+});
+
+test('with failsOnCrash, it fails the run', async () => {
+  const failed = (await runsOf(THROWS, { failsOnCrash: true }, 4)).filter(crashesOf);
   expect(failed.length).toBeGreaterThan(0);
   for (const { run } of failed) expect(run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('lost the peer') });
 });
@@ -49,21 +56,21 @@ test('with strict, it fails the run', async () => {
 test.each([1, 0])('a handler that logs the error and exits with %d does not hide it', async (code) => {
   const program = `process.on('uncaughtException', () => setTimeout(process.exit, 5, ${code}));
     setTimeout(() => { throw new Error("no key 'correct-horse-9', port 80.") }, 4000)`;
-  const [[plain], [strict]] = [await runsOf(program, { faults: [] }), await runsOf(program, { faults: [], strict: true })];
+  const [[plain], [failed]] = [await runsOf(program, { faults: [] }), await runsOf(program, { faults: [], failsOnCrash: true })];
   expect(plain.run.verdict).toBe('pass');
   expect(idsOf(plain)).toContain("uncaught/node/Error: no key 'N', port N.");
-  expect(strict.run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('no key') });
+  expect(failed.run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('no key') });
 });
 
 test('an error that a program has survived is not the cause of a much later exit', async () => {
   const program = `process.on('uncaughtException', () => {}); setTimeout(() => missing(), 10); setTimeout(process.exit, 40000, 1)`;
-  const [result] = await runsOf(program, { faults: [], strict: true }, 1, 60_000);
+  const [result] = await runsOf(program, { faults: [], failsOnCrash: true }, 1, 60_000);
   expect(result.run.verdict).toBe('pass');
   expect(idsOf(result)).toEqual(['restarted/node']);
 });
 
 test('a program that exits on purpose after a fault has no caveat', async () => {
-  const results = await runsOf(client('() => process.exit(1)'), { strict: true }, 4);
+  const results = await runsOf(client('() => process.exit(1)'), { failsOnCrash: true }, 4);
   expect(results.some(({ trace }) => trace.filter(({ node, body }) => node === 'node' && body.type === 'boot').length > 1)).toBe(true);
   expect(results.flatMap(idsOf)).toEqual([]);
 });

@@ -21,6 +21,8 @@ test('only OperationFailed says that an operation has had no effect', async () =
     return history.judge().violation;
   };
   expect(await afterError(new Error('timeout'))).toBeUndefined();
+  expect(await afterError(Object.assign(new Error('timeout'), { name: 'OperationFailed' }))).toBeUndefined();
+  expect(await afterError(new (class Aborted extends OperationFailed {})())).toMatchObject({ check: 'linearizability' });
   expect(await afterError(new OperationFailed('aborted'))).toMatchObject({ check: 'linearizability' });
 });
 

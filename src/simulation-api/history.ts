@@ -5,8 +5,8 @@ import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
 import { type HistoryEvent, type Invocation, invocationText, ONLY_UPDATES, type Undecided } from '../checkers/histories/history.js';
 import { checkWeak, findingsText, isWeak, UNREAD, type WeakModelName, type WeakResult } from '../checkers/weak/check-weak.js';
 import { evidenceOf, hasSucceeded } from '../checkers/weak/weak-checker.js';
-import type { HistoryEvidence } from '../core/run.js';
-import type { JsonValue, OperationHistory } from './sim.js';
+import type { Caveat, HistoryEvidence } from '../core/run.js';
+import { isOperationFailed, type JsonValue, type OperationHistory } from './sim.js';
 
 const STEPS_MAX = 5_000_000;
 /** Operations shown from the end of the longest valid order. */
@@ -36,8 +36,14 @@ function copyOf(value: JsonValue): JsonValue {
   return Object.fromEntries(Object.entries(value).map(([key, field]) => [key, copyOf(field)]));
 }
 
-/** By name, since a program may have its own copy of this package. */
-export const isDefiniteFailure = (error: unknown): boolean => (error as Partial<Error> | undefined)?.name === 'OperationFailed';
+/** Its author may believe that it means what our class does. */
+export const isNamesake = (error: unknown): boolean =>
+  (error as Partial<Error> | undefined)?.name === 'OperationFailed' && !isOperationFailed(error);
+
+export const NAMESAKE: Caveat = {
+  id: 'other-operation-failed',
+  text: "An operation threw an error named OperationFailed that is not the class of kelpie-dst, so its outcome counts as unknown. If it means that the operation had no effect, throw the OperationFailed that 'kelpie-dst' exports.",
+};
 
 export function weakViolation(
   check: string,
@@ -48,6 +54,7 @@ export function weakViolation(
 }
 
 export class RecordedHistory implements OperationHistory {
+  hasMetNamesake = false;
   readonly #model: HistoryModelName;
   readonly #consistency: ConsistencyModel;
   readonly #invocations: Open[] = [];
@@ -81,7 +88,8 @@ export class RecordedHistory implements OperationHistory {
       return result;
     } catch (error) {
       // After any other error the operation stays open: it may have taken effect, or still do so.
-      if (isDefiniteFailure(error)) end('fail', value);
+      if (isOperationFailed(error)) end('fail', value);
+      this.hasMetNamesake ||= isNamesake(error);
       throw error;
     }
   }

@@ -4,7 +4,7 @@ import { simulate } from '../sim/simulate.js';
 import { simulation } from './simulation.js';
 
 /** Waits for a condition that never holds. */
-async function polled(isAsync: boolean, interval: { readonly intervalMs?: number }, slowsPolling = true) {
+async function polled(isAsync: boolean, interval: { readonly intervalMs?: number }, saved: object = {}) {
   let attempts = 0;
   let lastMs = 0;
   const scenario = simulation('never', { timeoutMs: 100_000 }, async (sim) => {
@@ -15,20 +15,19 @@ async function polled(isAsync: boolean, interval: { readonly intervalMs?: number
     await sim.eventually('it holds', isAsync ? async () => check() : check, { withinMs: 30_000, ...interval });
   });
   const drawn = draw(0, scenario, { faults: [] });
-  const { slowsPolling: _drawn, ...saved } = drawn.workload;
-  const workload = slowsPolling ? drawn.workload : (saved as typeof drawn.workload);
+  const workload = { ...drawn.workload, ...saved };
   await simulate({ ...drawn, quantumMicros: 1, workload }, { scenario, faults: [] });
   return { attempts, lastMs };
 }
 
-test('an async check slows down, and still has an attempt at its limit', async () => {
-  const { attempts, lastMs } = await polled(true, {});
+test('in a case of 0.5.0, an async check slows down, and still has an attempt at its limit', async () => {
+  const { attempts, lastMs } = await polled(true, {}, { slowsPolling: true });
   expect(attempts).toBeLessThan(600);
   expect(Math.abs(lastMs - 30_000)).toBeLessThanOrEqual(10);
 });
 
 test('intervalMs sets the pace', async () => expect(await polled(true, { intervalMs: 7_000 })).toEqual({ attempts: 6, lastMs: 30_000 }));
 
-test('a synchronous check and a case of an earlier version keep their pace', async () => {
-  expect([(await polled(false, {})).attempts, (await polled(true, {}, false)).attempts]).toEqual([3_001, 3_001]);
+test('every check polls each 10 ms by default, so that it sees a short state', async () => {
+  expect([(await polled(false, {})).attempts, (await polled(true, {})).attempts]).toEqual([3_001, 3_001]);
 });

@@ -9,7 +9,7 @@ import type { Micros, Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Caveat, HistoryEvidence } from '../core/run.js';
 import { keepEvidence } from './checks.js';
-import { type HistoryViolation, RecordedHistory } from './history.js';
+import { type HistoryViolation, NAMESAKE, RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import { WITHOUT_FAULTS } from '../core/invariant.js';
@@ -18,7 +18,7 @@ import { running } from '../sim/guard/gate.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
-/** An async check often sends requests. After this time its pause grows by a 25th of the further wait, up to a second. */
+/** In the cases of 0.5.0, the pause of an async check grows after this time by a 25th of the further wait, up to a second. */
 const SLOWS_AFTER_MICROS: Micros = 4_000_000;
 const SLOWING_DIVISOR = 25;
 const LOOK_MICROS_MAX: Micros = 1_000_000;
@@ -227,6 +227,7 @@ export class Checks {
     // The run may stop within this step.
     this.step();
     for (const history of this.#histories) {
+      if (history.hasMetNamesake) this.#stage.caveat(NAMESAKE);
       if (!history.hasResult) this.#stage.caveat(EMPTY_HISTORY);
       const { violation, whyUndecided } = history.judge();
       if (history.hasResult && whyUndecided !== undefined) this.#stage.caveat(undecidedCheck(history.check, whyUndecided));

@@ -21,6 +21,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   invariants: true,
   specs: true,
   strict: true,
+  failsOnCrash: true,
 };
 
 /** Loss is counted in thousandths. */
@@ -106,10 +107,11 @@ const networkOf = ({ latencyMs, lossPercent, tcpTimeoutMs }: SimulationOptions):
 export function withSettings<S extends Scenario>(owner: string, scenario: S, settings: SimulationOptions): S {
   const options = withNumbers(settings);
   checkValues(owner, options);
-  const { faults, withoutFaults, describeMessage, timeoutMs, crashesMax, invariants, specs, strict } = options;
+  const { faults, withoutFaults, describeMessage, timeoutMs, crashesMax, invariants, specs, strict, failsOnCrash } = options;
   const changed: Partial<Scenario> = {
     network: { ...scenario.network, ...networkOf(options) },
     ...(strict === undefined ? {} : { strict }),
+    ...(failsOnCrash === undefined ? {} : { failsOnCrash }),
     ...(faults === undefined ? {} : { faults }),
     ...(describeMessage === undefined ? {} : { describeMessage }),
     ...(withoutFaults === undefined ? {} : { withoutFaults }),

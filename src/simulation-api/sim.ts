@@ -88,7 +88,7 @@ export interface Sim {
   always(name: string, check: () => boolean | string | void): void;
   /**
    * Polls `check` until it returns true or resolves to true. Instead of false, it may give a string that says what is missing. Fails the
-   * simulation after `withinMs` without faults. It polls every `intervalMs`. By default that is 10, and for an async check it grows after 4 s.
+   * simulation after `withinMs` without faults. It polls every `intervalMs`, by default 10.
    */
   eventually(
     name: string,
@@ -153,11 +153,10 @@ export interface SimulationOptions {
   readonly invariants?: readonly (Invariant | readonly Invariant[])[];
   /** TLA+ specs that must allow every step of a run. Their paths are relative to the file that names them. */
   readonly specs?: readonly SpecOptions[];
-  /**
-   * Makes an unknown or unused option an error instead of a caveat, and fails a run in which a host dies of an uncaught error and restarts.
-   * By default, `strict` of the project's config decides.
-   */
+  /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
   readonly strict?: boolean;
+  /** Fails a run in which a host dies of an uncaught error, even if it would restart. By default, the project's config decides. */
+  readonly failsOnCrash?: boolean;
 }
 
 /** The body of a simulation. */
@@ -191,6 +190,12 @@ export class RequestError extends Error {
 export class OperationFailed extends Error {
   override readonly name = 'OperationFailed';
 }
+
+/** A program may have its own copy of this package, so `instanceof` cannot tell. The name cannot either, since any library may use it. */
+const NO_EFFECT = Symbol.for('kelpie-dst.OperationFailed');
+Object.defineProperty(OperationFailed.prototype, NO_EFFECT, { value: true });
+
+export const isOperationFailed = (error: unknown): boolean => NO_EFFECT in Object(error);
 
 /** Without faults a late message takes up to about a second, and a request may cause others: it must not time out. */
 export const REQUEST_TIMEOUT_MS = 10_000;

@@ -178,8 +178,7 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     },
     topicOf: topicOfMessage,
     clientName: () => TEST_HOST,
-    // Cases that were saved without `slowsPolling` keep their pace, and so their trace.
-    draw: (random, chaosMicros) => ({ ...workloadNow(driver?.draw(random, chaosMicros)), slowsPolling: true }),
+    draw: (random, chaosMicros) => workloadNow(driver?.draw(random, chaosMicros)),
     // Only the chaos phase is searched. It ends when the function does.
     small: () => ({
       workload: workloadNow(sample().slice(0, EXPLORED_OPERATIONS)),
@@ -233,6 +232,7 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
     eventually(name, check, options) {
       checkOptions('sim.eventually', options, EVENTUALLY_OPTIONS);
       const intervalMicros = options?.intervalMs === undefined ? undefined : micros(options.intervalMs);
+      // Only the cases of 0.5.0 have `slowsPolling`. They keep their pace, and so their trace.
       const polling = { withinMicros: micros(options?.withinMs), intervalMicros, slows: workloadOf(stage)['slowsPolling'] === true };
       return checks.eventually(name, check, polling, callers.pauser());
     },

@@ -45,6 +45,7 @@ export function failingOnError(check: TraceListener, failRun: FailuresOptions['f
 const PRINTED_ERROR_LINES_MAX = 30;
 /** A handler of uncaught errors may flush logs and drain connections before it exits. A later exit has another cause. */
 const SHUTDOWN_MICROS_MAX = 30_000_000;
+const FOR_INTENDED_CRASH = "If its program is meant to crash and restart, set 'failsOnCrash: false', or 'mayCrash' in a workload.";
 
 export class Failures {
   /** The message of a refused function, if a program has died of it. */
@@ -151,9 +152,8 @@ export class Failures {
   #reportUncaught({ node }: Process, error: string, whole = error): boolean {
     const { scenario, caveat, failRun } = this.#options;
     if (scenario.judgesRestarts === true) return true;
-    if (isOn(scenario.strict) || scenario.failsOnCrash === true) {
-      const remedy = isOn(scenario.strict) ? '' : "\nIf its program is meant to crash and restart, set the option 'mayCrash'.";
-      failRun(`${node} crashed: ${whole}${remedy}`);
+    if (isOn(scenario.failsOnCrash)) {
+      failRun(`${node} crashed: ${whole}\n${FOR_INTENDED_CRASH}`);
       return false;
     }
     const named = this.#uncaught.caveatOf(node, error);

@@ -259,7 +259,7 @@ export class HostControl implements Hosts {
       finished,
       logs: machine.logs,
       listening: (port) => this.#listening(machine, port),
-      stop: (options) => {
+      stop: (options?: { readonly killAfterMs?: number }) => {
         const boundMicros = stopBoundOf(options?.killAfterMs);
         const caller = kernel.current;
         halt();

@@ -37,7 +37,7 @@ export class UncaughtErrors {
     this.#named.set(node, named.add(error));
     return {
       id: `uncaught/${node}/${error}`,
-      text: `The program of '${node}' died of an uncaught error, and was restarted: ${error}. Handle the error, or set 'strict' to fail such runs and see their stacks.`,
+      text: `The program of '${node}' died of an uncaught error, and was restarted: ${error}. Handle the error, or set 'failsOnCrash: true' to fail such runs and see their stacks.`,
     };
   }
 }

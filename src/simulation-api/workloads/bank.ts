@@ -1,7 +1,6 @@
 /** Transfers and reads of all balances. A bank that drops a transfer keeps its total, so the final balances must also fit the transfers. */
 import { valueText } from '../../checkers/linearizability/value-text.js';
-import { isDefiniteFailure } from '../history.js';
-import { OperationFailed } from '../sim.js';
+import { isOperationFailed, OperationFailed } from '../sim.js';
 import { aboutNodes, type Caller, checked, done, type Guarantee, pick } from './guarantee.js';
 
 const ACCOUNTS = ['a', 'b', 'c'] as const;
@@ -68,7 +67,7 @@ export const bank: Guarantee<'bank', Balances> = {
             if (!checked('transfer', isDone, 'true or false', (result) => typeof result === 'boolean'))
               throw new OperationFailed('too little money');
           } catch (error) {
-            if (isDefiniteFailure(error)) transfer.outcome = 'failed';
+            if (isOperationFailed(error)) transfer.outcome = 'failed';
             throw error;
           }
           transfer.outcome = 'ok';

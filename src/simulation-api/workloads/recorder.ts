@@ -1,9 +1,9 @@
 /** Runs the user's operations with a timeout, and records each as ok, failed or unknown. */
 import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
-import { isDefiniteFailure, type RecordedHistory } from '../history.js';
+import { isNamesake, type RecordedHistory } from '../history.js';
 import { isAssertion } from '../running-checks.js';
-import { type HostContext, type JsonValue, micros } from '../sim.js';
+import { type HostContext, isOperationFailed, type JsonValue, micros } from '../sim.js';
 import { shownBody } from '../simulation-events.js';
 import type { Caller } from './guarantee.js';
 import type { WorkloadEvent, WorkloadOutcome } from './workload-events.js';
@@ -33,6 +33,7 @@ export class Recorder {
   readonly successes = new Map<string, number>();
   /** The latest operation that was not ok, for reports. */
   lastProblem = '';
+  hasMetNamesake = false;
   readonly #options: RecorderOptions;
   #calls = 0;
 
@@ -81,7 +82,8 @@ export class Recorder {
     } catch (error) {
       if (isMistake(error)) throw error;
       this.lastProblem = `${text} at ${node}: ${errorText(error)}`;
-      end(isDefiniteFailure(error) ? 'failed' : 'unknown', errorText(error));
+      this.hasMetNamesake ||= isNamesake(error);
+      end(isOperationFailed(error) ? 'failed' : 'unknown', errorText(error));
       return undefined;
     }
   }

@@ -5,7 +5,7 @@
 import { checkWeak, isWeak } from '../../checkers/weak/check-weak.js';
 import { CONSISTENCY_DEFAULT } from '../../checkers/transactions/transaction.js';
 import { WITHOUT_FAULTS } from '../../core/invariant.js';
-import { RecordedHistory, weakViolation } from '../history.js';
+import { NAMESAKE, RecordedHistory, weakViolation } from '../history.js';
 import { undecidedCheck } from '../running-checks.js';
 import type { HostContext } from '../sim.js';
 import type { Running } from '../simulation.js';
@@ -77,6 +77,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
       await host.sleep(this.#settings.settleMs);
       await this.#finalReads(host, true);
     }).finished;
+    if (this.#recorder.hasMetNamesake) stage.caveat(NAMESAKE);
     this.#checkWeakHistory();
     const whyUndecided = this.#session.whyUndecided?.();
     if (whyUndecided !== undefined) stage.caveat(undecidedCheck(this.#settings.guarantee, whyUndecided));

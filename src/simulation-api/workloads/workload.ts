@@ -123,5 +123,5 @@ export function workload<Name extends GuaranteeName>(name: string, options: Work
       run: (running, given) => new WorkloadRun(running, guarantee, systemOf(owner, guarantee, given), settings).run(),
     },
   });
-  return Object.assign(made, { events: workloadEvents, failsOnCrash: options.mayCrash !== true });
+  return Object.assign(made, { events: workloadEvents, failsOnCrash: options.failsOnCrash ?? options.mayCrash !== true });
 }
