@@ -36,6 +36,8 @@ interface Activation {
   fate: 'open' | 'undone' | 'committed';
   /** The code of the failure of the last run. */
   failedWith: string | null;
+  /** The request whose invocation has just failed. */
+  failedRequest: string | null;
   hasRunCode: boolean;
   /** The runtime has started a call or a reminder, and has not ended it. */
   isInvoking: boolean;
@@ -127,6 +129,14 @@ class ModelChecker implements Checker {
         return this.#activationFailed(event, actor, body.code);
       case 'commit.done':
         return this.#apply(event, this.#commits.get(`${actor} ${body.commit}`));
+      case 'reminder.fail': {
+        const serving = this.#activations.get(localKey(event, actor));
+        if (serving === undefined) return undefined;
+        // A reminder can time out while it waits for its actor, and then fails without an invocation.
+        if (serving.failedRequest !== body.request && isRetriable(body.code)) serving.failedWith = body.code;
+        serving.failedRequest = null;
+        return undefined;
+      }
       case 'reminder.write': {
         const commit = this.#commits.get(`${actor} ${body.commit}`);
         if (body.why === 'retry' && commit !== undefined) commit.after = postponed(commit, body.name);
@@ -157,6 +167,7 @@ class ModelChecker implements Checker {
         return undefined;
       case 'invoke.end':
         activation.isInvoking = false;
+        activation.failedRequest = body.outcome === 'ok' ? null : body.request;
         return this.#conclude(event, activation, body.outcome);
       case 'activate.done':
         if (hasHooks && activation.run === undefined) return outOfOrder(event, activation, 'runs onActivate', 'it is active without that');
@@ -193,6 +204,7 @@ class ModelChecker implements Checker {
       run: undefined,
       fate: 'open',
       failedWith: null,
+      failedRequest: null,
       hasRunCode: false,
       isInvoking: false,
     };
