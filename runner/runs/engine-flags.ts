@@ -3,8 +3,8 @@ import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
 import { OPTIMISED_LATE } from '../../src/servers/postgres/engine/compiler-flags.js';
 
-/** Space for young objects. Each collection copies the current world, so it pays to hold the garbage of several runs. */
-export const YOUNG_MB = 192;
+/** Space for young objects, in three parts. Four times as much saves a storm 1 % of its time, and takes 100 MB more in each worker. */
+export const YOUNG_MB = 48;
 
 const COLLECTOR = [
   // V8 would allocate what lives as long as a run among the old objects, where it keeps its whole world alive after the run.
