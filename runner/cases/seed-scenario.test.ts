@@ -1,0 +1,67 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
+import { drawAsked } from './asked-case.js';
+import { openProject } from './project.js';
+import { seedAfter } from './seed.js';
+import { seedCase } from './seed-case.js';
+import { mixOf, scenarioOfSeed } from './seed-scenario.js';
+
+const mix = mixOf(catalogue);
+const total = mix.weights.reduce((sum, weight) => sum + weight, 0);
+
+test('any 1000 consecutive seeds give every scenario its share', () => {
+  const commit = fc.stringMatching(/^[0-9a-f]{40}$/);
+  fc.assert(
+    fc.property(
+      fc.oneof(
+        fc.maxSafeNat().map((seed) => Math.max(0, seed - 1_000)),
+        commit,
+      ),
+      (from) => {
+        const chosen = Array.from({ length: 1_000 }, (_, nth) => scenarioOfSeed(seedAfter(from, nth), mix));
+        for (const [at, id] of mix.scenarios.entries()) {
+          const runs = chosen.filter((one) => one === id).length;
+          expect(runs).toBeGreaterThan(0);
+          expect(Math.abs(runs - (1_000 * mix.weights[at]) / total)).toBeLessThan(4);
+        }
+      },
+    ),
+    { numRuns: 30, seed: 1 },
+  );
+});
+
+test('whole clusters have the largest share, and every weight belongs to a scenario', () => {
+  expect(mix.scenarios.at(-1)).toBe('kelpie-cluster');
+  expect(mix.weights.at(-1)).toBeGreaterThan(mix.weights.at(-2));
+  expect([...catalogue.shares.keys()].filter((id) => !mix.scenarios.includes(id))).toEqual([]);
+});
+
+test('the order of the catalogue changes no choice', () => {
+  expect(mixOf({ ...catalogue, scenarios: catalogue.scenarios.toReversed() })).toEqual(mix);
+});
+
+describe('without a named scenario', async () => {
+  const project = await openProject('built-in');
+  const seeds = Array.from({ length: 60 }, (_, seed) => seed);
+  const asked = (seed, options = {}) => drawAsked({ seed, options }, project);
+
+  test('run, replay and shrink draw the same case, which a known bug does not change', () => {
+    for (const seed of seeds) {
+      expect(asked(seed).scenario).toBe(scenarioOfSeed(seed, mix));
+      expect(seedCase(String(seed), { bug: 'racy-claim' }, project)).toEqual({ ...asked(seed), bug: 'racy-claim' });
+    }
+  });
+
+  test('a named fault keeps the scenario of the seed if that can have it, and else takes the cluster', () => {
+    const scenarios = seeds.map((seed) => [asked(seed).scenario, asked(seed, { only: ['disk/read-fail'] }).scenario]);
+    const moved = scenarios.filter(([own, withFault]) => own !== withFault);
+    expect(new Set(moved.map(([, withFault]) => withFault))).toEqual(new Set(['kelpie-cluster']));
+    expect(scenarios.some(([own, withFault]) => own === withFault && own !== 'kelpie-cluster')).toBe(true);
+  });
+
+  test('a printed command names the scenario only if its seed would choose another', () => {
+    expect(project.flagsOf('kelpie-cluster', 42)).toEqual([]);
+    expect(project.flagsOf('wal-model', 42)).toEqual(['--scenario', 'wal-model']);
+  });
+});
