@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { Case } from '../../src/core/run.js';
+import type { Scenario } from '../../src/core/scenario.js';
 import { scaled } from '../../src/fixtures/effort.js';
-import { Minimiser } from '../campaigns/shrink/minimiser.js';
-import { COARSE_PASSES, FINE_PASSES } from '../campaigns/shrink/passes.js';
+import { shrink } from '../campaigns/shrink/shrink.js';
 import type { CaseVerdict } from '../runs/case-verdict.js';
-import { checkCase } from './case-check.js';
+import { checkCase, whyRefused } from './case-check.js';
+import { CASE_SCHEMA } from './case-file.js';
 import { find } from './catalogue.js';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { draw } from './draw.js';
@@ -21,6 +22,16 @@ const withParams = (change: Readonly<Record<string, unknown>>): Case => changed(
 
 const FAILS: CaseVerdict = { verdict: 'violation', invariant: 'x', signature: 'x', traceHash: 'f', events: 1, effects: 'e' };
 const PASSES: CaseVerdict = { ...FAILS, verdict: 'pass', invariant: null, signature: 'pass' };
+
+/** Shrinks without running anything. */
+async function shrunk(from: Case, of: Scenario, fails: (run: Case) => boolean): Promise<Case> {
+  const pool = {
+    workers: 1,
+    judgeCandidate: async (run: Case) => (fails(run) ? FAILS : PASSES),
+    record: async () => ({ run: {}, trace: [] }),
+  };
+  return (await shrink(from, FAILS, { pool, scenario: of, faults: catalogue.faults, bounds: { runs: 400 } })).case;
+}
 
 /** The case with a field of its first operation on a server changed. */
 const withOperation = (change: Readonly<Record<string, unknown>>): Case => {
@@ -40,20 +51,41 @@ describe('a case from a file', () => {
     }
   });
 
-  test('can run after every step of shrinking it', { tags: 'full' }, async () => {
+  test('can run after any shrinking of an operation, for every kind of operation of every scenario', { tags: 'slow' }, async () => {
     for (const one of catalogue.scenarios) {
-      const whole = draw(3, one, { faults: catalogue.faults, profile: 'all' });
+      const cases = [0, 1, 2, 3, 4].map((seed) => draw(seed, one, { faults: catalogue.faults, profile: 'none' }));
+      const kinds = new Map(cases.flatMap((run) => run.workload.operations.map((operation) => [operation.kind, { run, operation }])));
+      for (const { run, operation } of kinds.values()) {
+        const alone = { ...run, knobs: {}, workload: { ...run.workload, operations: [operation] } };
+        // Every smaller form of the operation fails, so each of its numbers becomes as small as shrinking can make it.
+        const small = await shrunk(alone, one, ({ workload }) => workload.operations.length === 1);
+        expect(whyRefused(small, one, catalogue.faults), `${one.id} ${operation.kind}`).toBeUndefined();
+        expect(CASE_SCHEMA.safeParse(small).error).toBeUndefined();
+        expect(small.workload.operations).toMatchObject([{ atMicros: 0 }]);
+      }
+    }
+  });
+
+  test('can run after any shrinking of its faults', { tags: 'full' }, async () => {
+    for (const one of catalogue.scenarios) {
       let judged = 0;
-      const judge = (run: Case): Promise<CaseVerdict> => {
+      const fails = (run: Case): boolean => {
         expect(checkCase(run, catalogue)).toBe(one);
         // Only some steps are taken, so that the next ones begin at different cases.
-        return Promise.resolve(++judged % 4 === 0 ? FAILS : PASSES);
+        return ++judged % 4 === 0;
       };
-      const minimiser = new Minimiser(whole, FAILS, judge, 1, { runs: 400 });
-      const context = { scenario: one, faults: catalogue.faults, record: async () => ({ run: {}, trace: [] }) };
-      for (const [, pass] of [...COARSE_PASSES, ...FINE_PASSES]) await pass(minimiser, context);
-      expect(judged).toBeGreaterThan(50);
+      await shrunk(draw(3, one, { faults: catalogue.faults, profile: 'all' }), one, fails);
+      expect(judged).toBeGreaterThan(20);
     }
+  });
+
+  test('is never shrunk to one that its scenario refuses', async () => {
+    const strict = { ...scenario, wrongInWorkload: ({ operations }) => (operations.length < 2 ? 'needs two operations' : undefined) };
+    expect((await shrunk(drawn, strict, () => true)).workload.operations).toHaveLength(2);
+  });
+
+  test('may have a deadline of 0, which shrinking writes', () => {
+    expect(checkCase(withOperation({ deadlineMicros: 0 }), catalogue).id).toBe('wal-recovery');
   });
 
   test.each<[string, Case, string]>([

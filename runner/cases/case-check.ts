@@ -17,6 +17,22 @@ import { ANY_POINT } from '../../src/sim/injection/buggify-points.js';
 export function checkCase(run: Case, { scenarios, faults, bugs }: Pick<Catalogue, 'scenarios' | 'faults' | 'bugs'>): Scenario {
   const scenario = find('scenario', scenarios, run.scenario);
   if (run.bug !== undefined) find('bug', bugs, run.bug);
+  checkParts(run, scenario, faults);
+  return scenario;
+}
+
+/** Why `checkCase` would refuse a case of this scenario; undefined if it would not. */
+export function whyRefused(run: Case, scenario: Scenario, faults: readonly Fault[]): string | undefined {
+  try {
+    checkParts(run, scenario, faults);
+    return undefined;
+  } catch (error) {
+    if (error instanceof UsageError) return error.message;
+    throw error;
+  }
+}
+
+function checkParts(run: Case, scenario: Scenario, faults: readonly Fault[]): void {
   const labels = new Set<string>();
   for (const draw of run.faults) {
     const wrong = whyNotInCase(draw, find('fault', faults, draw.id), run, scenario);
@@ -41,7 +57,6 @@ export function checkCase(run: Case, { scenarios, faults, bugs }: Pick<Catalogue
   }
   const wrong = wrongInWorkload(run, scenario);
   if (wrong !== undefined) throw new UsageError(wrong);
-  return scenario;
 }
 
 /** The number of an episode. For a companion fault: the label of the fault that it belongs to, a dot and a number. */

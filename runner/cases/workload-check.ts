@@ -100,7 +100,6 @@ function wrongIn(operation: Operation, { clients }: Workload, drawn: Drawn, own:
   }
   const wrongClient = wrongClientOf(operation, clients);
   if (wrongClient !== undefined) return wrongClient;
-  if (operation['deadlineMicros'] === 0) return { field: 'deadlineMicros', problem: 'must be at least 1, not 0' };
   for (const [name, value] of Object.entries(operation)) {
     const names = shape.namesOf(name);
     if (typeof value !== 'string' || names === undefined || own.has(value) || !names.every((one) => drawn.servers.has(one))) continue;

@@ -48,7 +48,7 @@ export async function keepFinding(
   const again = await runCase(run, { ...project.workers, record: true });
   const { serverAnswers } = again.run;
   if (serverAnswers !== undefined && unwritten === undefined) unwritten = await errorOf(writeCaseFile(path, { ...file, serverAnswers }));
-  const explanation = await new Explainer(run, project.workers).explain(again);
+  const explanation = await new Explainer(project.workers).explain(again);
   const outcome = { ...again, explanation, ...(await specStateOf(again, project.catalogue)), reproduce };
   if (again.run.traceHash === verdict.traceHash && again.run.verdict === verdict.verdict) return { outcome, unwritten };
   const reason = `the search saw this case fail with '${verdict.signature}', and it ran differently in a new thread; the program probably keeps state between runs, such as a variable of a module`;

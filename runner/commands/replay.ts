@@ -93,7 +93,7 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   const judged = recheck === undefined ? judgeReplay(expected, first.run) : judgeRechecked(expected, first.run, recheck);
   const record = (one: Case): Promise<CaseOutcome> => runCase(one, { ...workers, signal, record: true });
   const endNotice = noticeIfSlow(own, before.commands.reproduce);
-  const explainer = first.run.verdict === 'pass' ? undefined : new Explainer(run, { ...workers, signal }, { when: whenBudget(when) });
+  const explainer = first.run.verdict === 'pass' ? undefined : new Explainer({ ...workers, signal }, { when: whenBudget(when) });
   const simulated = explainer === undefined ? first : await withTrace(first, () => explainer.record(run));
   const { outcome, tlc } = await crossChecked(checker, simulated);
   const plain = recheck?.failing === undefined ? before.commands : await saveNearby(what, simulated, project).catch(unsaved(before));

@@ -161,11 +161,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   const explainerOf = async (): Promise<Explainer> => {
     const explaining = await import('../campaigns/explain/explain-run.js');
     const when = explaining.whenBudget(first.run.verdict !== 'pass' && args.when);
-    return new explaining.Explainer(
-      drawn,
-      { ...(await project()).workers, hangTimeoutMs, signal },
-      { when, wantsEffects: args['fault-effects'] },
-    );
+    return new explaining.Explainer({ ...(await project()).workers, hangTimeoutMs, signal }, { when, wantsEffects: args['fault-effects'] });
   };
   const explainer = first.run.verdict !== 'pass' || args['fault-effects'] ? await explainerOf() : undefined;
   const traced = explainer === undefined ? first : await withTrace(first, () => explainer.record(drawn));

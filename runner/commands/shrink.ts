@@ -15,7 +15,7 @@ import { parseDuration } from './duration.js';
 import { FAILURE_REPORT_FLAGS, pageText, WORKERS_FLAG, once, wantsColour, wholeNumber, workersOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { judgedRun } from '../runs/judged-run.js';
-import { runCase } from '../runs/run-case.js';
+import { type CaseOutcome, runCase } from '../runs/run-case.js';
 import { isWrittenAsSeed } from '../cases/seed.js';
 import { refuseSeedFlags, SEED_CASE_FLAGS, seedCase } from '../cases/seed-case.js';
 import { explainRun, whenBudget } from '../campaigns/explain/explain-run.js';
@@ -96,7 +96,7 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
     const begunMs = performance.now();
     // If no smaller case is found in time, the report then needs no further run.
     const isRecorded = args.budget !== undefined;
-    const first = await (isRecorded ? pool.recordForReport(run) : pool.runHere(run));
+    const first = await pool.runHere(run, isRecorded);
     const verdict = verdictOf(first.run);
     const reportMs = REPORT_FACTOR * (performance.now() - begunMs);
     if (verdict.verdict === 'pass') {
@@ -111,8 +111,10 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
     const searching = pool.until(deadlineAt(budgetMs - reportMs));
     const shrunk = await shrink(run, verdict, { pool: searching, scenario, faults: catalogue.faults, bounds, signal, ...telling });
     const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
-    // Records the events of the smallest case so far, also after an interruption.
-    const outcome = isRecorded && shrunk.case === run ? first : await runCase(shrunk.case, { ...threads, record: true });
+    // An interruption ends the runs of the pool, and the smallest case so far must still be recorded.
+    const recorded = async (): Promise<CaseOutcome> =>
+      (await unlessStopped(pool.record(shrunk.case), signal)) ?? runCase(shrunk.case, { ...threads, record: true });
+    const outcome = isRecorded && shrunk.case === run ? first : await recorded();
     const unwritten = await errorOf(
       writeCaseFile(path, {
         case: shrunk.case,
@@ -129,7 +131,7 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
       ...(signal.aborted ? {} : { outOfBudget: OUT_OF_TIME }),
     };
     // No rows of an incomplete table, because it would look complete.
-    const rows = (await unlessStopped(necessities(shrunk.case, shrunk.verdict, explaining, scenario), signal)) ?? [];
+    const rows = (await unlessStopped(necessities(shrunk, explaining, scenario), signal)) ?? [];
     const repeats = unwritten === undefined ? reproduce : commandOf('shrink', args);
     const input = { ...outcome, explanation, ...(await specStateOf(outcome, catalogue)), reproduce: repeats };
     const withoutPage = page && (await errorOf(page.write({ outcome, reproduce: repeats, explanation }, project)));

@@ -11,7 +11,7 @@ import type { RunLimit } from './run-limit.js';
 import { type Attempt, WatchedPool, type WatchedPoolOptions } from './watched-pool.js';
 import type { Rerun, Variation } from '../campaigns/explain/reruns.js';
 import type { Redraw } from '../../src/sim/simulate-options.js';
-import { BUILT_IN_URL } from '../cases/built-in.js';
+import type { Moment } from './horizon.js';
 
 export interface CasePoolOptions extends WatchedPoolOptions {
   /** The module that exports the catalogue; the one of this project when absent. */
@@ -24,9 +24,6 @@ export interface CasePoolOptions extends WatchedPoolOptions {
 const DIED: CaseVerdict = { verdict: 'hang', invariant: null, signature: '', traceHash: '', events: 0, effects: '' };
 
 const WORKER = new URL('case-pool-worker.js', import.meta.url);
-
-export const isUsersSimulation = ({ workload }: Case, catalogueUrl: URL): boolean =>
-  'hosts' in workload && catalogueUrl.href !== BUILT_IN_URL.href;
 
 export class CasePool {
   readonly #signal: AbortSignal | undefined;
@@ -56,10 +53,18 @@ export class CasePool {
    * Rejects when aborted, and if the catalogue cannot be loaded or lacks the parts of the case. `disabled` are labels of faults that do
    * nothing. With `redraw`, everything after a moment is drawn anew.
    */
-  async judge(run: Case, disabled: readonly string[] = [], redraw?: Redraw): Promise<CaseVerdict> {
-    const order = { run, disabled, catalogueUrl: this.#catalogueUrl.href, ...(redraw === undefined ? {} : { redraw }) };
-    const attempt = await this.#run(order);
-    if (attempt.kind === 'died') return redraw === undefined ? verdictOf((await this.#alone(run, false)).run) : DIED;
+  judge(run: Case, disabled: readonly string[] = [], redraw?: Redraw): Promise<CaseVerdict> {
+    return this.#judge({ run, disabled, ...(redraw === undefined ? {} : { redraw }) });
+  }
+
+  /** Like `judge`, for a candidate of shrinking. It ends soon after the given moment of a failure. */
+  judgeCandidate(run: Case, soonAfter: Moment | undefined): Promise<CaseVerdict> {
+    return this.#judge({ run, disabled: [], soonAfter });
+  }
+
+  async #judge(order: Omit<CaseOrder, 'batchProgress' | 'catalogueUrl'>): Promise<CaseVerdict> {
+    const attempt = await this.#run({ ...order, catalogueUrl: this.#catalogueUrl.href });
+    if (attempt.kind === 'died') return order.redraw === undefined ? verdictOf((await this.#alone(order.run, false)).run) : DIED;
     const { answer } = attempt;
     if (answer.kind === 'refused') throw new Error(answer.reason);
     return answer.verdict;
@@ -72,11 +77,6 @@ export class CasePool {
     if (attempt.kind === 'died') return { verdict: DIED, trace: [] };
     if (attempt.answer.kind === 'refused') throw new Error(attempt.answer.reason);
     return attempt.answer;
-  }
-
-  /** Like `record`. A user's simulation runs in a thread of the pool, which then has its programs loaded. For others, these threads keep no stacks. */
-  recordForReport(run: Case): Promise<CaseOutcome> {
-    return isUsersSimulation(run, this.#catalogueUrl) ? this.runHere(run, true) : this.record(run);
   }
 
   /** Like `judge`, with the whole result. */
@@ -97,9 +97,9 @@ export class CasePool {
     if (this.#isOwn) await this.#pool.end();
   }
 
-  /** Runs the case in a new worker, and keeps its trace and scheduling decisions. */
+  /** Like `runHere`, and keeps the trace and the scheduling decisions. */
   record(run: Case): Promise<CaseOutcome> {
-    return this.#alone(run, true);
+    return this.runHere(run, true);
   }
 
   #run(order: Omit<CaseOrder, 'batchProgress'>): Promise<Attempt<CaseAnswer>> {

@@ -1,5 +1,6 @@
 /** A short result of a case, sufficient to decide whether two cases fail in the same way. */
 import type { Run, Verdict } from '../../src/core/run.js';
+import type { Horizon, Moment } from './horizon.js';
 import { signatureOf, THROWN_AT } from './signature.js';
 
 export interface CaseVerdict {
@@ -12,8 +13,12 @@ export interface CaseVerdict {
   readonly events: number;
   /** Digest of the effects, see `EffectsHash`. Empty if the run did not complete. */
   readonly effects: string;
+  /** Where the run ended. Absent if it did not complete. */
+  readonly end?: Moment;
   /** What the run has cost, see `WorkBudget`. Absent if it did not complete. */
   readonly work?: number | undefined;
+  /** A horizon has ended the run before any failure. It counts as a pass, but might have failed later. */
+  readonly isCut?: true;
 }
 
 /** The earlier result with which a later run of the same case is compared. */
@@ -26,10 +31,17 @@ export const expectedOf = ({ verdict, invariant, signature, traceHash }: Expecte
   traceHash,
 });
 
-export function verdictOf(run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'traceHash' | 'events'>, effects = ''): CaseVerdict {
-  const { verdict, violations, traceHash, events } = run;
-  return { verdict, invariant: violations[0]?.invariant ?? null, signature: signatureOf(run), traceHash, events, effects };
+type Judged = Pick<Run, 'verdict' | 'violations' | 'reason' | 'traceHash' | 'events'> & Partial<Moment>;
+
+export function verdictOf(run: Judged, effects = ''): CaseVerdict {
+  const { verdict, violations, traceHash, events, simMicros = 0, traceEvents = 0 } = run;
+  const end = traceEvents === 0 ? {} : { end: { simMicros, traceEvents } };
+  return { verdict, invariant: violations[0]?.invariant ?? null, signature: signatureOf(run), traceHash, events, effects, ...end };
 }
+
+/** The verdict of a run that had this horizon, if any. */
+export const verdictWithin = (verdict: CaseVerdict, horizon: Horizon | undefined): CaseVerdict =>
+  horizon?.isPassed === true ? { ...verdict, verdict: 'pass', invariant: null, signature: 'pass', isCut: true } : verdict;
 
 /**
  * These verdicts name no invariant, so the reason distinguishes their failures. The reasons of the other verdicts (what has not converged,

@@ -6,9 +6,20 @@ import { catchOutput } from '../output/program-output.js';
 
 catchOutput();
 
-// The results of these runs contain no stacks, and Kelpie throws an error for every conflict. A run that needs stacks uses another kind of
-// thread.
+const USUAL_FRAMES = Error.stackTraceLimit;
+// Most results of these threads contain no stacks, and Kelpie throws an error for every conflict.
 Error.stackTraceLimit = 0;
+
+/** For a run whose report may show the stack of an error. */
+export async function withStacks<T>(run: () => Promise<T>): Promise<T> {
+  const before = Error.stackTraceLimit;
+  Error.stackTraceLimit = USUAL_FRAMES;
+  try {
+    return await run();
+  } finally {
+    Error.stackTraceLimit = before;
+  }
+}
 
 let batchProgress: BatchProgress | undefined;
 process.on('exit', () => batchProgress?.exit());

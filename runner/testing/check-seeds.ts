@@ -208,8 +208,8 @@ function smaller(run: Case, verdict: CaseVerdict, scenario: Scenario, faults: re
   return shrink(run, verdict, {
     pool: {
       workers: 1,
-      async judge(one) {
-        const rerun = await rerunHere(one, { scenario, faults }, { work: SHRINK_WORK, busyMs: msLeft() });
+      async judgeCandidate(one, soonAfter) {
+        const rerun = await rerunHere(one, { scenario, faults, soonAfter }, { work: SHRINK_WORK, busyMs: msLeft() });
         if (rerun.limited !== undefined) throw new OutOfTime();
         return rerun.verdict;
       },

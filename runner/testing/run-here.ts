@@ -7,12 +7,13 @@ import { simulate } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { recordingOf } from '../runs/recording/recording.js';
 import { HANG_TIMEOUT_MS, mayBeDebugged } from '../runs/stall.js';
-import { verdictOf } from '../runs/case-verdict.js';
+import { verdictOf, verdictWithin } from '../runs/case-verdict.js';
+import { Horizon, type Moment } from '../runs/horizon.js';
 import { LimitWatch, type RunLimit } from '../runs/run-limit.js';
 import { startMeasuring } from '../runs/work.js';
 import { HangWatch } from './hang-watch.js';
 import { guardVitestImports } from './vitest-imports.js';
-import type { RunConformance, Simulated } from '../../src/sim/simulate-options.js';
+import type { RunConformance, Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 import type { Watching } from '../../src/core/watching.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Rerun, Variation } from '../campaigns/explain/reruns.js';
@@ -32,6 +33,7 @@ export interface HereOptions extends Variation {
   /** Keeps the trace, with the line of the user's code that emitted each event. */
   readonly record?: boolean;
   readonly prints?: boolean;
+  readonly endsAt?: NonNullable<SimulateOptions['endsAt']>;
 }
 
 /** Waits for simulations that other tests of this thread have begun. Throws UsageError inside of one, which would wait for itself. */
@@ -44,15 +46,20 @@ export function inTurn<T>(work: () => Promise<T>): Promise<T> {
 
 export const runHere = (run: Case, options: HereOptions): Promise<Simulated> => inTurn(() => simulateHere(run, options));
 
-/** Like `runHere`, with the short result and its cost. */
-export function rerunHere(run: Case, options: HereOptions, limit?: RunLimit): Promise<Rerun> {
+/** Like `runHere`, with the short result and its cost. With `soonAfter`, the run ends soon after that moment of another one. */
+export function rerunHere(
+  run: Case,
+  { soonAfter, ...options }: HereOptions & { readonly soonAfter?: Moment | undefined },
+  limit?: RunLimit,
+): Promise<Rerun> {
   return inTurn(async () => {
     const workOf = startMeasuring();
     const hangsBefore = watch?.hangs ?? 0;
     const limitWatch = limit && new LimitWatch(limit);
-    const again = await simulateHere(run, options, limitWatch);
+    const horizon = soonAfter && new Horizon(soonAfter);
+    const again = await simulateHere(run, { ...options, ...(horizon && { endsAt: horizon.endsAt }) }, limitWatch);
     const work = (watch?.hangs ?? 0) > hangsBefore ? undefined : workOf(again.run);
-    return { verdict: { ...verdictOf(again.run), work }, trace: again.trace, limited: limitWatch?.reached };
+    return { verdict: verdictWithin({ ...verdictOf(again.run), work }, horizon), trace: again.trace, limited: limitWatch?.reached };
   });
 }
 

@@ -6,7 +6,7 @@ import type { TraceEvent } from '../../../src/core/trace.js';
 import { faultStartsIn } from '../../../reports/context.js';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation, FaultImpact, NeededFaults } from '../../../reports/explanation.js';
-import { CasePool, type CasePoolOptions, isUsersSimulation } from '../../runs/case-pool.js';
+import { CasePool, type CasePoolOptions } from '../../runs/case-pool.js';
 import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
@@ -75,15 +75,15 @@ export class Explainer {
   readonly #pool: CasePool;
   readonly #options: ExplainOptions;
 
-  constructor(run: Case, pool: Omit<CasePoolOptions, 'workers'>, options: Omit<ExplainOptions, 'signal'> = {}) {
-    // Each thread would load the user's programs, which takes longer than the few runs that follow.
-    const isSerial = isUsersSimulation(run, pool.catalogueUrl) && options.when === undefined && options.wantsEffects !== true;
+  constructor(pool: Omit<CasePoolOptions, 'workers'>, options: Omit<ExplainOptions, 'signal'> = {}) {
+    // Each thread would load and warm up the program, which takes longer than the few runs that follow.
+    const isSerial = options.when === undefined && options.wantsEffects !== true;
     this.#pool = new CasePool({ ...pool, workers: isSerial ? 1 : availableParallelism() });
     this.#options = { ...options, ...(pool.signal && { signal: pool.signal }) };
   }
 
   record(run: Case): Promise<CaseOutcome> {
-    return this.#pool.recordForReport(run);
+    return this.#pool.record(run);
   }
 
   /** Call it last: it ends the threads. */

@@ -104,3 +104,18 @@ test('a candidate that fails in another way is not taken', async () => {
   expect(await minimiser.takeFirst([caseOf([1])])).toBe(false);
   expect(idsOf(minimiser.best)).toEqual([1, 2]);
 });
+
+test('a candidate that was cut runs again only for a pass that needs whole runs', async () => {
+  const end = { simMicros: 5, traceEvents: 7 };
+  const horizons = [];
+  const failsLate = async (_: Case, soonAfter: unknown): Promise<CaseVerdict> => {
+    horizons.push(soonAfter);
+    return soonAfter === undefined ? FAILS : { ...PASSES, isCut: true };
+  };
+  const minimiser = new Minimiser(caseOf([1, 2]), { ...FAILS, end }, failsLate, 1, UNBOUNDED);
+  expect(await minimiser.takeFirst([caseOf([1])])).toBe(false);
+  expect(await minimiser.takeFirst([caseOf([1])])).toBe(false);
+  expect(minimiser.verdicts.size).toBe(1);
+  expect(await minimiser.takeFirst([caseOf([1])], 'whole')).toBe(true);
+  expect(horizons).toEqual([end, undefined]);
+});

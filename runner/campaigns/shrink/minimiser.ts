@@ -6,27 +6,44 @@ import type { Case } from '../../../src/core/run.js';
 import { canonical } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { failsAlike } from '../../runs/case-verdict.js';
+import type { Moment } from '../../runs/horizon.js';
 import type { Bounds } from './shrinking.js';
 
-/** Runs one case. */
-export type Judge = (run: Case) => Promise<CaseVerdict>;
+/** Runs one case. With the moment of a failure, it may end the run soon after that. */
+export type Judge = (run: Case, soonAfter: Moment | undefined) => Promise<CaseVerdict>;
+
+/** Whether candidates run to their end, or only until soon after the moment at which the best case fails. */
+export type Extent = 'whole' | 'until-failure';
 
 export class Minimiser {
   best: Case;
   verdict: CaseVerdict;
   /** Cases run so far. */
   runs = 0;
+  /** Of the cases that ran to their end, by their canonical form. */
+  readonly verdicts = new Map<string, CaseVerdict>();
   readonly #judge: Judge;
+  readonly #isValid: (run: Case) => boolean;
   readonly #atOnce: number;
   readonly #bounds: Bounds;
-  /** Cases that were run. A candidate that equals the best case would always be taken again. */
-  readonly #judged = new Set<string>();
+  /** Cases that had not failed when their run was cut. */
+  readonly #cut = new Set<string>();
 
-  constructor(from: Case, verdict: CaseVerdict, judge: Judge, atOnce: number, bounds: Bounds) {
+  /** @param isValid leaves out the candidates for which it returns false. */
+  constructor(
+    from: Case,
+    verdict: CaseVerdict,
+    judge: Judge,
+    atOnce: number,
+    bounds: Bounds,
+    isValid: (run: Case) => boolean = () => true,
+  ) {
     this.best = from;
     this.verdict = verdict;
-    this.#judged.add(canonical(from));
+    // A candidate that equals the best case would always be taken again.
+    this.verdicts.set(canonical(from), verdict);
     this.#judge = judge;
+    this.#isValid = isValid;
     this.#atOnce = atOnce;
     this.#bounds = bounds;
   }
@@ -38,21 +55,24 @@ export class Minimiser {
   }
 
   /** Takes the first candidate that fails in the same way. Candidates are made only when they are needed. */
-  async takeFirst(candidates: Iterable<Case>): Promise<boolean> {
+  async takeFirst(candidates: Iterable<Case>, extent: Extent = 'until-failure'): Promise<boolean> {
+    const soonAfter = extent === 'whole' ? undefined : this.verdict.end;
+    const hasRun = (key: string): boolean => this.verdicts.has(key) || (extent !== 'whole' && this.#cut.has(key));
     const waiting = candidates[Symbol.iterator]();
     for (;;) {
       const batch: Case[] = [];
       while (batch.length < this.#atOnce) {
         const { value, done } = waiting.next() as IteratorResult<Case, undefined>;
         if (done === true) break;
-        if (!this.#judged.has(canonical(value))) batch.push(value);
+        if (!hasRun(canonical(value)) && this.#isValid(value)) batch.push(value);
       }
       if (batch.length === 0 || this.exhausted) return false;
-      const verdicts = await Promise.all(batch.map((candidate) => this.#judge(candidate)));
+      const verdicts = await Promise.all(batch.map((candidate) => this.#judge(candidate, soonAfter)));
       this.runs += batch.length;
       for (const [index, candidate] of batch.entries()) {
-        this.#judged.add(canonical(candidate));
         const verdict = verdicts[index] as CaseVerdict; // one for each of the batch
+        if (verdict.isCut === true) this.#cut.add(canonical(candidate));
+        else this.verdicts.set(canonical(candidate), verdict);
         this.#bounds.work?.spend(verdict.work);
         if (failsAlike(this.verdict, verdict)) {
           this.best = candidate;
@@ -64,9 +84,9 @@ export class Minimiser {
   }
 
   /** Takes candidates until none fails; `candidatesOf` makes those of the best case so far. */
-  async takeAll(candidatesOf: (best: Case) => Iterable<Case>): Promise<boolean> {
+  async takeAll(candidatesOf: (best: Case) => Iterable<Case>, extent?: Extent): Promise<boolean> {
     let taken = false;
-    while (await this.takeFirst(candidatesOf(this.best))) taken = true;
+    while (await this.takeFirst(candidatesOf(this.best), extent)) taken = true;
     return taken;
   }
 

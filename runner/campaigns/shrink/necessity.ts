@@ -2,10 +2,12 @@
 import { clockTime, describeNetwork, describeStrategy, duration, fieldsOf } from '../../../reports/text.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case, Seed } from '../../../src/core/run.js';
+import { canonical } from '../../../src/core/trace.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import { type CaseVerdict, failsAlike } from '../../runs/case-verdict.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import { seedAfter } from '../../cases/seed.js';
+import type { Shrunk } from './shrinking.js';
 
 /** One part of a case, and the result of the case without it. */
 export interface Necessity {
@@ -24,7 +26,10 @@ export const NECESSITY_SEEDS = 20;
 export const PARTS_IN_DETAIL_MAX = 20;
 
 /** One row for each part, the known bug included. The first row is the complete case. */
-export async function necessities(run: Case, verdict: CaseVerdict, pool: CasePool, scenario: Scenario): Promise<readonly Necessity[]> {
+export async function necessities(shrunk: Shrunk, pool: CasePool, scenario: Scenario): Promise<readonly Necessity[]> {
+  const { case: run, verdict } = shrunk;
+  // The last round of shrinking has run most of these cases.
+  const judge = async (one: Case): Promise<CaseVerdict> => shrunk.verdicts.get(canonical(one)) ?? pool.judge(one);
   const everything = { kind: 'everything', what: 'with everything', without: run } as const;
   const { bug, ...correct } = run;
   const bugged = bug === undefined ? [] : [{ kind: 'bug', what: `bug ${bug}`, without: correct } as const];
@@ -32,7 +37,7 @@ export async function necessities(run: Case, verdict: CaseVerdict, pool: CasePoo
   const inDetail = parts.length <= PARTS_IN_DETAIL_MAX;
   const rows: Necessity[] = [];
   for (const { kind, what, without } of [everything, ...bugged, ...parts]) {
-    const verdicts = await Promise.all([without, ...(inDetail ? withOtherSeeds(without) : [])].map((one) => pool.judge(one)));
+    const verdicts = await Promise.all([without, ...(inDetail ? withOtherSeeds(without) : [])].map(judge));
     const [own, ...others] = verdicts as [CaseVerdict, ...CaseVerdict[]]; // one for each case
     const failing = inDetail ? others.filter((other) => failsAlike(verdict, other)).length : null;
     rows.push({ kind, what, verdict: own, failsAlike: failsAlike(verdict, own), failing });

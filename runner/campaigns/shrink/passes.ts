@@ -196,15 +196,16 @@ function* withSmaller(best: Case, index: number, name: string): Iterable<Case> {
 }
 
 /**
- * Another seed may fail without a part that this one needs. Tries the seeds of the necessity table, so that it has no part without which
+ * Without a part, the case may fail later, or with another seed. Tries the runs of the necessity table, so that it has no part without which
  * one of them still fails.
  */
 const otherSeeds: Pass = (minimiser, { scenario }) =>
   minimiser.takeAll(function* (best) {
     const parts = partsOf(best, scenario);
     if (parts.length > PARTS_IN_DETAIL_MAX) return;
+    for (const part of parts) yield part.without;
     for (const part of parts) yield* withOtherSeeds(part.without);
-  });
+  }, 'whole');
 
 /** Records the scheduling decisions, and keeps as few as possible that do not pick the first ready event. */
 const fewerDecisions: Pass = async (minimiser, { record }) => {

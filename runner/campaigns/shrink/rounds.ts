@@ -1,6 +1,7 @@
 /** Applies the shrinking passes in rounds, until none of them makes the case smaller. */
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case } from '../../../src/core/run.js';
+import { whyRefused } from '../../cases/case-check.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { OutOfTime } from './deadline.js';
 import { Minimiser } from './minimiser.js';
@@ -10,7 +11,10 @@ import type { ShrinkOptions, Shrunk, Sizes } from './shrinking.js';
 /** Resolves to the smallest case found, also when it is interrupted. That is the original case when nothing can be left out. */
 export async function shrink(from: Case, verdict: CaseVerdict, options: ShrinkOptions): Promise<Shrunk> {
   const { pool, scenario, faults, bounds, signal, onStep } = options;
-  const minimiser = new Minimiser(from, verdict, (run) => pool.judge(run), pool.workers, bounds);
+  const opens = (run: Case): boolean => whyRefused(run, scenario, faults) === undefined;
+  // `replay` must open the result. A case that it would refuse already can still become smaller.
+  const isValid = opens(from) ? opens : undefined;
+  const minimiser = new Minimiser(from, verdict, (run, soonAfter) => pool.judgeCandidate(run, soonAfter), pool.workers, bounds, isValid);
   const simplify = async ([name, pass]: NamedPass): Promise<boolean> => {
     const taken = await pass(minimiser, { scenario, faults, record: (run) => pool.record(run) });
     if (taken) onStep?.(name, sizesOf(minimiser.best, scenario), minimiser.runs);
@@ -43,6 +47,7 @@ export async function shrink(from: Case, verdict: CaseVerdict, options: ShrinkOp
     from: sizesOf(from, scenario),
     to: sizesOf(minimiser.best, scenario),
     runs: minimiser.runs,
+    verdicts: minimiser.verdicts,
     cutShort: signal?.aborted === true ? 'interrupted' : minimiser.exhausted || isOverdue ? 'bound' : undefined,
   };
 }

@@ -8,7 +8,7 @@ import type { CaseVerdict } from '../../runs/case-verdict.js';
 import type { WorkBudget } from '../../runs/work.js';
 
 export interface ShrinkOptions {
-  readonly pool: Pick<CasePool, 'judge' | 'workers'> & { record(run: Case): Promise<Recording> };
+  readonly pool: Pick<CasePool, 'judgeCandidate' | 'workers'> & { record(run: Case): Promise<Recording> };
   readonly scenario: Scenario;
   readonly faults: readonly Fault[];
   readonly bounds: Bounds;
@@ -52,6 +52,8 @@ export interface Shrunk {
   readonly from: Sizes;
   readonly to: Sizes;
   readonly runs: number;
+  /** Of the cases that ran to their end, by their canonical form. */
+  readonly verdicts: ReadonlyMap<string, CaseVerdict>;
   /** Why shrinking ended early; undefined when nothing more can be left out. */
   readonly cutShort: CutShort | undefined;
 }

@@ -141,14 +141,14 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
       await saveRun(stem, smallest, saved, options);
       return smallest;
     }
-    if (scenario.preparedAnswers?.() !== undefined) await saveRecorded(smallest, saved, await pool.recordForReport(run));
+    if (scenario.preparedAnswers?.() !== undefined) await saveRecorded(smallest, saved, await pool.record(run));
     const bounds = { runs: SHRINK_RUNS };
     const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, signal });
     const reproduce = replayCommandOf(path, options.moduleOf?.(run.scenario));
     const small: SavedCase = { ...saved, case: shrunk.case, expected: expectedOf(shrunk.verdict), reproduce };
     await writeCaseFile(path, small);
     smallest = path;
-    const text = shrunkText(shrunk, await necessities(shrunk.case, shrunk.verdict, pool, scenario));
+    const text = shrunkText(shrunk, await necessities(shrunk, pool, scenario));
     await saveRun(stem, path, small, options, text, pool);
   } catch (error) {
     if (!signal.aborted) throw error;
@@ -163,7 +163,7 @@ async function explained(outcome: CaseOutcome, pool: CasePool | undefined, optio
   const { shrinkWorkers, signal, when } = options;
   if (pool !== undefined) return explainRun(outcome, pool, { when, signal });
   if (shrinkWorkers === undefined) return explain(outcome.run, outcome.trace);
-  return new Explainer(outcome.run.case, runOptions(options)).explain(outcome);
+  return new Explainer(runOptions(options)).explain(outcome);
 }
 
 const isSame = ({ run }: CaseOutcome, { expected }: SavedCase): boolean =>
@@ -185,7 +185,7 @@ async function saveRun(stem: string, path: string, saved: SavedCase, options: Sa
   let outcome: CaseOutcome;
   let explanation: Explanation;
   try {
-    outcome = await runCase(run, { record: true, ...runOptions(options) });
+    outcome = await (pool?.record(run) ?? runCase(run, { record: true, ...runOptions(options) }));
     explanation = await explained(outcome, pool, options);
   } catch (error) {
     if (signal.aborted) return;
