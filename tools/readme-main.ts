@@ -22,7 +22,7 @@ function writeOutput(output: string): void {
   const shown = output
     .slice(0, output.indexOf('\nRun it again'))
     .replace(/\d+ ms of wall time/, '... ms of wall time')
-    .replace(/\(kelpie-dst .*\)/, '(kelpie-dst ..., commit ...)');
+    .replace(/\(kelpie-dst .*\)/, '(kelpie-dst ...)');
   writeFileSync(path, `${readme.slice(0, begin)}${shown}${readme.slice(readme.indexOf('```', begin))}`);
 }
 

@@ -123,6 +123,26 @@ describe('bugs of the runtime that the model has shown', () => {
   });
 });
 
+it('the model accepts the failure of a reminder that times out while it waits for its actor', async () => {
+  const hook = (actor: string, name: string, calls: string) => ({
+    kind: 'hook',
+    actor,
+    hook: name,
+    atMicros: 0,
+    steps: [{ do: 'call', actor: calls, operation: 'run', steps: [], argument: null }],
+  });
+  // The two hooks wait for each other until their deadline, and the reminder comes due meanwhile.
+  const remind = call([{ do: 'reminders.set', name: 'r1', afterMicros: 0, steps: [], value: null }], { actor: 'plain:c', atMicros: 1_767_739 });
+  const run = caseOf([hook('plain:c', 'onDeactivate', 'checked:b'), remind, hook('checked:b', 'onActivate', 'plain:c')]);
+  // Its deadline must pass in the millisecond between the next activation and its turn, so all times of this case matter.
+  const knobs = { idleMicros: 300_000, invocationMicros: 10_000_000, reminderPollMicros: 300_000 };
+  const network = { ...run.network, latencyMicrosMin: 95, latencyMicrosMax: 136, jitterMicros: 42 };
+  const timed = { ...run, seed: 5_098, strategy: { kind: 'fifo' }, quantumMicros: 1, chaosMicros: 2_591_286, network, knobs };
+  const result = await simulate(timed, { scenario: generatedActors, faults, record: true });
+  expect(result.trace.filter(({ body }) => body.type === 'reminder.fail').map(({ body }) => body.code)).toContain('timeout');
+  expect(result.run.violations).toEqual([]);
+});
+
 it.each([
   [phantomList, { kind: 'rearrange', shelf: 's1', puts: ['i1', 'i2'], takes: ['i1'], spoils: false }, 'item/i2'],
   [largeState, { kind: 'change', archive: 'a1', clears: true, values: { k1: 100_001, k2: null }, state: 10, resultBytes: 0 }, 'k1'],
