@@ -40,8 +40,7 @@ export interface HostHandle<T> {
   listening(port?: number): Promise<void>;
   /** Sends SIGTERM, and kills the process after 60 s. Resolves when it has ended. After this or `crash`, only `restart` starts it again. */
   stop(): Promise<void>;
-  /** The same, and kills the process after `killAfterMs`. */
-  // oxlint-disable-next-line typescript/unified-signatures -- only a signature without parameters fits every callback, as in `.then(host.stop)`
+  /** The same, and kills the process after `killAfterMs`. It is an overload, so that `stop` fits every callback, as in `.then(host.stop)`. */
   stop(options?: { readonly killAfterMs?: number }): Promise<void>;
   /** Kills the process immediately. It loses its memory, and may lose data on the disk that was not synced. */
   crash(): void;
