@@ -111,6 +111,12 @@ test('a failure without an event is not judged after its primary has lost the ro
   expect(judge([...cameBack, elect('B', 2), deposed('C')])).toBe('accepted');
 });
 
+test('a node that the last member admitted without an event is not taken for a founder', () => {
+  const alone = [...boots('A', 'B', 'C'), ...found('C')];
+  const left = [change('C', 'C', 'active', 'leaving'), change('C', 'C', 'leaving', 'left')];
+  expect(judge([...alone, ...left, activate('A')])).toBe('left: a former member admitted a node without an event');
+});
+
 test('an admission without an event is not judged after its author has ceased to be an active member', () => {
   const alone = [...trio(), kill('B'), change('A', 'B', 'active', 'failed')];
   const left = [change('C', 'C', 'active', 'leaving'), change('C', 'C', 'leaving', 'left')];

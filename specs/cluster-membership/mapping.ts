@@ -210,7 +210,7 @@ class Trio {
     let from = this.#state(node);
     for (const next of PATHS[from][to]) {
       if (place !== undefined) {
-        const why = this.#isWide ? undefined : this.#whyUnexplained(node, next);
+        const why = this.#isWide ? undefined : this.#whyUnexplained(node, next, to);
         if (why !== undefined) this.#leave(why);
         this.#see(inferredChange(place, from, next, to));
       }
@@ -223,12 +223,14 @@ class Trio {
    * Why the model cannot explain an inferred change: its author died before its event, or never learned the outcome, and can no longer make
    * this change in the current state of the instance. Undefined if some node still can.
    */
-  #whyUnexplained(node: string, to: MemberState): string | undefined {
+  #whyUnexplained(node: string, to: MemberState, until: MemberState): string | undefined {
     if (to === 'failed')
       return this.#primary === '' && this.#term > 0 ? 'a former primary marked a member failed without an event' : undefined;
     if (to !== 'joining') return undefined;
     const others = [...this.#places.keys()].filter((other) => other !== node);
-    if (others.some((other) => this.#state(other) === 'active') || others.every((other) => ENDED.has(this.#state(other)))) return undefined;
+    // A founder is active at once, so a node that was found joining is none.
+    const mayFound = until !== 'joining' && others.every((other) => ENDED.has(this.#state(other)));
+    if (mayFound || others.some((other) => this.#state(other) === 'active')) return undefined;
     const since = this.#changedAt.get(node) ?? 0;
     const wasThere = others.some((other) => (this.#activeUntil.get(other) ?? 0) > since);
     return wasThere ? 'a former member admitted a node without an event' : undefined;
