@@ -137,7 +137,7 @@ describe('run', () => {
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(kelpie(...QUICK, '--seed', '42').stdout).not.toMatch(/^ {2}knobs /m);
     const lines = stdout.split('\n');
-    expect(lines[0]).toBe('seed 42  scenario kelpie-cluster  profile none');
+    expect(lines[0]).toMatch(/^seed 42 {2}scenario kelpie-cluster {2}profile none {2}\(kelpie-dst \d+\.\d+\.\d+\)$/);
     for (const label of ['world', 'chaos', 'schedule', 'network', 'faults', 'knobs', 'limits'])
       expect(stdout).toMatch(new RegExp(`^  ${label} +\\S`, 'm'));
     expect(stdout).toContain('chaos      1 s of simulated time');
@@ -235,7 +235,7 @@ describe('a known bug', () => {
   test('ends with exit code 1 and shows what led to the failure', { tags: 'full' }, () => {
     const { seed, result } = failing('racy-claim');
     expect({ code: result.code, stderr: result.stderr }).toEqual({ code: 1, stderr: '' });
-    expect(result.stdout).toMatch(/^seed \d+ {2}scenario kelpie-cluster {2}profile swarm {2}bug racy-claim$/m);
+    expect(result.stdout).toMatch(/^seed \d+ {2}scenario [\w-]+ {2}profile swarm {2}bug racy-claim {2}\(kelpie-dst /m);
     expect(result.stdout).toMatch(/^verdict violation/m);
     expect(result.stdout).toMatch(/^Violated: [A-Z].+\.$/m);
     for (const label of ['expected', 'seen', 'faults']) expect(result.stdout).toMatch(new RegExp(`^  ${label} +\\S`, 'm'));

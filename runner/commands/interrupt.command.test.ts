@@ -93,7 +93,7 @@ describe.each(WAYS)('%s', (way, end) => {
 
   test('ends shrinking, which saves the smallest case so far', { tags: 'full' }, async () => {
     const out = `shrunk ${way}.json`;
-    const args = ['shrink', '2', '--bug', 'kv-write-through', '--out', out];
+    const args = ['shrink', '2', '--scenario', 'kelpie-cluster', '--bug', 'kv-write-through', '--out', out];
     const { code, stdout } = await endedAt(args, (stderr) => stderr.includes(' runs  '), end);
     expect(code).toBe(130);
     expect(stdout).toMatch(/Shrunk in \d+ runs?; interrupted, so a smaller case may exist:/);

@@ -83,13 +83,13 @@ test("the list has the project's simulations before the built-in ones, even if a
 
 test('the first line says when a built-in scenario runs instead', { tags: 'full' }, () => {
   const quick = ['run', '--seed', '1', '--profile', 'none', '--sim-time', '100ms'];
-  expect(kelpie(...quick).stdout).toMatch(/^No simulations found .* built-in scenario kelpie-cluster, not your code/);
+  expect(kelpie(...quick).stdout).toMatch(/^No simulations found .* built-in scenarios, not your code/);
   const { stdout, stderr } = kelpie(...quick, '--json');
   expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass' });
   expect(stderr).toContain('No simulations found');
   write('package.json', '{ "name": "kelpie-dst" }');
   write('examples/a.sim.ts', failing('one'));
-  expect(kelpie(...quick).stdout).toMatch(/^.*kelpie-cluster(?!, not your code)/);
+  expect(kelpie(...quick).stdout).toMatch(/^seed 1 /);
 });
 
 test('a pattern of the config without a match is an error', { tags: 'full' }, () => {

@@ -60,7 +60,18 @@ const textOf = (page: Page, selector: string): Promise<string> => page.locator(s
 describe.skipIf(!hasChromium)('the page of a failure', () => {
   let traceHash: string;
   beforeAll(() => {
-    const { code, stdout } = kelpie('run', '--seed', '28', '--bug', 'racy-claim', '--html', 'race.html', '--json');
+    const { code, stdout } = kelpie(
+      'run',
+      '--scenario',
+      'kelpie-cluster',
+      '--seed',
+      '28',
+      '--bug',
+      'racy-claim',
+      '--html',
+      'race.html',
+      '--json',
+    );
     expect(code).toBe(1);
     ({ traceHash } = JSON.parse(stdout) as Run);
   }, HOOK_MS_MAX);

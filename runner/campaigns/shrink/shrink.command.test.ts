@@ -83,7 +83,18 @@ describe('shrink', () => {
   });
 
   test('ends with the smallest case so far at a bound', { tags: 'full' }, () => {
-    const { stdout } = kelpie('shrink', '2', '--bug', 'kv-write-through', '--runs', '1', '--out', 'bounded.json');
+    const { stdout } = kelpie(
+      'shrink',
+      '2',
+      '--scenario',
+      'kelpie-cluster',
+      '--bug',
+      'kv-write-through',
+      '--runs',
+      '1',
+      '--out',
+      'bounded.json',
+    );
     expect(stdout).toMatch(/a bound was reached, so a smaller case may exist/);
     // Twenty seeds for each of fifty operations would take far longer than the bound.
     expect(stdout).toMatch(/not tried: the case has too many parts/);
@@ -98,7 +109,7 @@ describe('shrink', () => {
       [['shrink', '2', '--runs', '0'], /--runs/],
       [['shrink', '2', '--scenario', 'kelpie-clustre'], /did you mean 'kelpie-cluster'/],
       [
-        ['shrink', '2', '--bug', 'kv-write-through', '--out', 'nowhere/x.json'],
+        ['shrink', '2', '--scenario', 'kelpie-cluster', '--bug', 'kv-write-through', '--out', 'nowhere/x.json'],
         /^kelpie-dst: the small case cannot be written to 'nowhere\/x.json'/,
       ],
       [['shrink', 'found/some.json', '--bug', 'racy-claim'], /--scenario and --bug cannot be used with the file/],

@@ -1,6 +1,6 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { seedAfter } from '../../cases/seed.js';
-import { isSampled, type Plan, runAt, runsOf, spreadOf } from './plan.js';
+import { isSampled, type Plan, runAt, runsOf, spreadOf, wholePosition } from './plan.js';
 import { signatureOf } from '../../runs/signature.js';
 
 const plan: Plan = { scenarios: ['a', 'b'], profile: 'swarm', bug: null, from: 10, seeds: 7, shard: { index: 1, of: 1 } };
@@ -38,6 +38,26 @@ test('shards together have every run once', () => {
   expect(shards.map((shard) => shard.length)).toEqual([6, 4, 4]);
   const key = ({ scenario, seed }: { scenario: string; seed: unknown }) => `${scenario}${String(seed)}`;
   expect(shards.flat().map(key).sort()).toEqual(all(plan).map(key).sort());
+});
+
+describe('where seeds choose their scenarios', () => {
+  const mixed = { ...plan, mix: [1, 3], seeds: 40 };
+
+  test('each seed runs once, in the same scenario in every storm', () => {
+    expect(all(mixed).map(({ seed }) => seed)).toEqual(Array.from({ length: 40 }, (_, nth) => 10 + nth));
+    expect(all(mixed).filter(({ scenario }) => scenario === 'a').length).toBeCloseTo(10, -0.5);
+    expect(all({ ...mixed, from: 20, seeds: 30 })).toEqual(all(mixed).slice(10));
+  });
+
+  test('each run of a shard has its place in the whole storm', () => {
+    const shard = { ...mixed, shard: { index: 2, of: 3 } };
+    expect(all(shard)).toHaveLength(13);
+    expect(all(shard)).toEqual(all(shard).map((_, position) => runAt(mixed, wholePosition(shard, position))));
+  });
+
+  test('one run in twenty is checked for determinism', () => {
+    expect(all(mixed).filter((_, position) => isSampled(mixed, position, 20))).toHaveLength(2);
+  });
 });
 
 test('seeds after a commit count up in hexadecimal digits', () => {
