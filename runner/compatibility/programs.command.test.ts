@@ -1,7 +1,17 @@
 /** Ordinary programs for one release that a later one has broken. Each works again, with the packed package in CI. */
 import { rmSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
+import * as library from '../entries/index.js';
+import * as actors from '../entries/kelpie.js';
+import * as real from '../entries/real.js';
 import { kelpie, node, projectWith } from './fixtures/command.js';
+
+/** A wrapper compiles with `declaration` only if an entry exports the type that its function returns. */
+function wrappersOf([entry, exported]: readonly [string, object]): readonly string[] {
+  const names = Object.entries(exported).flatMap(([name, value]) => (typeof value === 'function' && /^[a-z]/.test(name) ? name : []));
+  const wrapperOf = (name: string) => `export const ${name}Wrapper = (call: () => ReturnType<typeof ${name}>) => call();`;
+  return [`import { ${names.join(', ')} } from '${entry}';`, ...names.map(wrapperOf)];
+}
 
 const project = projectWith({
   'package.json': '{ "type": "module" }',
@@ -107,6 +117,12 @@ const project = projectWith({
     export const field: keyof RacesReport['tried'] = 'kinds';
     // @ts-expect-error
     export const misspelled = (report: RacesReport) => report.excusess;`,
+  'events.ts': `
+    import type { EventDescription } from 'kelpie-dst';
+    export const minor = (description: EventDescription) => ({ ...description, importance: 1 });`,
+  'wrappers.ts': Object.entries({ 'kelpie-dst': library, 'kelpie-dst/kelpie': actors, 'kelpie-dst/real': real })
+    .flatMap(wrappersOf)
+    .join('\n'),
   'stop.ts': `
     import { simulation } from 'kelpie-dst';
     export default simulation('shutdown', async (sim) => {

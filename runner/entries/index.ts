@@ -1,6 +1,12 @@
 /** The public surface. Everything that is not exported here may change in any version. */
 export { type Fault, FAMILIES, type FaultParams, type Family, type JudgingFault, type StrikingFault } from '../../src/core/fault.js';
-export type { EventDescription, EventDescriptions, EventTrait } from '../../src/core/event-descriptions.js';
+export type {
+  EventDescription,
+  EventDescriptions,
+  EventTrait,
+  OperationOutcome,
+  OperationStep,
+} from '../../src/core/event-descriptions.js';
 export type { DescribeMessage, SentMessage } from '../../src/core/observed.js';
 export type { KnownBug } from '../../src/core/known-bug.js';
 export type { Checker, Invariant, ViolationDetails } from '../../src/core/invariant.js';
@@ -48,6 +54,7 @@ export type {
   LinkOptions,
   LinkSettings,
   OperationHistory,
+  ServerProgram,
   Sim,
   SimulationOptions,
   SimulationProgram,
