@@ -8,8 +8,9 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { pack } from './pack.js';
 import { exampleModules } from './reference/examples.js';
-import { writtenPages } from './reference/manual.js';
+import { modulesOf, writeModules, writtenPages } from './reference/manual.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const { devDependencies, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -44,18 +45,8 @@ function install(name: string, ...args: readonly string[]): string {
   return project;
 }
 
-/** The `ts` blocks of a page that are whole modules. */
-const modulesOf = (page: string): readonly string[] =>
-  [...readFileSync(join(root, page), 'utf8').matchAll(/^```ts\n([\s\S]*?)^```$/gm)]
-    .map(([, block = '']) => block)
-    .filter((block) => /from 'kelpie-dst/.test(block));
-
 try {
-  const [archive = ''] = run(root, 'npm', 'pack', '--silent', '--ignore-scripts', '--pack-destination', folder)
-    .trim()
-    .split('\n')
-    .slice(-1);
-  const packed = join(folder, archive);
+  const packed = pack(root, folder);
   const wanted = PACKAGES.map((name) => `${name}@${devDependencies[name] ?? 'latest'}`);
 
   const project = install('project', packed, ...wanted, ...RECORDED_DRIVERS);
@@ -65,7 +56,7 @@ try {
   run(project, 'npx', 'kelpie-dst', 'init');
 
   const guide = readFileSync(join(root, TEST_GUIDE), 'utf8');
-  const [first = ''] = modulesOf(TEST_GUIDE);
+  const [first = ''] = modulesOf(root, TEST_GUIDE);
   const [, shown = ''] = /^```text\n([\s\S]*?)^```$/m.exec(guide) ?? [];
   writeFileSync(join(project, 'counter.test.ts'), first);
   const tested = spawnSync('npx', ['vitest', 'run', '--root', '.', 'counter.test.ts'], { cwd: project, encoding: 'utf8' });
@@ -73,11 +64,8 @@ try {
   if (!printed.includes(shown.trim())) throw new Error(`${TEST_GUIDE} shows another output than its first test has:\n${printed}`);
   console.log(`${TEST_GUIDE}: its first test prints what the page shows`);
 
-  const modules = ['README.md', ...writtenPages(root)].flatMap(modulesOf);
-  // Modules that import each other begin with their names.
-  for (const [number, text] of modules.entries()) {
-    writeFileSync(join(project, /^\/\/ ([\w.-]+\.ts)\n/.exec(text)?.[1] ?? `page-${number}.ts`), text);
-  }
+  const modules = ['README.md', ...writtenPages(root)].flatMap((page) => modulesOf(root, page));
+  writeModules(project, modules);
   const examples = exampleModules(root);
   for (const [name, text] of examples) writeFileSync(join(project, name), text);
   // Without `skipLibCheck`, this fails if the package lacks a declaration that an entry reaches.

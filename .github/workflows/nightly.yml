@@ -18,6 +18,9 @@ jobs:
         node: [24, 26]
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The tests of the previous release come from the history.
+          fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
           node-version: 26

@@ -1,0 +1,107 @@
+/**
+ * `npm run previous:check`: the examples and public tests of the previous release, unchanged from git, against the packed package. Its examples and
+ * the `ts` blocks of its manual must compile, and its tests must pass, except those that release.ts lists.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, relative, resolve } from 'node:path';
+import type { JsonTestResults } from 'vitest/reporters';
+import yargs from 'yargs';
+import { hideBin } from 'yargs/helpers';
+import { EXIT } from '../../src/core/run.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import { pack } from '../pack.js';
+import { COMMIT, DIFFERENCES, SAMPLE } from './release.js';
+import { problemsOf, type TestResult } from './verdict.js';
+import { makeWorkspace, TSCONFIG, VITEST_CONFIG } from './workspace.js';
+
+const MESSAGE_LINES_MAX = 12;
+
+const flags = yargs(hideBin(process.argv))
+  .options({
+    all: { type: 'boolean', default: false, describe: 'Run all public tests instead of the sample' },
+    only: { type: 'string', array: true, describe: 'Run the public tests whose paths contain one of these' },
+    release: { type: 'string', default: COMMIT, describe: 'The commit with the tests. Only the default has listed differences' },
+    archive: { type: 'string', describe: "A result of 'npm pack' to test instead of this checkout" },
+    workers: { type: 'string', default: '100%', describe: 'Test files that run at once' },
+  })
+  .strict()
+  .parseSync();
+
+const root = join(import.meta.dirname, '..', '..', '..');
+const scratch = realpathSync(mkdtempSync(join(tmpdir(), 'kelpie-dst-previous-')));
+const directory = join(scratch, 'release');
+const isSample = !flags.all && flags.only === undefined;
+
+function typeProblems(): readonly string[] {
+  const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
+  const { status, stdout } = spawnSync(process.execPath, [compiler, '-p', TSCONFIG], { cwd: directory, encoding: 'utf8' });
+  return status === 0 ? [] : [`broken: the examples and the manual do not compile\n${stdout}`];
+}
+
+/** Throws UsageError if none is left. */
+function chosen(tests: readonly string[]): readonly string[] {
+  const parts = flags.only ?? (isSample ? SAMPLE : ['']);
+  const missing = parts.find((part) => !tests.some((path) => path.includes(part)));
+  if (missing !== undefined) throw new UsageError(`no public test of ${flags.release} has '${missing}' in its path`);
+  return tests.filter((path) => parts.some((part) => path.includes(part)));
+}
+
+const shortened = (message: string): string => message.split('\n').slice(0, MESSAGE_LINES_MAX).join('\n');
+
+function resultsOf({ testResults }: JsonTestResults): readonly TestResult[] {
+  return testResults.flatMap(({ name, status, message, assertionResults }) => {
+    const file = relative(directory, name);
+    const results = assertionResults.map((one) => ({
+      file,
+      test: one.fullName,
+      hasPassed: one.status === 'passed' || one.status === 'failed' ? one.status === 'passed' : undefined,
+      message: shortened(one.failureMessages?.join('\n') ?? ''),
+    }));
+    const hasFailedOutside = status === 'failed' && (message !== '' || results.every(({ hasPassed }) => hasPassed !== false));
+    return hasFailedOutside ? [...results, { file, test: '', hasPassed: false, message: shortened(message) }] : results;
+  });
+}
+
+function runTests(tests: readonly string[]): readonly TestResult[] {
+  const output = join(scratch, 'results.json');
+  const vitest = [join(root, 'node_modules', 'vitest', 'vitest.mjs'), 'run', '--config', VITEST_CONFIG, `--maxWorkers=${flags.workers}`];
+  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${output}`];
+  const { NODE_EXTRA_CA_CERTS: certificates = '' } = process.env;
+  // As in the release's own config.
+  const variables = { KELPIE_DST_TIER: isSample ? 'packed' : '', NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: certificates };
+  spawnSync(process.execPath, [...vitest, ...reporters, ...(isSample ? ['--tagsFilter=!full'] : []), ...tests], {
+    cwd: directory,
+    env: { ...process.env, ...variables },
+    stdio: 'inherit',
+  });
+  return resultsOf(JSON.parse(readFileSync(output, 'utf8')) as JsonTestResults);
+}
+
+try {
+  mkdirSync(directory);
+  const archive = flags.archive === undefined ? pack(root, scratch) : resolve(flags.archive);
+  const tests = chosen(makeWorkspace({ root, commit: flags.release, archive, directory }));
+  const ofTypes = typeProblems();
+  const results = runTests(tests);
+  const isWhole = flags.all && flags.only === undefined;
+  const problems = [...ofTypes, ...problemsOf(results, flags.release === COMMIT ? DIFFERENCES : [], isWhole)];
+  const count = (hasPassed: boolean | undefined): number => results.filter((one) => one.hasPassed === hasPassed).length;
+  console.log(
+    `${tests.length} test files of ${flags.release}: ${count(true)} tests pass, ${count(false)} differ, ${count(undefined)} were skipped`,
+  );
+  for (const problem of problems) console.log(`\n${problem}`);
+  console.log(
+    problems.length === 0
+      ? 'Every difference is listed.'
+      : '\nRepair the package. Only if a test expects a wrong or unpromised result, list it in tools/previous-release/release.ts.',
+  );
+  process.exitCode = problems.length === 0 ? EXIT.clean : EXIT.bug;
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error;
+  console.error(error.message);
+  process.exitCode = EXIT.usage;
+} finally {
+  rmSync(scratch, { recursive: true });
+}

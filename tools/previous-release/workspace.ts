@@ -1,0 +1,85 @@
+/**
+ * A release as git has it, in which the packed package replaces the product. The package has no tests, fixtures or examples, so those stay as
+ * they were released, and find the package where they expect their own build.
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { UsageError } from '../../src/core/usage-error.js';
+import { modulesOf, writeModules, writtenPages } from '../reference/manual.js';
+import { publicTests } from './public-tests.js';
+
+export const TSCONFIG = 'tsconfig.previous.json';
+export const VITEST_CONFIG = 'vitest.previous.js';
+
+const COMPILED = {
+  compilerOptions: {
+    strict: true,
+    noUncheckedIndexedAccess: true,
+    exactOptionalPropertyTypes: true,
+    experimentalDecorators: true,
+    declaration: true,
+    skipLibCheck: true,
+    noEmit: true,
+    module: 'nodenext',
+    target: 'es2023',
+    types: ['node'],
+  },
+  include: ['examples', 'manual'],
+};
+
+/** The release's own config would build it. */
+const TESTED = {
+  pool: 'forks',
+  testTimeout: 600_000,
+  hookTimeout: 600_000,
+  tags: [{ name: 'slow' }, { name: 'full' }],
+  // As in an installed package, which Vitest does not transform.
+  server: { deps: { external: ['/dist/'] } },
+};
+
+export interface WorkspaceOptions {
+  /** The clone that has the commit, and the packages that its tests need. */
+  readonly root: string;
+  readonly commit: string;
+  /** From `npm pack`. */
+  readonly archive: string;
+  /** It must be empty. */
+  readonly directory: string;
+}
+
+function extract({ root, commit, directory }: WorkspaceOptions): readonly string[] {
+  const listed = spawnSync('git', ['ls-tree', '-r', '-z', '--name-only', commit], { cwd: root, encoding: 'utf8' });
+  if (listed.status !== 0)
+    throw new UsageError(`git does not have the commit ${commit} of the release; in a shallow clone, run 'git fetch --unshallow'`);
+  const archive = join(directory, 'release.tar');
+  execFileSync('git', ['archive', '--output', archive, commit], { cwd: root });
+  execFileSync('tar', ['xf', archive], { cwd: directory });
+  return listed.stdout.split('\0');
+}
+
+/** Returns the release's public tests. Throws UsageError if git lacks the commit. */
+export function makeWorkspace(options: WorkspaceOptions): readonly string[] {
+  const { root, archive, directory } = options;
+  const read = (path: string): string => readFileSync(join(directory, path), 'utf8');
+  const sources = extract(options)
+    .filter((path) => path.endsWith('.ts'))
+    .map((path) => ({ path, text: read(path) }));
+  const { exports } = JSON.parse(read('package.json')) as { readonly exports: Readonly<Record<string, { readonly default?: string }>> };
+  const builtEntries = Object.values(exports).flatMap((entry) => entry.default ?? []);
+  const entries = new Map(builtEntries.map((built) => [built.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts'), built]));
+  const pages = ['README.md', ...writtenPages(directory)];
+  mkdirSync(join(directory, 'manual'));
+  writeModules(
+    join(directory, 'manual'),
+    pages.flatMap((page) => modulesOf(directory, page)),
+  );
+
+  execFileSync('tar', ['xzf', archive, '--strip-components=1'], { cwd: directory });
+  for (const [source, built] of entries)
+    writeFileSync(join(directory, source), `export * from '${posix.relative(posix.dirname(source), built)}';\n`);
+  symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
+  writeFileSync(join(directory, TSCONFIG), JSON.stringify(COMPILED));
+  writeFileSync(join(directory, VITEST_CONFIG), `export default ${JSON.stringify({ test: TESTED })};\n`);
+  return publicTests(sources, [...entries.keys()]);
+}
