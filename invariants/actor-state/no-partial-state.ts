@@ -1,6 +1,6 @@
 /**
  * The store contains what complete commits wrote, and nothing of uncommitted invocations. Lists of keys show this: a list contains every
- * key that complete commits left, changed by the writes of its own invocation, and no other key.
+ * key that complete commits left, changed by the writes of its own invocation, and no other key. So does the state that an activation loads.
  */
 import { inRange } from '../bookkeeping/key-range.js';
 import { listed } from '../bookkeeping/message-text.js';
@@ -10,7 +10,8 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const noPartialState: Invariant<EventBody> = {
   id: 'no-partial-state',
-  statement: 'A list of keys shows everything that is committed, and of uncommitted writes only those of its own invocation.',
+  statement:
+    'A loaded state and a list of keys show everything that is committed, and of uncommitted writes only those of their own invocation.',
   kind: 'always',
   spec: 'KelpieActorState!NoPartialState',
   eventTypes: [...CONTENT_TYPES, 'kv.list'],
@@ -20,8 +21,14 @@ export const noPartialState: Invariant<EventBody> = {
       observe(event) {
         const body = bodyOf(event);
         const reading = store.observe(event);
-        // `transaction-atomicity` reports reads that match no possible content. Here reads only narrow the possible contents.
-        if (reading !== undefined) store.narrow(reading.actor, (content) => reading.valueOf(content) === reading.seen);
+        const fits = reading === undefined || store.narrow(reading.actor, (content) => reading.valueOf(content) === reading.seen);
+        // `transaction-atomicity` reports reads of single keys. Here they only narrow the possible contents.
+        if (!fits && reading.key === null) {
+          const seen = reading.seen === null ? 'nothing is stored' : `it has checksum ${reading.seen}`;
+          return violationAt(event, `${reading.what} is the one that its last commit wrote`, seen, undefined, [
+            store.latestCommit(reading.actor, null),
+          ]);
+        }
         if (body.type !== 'kv.list' || !store.isCurrent(body.actor, body.token)) return undefined;
         const { actor, token, begin, end, keys, limited } = body;
         const buffer = store.buffer(actor, token);

@@ -1,26 +1,34 @@
 /**
  * Checkpoints beside a log have consecutive numbers, starting after the restored one. A checkpoint that could not be saved is reported, and
- * its number counts. A program without a log may number its checkpoints in any way.
+ * its number counts. A program without a log may number its checkpoints in any way. With or without one, a number that a
+ * reliable disk has given away belongs to a checkpoint that was made.
  */
 import { incarnationOf } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { DISK_TYPES, DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 
 export const sequenceGapFree: Invariant<EventBody> = {
   id: 'sequence-gap-free',
-  statement: 'Checkpoints beside a log have consecutive numbers. A failed save uses up its number.',
+  statement: 'Checkpoints beside a log have consecutive numbers. A failed save uses up its number, but leaves no file under it.',
   kind: 'always',
   spec: 'KelpieCheckpoint!SequenceGapFree',
-  eventTypes: ['wal.recover', 'checkpoint.save', 'checkpoint.restore', 'journal.unusable'],
+  eventTypes: ['wal.recover', 'checkpoint.save', 'checkpoint.restore', 'checkpoint.damaged', 'journal.unusable', ...DISK_TYPES],
   start() {
     /** Number of the latest checkpoint, by incarnation. */
     const last = new Map<string, number>();
     const latest = new Map<string, number>();
     /** Incarnations with a log. */
     const logged = new Set<string>();
+    const trust = new DiskTrust();
+    /** The checkpoints that were made, by node and number. */
+    const made = new Set<string>();
     return {
       observe(event) {
+        trust.observe(event);
         const body = bodyOf(event);
+        if (event.body.type === 'disk') return undefined;
+        if (body.type === 'checkpoint.save' || body.type === 'checkpoint.restore') made.add(`${event.node} ${body.sequence}`);
         const incarnation = incarnationOf(event);
         const before = last.get(incarnation) ?? 0;
         const witness = latest.get(incarnation);
@@ -32,6 +40,13 @@ export const sequenceGapFree: Invariant<EventBody> = {
           case 'checkpoint.restore':
             last.set(incarnation, body.sequence);
             return undefined;
+          case 'checkpoint.damaged':
+            if (!trust.trusts(event.node) || made.has(`${event.node} ${body.sequence}`)) return undefined;
+            return violationAt(
+              event,
+              `number ${body.sequence} of ${event.node} belongs to a checkpoint that was made`,
+              'a file has this number, but its checkpoint was never saved',
+            );
           case 'journal.unusable':
             // The number of the checkpoint that could not be saved is used up.
             if (body.what === 'checkpoint') last.set(incarnation, before + 1);

@@ -1,28 +1,37 @@
 /**
  * The commits of an actor form a chain: each builds on exactly one other, which an activation loaded or the previous commit wrote. Two
- * commits that build on the same one are a lost update, and so is a commit that the next activation does not find.
+ * commits that build on the same one are a lost update, and so is a commit that the next activation does not find. A commit that was
+ * declared lost is not part of the chain, so nobody may read its writes (Adya's aborted read).
  */
 import { COMMIT_TYPES, type Commit, CommitTracker } from '../bookkeeping/commits.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { LostWrites } from '../bookkeeping/lost-writes.js';
+import { CONTENT_TYPES } from '../bookkeeping/store-contents.js';
 
 export const serializableIsolation: Invariant<EventBody> = {
   id: 'serializable-isolation',
   statement: 'The commits of an actor take effect one after the other, each on the result of the previous one: no update is lost.',
   kind: 'always',
   spec: 'KelpieFDBTransaction!SerializableIsolation',
-  eventTypes: [...COMMIT_TYPES, 'activate.load'],
+  eventTypes: [...new Set([...COMMIT_TYPES, ...CONTENT_TYPES])],
   start() {
     const commits = new CommitTracker();
     /** The applied commits of each actor by number. */
     const orders = new Map<string, Map<number, Commit>>();
     /** The newest activation of each actor, and how many commits it found. */
     const loads = new Map<string, { readonly token: number; readonly stateVersion: number; readonly event: number }>();
+    const lostWrites = new LostWrites();
     return {
       observe(event) {
         const body = bodyOf(event);
+        const lost = lostWrites.observe(event);
+        if (lost !== undefined && body.type === 'kv.read') {
+          const expected = `no invocation of ${body.actor} builds on ${lost.commit}, which was declared lost`;
+          return violationAt(event, expected, `it reads what that commit wrote to key ${body.key}`, undefined, [lost.event]);
+        }
         if (body.type === 'activate.load') {
           const { actor, token, stateVersion } = body;
           if ((loads.get(actor)?.token ?? -1) < token) loads.set(actor, { token, stateVersion, event: event.index });
