@@ -27,6 +27,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'actor-lifecycle': ['actor deactivated for idleness', 'writes rolled back', 'actor activated without a state'],
   'agent-calls': ['agent asked another one', 'chain of agents refused', 'agent asked that was not there'],
   'agent-crud': ['agent made again after it was deleted', 'agent looked for in vain', 'actor deactivated for idleness'],
+  'agent-durability': ['commit conflicted'],
   'agent-idempotency': ['idempotency key found', 'idempotency key used for another request'],
   'agent-loop': ['tool called', 'idempotency key of a message under way'],
   'aimed-crashes': [
@@ -48,6 +49,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'large-state': ['result rejected for its size'],
   'mixed-nodes': ['migration to a full node'],
   'wal-model': ['pending entries copied by a cleanup', 'torn end of the log cut'],
+  'false-suspicions': ['node deposed while it ran'],
   'fast-failover-cluster': [],
   forwarding: [
     'call forwarded',
@@ -96,15 +98,20 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'shutdown-restart': [],
   'single-activation-race': ['claim lost to another node', 'call forwarded'],
   'slow-calls': ['call stopped before its code ended', 'commit after the transaction of its reads became too old'],
+  'slow-reminders': ['reminder that had failed, fired'],
   'snapshot-disks': ['suspended sandbox restored from the disk'],
   'split-brain': [],
+  'stuck-commits': ['actor taken over from a holder that was gone'],
   teleport: ['actor moved', 'sandbox ended for a teleport'],
+  'damaged-snapshots': ['writes rolled back'],
   'database-outages': [],
+  'torn-checkpoints': [],
   'two-kills': ['innocent call suspected', 'suspected call served later'],
   'wal-recovery': [],
   'without-conflicts': [],
   'without-fence': [],
   'without-lease-check': [],
+  'wrong-clocks': ['lease given up in time by its holder'],
   'zombie-owner': [],
 };
 

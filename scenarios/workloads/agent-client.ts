@@ -6,13 +6,17 @@ import { type AgentResult, AgentService, type AgentView, type MessageOutcome } f
 import type { KelpieClient } from '../../src/kelpie/calls/client.js';
 import type { Clock, Micros, TraceValue } from '../../src/core/ports.js';
 import type { Operation } from '../../src/core/run.js';
+import { hasFormOf } from './answer-checks.js';
 import { agentSpec, blockOf, endOf, PAGE, stampOf, viewOf } from './agent-answers.js';
 import type { WorkloadClient } from '../builders/kelpie-scenario.js';
 import { type HistoryEntry, type History, combineOutcomes, type Outcome, LONG_DEADLINE_MICROS } from './history.js';
 
 export const AGENT_ACTIONS = ['remember', 'look', 'message', 'create', 'delete', 'list'] as const;
-/** `remember` and `look` change and read a permanent agent, `touch` and `visit` one that may have been deleted. */
-export type AgentAction = (typeof AGENT_ACTIONS)[number] | 'touch' | 'visit';
+/**
+ * `remember` and `look` change and read a permanent agent, `touch` and `visit` one that may have been deleted. `found` and `retire`
+ * create and delete an agent that no other operation uses, so that `confirm` can tell whether they took effect.
+ */
+export type AgentAction = (typeof AGENT_ACTIONS)[number] | 'touch' | 'visit' | 'found' | 'retire';
 
 /** How often a request is sent at once, and under which idempotency key. */
 export interface Repetition {
@@ -102,6 +106,16 @@ export class AgentClient implements WorkloadClient<AgentOperation> {
       case 'delete':
         await this.#history.record({ ...entry, refusals: MAYBE_DELETED }, () => withOneRetry(() => service.delete(agent, options)));
         return;
+      case 'found':
+        await this.#history.record({ ...entry, kind: 'agent create', writes: [agent] }, () =>
+          withOneRetry(() => service.create(agent, agentSpec(agent), options)),
+        );
+        return;
+      case 'retire':
+        await this.#history.record({ ...entry, kind: 'agent delete', writes: [agent] }, () =>
+          withOneRetry(() => service.delete(agent, options)),
+        );
+        return;
       case 'touch':
         await this.#history.record({ ...entry, refusals: MAYBE_DELETED }, () =>
           withOneRetry(() => service.update(agent, { name: op }, options)),
@@ -157,6 +171,25 @@ export class AgentClient implements WorkloadClient<AgentOperation> {
     const key = this.#history.nextName();
     await this.#history.record({ op: key, kind: 'agent create', args: { agent: NEWCOMER, key }, answer: stampOf(NEWCOMER) }, () =>
       outcomeOf(this.#service.create(NEWCOMER, agentSpec(NEWCOMER), { key, deadlineMicros: LONG_DEADLINE_MICROS })),
+    );
+  }
+
+  /** Reads whether a `found` or a `retire` has taken effect, and does nothing for other operations. Repeats until it succeeds. */
+  async confirm({ op: write, action, agent }: AgentOperation): Promise<void> {
+    if (action !== 'found' && action !== 'retire') return;
+    await this.#history.recordUntilSuccess<{ readonly exists: boolean }>(
+      (op) => ({
+        op,
+        kind: 'agent confirm',
+        args: { agent },
+        answer: hasFormOf({ exists: false }),
+        shows: ({ exists }) => ({ target: agent, marks: exists === (action === 'found') ? [write] : [] }),
+      }),
+      async () => {
+        const read = await outcomeOf(this.#service.get(agent, { deadlineMicros: LONG_DEADLINE_MICROS }));
+        if (read.kind === 'ok') return { kind: 'ok', result: { exists: true } };
+        return read.error.code === 'not-found' ? { kind: 'ok', result: { exists: false } } : read;
+      },
     );
   }
 
