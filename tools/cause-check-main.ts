@@ -21,9 +21,11 @@ const SHARE_GOAL = 0.9;
 const pool = new WatchedPool({ workers: 1 });
 const cases = new CasePool({ workers: 1, pool, catalogueUrl: BUILT_IN_URL });
 
-async function smallFailureOf({ id, scenarios = catalogue.scenarios.map((one) => one.id) }: KnownBug): Promise<Case | undefined> {
+/** Of the first violation of a run in which the bug's own check fires, since that is what `run` reports. */
+async function smallFailureOf(bug: KnownBug): Promise<Case | undefined> {
+  const { id, scenarios = catalogue.scenarios.map((one) => one.id) } = bug;
   const seeds = Math.ceil(RUNS_MAX / scenarios.length);
-  const [storm] = await hunt(id, { catalogue, catalogueUrl: BUILT_IN_URL, scenarios, storms: 1, seeds, from: FROM, pool });
+  const [storm] = await hunt(bug, { catalogue, catalogueUrl: BUILT_IN_URL, scenarios, bases: [FROM], seeds, pool });
   if (storm?.found === undefined) return undefined;
   const { faults } = catalogue;
   const scenario = find('scenario', catalogue.scenarios, storm.found.scenario);

@@ -1,4 +1,4 @@
-# Every night a hundred thousand seeds, over eight machines, and the full test suite.
+# Every night a hundred thousand seeds, over eight machines, the known bugs on new seeds, and the full test suite.
 name: nightly
 on:
   schedule:
@@ -32,6 +32,19 @@ jobs:
       - run: bash .ci/full
         env:
           NODE_LINE: ${{ matrix.node }}
+
+  bugs:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+          cache: npm
+      - run: npm ci
+      # Other seeds every night. One storm may miss a rare bug by chance, so three of five must find it.
+      - run: npx kelpie-dst bugs --default-storm 1000 --from "${{ github.run_id }}00000" --storms 5
 
   storm:
     runs-on: ubuntu-latest

@@ -6,6 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Detection } from '../campaigns/known-bugs/detection.js';
+import { mixOf, scenarioOfSeed } from '../cases/seed-scenario.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { bin } from '../fixtures/built.js';
 
 let folder: string;
@@ -58,7 +60,27 @@ test('a bug that is not found is exit code 1', () => {
   expect(stdout).toContain('0 of 1 known bug found; not found: wal-no-replay');
 });
 
+test('a bug counts only by its own check, in a run that the default storm has', () => {
+  const asked = ['--default-storm', '1000', '--from', '3000', '--from', '5000', '--workers', '1', '--json'];
+  const [row] = documentOf(bugs('kv-write-through', ...asked).stdout);
+  // `buffer-empty-when-idle` would end each of these runs first.
+  expect(row).toMatchObject({ found: true, violates: 'no-partial-state', invariant: 'no-partial-state' });
+  expect(row?.checks).toEqual(expect.arrayContaining(['buffer-empty-when-idle', 'no-partial-state', 'KelpieActorState']));
+  const seeds = [3000, 5000].map((from, storm) => from + (row?.seeds[storm] ?? Number.NaN) - 1);
+  for (const seed of seeds) expect(row?.scenarios).toContain(scenarioOfSeed(seed, mixOf(catalogue)));
+});
+
+test('a failure by another check does not find a bug', { tags: 'full' }, () => {
+  // There the model of the log notices the bug, and `idempotency` gets no events.
+  const asked = ['--scenario', 'wal-model', '--seeds', '3', '--storms', '1', '--workers', '1'];
+  expect(spawnSync(process.execPath, [bin, 'storm', '--bug', 'wal-duplicate-key', ...asked.slice(0, 4)], { cwd: folder }).status).toBe(1);
+  expect(bugs('wal-duplicate-key', ...asked)).toMatchObject({ code: 1, stdout: expect.stringContaining('not found: wal-duplicate-key') });
+});
+
 test.each<[readonly string[], readonly string[]]>([
+  [['--default-storm', '1000', '--seeds', '5'], ['--default-storm and --seeds both say']],
+  [['--default-storm', '0'], ["--default-storm '0' is not valid"]],
+  [['--from', '1', '--from', '2', '--storms', '3'], ['leave --storms out']],
   [['racyclaim'], ["there is no bug 'racyclaim'; did you mean 'racy-claim'?", 'list bugs']],
   [['--storms', '0'], ["--storms '0' is not valid; give an integer from 1"]],
   [['--scenario', 'kelpie-clustr'], ["did you mean 'kelpie-cluster'?"]],

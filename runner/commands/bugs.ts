@@ -2,17 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { writeResult } from '../files/write-whole.js';
 import type { InferredOptionTypes } from 'yargs';
-import { EXIT } from '../../src/core/run.js';
+import { EXIT, type Seed } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
-import {
-  type Detection,
-  detectionHeading,
-  detectionLine,
-  detectionOf,
-  detectionPage,
-  mediansOf,
-} from '../campaigns/known-bugs/detection.js';
-import { baseOf, hunt } from '../campaigns/known-bugs/hunt.js';
+import { type Detection, detectionHeading, detectionLine, detectionOf } from '../campaigns/known-bugs/detection.js';
+import { detectionPage, mediansOf } from '../campaigns/known-bugs/detection-page.js';
+import { basesOf, hunt } from '../campaigns/known-bugs/hunt.js';
 import type { HuntOptions } from '../campaigns/known-bugs/known-bug.js';
 import { spreadOf } from '../campaigns/storm/plan.js';
 import { find } from '../cases/catalogue.js';
@@ -20,6 +14,7 @@ import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { RUNS_FLAG, runsAsked, WORKERS_FLAG, once, wholeNumber, workersOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
+import { mixOf } from '../cases/seed-scenario.js';
 import { WatchedPool } from '../runs/watched-pool.js';
 import { type CheckRow, checkOne } from '../spec-checking/model-checkers/check-all.js';
 import { embeddedChecker } from '../spec-checking/model-checkers/embedded.js';
@@ -49,6 +44,11 @@ const BUGS_FLAGS = {
     coerce: once('seeds'),
   },
   runs: RUNS_FLAG,
+  'default-storm': {
+    type: 'string',
+    describe: "Search the runs of 'storm --seeds N' instead, where each seed chooses one of Kelpie's scenarios",
+    coerce: once('default-storm'),
+  },
   storms: {
     type: 'string',
     describe: `Storms against each bug, with different first seeds; ${STORMS_DEFAULT} by default`,
@@ -56,8 +56,8 @@ const BUGS_FLAGS = {
   },
   from: {
     type: 'string',
-    describe: `First seed of the first storm; ${FROM_DEFAULT} by default. Each further storm begins a million seeds later`,
-    coerce: once('from'),
+    describe: `First seed of the first storm; ${FROM_DEFAULT} by default. Each further storm begins a million seeds later, unless this flag is repeated`,
+    coerce: (given: string | readonly string[]): readonly string[] => [given].flat(),
   },
   scenario: {
     type: 'string',
@@ -89,38 +89,33 @@ export const bugsCommand: Command<BugsArguments> = {
       .positional('ids', { type: 'string', array: true, describe: "Known bugs to try; all of 'list bugs' by default" })
       .options(BUGS_FLAGS)
       .example('$0 bugs racy-claim', 'five storms against one bug')
-      .example('$0 bugs --out docs/reports/detection.md', 'the table of all bugs'),
+      .example('$0 bugs --default-storm 1000', 'what a storm of 1000 seeds finds')
+      .example('$0 bugs --out detection.md', 'the table of all bugs'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => bugs(args, signal));
   },
 };
 
 async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
-  const seeds = args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX);
   const {
     catalogue,
     workers: { catalogueUrl },
   } = await projectWith('bugs');
-  const asked = bugsOf(catalogue, args, seeds);
-  const names = args.scenario ?? catalogue.scenarios.map(({ id }) => id);
-  const scenarios = [...new Set(names)].map((id) => find('scenario', catalogue.scenarios, id).id);
-  const narrowed = new Map(
-    args.scenario === undefined ? asked.flatMap((bug) => (bug.scenarios === undefined ? [] : [[bug.id, bug.scenarios]])) : [],
-  );
-  // The page and the gate count seeds that run in every scenario.
-  const excluded = { seeds: args.seeds, gate: args.gate, out: args.out };
-  const spread = args.runs === undefined ? undefined : spreadOf(runsAsked(args.runs, scenarios.length, excluded), scenarios, catalogue);
+  const storms = stormsOf(args, catalogue);
+  const { scenarios } = storms;
+  const bases = firstSeedsOf(args);
+  const asked = bugsOf(catalogue, args, storms.seeds);
+  const mayNarrow = args.scenario === undefined && storms.mix === undefined;
+  const narrowed = new Map(mayNarrow ? asked.flatMap((bug) => (bug.scenarios === undefined ? [] : [[bug.id, bug.scenarios]])) : []);
   const workers = workersOf(args.workers);
   await exploreFirst(signal, catalogue);
   const pool = new WatchedPool({ workers, signal });
   const options: HuntOptions = {
+    ...storms,
     catalogue,
-    scenarios,
-    storms: args.storms === undefined ? STORMS_DEFAULT : wholeNumber('storms', args.storms, 1, STORMS_MAX),
-    seeds,
-    ...(spread === undefined ? {} : { spread: new Map(scenarios.map((id, at) => [id, spread[at] ?? 1])) }),
-    from: parseSeed(args.from ?? FROM_DEFAULT),
-    ...(args['specs-only'] ? { verdict: 'spec-divergence', catalogueUrl: specsOnly(catalogueUrl) } : { catalogueUrl }),
+    catalogueUrl,
+    bases,
+    ...(args['specs-only'] && { check: 'spec-divergence' }),
     pool,
     signal,
   };
@@ -139,7 +134,7 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
         if (bug === undefined) return;
         waiting.set(
           at,
-          detectionOf(bug, await hunt(bug.id, { ...options, scenarios: narrowed.get(bug.id) ?? scenarios }), await specCheckOf(bug)),
+          detectionOf(bug, await hunt(bug, { ...options, scenarios: narrowed.get(bug.id) ?? scenarios }), await specCheckOf(bug)),
         );
         for (let row = waiting.get(rows.length); row !== undefined; row = waiting.get(rows.length)) {
           rows.push(row);
@@ -156,12 +151,9 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
   }
   if (args.json) printJson(jsonDocument(rows));
   if (args.out !== undefined) {
-    const bases = Array.from({ length: options.storms }, (_, storm) => baseOf(options.from, storm));
-    await writeResult(
-      args.out,
-      'page',
-      detectionPage(rows, { ...options, bases, narrowed, untried: asked.slice(rows.length).map(({ id }) => id) }),
-    );
+    const invariants = catalogue.invariants.map(({ id }) => id);
+    const untried = asked.slice(rows.length).map(({ id }) => id);
+    await writeResult(args.out, 'page', detectionPage(rows, { ...options, invariants, narrowed, untried }));
   }
   const missed = rows.filter(({ found }) => !found);
   const disagreed = rows.filter(({ agrees }) => agrees === false);
@@ -179,10 +171,41 @@ const summaryOf = (missed: readonly Detection[], disagreed: readonly Detection[]
       : [`; the model checker does not find the expected violation: ${disagreed.map(({ id }) => id).join(', ')}`]),
   ].join('');
 
-function specsOnly(catalogueUrl: URL): URL {
-  const url = new URL('../cases/specs-only-catalogue.js', import.meta.url);
-  url.searchParams.set('of', catalogueUrl.href);
-  return url;
+type Storms = Pick<HuntOptions, 'scenarios' | 'seeds' | 'spread' | 'mix'>;
+
+/** The runs of each storm. */
+function stormsOf(args: BugsArguments, catalogue: Catalogue): Storms {
+  if (args['default-storm'] !== undefined) return defaultStormOf(args['default-storm'], args, catalogue);
+  const seeds = args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX);
+  const names = args.scenario ?? catalogue.scenarios.map(({ id }) => id);
+  const scenarios = [...new Set(names)].map((id) => find('scenario', catalogue.scenarios, id).id);
+  if (args.runs === undefined) return { scenarios, seeds };
+  // The page and the gate count seeds that run in every scenario.
+  const excluded = { seeds: args.seeds, gate: args.gate, out: args.out };
+  const spread = spreadOf(runsAsked(args.runs, scenarios.length, excluded), scenarios, catalogue);
+  return { scenarios, seeds, spread: new Map(scenarios.map((id, at) => [id, spread[at] ?? 1])) };
+}
+
+function defaultStormOf(seeds: string, args: BugsArguments, catalogue: Catalogue): Storms {
+  const other = (['seeds', 'runs', 'scenario'] as const).find((flag) => args[flag] !== undefined);
+  if (other !== undefined) throw new UsageError(`--default-storm and --${other} both say what a storm runs; leave one of the two out`);
+  if (catalogue.shares === undefined) {
+    throw new UsageError(
+      `--default-storm is for the bugs of Kelpie, whose seeds choose their scenario; for your own, use --seeds ${seeds}`,
+    );
+  }
+  const { scenarios, weights } = mixOf(catalogue);
+  return { scenarios, mix: weights, seeds: wholeNumber('default-storm', seeds, 1, SEEDS_MAX) };
+}
+
+function firstSeedsOf({ from = [FROM_DEFAULT], storms }: BugsArguments): readonly Seed[] {
+  const given = from.map((text) => parseSeed(text));
+  const [first] = given;
+  if (first !== undefined && given.length === 1) {
+    return basesOf(first, storms === undefined ? STORMS_DEFAULT : wholeNumber('storms', storms, 1, STORMS_MAX));
+  }
+  if (storms !== undefined) throw new UsageError('a repeated --from gives each storm its first seed; leave --storms out');
+  return given;
 }
 
 /** The bugs that the arguments name. */

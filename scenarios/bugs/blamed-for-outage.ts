@@ -4,5 +4,7 @@ import { kelpieBug } from './bug.js';
 export const blamedForOutage = kelpieBug({
   id: 'blamed-for-outage',
   summary: 'A call that meets two outages of the database is rejected as if it had taken down a node',
+  violates: 'no-blame-for-outages',
+  scenarios: ['database-outages'],
   parts: () => ({ retryRemoval: () => Promise.resolve() }),
 });

@@ -5,8 +5,19 @@
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { KnownBug } from '../../src/core/known-bug.js';
 
-/** A bug of Kelpie. `parts` returns only the wrong parts. */
-export const kelpieBug = (bug: Omit<KnownBug, 'parts'> & { parts(correct: KelpieParts): Partial<KelpieParts> }): KnownBug => ({
+/** Returns only the parts that it replaces. */
+type Replacement = (correct: KelpieParts) => Partial<KelpieParts>;
+
+export interface KelpieBug extends KnownBug {
+  readonly violates: string;
+  /**
+   * For a bug that needs more code than its defect: the same code without the defect. It must pass every run, or the bug could be found for
+   * the way in which it was planted.
+   */
+  readonly repaired?: Replacement;
+}
+
+export const kelpieBug = (bug: Omit<KelpieBug, 'parts'> & { readonly parts: Replacement }): KelpieBug => ({
   ...bug,
   parts(correct) {
     // Every scenario runs Kelpie, so these are its parts.

@@ -1,28 +1,34 @@
 /**
- * Every known bug replaces existing parts and names an existing spec. Three bugs that show within few seeds are also searched here, in the
- * default scenario. `npm run bugs:gate` searches all bugs in the storm of CI.
+ * Every known bug replaces existing parts and names the check that catches it. The bugs of the three main specs are also searched here.
+ * `npm run bugs:gate` searches all bugs in the storm of CI.
  */
 import { describe, expect, it } from 'vitest';
 import { faults } from '../../faults/index.js';
+import { invariants } from '../../invariants/index.js';
+import { find } from '../../runner/cases/catalogue.js';
 import { draw } from '../../runner/cases/draw.js';
 import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
-import { scaled } from '../../src/fixtures/effort.js';
+import { fullUnless, scaled } from '../../src/fixtures/effort.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
-import type { Run } from '../../src/core/run.js';
+import { type Run, VERDICTS } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
 import { kelpieCluster } from '../kelpie-cluster.js';
-import { bugs, type KnownBug } from './index.js';
+import { scenarios } from '../index.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import { bugs } from './index.js';
 
 const SEEDS = 100;
 const CLEAN_SEEDS = scaled(15);
 const TIMEOUT_MS = 60_000;
-/** One bug each of keys, state and claims. */
-const QUICKLY_FOUND = ['kv-write-through', 'state-only-commit', 'racy-claim'];
+const REPAIRED_SEEDS = scaled(15);
+const MAIN_SPECS = ['KelpieWAL', 'KelpieActorState', 'KelpieSingleActivation'];
 
-async function runOf(seed: number, bug?: KnownBug): Promise<Run> {
-  const drawn = draw(seed, kelpieCluster, { faults, ...(bug === undefined ? {} : { bug: bug.id }) });
-  const parts = bug === undefined ? {} : { parts: bug.parts(kelpieCluster.parts) as KelpieParts };
-  return (await simulate(drawn, { scenario: kelpieCluster, faults, ...parts })).run;
+const specs = readSpecs();
+const mirrorOf = (module: string, operator: string | undefined): string | undefined =>
+  invariants.find(({ spec }) => spec === `${module}!${operator}`)?.id;
+
+async function runOf(seed: number, scenario: Scenario = kelpieCluster, parts: unknown = scenario.parts): Promise<Run> {
+  return (await simulate(draw(seed, scenario, { faults }), { scenario, faults, parts })).run;
 }
 
 describe.each(bugs.map((bug) => [bug.id, bug] as const))('%s', (_, bug) => {
@@ -34,30 +40,64 @@ describe.each(bugs.map((bug) => [bug.id, bug] as const))('%s', (_, bug) => {
     expect(replaced.length).toBeGreaterThan(0);
     expect(replaced.length).toBeLessThanOrEqual(2);
   });
-});
 
-it('every spec that a bug names has the configuration with that bug', () => {
-  const configs = readSpecs().flatMap(({ module, bugs: variants }) => variants.map(({ variant }) => `${module}/${variant}`));
-  for (const { id, spec } of bugs) {
-    if (spec !== undefined)
-      expect({ id, configs }).toEqual({ id, configs: expect.arrayContaining([`${spec.module}/${spec.config}`]) as string[] });
-  }
-});
-
-describe.each(QUICKLY_FOUND)('%s', (id) => {
-  it(`violates an invariant within ${SEEDS} seeds`, { tags: 'slow', timeout: TIMEOUT_MS }, async () => {
-    const bug = bugs.find((one) => one.id === id);
-    if (bug === undefined) throw new Error(`there is no bug ${id}`);
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      const { verdict, violations, reason } = await runOf(seed, bug);
-      if (verdict === 'pass') continue;
-      expect({ seed, verdict, reason }).toMatchObject({ seed, verdict: 'violation' });
-      expect(violations[0]?.expected).toBeTruthy();
-      return;
+  it('names an invariant or a verdict, and scenarios that have that check', () => {
+    const isVerdict = VERDICTS.some((verdict) => verdict === bug.violates);
+    expect(['liveness', 'hang', 'crash', ...invariants.map(({ id }) => id)]).toContain(bug.violates);
+    for (const id of bug.scenarios ?? []) {
+      const checks = find('scenario', scenarios, id).invariants.map((invariant) => invariant.id);
+      if (!isVerdict) expect(checks).toContain(bug.violates);
     }
-    expect.fail(`${bug.id} was not found in ${SEEDS} seeds`);
   });
 });
+
+it.each(bugs.flatMap(({ id, spec, violates }) => (spec === undefined ? [] : [[id, spec, violates] as const])))(
+  '%s names the invariant that mirrors the operator which its configuration violates',
+  (_, { module, config }, violates) => {
+    const variant = specs.find((spec) => spec.module === module)?.bugs.find((one) => one.variant === config);
+    expect(violates).toBe(mirrorOf(module, variant?.parsed.expects));
+  },
+);
+
+const mainOperators = MAIN_SPECS.flatMap((module) =>
+  (specs.find((spec) => spec.module === module)?.good.parsed.invariants ?? [])
+    .filter((operator) => operator !== 'TypeOK')
+    .map((operator) => [module, operator] as const),
+);
+
+it('the main specs have their invariants', () => {
+  expect(mainOperators).toHaveLength(17);
+});
+
+it.each(mainOperators)('a bug makes %s!%s fire in the runtime', { tags: 'slow', timeout: TIMEOUT_MS }, async (module, operator) => {
+  const mirror = mirrorOf(module, operator);
+  const bug = bugs.find(({ violates, spec }) => violates === mirror && (spec?.module ?? module) === module);
+  if (bug === undefined) throw new Error(`no bug names ${mirror}`);
+  const whole = find('scenario', scenarios, bug.scenarios?.[0] ?? kelpieCluster.id);
+  const scenario = { ...whole, invariants: whole.invariants.filter(({ id }) => id === mirror) };
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const { violations } = await runOf(seed, scenario, bug.parts(scenario.parts));
+    if (violations.length === 0) continue;
+    expect(violations).toMatchObject([{ invariant: mirror, spec: `${module}!${operator}` }]);
+    expect((await runOf(seed, scenario)).verdict).toBe('pass');
+    return;
+  }
+  expect.fail(`${bug.id} did not violate ${mirror} in ${SEEDS} seeds`);
+});
+
+for (const { id, repaired, scenarios: own = [] } of bugs) {
+  if (repaired === undefined) continue;
+  const isQuick = id === 'racy-claim' || id === 'stale-blob-wins';
+  it(`the code of ${id} passes without its defect`, { tags: ['slow', ...fullUnless(isQuick)], timeout: 2 * TIMEOUT_MS }, async () => {
+    for (const scenario of [...own.map((name) => find('scenario', scenarios, name)), kelpieCluster]) {
+      const correct = scenario.parts as KelpieParts;
+      for (let seed = 1; seed <= REPAIRED_SEEDS; seed++) {
+        const { verdict, violations } = await runOf(seed, scenario, { ...correct, ...repaired(correct) });
+        expect({ scenario: scenario.id, seed, verdict, violations }).toMatchObject({ verdict: 'pass', violations: [] });
+      }
+    }
+  });
+}
 
 it(
   `the correct parts pass ${CLEAN_SEEDS} seeds reproducibly`,

@@ -16,6 +16,7 @@ export const checkpointSequenceFirst = kelpieBug({
   id: 'checkpoint-sequence-first',
   summary: 'A checkpoint gets its sequence number before its data is written',
   spec: { module: 'KelpieCheckpoint', config: 'SequenceFirst' },
-  scenarios: ['agent-calls', 'agent-loop', 'checkpoint-restore'],
+  violates: 'sequence-gap-free',
+  scenarios: ['torn-checkpoints', 'checkpoint-restore'],
   parts: ({ checkpoint }) => ({ checkpoint: { ...checkpoint, publish: reserveNumberFirst(checkpoint.publish) } }),
 });

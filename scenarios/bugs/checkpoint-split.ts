@@ -21,6 +21,7 @@ export const checkpointSplit = kelpieBug({
   id: 'checkpoint-split',
   summary: 'A checkpoint file gets its final name before its data is durable',
   spec: { module: 'KelpieCheckpoint', config: 'SplitCheckpoint' },
-  scenarios: ['agent-calls', 'agent-loop', 'checkpoint-restore'],
+  violates: 'checkpoint-atomicity',
+  scenarios: ['torn-checkpoints', 'checkpoint-restore'],
   parts: ({ checkpoint }) => ({ checkpoint: { ...checkpoint, publish: renameThenSync } }),
 });

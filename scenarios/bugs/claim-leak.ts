@@ -7,6 +7,7 @@ export const claimLeak = kelpieBug({
   id: 'claim-leak',
   summary: 'A failed activation keeps its claim on the actor',
   spec: { module: 'KelpieSingleActivation', config: 'ClaimLeak' },
-  scenarios: ['actor-lifecycle', 'agent-crud', 'idle-deactivation', 'kv-state-atomicity', 'lease-handover', 'migration', 'placement'],
+  violates: 'single-activation-placement-consistency',
+  scenarios: ['failing-commits', 'agent-durability', 'kv-state-atomicity'],
   parts: () => ({ releaseFailed: () => {} }),
 });

@@ -1,7 +1,4 @@
-/**
- * Commits whose reads cause no conflicts, so that they overwrite concurrent changes. Shared by two known bugs. Otherwise the check of the
- * actor's version, which is part of every commit, would hide most effects of a missing fencing token.
- */
+/** Commits whose reads cause no conflicts, so that they overwrite concurrent changes. Shared by a known bug and a scenario. */
 import type { CommitWrites } from '../../src/kelpie/storage/commit.js';
 import type { Transaction } from '../../src/core/ports.js';
 

@@ -6,5 +6,7 @@ export const createAckBeforePersist = kelpieBug({
   id: 'create-ack-before-persist',
   summary: 'The creation of an agent is acknowledged before it is committed',
   spec: { module: 'KelpieAgentService', config: 'AckBeforePersist' },
+  violates: 'durable-on-success',
+  scenarios: ['agent-durability'],
   parts: ({ commit }) => ({ commit: ackBeforeCommit(commit, 'create') }),
 });

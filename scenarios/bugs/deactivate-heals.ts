@@ -39,5 +39,7 @@ export const deactivateHeals = kelpieBug({
   id: 'deactivate-heals',
   summary: 'Deactivation saves the state of a failed invocation, without its keys',
   spec: { module: 'KelpieActorState', config: 'DeactivateHeals' },
+  violates: 'no-partial-state',
+  scenarios: ['failing-commits'],
   parts: ({ rollback, deactivate }) => ({ rollback: rollbackAndKeep(rollback), deactivate: saveKeptState(deactivate) }),
 });

@@ -9,5 +9,7 @@ const TRIES_MAX = 100;
 export const deadOwnerForward = kelpieBug({
   id: 'dead-owner-forward',
   summary: 'Calls are sent again and again to a node that does not respond',
+  violates: 'routes-have-a-cause',
+  scenarios: ['forwarding', 'agent-crud', 'agent-calls'],
   parts: () => ({ afterFailedForward: ({ failed }) => (failed < TRIES_MAX ? 'same-node' : 'give-up') }),
 });

@@ -6,5 +6,7 @@ export const deleteAckBeforePersist = kelpieBug({
   id: 'delete-ack-before-persist',
   summary: 'The deletion of an agent is acknowledged before it is committed',
   spec: { module: 'KelpieAgentService', config: 'AckBeforePersist' },
+  violates: 'durable-on-success',
+  scenarios: ['agent-durability'],
   parts: ({ commit }) => ({ commit: ackBeforeCommit(commit, 'delete') }),
 });

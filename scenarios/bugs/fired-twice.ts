@@ -34,5 +34,7 @@ export const firedTwice = kelpieBug({
   id: 'fired-twice',
   summary: 'A reminder ends in another transaction than its effect, so it may fire twice',
   spec: { module: 'KelpieReminders', config: 'SplitEnd' },
+  violates: 'reminders-fire-once',
+  scenarios: ['slow-reminders', 'reminders'],
   parts: ({ commit }) => ({ commit: endLater(commit) }),
 });

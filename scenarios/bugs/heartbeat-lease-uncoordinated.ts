@@ -6,7 +6,8 @@ import { kelpieBug } from './bug.js';
 export const heartbeatLeaseUncoordinated = kelpieBug({
   id: 'heartbeat-lease-uncoordinated',
   summary: 'Actors of a node that misses heartbeats are released while its leases are valid',
-  spec: { module: 'KelpieLease', config: 'SplitRenewal' },
-  scenarios: ['heartbeat-failover', 'membership-churn', 'split-brain'],
+  spec: { module: 'KelpieRegistry', config: 'SweepBeforeExpiry' },
+  violates: 'lease-exclusivity',
+  scenarios: ['false-suspicions', 'split-brain'],
   parts: () => ({ mayReplace: () => 0 }),
 });

@@ -2,12 +2,14 @@
 import { activateBeforeMove } from './activate-before-move.js';
 import { blamedForOutage } from './blamed-for-outage.js';
 import { blindRelease } from './blind-release.js';
+import type { KelpieBug } from './bug.js';
 import { callBesideStoppedCode } from './call-beside-stopped-code.js';
 import { checkpointSequenceFirst } from './checkpoint-sequence-first.js';
 import { checkpointSplit } from './checkpoint-split.js';
 import { claimLeak } from './claim-leak.js';
 import { createAckBeforePersist } from './create-ack-before-persist.js';
 import { deactivateHeals } from './deactivate-heals.js';
+import { deactivateWithPending } from './deactivate-with-pending.js';
 import { deadOwnerForward } from './dead-owner-forward.js';
 import { defaultStateOnReadError } from './default-state-on-read-error.js';
 import { deleteAckBeforePersist } from './delete-ack-before-persist.js';
@@ -55,17 +57,15 @@ import { volatileIdempotency } from './volatile-idempotency.js';
 import { walApplyBeforeSync } from './wal-apply-before-sync.js';
 import { walDuplicateKey } from './wal-duplicate-key.js';
 import { walEndlessCleanup } from './wal-endless-cleanup.js';
+import { walForgottenEnd } from './wal-forgotten-end.js';
 import { walNoFsync } from './wal-no-fsync.js';
 import { walNoReplay } from './wal-no-replay.js';
 import { walPartialReplay } from './wal-partial-replay.js';
 import { walPrematureComplete } from './wal-premature-complete.js';
 import { walReusedId } from './wal-reused-id.js';
 import { wallClockLease } from './wall-clock-lease.js';
-import type { KnownBug } from '../../src/core/known-bug.js';
 
-export type { KnownBug };
-
-export const bugs: readonly KnownBug[] = [
+export const bugs: readonly KelpieBug[] = [
   activateBeforeMove,
   blamedForOutage,
   blindRelease,
@@ -75,6 +75,7 @@ export const bugs: readonly KnownBug[] = [
   claimLeak,
   createAckBeforePersist,
   deactivateHeals,
+  deactivateWithPending,
   deadOwnerForward,
   defaultStateOnReadError,
   deleteAckBeforePersist,
@@ -122,6 +123,7 @@ export const bugs: readonly KnownBug[] = [
   walApplyBeforeSync,
   walDuplicateKey,
   walEndlessCleanup,
+  walForgottenEnd,
   walNoFsync,
   walNoReplay,
   walPartialReplay,

@@ -10,5 +10,7 @@ const askNobody: AskSeeds = async (_runtime, _rpc, seeds, stopped) => {
 export const joinNoop = kelpieBug({
   id: 'join-noop',
   summary: 'A node that joins contacts none of the seed nodes',
+  violates: 'liveness',
+  scenarios: ['false-suspicions'],
   parts: () => ({ askSeeds: askNobody }),
 });

@@ -55,5 +55,7 @@ export const keptBuffer = kelpieBug({
   id: 'kept-buffer',
   summary: 'Keys that a failed invocation wrote are committed by the next one',
   spec: { module: 'KelpieActorState', config: 'KeptBuffer' },
+  violates: 'buffer-empty-when-idle',
+  scenarios: ['actor-lifecycle', 'kv-state-atomicity'],
   parts: ({ kv, commit }) => ({ kv: withLeftWrites(kv), commit: emptyAfterCommit(commit) }),
 });

@@ -33,5 +33,7 @@ export const kvWriteThrough = kelpieBug({
   id: 'kv-write-through',
   summary: 'Keys are written to the database at once, and the state only at the end',
   spec: { module: 'KelpieActorState', config: 'WriteThrough' },
+  violates: 'no-partial-state',
+  scenarios: ['actor-lifecycle'],
   parts: (correct) => ({ kv: writeThrough(correct.kv) }),
 });

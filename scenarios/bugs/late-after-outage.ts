@@ -4,5 +4,7 @@ import { kelpieBug } from './bug.js';
 export const lateAfterOutage = kelpieBug({
   id: 'late-after-outage',
   summary: 'A reminder that is set just after an outage of the database is late by the length of the outage',
+  violates: 'reminders-are-not-late',
+  scenarios: ['database-outages'],
   parts: () => ({ reminderTime: (clock) => clock.latest() }),
 });

@@ -25,6 +25,7 @@ const withoutOverwritten =
 export const listBesideWrite = kelpieBug({
   id: 'list-beside-write',
   summary: 'A list of keys misses a stored key that the same invocation overwrites meanwhile',
+  violates: 'actors-follow-the-model',
   scenarios: ['phantom-list', 'generated-actors'],
   parts: ({ kv }) => ({ kv: withoutOverwritten(kv) }),
 });

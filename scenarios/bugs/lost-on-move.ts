@@ -16,5 +16,7 @@ export const lostOnMove = kelpieBug({
   id: 'lost-on-move',
   summary: 'The reminders of an actor that has moved to another node never fire',
   spec: { module: 'KelpieReminders', config: 'LostOnMove' },
+  violates: 'reminders-are-not-lost',
+  scenarios: ['slow-reminders', 'reminders', 'database-outages'],
   parts: ({ callForReminder }) => ({ callForReminder: callOwnActors(callForReminder) }),
 });

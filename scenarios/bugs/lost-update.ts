@@ -9,6 +9,7 @@ export const lostUpdate = kelpieBug({
   id: 'lost-update',
   summary: 'Commits ignore concurrent changes to what they have read',
   spec: { module: 'KelpieFDBTransaction', config: 'NoConflictCheck' },
-  scenarios: ['lease-handover', 'without-conflicts', 'without-lease-check', 'zombie-owner'],
+  violates: 'serializable-isolation',
+  scenarios: ['stuck-commits', 'lease-handover'],
   parts: ({ commit }) => ({ readValue: (transaction, key) => transaction.snapshot.get(key), commit: withoutConflictChecks(commit) }),
 });

@@ -8,6 +8,7 @@ export const migrationNoAbort = kelpieBug({
   id: 'migration-no-abort',
   summary: 'A failed migration leaves the actor stopped on both nodes',
   spec: { module: 'KelpieMigration', config: 'NoAbort' },
-  scenarios: ['cluster-sandboxes', 'migration', 'reminders', 'teleport'],
+  violates: 'migration-rollback',
+  scenarios: ['failing-links', 'failing-commits', 'migration'],
   parts: ({ migrate }) => ({ migrate: (steps) => migrate({ ...steps, abort: () => {} }) }),
 });

@@ -5,5 +5,7 @@ export const noRollback = kelpieBug({
   id: 'no-rollback',
   summary: 'The state of a failed invocation stays in memory and is saved later',
   spec: { module: 'KelpieActorState', config: 'NoRollback' },
+  violates: 'rollback-correctness',
+  scenarios: ['actor-lifecycle'],
   parts: () => ({ rollback: () => {} }),
 });

@@ -1,24 +1,20 @@
-/** A commit is applied in pieces: first the state, then one key after the other, each in a transaction of its own. */
+/** A commit is applied in two transactions: first the keys and the record of the commit, then the state. */
 import type { CommitWrites } from '../../src/kelpie/storage/commit.js';
-import { writeKv } from '../../src/kelpie/storage/commit.js';
-import { NO_WRITES, type WriteSet } from '../../src/kelpie/storage/kv.js';
+import { writeSealed } from '../../src/kelpie/storage/sealed.js';
 import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { kelpieBug } from './bug.js';
 
-/** A write set for each single write. */
-function* pieces({ cleared, entries }: WriteSet): Generator<WriteSet> {
-  if (cleared) yield { ...NO_WRITES, cleared };
-  for (const [key, value] of entries) yield { cleared: false, entries: new Map([[key, value]]), bytes: value?.bytes ?? 0 };
-}
-
-const commitInPieces =
+const commitStateLater =
   (commit: CommitWrites): CommitWrites =>
   async (runtime, transaction, plan) => {
-    const result = await commit(runtime, transaction, { ...plan, writes: NO_WRITES });
+    const { held, state, writes, before } = plan;
+    if (state === null || state === 'unchanged' || writes.entries.size === 0) return commit(runtime, transaction, plan);
+    const result = await commit(runtime, transaction, { ...plan, state: 'unchanged' });
     if (result.kind !== 'done') return result;
-    for (const piece of pieces(plan.writes)) {
-      await inTransaction(runtime, `commit of ${plan.held.actor.key}`, async (next) => writeKv(next, plan.held, piece, true));
-    }
+    await inTransaction(runtime, `commit of ${held.actor.key}`, async (second) => {
+      writeSealed(second, held.keys.state, () => held.keys.stateChunks, state, before.chunked);
+      runtime.parts.index(second, held.actor, state);
+    });
     return result;
   };
 
@@ -26,5 +22,7 @@ export const nonAtomicMemoryTxn = kelpieBug({
   id: 'non-atomic-memory-txn',
   summary: 'A commit writes state and keys in separate transactions',
   spec: { module: 'KelpieFDBTransaction', config: 'SplitCommit' },
-  parts: ({ commit }) => ({ commit: commitInPieces(commit) }),
+  violates: 'atomic-commit',
+  scenarios: ['failing-commits', 'failing-nodes'],
+  parts: ({ commit }) => ({ commit: commitStateLater(commit) }),
 });

@@ -30,5 +30,7 @@ class LateAdmission implements Admission {
 export const pendingUnbounded = kelpieBug({
   id: 'pending-unbounded',
   summary: 'Concurrent calls exceed the limit of pending calls',
+  violates: 'bounded-queues',
+  scenarios: ['backpressure'],
   parts: () => ({ admission: (config) => new LateAdmission(config.pendingPerActor) }),
 });

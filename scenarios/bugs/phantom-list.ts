@@ -23,5 +23,7 @@ export const phantomList = kelpieBug({
   id: 'phantom-list',
   summary: 'Lists of keys miss the writes and deletes of their own invocation',
   spec: { module: 'KelpieFDBTransaction', config: 'ReadPastBuffer' },
+  violates: 'read-your-writes',
+  scenarios: ['phantom-list', 'generated-actors'],
   parts: ({ kv }) => ({ kv: listFromDatabase(kv) }),
 });

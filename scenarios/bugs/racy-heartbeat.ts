@@ -17,6 +17,7 @@ export const racyHeartbeat = kelpieBug({
   id: 'racy-heartbeat',
   summary: 'A late heartbeat marks a failed node as active again',
   spec: { module: 'KelpieRegistry', config: 'RacyHeartbeat' },
-  scenarios: ['heartbeat-failover', 'membership-churn', 'split-brain'],
+  violates: 'heartbeat-status-sync',
+  scenarios: ['false-suspicions', 'split-brain'],
   parts: () => ({ onLateHeartbeat: revive }),
 });

@@ -5,6 +5,8 @@ import { kelpieBug } from './bug.js';
 export const readFaultAsAbsent = kelpieBug({
   id: 'read-fault-as-absent',
   summary: 'A failed read is treated as a missing key',
+  violates: 'transaction-atomicity',
+  scenarios: ['failing-commits', 'agent-durability'],
   parts: ({ readValue }) => ({
     async readValue(transaction, key) {
       try {

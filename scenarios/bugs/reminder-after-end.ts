@@ -27,6 +27,7 @@ const takingUnchecked =
 export const reminderAfterEnd = kelpieBug({
   id: 'reminder-after-end',
   summary: 'onReminder starts although its activation has ended or its time is over',
-  scenarios: ['database-outages', 'generated-faults', 'reminders'],
+  violates: 'one-call-at-a-time',
+  scenarios: ['slow-reminders'],
   parts: ({ reminders }) => ({ reminders: takingUnchecked(reminders) }),
 });

@@ -52,5 +52,7 @@ export const revivedAfterCancel = kelpieBug({
   id: 'revived-after-cancel',
   summary: 'A reminder that was cancelled fires from a copy in memory',
   spec: { module: 'KelpieReminders', config: 'Unchecked' },
+  violates: 'cancelled-reminders-stay-silent',
+  scenarios: ['reminders'],
   parts: ({ reminders, writeReminders }) => ({ reminders: fromCopies(reminders), writeReminders: leaveDueTimes(writeReminders) }),
 });

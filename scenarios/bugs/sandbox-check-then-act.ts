@@ -5,7 +5,8 @@ export const sandboxCheckThenAct = kelpieBug({
   id: 'sandbox-check-then-act',
   summary: 'A sandbox that was ended while it started runs all the same',
   spec: { module: 'KelpieSandbox', config: 'CheckThenAct' },
-  scenarios: ['sandbox-pools', 'snapshot-disks', 'teleport'],
+  violates: 'sandbox-state-consistency',
+  scenarios: ['sandbox-pools'],
   parts: ({ changeSandbox }) => ({
     changeSandbox(cell, from, to) {
       if (to !== 'running') return changeSandbox(cell, from, to);

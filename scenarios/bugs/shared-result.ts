@@ -5,6 +5,7 @@ import { kelpieBug } from './bug.js';
 export const sharedResult = kelpieBug({
   id: 'shared-result',
   summary: 'Callers that have joined one request share the object of its result',
+  violates: 'actors-follow-the-model',
   scenarios: ['generated-actors', 'generated-faults'],
   parts: ({ shareDelivery }) => ({
     shareDelivery: (served, joined, delivery) => (shareDelivery(served, joined, delivery) === AGAIN ? AGAIN : delivery),

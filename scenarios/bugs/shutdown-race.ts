@@ -35,6 +35,7 @@ class NeverClosedIntake implements Intake {
 export const shutdownRace = kelpieBug({
   id: 'shutdown-race',
   summary: 'A call that arrives during a shutdown is accepted but never gets a response',
-  spec: { module: 'KelpieActorLifecycle', config: 'DeactivateWithPending' },
+  violates: 'closed-intake',
+  scenarios: ['failing-nodes', 'shutdown-restart'],
   parts: () => ({ intake: (config) => new NeverClosedIntake(config.mailbox) }),
 });

@@ -28,5 +28,6 @@ class UnstoredStopSignal implements StopSignal {
 export const shutdownSignalMissed = kelpieBug({
   id: 'shutdown-signal-missed',
   summary: 'A stop request is lost when it arrives too early',
+  violates: 'stops-in-time',
   parts: () => ({ stopSignal: () => new UnstoredStopSignal() }),
 });

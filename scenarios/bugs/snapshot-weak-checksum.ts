@@ -6,6 +6,7 @@ import { kelpieBug } from './bug.js';
 export const snapshotWeakChecksum = kelpieBug({
   id: 'snapshot-weak-checksum',
   summary: 'Damaged snapshots pass a checksum that is too short',
-  scenarios: ['sandbox-pools', 'snapshot-disks', 'teleport'],
+  violates: 'durable-on-success',
+  scenarios: ['damaged-snapshots', 'snapshot-disks'],
   parts: () => ({ isIntact: (bytes, digest) => bytesToHex(sha256(bytes))[0] === digest[0] }),
 });

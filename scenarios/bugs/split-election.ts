@@ -3,19 +3,28 @@ import { countVotes, type ElectPrimary } from '../../src/kelpie/membership/chang
 import { changeView, currentView } from '../../src/kelpie/membership/view.js';
 import { kelpieBug } from './bug.js';
 
-const electInTwoSteps: ElectPrimary = async (runtime, change, candidacy) => {
-  const votes = countVotes(runtime, await currentView(runtime), candidacy);
-  if (votes === undefined) return undefined;
-  const { node, incarnation: life, emitter } = runtime;
-  const term = candidacy.term + 1;
-  const { version } = await changeView(runtime, `election of ${node}`, change, () => ({ primary: { node, life, term } }));
-  emitter.emit({ type: 'primary.elect', term, nodeLife: life, ...votes, version });
-  return term;
-};
+const electInTwoSteps =
+  (countsAgain: boolean): ElectPrimary =>
+  async (runtime, change, candidacy) => {
+    let votes = countVotes(runtime, await currentView(runtime), candidacy);
+    if (votes === undefined) return undefined;
+    const { node, incarnation: life, emitter } = runtime;
+    const term = candidacy.term + 1;
+    const { decision, version } = await changeView(runtime, `election of ${node}`, change, (view) => {
+      if (countsAgain) votes = countVotes(runtime, view, candidacy);
+      return votes === undefined ? null : { primary: { node, life, term } };
+    });
+    if (decision === null) return undefined;
+    emitter.emit({ type: 'primary.elect', term, nodeLife: life, ...votes, version });
+    return term;
+  };
 
 export const splitElection = kelpieBug({
   id: 'split-election',
   summary: 'An election counts the votes and records the primary in separate transactions',
   spec: { module: 'KelpieClusterMembership', config: 'SplitElectionTransaction' },
-  parts: () => ({ electPrimary: electInTwoSteps }),
+  violates: 'term-monotonic',
+  scenarios: ['false-suspicions', 'failing-nodes'],
+  parts: () => ({ electPrimary: electInTwoSteps(false) }),
+  repaired: () => ({ electPrimary: electInTwoSteps(true) }),
 });

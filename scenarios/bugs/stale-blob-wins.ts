@@ -11,8 +11,9 @@ import { inTransaction } from '../../src/kelpie/storage/store.js';
 import type { Bytes } from '../../src/core/ports.js';
 import { kelpieBug } from './bug.js';
 
-const blobKey = (actor: ActorKey): Bytes => utf8(`kelpie/blobs/${actor}`);
-const blobChunks = (actor: ActorKey): Bytes => utf8(`kelpie/blobs-chunks/${actor}/`);
+// Outside the keys of Kelpie, where its audit would report them.
+const blobKey = (actor: ActorKey): Bytes => utf8(`blobs/${actor}`);
+const blobChunks = (actor: ActorKey): Bytes => utf8(`blobs-chunks/${actor}/`);
 
 const saveCopy =
   (deactivate: SaveOnDeactivate): SaveOnDeactivate =>
@@ -33,18 +34,24 @@ const saveCopy =
   };
 
 const loadCopyFirst =
-  (load: LoadActor): LoadActor =>
+  (load: LoadActor, isUpToDate: (copy: number, stored: number | null) => boolean): LoadActor =>
   async (runtime, held) => {
-    const loaded = await load(runtime, held);
     const { key } = held.actor;
-    const { value: blob } = await inTransaction(runtime, `blob of ${key}`, (transaction) =>
-      readSealed(transaction, runtime.parts.readValue, blobKey(key), () => blobChunks(key), `blob of ${key}`),
-    );
-    return blob === undefined ? loaded : { head: loaded.head, text: fromUtf8(blob.value), checksum: blob.checksum };
+    const [loaded, { value: blob }] = await Promise.all([
+      load(runtime, held),
+      inTransaction(runtime, `blob of ${key}`, (transaction) =>
+        readSealed(transaction, runtime.parts.readValue, blobKey(key), () => blobChunks(key), `blob of ${key}`),
+      ),
+    ]);
+    if (blob === undefined || !isUpToDate(blob.checksum, loaded.checksum)) return loaded;
+    return { head: loaded.head, text: fromUtf8(blob.value), checksum: blob.checksum };
   };
 
 export const staleBlobWins = kelpieBug({
   id: 'stale-blob-wins',
   summary: 'After a crash an old copy of the state overrides newer commits',
-  parts: ({ load, deactivate }) => ({ load: loadCopyFirst(load), deactivate: saveCopy(deactivate) }),
+  violates: 'transaction-atomicity',
+  scenarios: ['failing-nodes'],
+  parts: ({ load, deactivate }) => ({ load: loadCopyFirst(load, () => true), deactivate: saveCopy(deactivate) }),
+  repaired: ({ load, deactivate }) => ({ load: loadCopyFirst(load, (copy, stored) => copy === stored), deactivate: saveCopy(deactivate) }),
 });

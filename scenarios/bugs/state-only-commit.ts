@@ -6,6 +6,8 @@ export const stateOnlyCommit = kelpieBug({
   id: 'state-only-commit',
   summary: 'A commit saves the state but not the keys',
   spec: { module: 'KelpieActorState', config: 'StateOnlyCommit' },
+  violates: 'transaction-atomicity',
+  scenarios: ['actor-lifecycle'],
   parts: ({ commit }) => ({
     commit: (runtime, transaction, plan) => commit(runtime, transaction, { ...plan, writes: NO_WRITES }),
   }),

@@ -4,6 +4,7 @@ import { kelpieBug } from './bug.js';
 export const teleportTwice = kelpieBug({
   id: 'teleport-twice',
   summary: 'The sandbox on the source of a teleport goes on beside the one on the target',
-  spec: { module: 'KelpieMigration', config: 'ActivateBeforeMove' },
+  violates: 'sandboxes-end-with-their-actor',
+  scenarios: ['teleport'],
   parts: () => ({ leaveSandbox: () => Promise.resolve() }),
 });

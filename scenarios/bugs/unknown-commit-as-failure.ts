@@ -6,6 +6,8 @@ export const unknownCommitAsFailure = kelpieBug({
   id: 'unknown-commit-as-failure',
   summary: 'A commit with an unknown result is reported as failed',
   spec: { module: 'KelpieActorState', config: 'UnknownAsFailure' },
+  violates: 'state-consistency',
+  scenarios: ['failing-commits'],
   parts: ({ commit }) => ({
     async commit(runtime, transaction, plan) {
       const result = await commit(runtime, transaction, plan);

@@ -27,5 +27,7 @@ export const unknownCommitBlindRetry = kelpieBug({
   id: 'unknown-commit-blind-retry',
   summary: 'A commit with an unknown result is repeated without checking whether it took effect',
   spec: { module: 'KelpieFDBTransaction', config: 'BlindRetry' },
+  violates: 'serializable-isolation',
+  scenarios: ['kv-state-atomicity', 'actor-lifecycle', 'failing-commits'],
   parts: ({ outcomes }) => ({ resolve: assumeLost, outcomes: withoutSecondLookup(outcomes) }),
 });

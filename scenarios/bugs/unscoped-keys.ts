@@ -4,18 +4,21 @@ import { type CommitWrites, writeKv } from '../../src/kelpie/storage/commit.js';
 import { actorRef } from '../../src/kelpie/values/ids.js';
 import { ActorKeys } from '../../src/kelpie/storage/keys.js';
 import type { MakeKv, WriteSet } from '../../src/kelpie/storage/kv.js';
+import type { HeldClaim } from '../../src/kelpie/ownership/claims.js';
+import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { kelpieBug } from './bug.js';
 
 const shared = new ActorKeys(actorRef(AGENTS, 'memory').key);
+type KeysOf = (held: HeldClaim) => ActorKeys;
 const isShared = (key: string): boolean => key.startsWith('memory/');
 
 /** Reads and writes the keys below `memory/` in a key space that all agents share. */
 const shareMemoryKeys =
-  (buffered: MakeKv): MakeKv =>
+  (buffered: MakeKv, keysOf: KeysOf): MakeKv =>
   (runtime, held, view, ended) => {
     const own = buffered(runtime, held, view, ended);
     if (held.actor.namespace !== AGENTS) return own;
-    const memory = buffered(runtime, { ...held, keys: shared }, view, ended);
+    const memory = buffered(runtime, { ...held, keys: keysOf(held) }, view, ended);
     const of = (key: string) => (isShared(key) ? memory : own);
     return {
       get: (key) => of(key).get(key),
@@ -34,7 +37,7 @@ const shareMemoryKeys =
   };
 
 const commitSharedKeys =
-  (commit: CommitWrites): CommitWrites =>
+  (commit: CommitWrites, keysOf: KeysOf): CommitWrites =>
   (runtime, transaction, plan) => {
     const { held, writes } = plan;
     if (held.actor.namespace !== AGENTS) return commit(runtime, transaction, plan);
@@ -43,12 +46,19 @@ const commitSharedKeys =
       entries: new Map([...writes.entries].filter(([key]) => isShared(key) === wanted)),
       bytes: writes.bytes,
     });
-    writeKv(transaction, { ...held, keys: shared }, below(true), true);
+    writeKv(transaction, { ...held, keys: keysOf(held) }, below(true), true);
     return commit(runtime, transaction, { ...plan, writes: below(false) });
   };
+
+const withMemoryKeys =
+  (keysOf: KeysOf) =>
+  ({ kv, commit }: KelpieParts): Partial<KelpieParts> => ({ kv: shareMemoryKeys(kv, keysOf), commit: commitSharedKeys(commit, keysOf) });
 
 export const unscopedKeys = kelpieBug({
   id: 'unscoped-keys',
   summary: 'All agents share the keys of their memory',
-  parts: ({ kv, commit }) => ({ kv: shareMemoryKeys(kv), commit: commitSharedKeys(commit) }),
+  violates: 'agent-linearizability',
+  scenarios: ['agent-calls'],
+  parts: withMemoryKeys(() => shared),
+  repaired: withMemoryKeys(({ keys }) => keys),
 });

@@ -27,5 +27,7 @@ export const volatileIdempotency = kelpieBug({
   id: 'volatile-idempotency',
   summary: 'Idempotency keys are forgotten when the agent is deactivated',
   spec: { module: 'KelpieAgentService', config: 'VolatileIdempotency' },
+  violates: 'idempotency-guarantee',
+  scenarios: ['agent-idempotency', 'aimed-crashes'],
   parts: () => ({ idempotency: () => new VolatileIdempotencyLog() }),
 });

@@ -17,5 +17,7 @@ export const walApplyBeforeSync = kelpieBug({
   id: 'wal-apply-before-sync',
   summary: 'An operation is applied before its log entry is durable',
   spec: { module: 'KelpieWAL', config: 'ApplyBeforeSync' },
+  violates: 'atomic-visibility',
+  scenarios: ['agent-calls', 'agent-loop'],
   parts: ({ wal }) => ({ wal: { ...wal, findOrAppend: appendWithoutWaiting(wal.findOrAppend) } }),
 });

@@ -4,6 +4,7 @@ import { kelpieBug } from './bug.js';
 export const walEndlessCleanup = kelpieBug({
   id: 'wal-endless-cleanup',
   summary: 'The cleanup of a log whose pending entries exceed a segment never ends',
+  violates: 'liveness',
   scenarios: ['wal-model'],
   parts: ({ wal }) => ({ wal: { ...wal, lastToClean: () => Number.POSITIVE_INFINITY } }),
 });

@@ -5,6 +5,7 @@ export const walNoReplay = kelpieBug({
   id: 'wal-no-replay',
   summary: 'Pending log entries are not replayed after a restart',
   spec: { module: 'KelpieWAL', config: 'NoReplay' },
-  scenarios: ['agent-calls', 'agent-loop', 'wal-recovery'],
+  violates: 'recovery-completeness',
+  scenarios: ['wal-recovery', 'agent-calls', 'agent-loop'],
   parts: ({ wal }) => ({ wal: { ...wal, replay: () => Promise.resolve() } }),
 });

@@ -5,6 +5,7 @@ export const walPartialReplay = kelpieBug({
   id: 'wal-partial-replay',
   summary: 'Only the first pending log entry is replayed after a restart',
   spec: { module: 'KelpieWAL', config: 'PartialRecovery' },
-  scenarios: ['agent-calls', 'agent-loop', 'wal-recovery'],
+  violates: 'recovery-completeness',
+  scenarios: ['wal-recovery', 'agent-calls', 'agent-loop'],
   parts: ({ wal }) => ({ wal: { ...wal, replay: (log, pending, perform) => wal.replay(log, pending.slice(0, 1), perform) } }),
 });

@@ -11,5 +11,7 @@ export const walPrematureComplete = kelpieBug({
   id: 'wal-premature-complete',
   summary: 'A log entry is marked as complete before the operation is applied',
   spec: { module: 'KelpieWAL', config: 'PrematureComplete' },
+  violates: 'status-consistency',
+  scenarios: ['agent-calls'],
   parts: ({ wal }) => ({ wal: { ...wal, perform: completeThenApply } }),
 });

@@ -5,5 +5,7 @@ export const walReusedId = kelpieBug({
   id: 'wal-reused-id',
   summary: 'Ids of log entries are reused after a restart',
   spec: { module: 'KelpieWAL', config: 'ReusedId' },
+  violates: 'monotonicity',
+  scenarios: ['wal-recovery', 'aimed-crashes'],
   parts: ({ wal }) => ({ wal: { ...wal, firstId: () => 1 } }),
 });

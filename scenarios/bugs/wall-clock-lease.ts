@@ -26,5 +26,7 @@ export const wallClockLease = kelpieBug({
   id: 'wall-clock-lease',
   summary: 'Leases are measured by wall clocks, which can jump',
   spec: { module: 'KelpieLease', config: 'NoGrace' },
+  violates: 'grace-period-respected',
+  scenarios: ['wrong-clocks'],
   parts: ({ leaseTerm }) => ({ leaseTerm: onWallClock(leaseTerm), leaseJudge: (clock) => new WallClockJudge(clock) }),
 });

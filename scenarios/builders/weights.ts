@@ -2,26 +2,47 @@
 
 /**
  * For seeds that choose their scenario. Whole clusters get the most, since they find bugs that nobody has thought of. Most bugs show in the first
- * seeds of some scenario, so each gets some. A change gives many seeds another scenario.
+ * seeds of some scenario, so each gets some. The others get enough for about five runs in 1000 to find each bug that is named here. Measure such
+ * rates only on seeds below 10,000,000, because `npm run bugs:check` uses later ones. A change gives many seeds another scenario.
  */
 export const shares: ReadonlyMap<string, number> = new Map([
-  ['kelpie-cluster', 40],
-  ['generated-actors', 20],
-  ['generated-faults', 14],
-  ['snapshot-disks', 9],
-  ['checkpoint-restore', 8],
-  ['kv-state-atomicity', 6],
-  ['agent-crud', 2],
-  ['agent-loop', 2],
-  ['memory-tiers', 3],
-  ['lease-handover', 4],
-  ['without-conflicts', 3],
-  ['without-lease-check', 2],
-  ['wal-recovery', 3],
-  ['database-outages', 2],
-  ['migration', 4],
-  ['teleport', 2],
+  ['kelpie-cluster', 25],
+  ['generated-actors', 10],
+  ['generated-faults', 7],
+  // `wal-partial-replay`
+  ['wal-recovery', 10],
+  // `wal-endless-cleanup`
+  ['wal-model', 5],
+  // `racy-register`
+  ['registry-capacity', 7],
+  // `default-state-on-read-error`
+  ['agent-durability', 7],
+  // `checkpoint-split`
+  ['torn-checkpoints', 5],
+  ['checkpoint-restore', 3],
+  // `late-after-outage`, `blamed-for-outage`
+  ['database-outages', 5],
+  // `racy-heartbeat`
+  ['false-suspicions', 5],
+  // `reminder-after-end`
+  ['slow-reminders', 3],
+  // `revived-after-cancel`
   ['reminders', 2],
+  // `unknown-commit-as-failure`
+  ['failing-commits', 2],
+  // `migration-no-abort`
+  ['failing-links', 3],
+  ['migration', 2],
+  // `sandbox-check-then-act`
+  ['sandbox-pools', 3],
+  // `snapshot-weak-checksum`
+  ['damaged-snapshots', 2],
+  // `expired-entries-capacity`
+  ['memory-tiers', 3],
+  // `shutdown-signal-missed`
+  ['membership-churn', 2],
+  // `racy-claim`
+  ['single-activation-race', 2],
 ]);
 
 /** For `storm --all --runs N`. A stored storm can only be resumed with the weights that began it. */

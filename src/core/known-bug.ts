@@ -6,7 +6,12 @@ export interface KnownBug {
   readonly summary: string;
   /** A spec and its configuration in which a model checker finds the same bug. */
   readonly spec?: { readonly module: string; readonly config: string };
-  /** For a bug that takes many seeds: the scenarios that are about its part. `bugs` then spends no time on the others. */
+  /**
+   * The check that must catch it: the id of an invariant, or a verdict such as `liveness`. `bugs` then counts no other failure. Without it,
+   * any failure counts.
+   */
+  readonly violates?: string;
+  /** The scenarios that are about its part, the likeliest first. `bugs` spends no time on the others, or with `--default-storm` tries them last. */
   readonly scenarios?: readonly string[];
   /** All parts of the program, some of them wrong. */
   parts(correct: unknown): unknown;

@@ -8,7 +8,7 @@ import { loadActor, rollback } from './actor/actor-memory.js';
 import { indexAgents } from './agents/agent-index.js';
 import { type AgentParts, agentParts } from './agents/agent-parts.js';
 import { shareDelivery } from './calls/call.js';
-import { claimActors } from './ownership/claims.js';
+import { claimActors, hasRoom } from './ownership/claims.js';
 import { commitWrites, outcomeLog, readFence, resolveCommit } from './storage/commit.js';
 import type { KelpieConfig } from './settings/config.js';
 import type { DispatcherParts } from './calls/dispatcher.js';
@@ -22,7 +22,7 @@ import { type MembershipParts, membershipParts } from './membership/membership-p
 import { type MigrationParts, migrationParts } from './migration/migration-parts.js';
 import { type RegisterNode, registerNode } from './ownership/node-registration.js';
 import { type PlacementParts, placementStrategies } from './ownership/placement.js';
-import { releaseActors, type ReleaseParts } from './ownership/releases.js';
+import { isPlacedBy, releaseActors, type ReleaseParts } from './ownership/releases.js';
 import { isCurrent, makeReminders, reminderTime } from './reminders/invocation-reminders.js';
 import { ReminderClock } from './reminders/reminder-clock.js';
 import { writeReminders } from './reminders/reminder-writes.js';
@@ -62,7 +62,9 @@ export const correctParts: KelpieParts = {
   register: registerNode,
   sweep: sweepEarlierIncarnations,
   claim: claimActors,
+  hasRoom,
   release: releaseActors,
+  isPlacedBy,
   renew: renewLeases,
   registryLane: () => new Lane(),
   // Leases, as their holders and as other nodes count them.
@@ -73,6 +75,7 @@ export const correctParts: KelpieParts = {
   readValue: (transaction, key) => transaction.get(key),
   load: loadActor,
   releaseFailed,
+  awaitsMailbox: () => true,
   deactivate: saveOnDeactivate,
   // Invocation and commit.
   kv: makeBufferedKv,

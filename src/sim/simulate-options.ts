@@ -71,6 +71,8 @@ export interface Tracking {
   /** Follows the user's code across asynchronous calls, for the `source` of steps and events. */
   readonly calls?: CallTracker;
   readonly heldLinks?: readonly HeldLink[] | undefined;
+  /** Goes on after a violation, so that the result has the first violation of every invariant. */
+  readonly outlastsViolations?: boolean;
   /** Only for the run without faults, from which the audit of the workload learns. */
   readonly learning?: Learning;
 }

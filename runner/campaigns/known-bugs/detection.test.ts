@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CheckRow } from '../../spec-checking/model-checkers/check-all.js';
-import { type Detection, detectionLine, detectionOf, detectionPage, mediansOf } from './detection.js';
+import { type Detection, detectionLine, detectionOf } from './detection.js';
+import { detectionPage, mediansOf } from './detection-page.js';
 import type { BugStorm, Finding } from './known-bug.js';
 import type { KnownBug } from '../../../src/core/known-bug.js';
 
@@ -11,6 +12,7 @@ const finding = (change: Partial<Finding> = {}): Finding => ({
   seed: 7,
   verdict: 'violation',
   invariant: 'whole',
+  checks: ['whole'],
   ...change,
 });
 
@@ -59,6 +61,8 @@ test('a row has the most frequent finding and the result of the model checker', 
   expect(detectionOf(bug, storms, check)).toEqual({
     id: 'half-done',
     summary: 'it does half',
+    violates: null,
+    checks: ['whole'],
     found: true,
     seedsMedian: 2,
     runsMedian: 4,
@@ -88,7 +92,7 @@ test('the gate reads from the page how many seeds and runs each bug needed', () 
     detectionOf({ ...bug, id: 'not-at-all' }, [storm(300, undefined)], check),
     detectionOf({ ...bug, id: 'at-once' }, [storm(1, finding({ verdict: 'hang', invariant: null }))], check),
   ];
-  const page = detectionPage(rows, { scenarios: ['a', 'b'], storms: 1, seeds: 300, bases: [1], untried: ['too-late'] });
+  const page = detectionPage(rows, { scenarios: ['a', 'b'], seeds: 300, bases: [1], invariants: [], untried: ['too-late'] });
   expect([...mediansOf(page)]).toEqual([
     ['half-done', { seeds: 12, runs: 24 }],
     ['at-once', { seeds: 1, runs: 2 }],
@@ -97,6 +101,21 @@ test('the gate reads from the page how many seeds and runs each bug needed', () 
   expect(page).toContain('Not found: `not-at-all`.');
   expect(page).toContain('Not tried because of an interruption: `too-late`.');
   expect(page).toContain('| `at-once` | it does half | 1 | 2 | 1 | 1.0 | hang | a | Whole/Half (Wholeness) | yes |');
+});
+
+test('the page gives the result of each storm, and the checks that fire for each bug', () => {
+  const named = { ...bug, violates: 'whole' };
+  const rows = [
+    detectionOf(named, [storm(3, finding({ checks: ['whole', 'timely'] })), storm(5, finding({ checks: ['whole', 'Whole'] }))], check),
+    detectionOf({ ...named, id: 'rare' }, [storm(1000, undefined), storm(7, finding())], check),
+  ];
+  const invariants = ['whole', 'timely', 'tidy'];
+  const page = detectionPage(rows, { scenarios: ['a', 'b'], mix: [1, 3], seeds: 1000, bases: [70, 80], invariants, untried: [] });
+  expect(page).toContain('`storm --seeds 1000 --bug ID`');
+  expect(page).toContain('- The storm from 70 finds 1 of 2, and misses `rare`.\n- The storm from 80 finds 2 of 2.');
+  expect(page).toContain('| `half-done` | whole | Whole, timely |\n| `rare` | whole | - |');
+  expect(page).toContain('Of 3 invariants, 1 fired in none of these runs: tidy.');
+  expect([...mediansOf(page).keys()]).toEqual(['half-done', 'rare']);
 });
 
 test('the lines at the terminal have aligned columns', () => {

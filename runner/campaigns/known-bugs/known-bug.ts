@@ -11,16 +11,16 @@ export interface HuntOptions {
   readonly catalogue: Catalogue;
   readonly catalogueUrl: URL;
   readonly scenarios: readonly string[];
-  /** Storms against each bug. */
-  readonly storms: number;
-  /** The most seeds of one storm. Each is run in every scenario, in turns. */
+  /** The first seed of each storm. */
+  readonly bases: readonly Seed[];
+  /** The most seeds of one storm. Without `mix`, each is run in every scenario, in turns. */
   readonly seeds: number;
+  /** For the default storm: each seed runs only in the scenario that it chooses by these weights. */
+  readonly mix?: readonly number[];
   /** With `--runs`: the seeds of each scenario, by its id, instead of `seeds`. */
   readonly spread?: ReadonlyMap<string, number>;
-  /** The first seed of the first storm. */
-  readonly from: Seed;
-  /** Counts only runs with this verdict. */
-  readonly verdict?: Verdict;
+  /** The only check that judges runs, in place of the one that a bug names. */
+  readonly check?: string;
   /** Threads for the runs. */
   readonly pool: WatchedPool;
   readonly signal?: AbortSignal;
@@ -31,8 +31,9 @@ export interface BugStorm {
   readonly from: Seed;
   /** The run that found the bug; undefined when none did. */
   readonly found: Finding | undefined;
-  /** Seeds and runs up to and including it. */
+  /** Seeds of the storm up to and including that of this run. */
   readonly seeds: number;
+  /** Runs that were tried. */
   readonly runs: number;
   readonly seconds: number;
   /** Runs that also fail without the bug, and do not count. */
@@ -45,4 +46,6 @@ export interface Finding {
   readonly verdict: Verdict;
   /** Null when the run hung, crashed or did not converge, and no invariant was broken. */
   readonly invariant: string | null;
+  /** That invariant or verdict, and then the other invariants and specs that fire if the run goes on. */
+  readonly checks: readonly string[];
 }

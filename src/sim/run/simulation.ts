@@ -305,7 +305,11 @@ export class Simulation<Parts> {
     if (this.#scenario.isOpenEnded === true) this.#learn(event);
     this.#invariants.observe(event);
     this.#options.conformance?.observe(event);
-    if (this.#invariants.violations.length > 0 || this.#options.endsAt?.(event) === true) this.#kernel.stop();
+    if (this.#isEndedByViolation() || this.#options.endsAt?.(event) === true) this.#kernel.stop();
+  }
+
+  #isEndedByViolation(): boolean {
+    return this.#invariants.violations.length > 0 && this.#options.outlastsViolations !== true;
   }
 
   /** Notes the goals and hosts that appear only while the program runs. */
@@ -379,7 +383,7 @@ export class Simulation<Parts> {
   #result(ending: Ending): Run {
     const pending = this.#phases.finish(ending);
     this.#invariants.catchUp();
-    if (this.#invariants.violations.length === 0) this.#invariants.finish(this.#withinBudget && this.#phases.current === 'end');
+    if (!this.#isEndedByViolation()) this.#invariants.finish(this.#withinBudget && this.#phases.current === 'end');
     return resultOf({
       run: this.#plan.changesCase ? { ...this.#case, faults: this.#plan.awake() } : this.#case,
       withinBudget: this.#withinBudget,
