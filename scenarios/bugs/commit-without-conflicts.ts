@@ -1,9 +1,9 @@
-/** Commits whose reads cause no conflicts, so that they overwrite concurrent changes. Shared by a known bug and a scenario. */
+/** Commits whose reads cause no conflicts, so that they overwrite concurrent changes. Shared by known bugs and a scenario. */
 import type { CommitWrites } from '../../src/kelpie/storage/commit.js';
 import type { Transaction } from '../../src/core/ports.js';
 
 /** The same transaction with snapshot reads from now on. */
-const withoutConflicts = (transaction: Transaction): Transaction =>
+export const withoutConflicts = (transaction: Transaction): Transaction =>
   new Proxy(transaction, {
     get(target, name) {
       if (name === 'addReadConflictRange') return () => {};

@@ -45,6 +45,7 @@ import { shutdownRace } from './shutdown-race.js';
 import { shutdownSignalMissed } from './shutdown-signal-missed.js';
 import { snapshotWeakChecksum } from './snapshot-weak-checksum.js';
 import { splitElection } from './split-election.js';
+import { splitRenewal } from './split-renewal.js';
 import { staleBlobWins } from './stale-blob-wins.js';
 import { staleRegistry } from './stale-registry.js';
 import { stateOnlyCommit } from './state-only-commit.js';
@@ -111,6 +112,7 @@ export const bugs: readonly KelpieBug[] = [
   shutdownSignalMissed,
   snapshotWeakChecksum,
   splitElection,
+  splitRenewal,
   staleBlobWins,
   staleRegistry,
   stateOnlyCommit,

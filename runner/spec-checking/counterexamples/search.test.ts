@@ -3,9 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { readSpecs } from '../model-checkers/spec-catalogue.js';
 import { knownBugOf } from './replay.js';
-import { SCENARIOS, searchRun } from './search.js';
+import { searchRun } from './search.js';
 import type { KnownBug } from '../../../src/core/known-bug.js';
-import { players } from '../../../scenarios/counterexamples/index.js';
 
 const bugOf = (id: string): KnownBug => {
   const bug = catalogue.bugs.find((one) => one.id === id);
@@ -13,14 +12,10 @@ const bugOf = (id: string): KnownBug => {
   return bug;
 };
 
-test('a bug of every module can be replayed, step by step or by a search in scenarios that exist', { tags: 'full' }, () => {
+test('a bug of every module can be replayed', { tags: 'full' }, () => {
   for (const spec of readSpecs()) {
     const bugs = spec.bugs.filter((config) => knownBugOf(catalogue.bugs, spec, config) !== undefined);
     expect(bugs, spec.module).not.toEqual([]);
-    if (players.some(({ module }) => module === spec.module)) continue;
-    const scenarios = SCENARIOS[spec.module] ?? [];
-    expect(scenarios, spec.module).not.toEqual([]);
-    for (const id of scenarios) expect(catalogue.scenarios.map((scenario) => scenario.id)).toContain(id);
   }
 });
 
@@ -28,17 +23,17 @@ describe('a search', () => {
   const capacity = { module: 'KelpieRegistry', invariant: 'CapacityBounds' };
 
   test('finds a run with the same violation', async () => {
-    const found = await searchRun(bugOf('racy-register'), capacity, { catalogue, seeds: 5 });
+    const found = await searchRun(bugOf('racy-register'), capacity, { catalogue, seeds: 20 });
     expect(found).toMatchObject({ isSame: true, violation: { spec: 'KelpieRegistry!CapacityBounds' } });
   });
 
   test('does not call another violation the same', { tags: 'full' }, async () => {
     const others = { ...catalogue, invariants: catalogue.invariants.filter(({ spec }) => spec !== 'KelpieRegistry!CapacityBounds') };
-    expect(await searchRun(bugOf('racy-register'), capacity, { catalogue: others, seeds: 5 })).toMatchObject({ isSame: false });
+    expect(await searchRun(bugOf('racy-register'), capacity, { catalogue: others, seeds: 20 })).toMatchObject({ isSame: false });
   });
 
   test('finds nothing without a defect', { tags: 'full' }, async () => {
-    const harmless: KnownBug = { id: 'harmless', summary: 'no bug', parts: (correct) => correct };
+    const harmless: KnownBug = { id: 'harmless', summary: 'no bug', scenarios: ['registry-capacity'], parts: (correct) => correct };
     expect(await searchRun(harmless, capacity, { catalogue, seeds: 1 })).toBeUndefined();
   });
 });

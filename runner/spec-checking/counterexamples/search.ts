@@ -1,6 +1,6 @@
 /**
  * Finds a run that violates the invariant of a counterexample. It is for the modules whose counterexamples cannot be played step by step: their
- * known bugs are put into the runtime, and seeds are tried in the scenarios that use the module.
+ * known bugs are put into the runtime, and seeds are tried in the scenarios that they name.
  */
 import type { Invariant } from '../../../src/core/invariant.js';
 import type { Scenario } from '../../../src/core/scenario.js';
@@ -9,20 +9,6 @@ import { simulate } from '../../../src/sim/simulate.js';
 import { draw } from '../../cases/draw.js';
 import type { KnownBug } from '../../../src/core/known-bug.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
-
-/** Scenarios that show the protocol of a module, the likeliest first. */
-export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {
-  KelpieActorLifecycle: ['actor-lifecycle', 'idle-deactivation', 'kelpie-cluster', 'agent-idempotency'],
-  KelpieAgentService: ['agent-crud', 'agent-idempotency', 'agent-calls'],
-  KelpieCheckpoint: ['checkpoint-restore', 'agent-loop'],
-  KelpieClusterMembership: ['membership-churn', 'heartbeat-failover', 'split-brain'],
-  KelpieFDBTransaction: ['kv-state-atomicity', 'phantom-list', 'lease-handover', 'ledger', 'shutdown-restart'],
-  KelpieLease: ['zombie-owner', 'heartbeat-failover', 'split-brain', 'agent-calls'],
-  KelpieMigration: ['migration', 'forwarding'],
-  KelpieReminders: ['reminders'],
-  KelpieSandbox: ['sandbox-pools'],
-  KelpieRegistry: ['registry-capacity', 'heartbeat-failover', 'membership-churn', 'migration'],
-};
 
 export interface FoundRun {
   readonly scenario: string;
@@ -50,19 +36,18 @@ export async function searchRun(
 ): Promise<FoundRun | undefined> {
   // A run ends at its first violation, so others must not be checked.
   const same = options.catalogue.invariants.filter(({ spec }) => spec === `${module}!${invariant}`);
-  const found = same.length === 0 ? undefined : await firstRun(bug, module, same, options);
+  const found = same.length === 0 ? undefined : await firstRun(bug, same, options);
   if (found !== undefined) return { ...found, isSame: true };
-  const other = await firstRun(bug, module, undefined, options);
+  const other = await firstRun(bug, undefined, options);
   return other === undefined ? undefined : { ...other, isSame: false };
 }
 
 async function firstRun(
   bug: KnownBug,
-  module: string,
   invariants: readonly Invariant[] | undefined,
   { catalogue: { scenarios: all, faults }, seeds, signal }: SearchOptions,
 ): Promise<Omit<FoundRun, 'isSame'> | undefined> {
-  const scenarios = (SCENARIOS[module] ?? []).flatMap((id) => all.filter((scenario) => scenario.id === id));
+  const scenarios = bug.scenarios?.flatMap((id) => all.filter((scenario) => scenario.id === id)) ?? all;
   const violationIn = async (scenario: Scenario, seed: Seed, parts: unknown): Promise<Violation | undefined> => {
     const checked = { ...scenario, invariants: invariants ?? scenario.invariants };
     const { run } = await simulate(draw(seed, scenario, { faults }), { scenario: checked, faults, parts });
