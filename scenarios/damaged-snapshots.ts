@@ -14,7 +14,7 @@ export const damagedSnapshots: Scenario<KelpieParts> = {
     summary: 'The snapshots of most commands are damaged before they are stored',
     boxes: BOXES,
     sometimes: goalsOf(commitGoals, 'writes rolled back'),
-    offers: ['process', 'sandbox'],
+    offers: ['sandbox'],
     faultFactor: 0.5,
     chaosMicros: [6_000_000, 8_000_000],
     draw(random, chaosMicros) {
