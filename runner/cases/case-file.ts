@@ -108,12 +108,15 @@ const CASE_FILE = z.strictObject({
 /** Keeps the file small. A run that differs only after these lines is found by its trace hash. */
 const LOG_LINES_MAX = 5_000;
 
+/** Only recorded statements have the field `decoded`, and older case files lack it. */
+const hashedPartOf = (body: TraceEvent['body']): object => (body.type === 'handle' ? { ...body, decoded: undefined } : body);
+
 /** Each event but packets as a line, in order, so that a replay can show the first difference. */
 export const logOf = (trace: readonly TraceEvent[]): readonly string[] =>
   trace
     .filter(({ body }) => body.type !== 'send' && body.type !== 'deliver')
     .slice(0, LOG_LINES_MAX)
-    .map(({ at, node, incarnation, body }) => `${at} ${node} ${incarnation} ${canonical(body)}`);
+    .map(({ at, node, incarnation, body }) => `${at} ${node} ${incarnation} ${canonical(hashedPartOf(body))}`);
 
 /** What a case file keeps of a recorded run. */
 export const recordedPartsOf = (

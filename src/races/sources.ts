@@ -1,4 +1,6 @@
 /** The names under which state is compared and reported. Things that differ only by an id share one. */
+import { isTooDeep } from './nesting.js';
+
 const ID_LIKE = /[\w-]*\d[\w-]*|[\w-]{20,}/g;
 /** A generated token may contain `_` and `-` too, so only what it hardly ever is counts as words: `balance_7`, `order-UUID`, `a-name-of-many-words`. */
 const WORDS_AND_ID = /^((?:[a-z]{2,}[_-])+)(?:\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/;
@@ -36,12 +38,13 @@ export const isRead = (source: string): boolean => kindOf(source) === 'read';
 /** Whether the service keeps it, in a store or a file. */
 export const isKept = (source: string): boolean => kindOf(source) === 'stored' || kindOf(source) === 'file';
 
-/** JSON and forms become structures, so that their fields are compared one by one. */
-export function structured(text: string, contentType = ''): unknown {
+/** JSON and forms become structures, so that their fields are compared one by one. @param tooDeep replaces JSON that is nested too deeply */
+export function structured(text: string, contentType = '', tooDeep: unknown = text): unknown {
   if (contentType.includes('x-www-form-urlencoded')) return Object.fromEntries(new URLSearchParams(text));
   if (!contentType.includes('json') && !/^\s*[[{]/.test(text)) return text;
   try {
-    return JSON.parse(text);
+    const value: unknown = JSON.parse(text);
+    return isTooDeep(text) ? tooDeep : value;
   } catch {
     return text;
   }

@@ -24,6 +24,8 @@ test.each([
   ),
   ['leak', 'drop', 'error', 'slot-lost-with-each-failure'],
   ...fullOnly(
+    ['only statement', 'drop', 'error', 'slot-lost-with-each-failure'],
+    ['third statement', 'drop', 'error', 'slot-lost-with-each-failure'],
     ['permit', 'drop', 'error', 'slot-lost-with-each-failure'],
     ['retried write', 'drop', 'error', 'repeated-after-a-lost-connection'],
     ['overlap', 'stall', 'error', 'repeated-while-still-in-progress'],

@@ -78,6 +78,16 @@ test.each([
   expect(code).toBe(2);
 });
 
+test('a deeply nested response is refused', { tags: 'full' }, () => {
+  project.write({
+    'deep.js':
+      "import http from 'node:http'; http.createServer((_, response) => response.end('['.repeat(1e5) + ']'.repeat(1e5))).listen(80);",
+    'deep.races.js': "export default { app: './deep.js', requests: { tree: ['POST', '/'] } };",
+  });
+  const { code, output } = project.shell('npx kelpie-dst races deep.races.js --workers 1 2>&1');
+  expect([code, output]).toEqual([2, expect.stringContaining("request 'tree': the response is nested more than")]);
+});
+
 test('a response above 50 MB is compared', { tags: 'full' }, () => {
   project.write({
     'large.js': `import http from 'node:http'; import zlib from 'node:zlib';

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';
 import { plainWords } from '../../../reports/plain-events.js';
+import { logOf } from '../../../runner/cases/case-file.js';
 import { draw } from '../../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../../runner/testing/run-here.js';
 import { resultOf } from '../../node/fixtures/result-of.js';
@@ -58,6 +59,15 @@ test.each([
   expect(binaryText(Buffer.from(hex, 'hex'), type)).toBeUndefined();
 });
 
+test.each([
+  ['0001e240', '123456 or \\x0001e240'],
+  ['ff00', '-256 or \\xff00'],
+  ['61626364', undefined],
+  ['000102', undefined],
+])('the bytes %s of a parameter whose type is unknown are shown as %s', (hex, text) => {
+  expect(binaryText(Buffer.from(hex, 'hex'), 0)).toBe(text);
+});
+
 test('reports decode parameters and columns, and the hashed event keeps the bytes', async () => {
   const scenario = simulation('binary', async (sim) => {
     await database(sim);
@@ -89,9 +99,12 @@ test('reports decode parameters and columns, and the hashed event keeps the byte
     }).finished;
   });
   await prepareHere(scenario);
-  const { trace } = await runHere(draw(0, scenario, { faults }), { scenario, faults, record: true });
+  const { run, trace } = await runHere(draw(0, scenario, { faults }), { scenario, faults, record: true });
   const event = trace.findLast(({ body }) => body.type === 'handle') ?? expect.unreachable();
   expect(event.observed).toMatchObject({ request: "select v, 'plain'::text from t where k = 2", result: 'SELECT 1 (20, plain)' });
   expect(plainWords(event)).toContain('(20, plain)');
   expect(event.body).toMatchObject({ values: ['\\x00000002', 'plain'], rows: [['\\x00000014', 'plain']] });
+  expect(event.body).toMatchObject({ decoded: { values: ['2', 'plain'], rows: [['20', 'plain']] } });
+  expect(logOf(trace).join()).not.toContain('decoded');
+  expect((await runHere(draw(0, scenario, { faults }), { scenario, faults })).run.traceHash).toBe(run.traceHash);
 });

@@ -117,8 +117,16 @@ const DECODERS: ReadonlyMap<number, Decode> = new Map(
   Object.values(TYPES).flatMap(([oid, arrayOid, decode]) => [[oid, decode] as const, [arrayOid, array] as const]),
 );
 
-/** Undefined for another type, such as `bytea`, which often holds text, and for bytes that are no value of the type. */
+/** The server need not tell a client the types of its parameters. Bytes that are no text and have the size of an integer are shown as one too. */
+function ofUnknownType(bytes: Buffer): string | undefined {
+  if (![2, 4, 8].includes(bytes.length) || !bytes.some((byte) => byte < '\t'.charCodeAt(0))) return undefined;
+  const hex = bytes.toString('hex');
+  return `${BigInt.asIntN(8 * bytes.length, BigInt(`0x${hex}`))} or \\x${hex}`;
+}
+
+/** The type 0 is unknown. Undefined for another type, such as `bytea`, which often holds text, and for bytes that are no value of the type. */
 export function binaryText(bytes: Buffer, type: number): string | undefined {
+  if (type === 0) return ofUnknownType(bytes);
   try {
     return DECODERS.get(type)?.(bytes);
   } catch (error) {

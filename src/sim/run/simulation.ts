@@ -229,6 +229,7 @@ export class Simulation<Parts> {
       this.#rejections.uninstall();
     }
     this.#realServers.throwIfAborted();
+    this.#recording?.decodeValues();
     const timeouts = this.#options.onStep && this.#kernel.steps?.timeouts();
     return {
       ...this.#realServers.withAnswers(this.#result(ending), this.#options.record === true, this.#scenario.preparedAnswers?.()),

@@ -12,6 +12,8 @@ export interface Kept {
   /** What a `send` of UDP carries. */
   readonly datagram?: Uint8Array;
   readonly observed?: () => Observed;
+  /** The fields of a statement that have binary values, with these decoded. */
+  readonly readable?: () => object;
 }
 
 const kept = new WeakMap<ProgramEvent, Kept>();

@@ -1,6 +1,7 @@
 /** What only a recorded run keeps: its trace, and the files of the project that its programs have read. */
 import type { NodeId } from '../../core/ports.js';
 import type { TraceEvent } from '../../core/trace.js';
+import { keptBeside } from './event-sources.js';
 
 export class Recording {
   readonly trace: TraceEvent[] = [];
@@ -11,6 +12,14 @@ export class Recording {
   keepUnfinishedLine(node: NodeId, text: string): void {
     const last = this.trace.at(-1);
     if (last !== undefined && text !== '') (last.unfinishedLines ??= []).push({ node, text });
+  }
+
+  /** Call it after the run, so that neither the hash nor an invariant gets the field `decoded`. */
+  decodeValues(): void {
+    for (const { body } of this.trace) {
+      const { readable } = keptBeside(body);
+      if (readable !== undefined) Object.assign(body, { decoded: readable() });
+    }
   }
 
   read(path: string, digest: string): void {

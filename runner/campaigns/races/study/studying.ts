@@ -15,7 +15,7 @@ import {
   type Survey,
 } from '../../../../src/races/observation.js';
 import { type Plan, planFor, sampleOf } from '../../../../src/races/plan.js';
-import { TOO_LARGE } from '../../../../src/races/service/client.js';
+import { exceedsLimit } from '../../../../src/races/service/client.js';
 import { kindOf } from '../../../../src/races/sources.js';
 import { restlessIn } from '../../../../src/races/tolerances/random-values.js';
 import { type Serial, serialOf, type Trial } from '../../../../src/races/trial.js';
@@ -71,8 +71,8 @@ export function withOutput(message: string, { output, run }: RunResult): UsageEr
 /** Throws UsageError for a run that did not come to its end. */
 function observationOf(played: RunResult, during: string): Observation {
   const { observation, mistake, run } = played;
-  const tooLarge = observation?.results.find(({ status, body }) => status === 0 && body === TOO_LARGE);
-  if (tooLarge !== undefined) throw new UsageError(`request '${tooLarge.name}': ${TOO_LARGE}`);
+  const refused = observation?.results.find(exceedsLimit);
+  if (refused !== undefined) throw new UsageError(`request '${refused.name}': ${refused.body as string}`);
   if (run === undefined || (observation !== undefined && run.verdict === 'pass')) return observation as Observation;
   // A reason has its message twice, the second time with a stack.
   const lines = [...new Set((run.reason ?? run.violations[0]?.seen ?? run.pending.join('; ')).split('\n'))];

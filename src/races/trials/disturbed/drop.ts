@@ -39,15 +39,21 @@ function mayLoseReply(use: Use, { profile }: Work): boolean {
   return use.isWrite && !profile.touches.some(({ signature }) => signature === use.signature);
 }
 
-/** Where work is most likely to hold a connection or a permit, and can fail again and again. */
-function leakPointOf(uses: readonly Use[]): Use | undefined {
+/**
+ * Where work may hold a connection or a permit, and can fail again and again. Outside a transaction, nothing shows which message has a client of
+ * the pool to itself, so each is tried.
+ */
+function leakPointsOf(uses: readonly Use[]): readonly Use[] {
   const repeatable = uses.filter(({ comesAgain, followsCommit }) => comesAgain || !followsCommit);
   const holding = repeatable.find((use) => use.isInTransaction || use.isBackground || !isToStore(use));
-  return holding ?? repeatable[1];
+  const likeliest = holding ?? repeatable[1] ?? repeatable[0];
+  const pooled = repeatable.filter((use) => isToStore(use) && !isMultiplexed(use) && !use.isInTransaction);
+  const bySignature = groupedBy([...(likeliest === undefined ? [] : [likeliest]), ...pooled], ({ signature }) => signature);
+  return [...bySignature.values()].flatMap((same) => same[0] ?? []).slice(0, POINTS_MAX);
 }
 
 function dropsOf(work: Work, uses: readonly Use[]): readonly Disturbed[] {
-  const leakPoints = [...groupedBy(uses, ({ peer }) => peer).values()].flatMap((same) => leakPointOf(same) ?? []);
+  const leakPoints = [...groupedBy(uses, ({ peer }) => peer).values()].flatMap(leakPointsOf);
   const losingReply = uses.filter((use) => mayLoseReply(use, work)).slice(0, POINTS_MAX / 2);
   return [
     ...pointsOf(uses)
