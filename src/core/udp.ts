@@ -7,9 +7,20 @@ export interface UdpAddress {
   readonly port: number;
 }
 
+/** The multicast group that every machine is in. */
+export const ALL_HOSTS = '224.0.0.1';
+
 export interface UdpOptions extends UdpAddress {
-  /** SO_REUSEADDR: sockets that all have it share their port. Each gets broadcasts and multicasts, and the latest gets the rest. */
+  /** SO_REUSEADDR: sockets that all have it share their port. Each gets broadcasts and multicasts, and the latest of the most specific ones the rest. */
   readonly isShared: boolean;
+  /** SO_REUSEPORT: the same, but senders are spread over the sockets. */
+  readonly isBalanced: boolean;
+  /** Whether a worker of a cluster wants a socket of its own. */
+  readonly isExclusive: boolean;
+  /** Such a socket also gets IPv4, but only if no socket for IPv4 is as specific. */
+  readonly isV6: boolean;
+  /** Each names a multicast group that it has joined, and the interface. */
+  readonly memberships: ReadonlySet<string>;
   /** With `::`, leaves out IPv4. */
   readonly isV6Only: boolean;
   /** Both are called in events of the socket's process. */
@@ -33,12 +44,13 @@ export type UdpTarget = UdpAddress &
 
 export interface UdpSocket {
   readonly port: number;
-  /** Each names a multicast group that it has joined, and the interface. */
-  readonly memberships: Set<string>;
-  /** Once connected, it receives only from there. */
-  peer: UdpAddress | undefined;
-  /** @param source the address that receivers see */
-  send(bytes: Uint8Array, source: string, to: UdpTarget): void;
+  /** Once connected, it receives only from there, and only at its own address of that route. */
+  peer: (UdpAddress & { readonly source: string }) | undefined;
+  /**
+   * Returns false if the datagram is for its own machine, and no socket takes it.
+   * @param source the address that receivers see
+   */
+  send(bytes: Uint8Array, source: string, to: UdpTarget): boolean;
   close(): void;
 }
 

@@ -1,5 +1,4 @@
 /** Node's network for simulated processes. Each rule has the name under which the guard refuses it elsewhere. */
-import dgram from 'node:dgram';
 import type fs from 'node:fs';
 import type http from 'node:http';
 import type net from 'node:net';
@@ -30,7 +29,7 @@ import { checkedDefault, CONNECT_DEFAULTS, connect, type ConnectDefaults, setSoc
 import { NONCES } from './crypto/nonces.js';
 import { ATOMICS } from './children/atomics.js';
 import { SimulatedBroadcastChannel } from './children/broadcast-channel.js';
-import { DatagramSocket } from './net/dgram.js';
+import { bindSocket, createSocket, socketMethod } from './net/dgram.js';
 import { OWN_VIEW } from './process/own-view.js';
 import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fetch.js';
 import { computeHere } from './zlib-streams.js';
@@ -203,10 +202,9 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
       ({ process }, call) => make(call, (what) => refuse(process, what)),
     ]),
   ),
-  ...each(
-    ['dgram.createSocket', 'dgram.Socket'],
-    replacing('dgram.Socket', dgram.Socket, DatagramSocket, ({ process }, { args }) => new DatagramSocket(process, args[0], args[1])),
-  ),
+  ...each(['dgram.createSocket', 'dgram.Socket'], ({ process }, call) => createSocket(process, call)),
+  ...each(['dgram.Socket.bind', 'dgram.Socket.bindSync'], ({ process }, call) => bindSocket(process, call)),
+  ...each(['dgram.Socket.connect', 'dgram.Socket.connectSync', 'dgram.Socket.send'], (_own, call) => socketMethod(call)),
   ...each(
     ['BroadcastChannel', 'worker_threads.BroadcastChannel'],
     replacing(

@@ -10,6 +10,7 @@ import timers from 'node:timers';
 import { UsageError } from '../core/usage-error.js';
 import { loading, memberOf } from '../sim/guard/gate.js';
 import { nodesSource } from './http/web-fetch.js';
+import { sampleOfSocket } from './net/dgram.js';
 import { binding, hasAllKeys, symbolOf } from './net/internals.js';
 import { nodesCallback } from './zlib-streams.js';
 
@@ -59,6 +60,7 @@ const PROBES: Readonly<Record<string, () => boolean>> = {
     hasFunctions(net, '_normalizeArgs') &&
     hasFunctions(net.Server.prototype, '_listen2') &&
     hasFunctions(net.Socket.prototype, '_writeGeneric', '_reset', '_undestroy', '_unrefTimer', '_onTimeout'),
+  'the state of UDP sockets': () => 'bindState' in sampleOfSocket().state,
   'the headers of HTTP messages': () =>
     hasFunctions(http.OutgoingMessage.prototype, '_storeHeader') && symbolOf(new http.OutgoingMessage(), 'kOutHeaders') !== undefined,
   'the timeouts of HTTP servers': tracksConnections,

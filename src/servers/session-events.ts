@@ -118,7 +118,11 @@ export class SessionEvents {
     const shown = (): StatementEvent => ({ ...event, ...readable?.() });
     const usual = event.sqlstate === undefined ? STATEMENT : FAILED_STATEMENT;
     const description = readable === undefined ? usual : { ...usual, sentence: () => sentenceOf(shown()) };
-    this.#emit(event, description, { sent, observed: () => ({ ...observed(), result: outcomeOf(shown()) }) });
+    this.#emit(event, description, {
+      sent,
+      observed: () => ({ ...observed(), result: outcomeOf(shown()) }),
+      ...(readable && { readable }),
+    });
   }
 
   waits(origin: Origin, text: string, blockers: readonly Origin[], beside: Beside): void {

@@ -250,7 +250,7 @@ export const outsideSections: readonly Section[] = [
   rules('tls', () => builtin('tls'), { TLSSocket: provided('tls.TLSSocket') }),
   rules('http', () => builtin('http'), { globalAgent: provided('http.globalAgent', true) }),
   rules('https', () => builtin('https'), { globalAgent: provided('https.globalAgent', true) }),
-  methods('dgram', 'Socket', ['bind', 'connect', 'send'], NETWORK),
+  methods('dgram', 'Socket', ['bind', 'bindSync', 'connect', 'connectSync', 'send'], NETWORK),
   methods('child_process', 'ChildProcess', ['spawn'], PROCESSES),
   rules('Atomics', () => globalObject('Atomics'), {
     wait: atomicsWait('wait'),

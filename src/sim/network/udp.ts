@@ -1,6 +1,6 @@
 /** UDP between simulated machines, which are all on one local network. A broadcast is one datagram for each machine, so faults act on each copy. */
 import { type NodeId, PortError } from '../../core/ports.js';
-import type { UdpAddress, UdpOptions, UdpSocket, UdpStack, UdpTarget } from '../../core/udp.js';
+import { ALL_HOSTS, type UdpAddress, type UdpOptions, type UdpSocket, type UdpStack, type UdpTarget } from '../../core/udp.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { Process } from '../kernel/process.js';
 import { covers, FIRST_FREE_PORT, overlap, PORTS } from './tcp/bound-addresses.js';
@@ -19,6 +19,21 @@ interface Bound extends UdpOptions, UdpSocket {
 
 /** Linux drops datagrams when a socket's buffer is full, as while its process is paused. By default, it takes about this many small ones. */
 const INBOX_MAX = 256;
+
+/** Linux prefers a socket with an address of its own, which a connected one has too, then a connected one, then one for IPv4. */
+function rankOf({ address, peer, isV6 }: Bound): number {
+  const hasAddress = peer !== undefined || (address !== '0.0.0.0' && address !== '::');
+  return 4 * Number(hasAddress) + 2 * Number(peer !== undefined) + Number(!isV6);
+}
+
+/** The one socket that gets a unicast datagram. */
+function chosenOf(matching: readonly Bound[], from: UdpAddress): readonly Bound[] {
+  const rank = Math.max(...matching.map(rankOf));
+  const best = matching.filter((socket) => rankOf(socket) === rank);
+  if (!best.every(({ isBalanced }) => isBalanced)) return best.slice(-1);
+  const sender = from.address.split('.').reduce((sum, part) => sum + (Number(part) || 0), from.port);
+  return best.filter((_, at) => at === sender % best.length);
+}
 
 export class SimUdp {
   /** Called when a process has bound a socket. */
@@ -51,7 +66,12 @@ export class SimUdp {
     // The workers of a cluster share one socket.
     const mayShare = (other: Bound): boolean =>
       (other.isShared && options.isShared) ||
-      (owner.cluster !== undefined && other.owner !== owner && other.owner.cluster === owner.cluster);
+      (other.isBalanced && options.isBalanced) ||
+      (owner.cluster !== undefined &&
+        !options.isExclusive &&
+        !other.isExclusive &&
+        other.owner !== owner &&
+        other.owner.cluster === owner.cluster);
     if (others.some((other) => other.port === options.port && overlap(other, options) && !mayShare(other)))
       throw new PortError('in-use', `UDP port ${options.port} of ${owner.machine} is in use`);
     const socket: Bound = {
@@ -60,7 +80,6 @@ export class SimUdp {
       owner,
       hasChosenPort: options.port !== 0,
       inbox: [],
-      memberships: new Set(),
       peer: undefined,
       send: (bytes, source, to) => this.#send(socket, bytes, source, to, hasPower),
       close: () => {
@@ -83,30 +102,39 @@ export class SimUdp {
     throw new PortError('in-use', `all UDP ports of ${machine} are in use`);
   }
 
-  #send(socket: Bound, bytes: Uint8Array, source: string, to: UdpTarget, hasPower: (machine: NodeId) => boolean): void {
+  #send(socket: Bound, bytes: Uint8Array, source: string, to: UdpTarget, hasPower: (machine: NodeId) => boolean): boolean {
     const { owner } = socket;
     const from = { address: source, port: socket.port };
+    // Within a machine, Linux delivers during the call. A socket that is bound after it gets nothing.
+    const local = this.#receivers(owner.machine, from, to);
     const arrived: UdpArrival = (machine, payload) => {
-      const receivers = this.#receivers(machine, from, to);
+      const receivers =
+        machine === owner.machine ? this.#on(machine).filter((one) => local.includes(one)) : this.#receivers(machine, from, to);
       for (const receiver of receivers) this.#deliver(receiver, payload, from, owner.machine);
       if (receivers.length === 0 && to.kind === 'unicast' && socket.peer !== undefined && hasPower(machine))
         this.#kernel.after(0, owner, 'message', () => socket.refused());
       return receivers.length > 0;
     };
-    if (to.kind === 'unicast') return this.#carry(owner, to.machine, bytes, arrived);
+    if (to.kind === 'unicast') {
+      this.#carry(owner, to.machine, bytes, arrived);
+      return to.machine !== owner.machine || local.length > 0;
+    }
     for (const machine of new Set(this.#sockets.map((other) => other.owner.machine))) {
       if ((machine === owner.machine ? to.includesOwn : to.includesOthers) && this.#receivers(machine, from, to).length > 0)
         this.#carry(owner, machine, bytes, arrived);
     }
+    return true;
   }
 
   /** As on Linux, a machine is in a group if any of its sockets has joined, and then all sockets at that port get the group's datagrams. */
   #receivers(machine: NodeId, from: UdpAddress, to: UdpTarget): readonly Bound[] {
     const sockets = this.#on(machine);
-    if (to.kind === 'multicast' && !sockets.some(({ memberships }) => memberships.has(to.membership))) return [];
-    const hears = ({ peer }: Bound): boolean => peer === undefined || (peer.address === from.address && peer.port === from.port);
+    if (to.kind === 'multicast' && to.address !== ALL_HOSTS && !sockets.some(({ memberships }) => memberships.has(to.membership)))
+      return [];
+    const hears = ({ peer }: Bound): boolean =>
+      peer === undefined || (peer.address === from.address && peer.port === from.port && peer.source === to.address);
     const matching = sockets.filter((socket) => socket.port === to.port && covers(socket, to.address) && hears(socket));
-    return to.kind === 'unicast' ? matching.slice(-1) : matching;
+    return to.kind === 'unicast' ? chosenOf(matching, from) : matching;
   }
 
   #deliver(socket: Bound, bytes: Uint8Array, from: UdpAddress, machine: NodeId): void {
