@@ -19,7 +19,6 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['agent-durability', 7],
   // `checkpoint-split`
   ['torn-checkpoints', 5],
-  ['checkpoint-restore', 3],
   // `late-after-outage`, `blamed-for-outage`
   ['database-outages', 5],
   // `racy-heartbeat`
@@ -43,6 +42,9 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['membership-churn', 2],
   // `racy-claim`
   ['single-activation-race', 2],
+  // Short runs with rare coverage goals.
+  ['checkpoint-restore', 6],
+  ['snapshot-disks', 5],
 ]);
 
 /** For `storm --all --runs N`. A stored storm can only be resumed with the weights that began it. */
