@@ -34,6 +34,12 @@ test('a killed process leaves no lock behind, and of several successors one gets
   await locks[0]?.close();
 });
 
+test('a directory in the place of the lock is named, and stays', async () => {
+  mkdirSync(join(folder, LOCK_NAME));
+  await expect(lockDirectory(folder, 'node n1')).rejects.toThrow(`${join(folder, LOCK_NAME)} is a directory`);
+  expect(readdirSync(folder)).toEqual([LOCK_NAME]);
+});
+
 test('a long path can be locked too', async () => {
   const deep = join(folder, 'x'.repeat(120));
   mkdirSync(deep);

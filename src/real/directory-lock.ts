@@ -3,7 +3,7 @@
  * way. Node.js has no file locks, and a file with a process id says nothing in containers, where every node has the same one.
  */
 import { createHash } from 'node:crypto';
-import { rename, unlink } from 'node:fs/promises';
+import { lstat, rename, unlink } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ export interface DirectoryLock {
 }
 
 /**
- * Takes the lock. Errors: PortError `in-use`, which names the owner.
+ * Takes the lock. Errors: PortError `in-use`, which names the owner, and `invalid-argument` if a directory is in its place.
  * @param directory absolute, without symbolic links
  * @param owner for the error of the next process that wants the directory
  */
@@ -53,6 +53,8 @@ async function lockAt(path: string, directory: string, owner: string): Promise<D
     if (server !== undefined) return { close: () => new Promise((resolve) => server.close(() => resolve())) };
     const other = await ownerAt(path);
     if (other !== undefined) refuse(other);
+    if ((await lstat(path).catch(() => undefined))?.isDirectory() === true)
+      throw new PortError('invalid-argument', `${path} is a directory, where the node needs a socket as its lock; remove it`);
     // Its process was killed. Another one may be doing the same now, so the socket is moved away, and looked at again before it is deleted.
     const aside = `${path}.${process.pid}`;
     const moved = await rename(path, aside).then(

@@ -57,7 +57,8 @@ class Files implements Disk {
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     return attempt(`open of ${path} (${mode})`, async () => {
-      const handle = await open(await this.#inside(path), FLAGS[mode] | constants.O_NOFOLLOW);
+      // Otherwise a named pipe in the place of a file would block for ever.
+      const handle = await open(await this.#inside(path), FLAGS[mode] | constants.O_NOFOLLOW | constants.O_NONBLOCK);
       if ((await handle.stat()).isDirectory()) {
         await handle.close();
         throw new PortError('EISDIR', `${path} is a directory`);

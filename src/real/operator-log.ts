@@ -78,7 +78,7 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
   }),
   'journal.unusable': ({ what, code: why }) => ({
     level: 'error',
-    text: `this node works without the ${String(what)} of its agents (${String(why)})`,
+    text: `this node works without the ${String(what)} of its agents (${String(why)}); to get it back, stop the node and remove the directory agents from its dataDirectory, which loses no data`,
   }),
   'primary.elect': () => ({ level: 'info', text: 'this node is the primary now' }),
   'reminder.fail': ({ actor, name, code: why, failures }) => ({

@@ -21,6 +21,7 @@ import { RealClock } from './clock.js';
 import { watchCluster } from './cluster-watch.js';
 import { openFoundationDatabase } from './fdb-database.js';
 import { findClusterFile } from './fdb-module.js';
+import { lostDataWarning } from './embedded/store-files.js';
 import { lockDirectory } from './directory-lock.js';
 import { openFiles } from './files.js';
 import { type HttpService, HttpServices } from './http-services.js';
@@ -155,14 +156,16 @@ async function openDatabase(
   { node, database }: NodeConfig,
   clock: RealClock,
   random: RealRandom,
-  onStall: (why: string) => void,
+  warn: (text: string) => void,
 ): Promise<Database> {
   switch (database.kind) {
     case 'embedded': {
       const { directory, bytesMax } = database;
       // Loaded only here: its native addon may be missing where nodes use FoundationDB.
       const { openEmbeddedDatabase } = await import('./embedded-database.js');
-      return openEmbeddedDatabase({ directory, clock, random, onStall, ...(bytesMax === undefined ? {} : { bytesMax }) });
+      const warning = lostDataWarning(directory);
+      if (warning !== undefined) warn(warning);
+      return openEmbeddedDatabase({ directory, clock, random, onStall: warn, ...(bytesMax === undefined ? {} : { bytesMax }) });
     }
     case 'foundationdb': {
       const { clusterFile, apiVersion } = database;

@@ -5,7 +5,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { DatabaseError, databaseErrorCode } from '../../core/ports.js';
-import { hasUsedPages, ROOT_AT } from './used-pages.js';
+import { hasUsedPages, NO_PAGE, ROOT_AT } from './used-pages.js';
 
 const MAGIC = 0xbeefc0de;
 const DATA_VERSION = 2;
@@ -17,6 +17,8 @@ const TREES_AT = [48, 96];
 const LAST_PAGE_AT = 144;
 const TRANSACTION_AT = 152;
 const META_BYTES = 160;
+/** Of a complete file, so that a large store starts quickly. */
+const CHECKED_PAGES_MAX = 8_192;
 
 interface Meta {
   readonly pageBytes: number;
@@ -25,15 +27,36 @@ interface Meta {
   readonly roots: readonly bigint[];
 }
 
-/** Throws `fileCorrupt` if the file exists and is not a complete data file with pages of this size. */
-export function refuseDamagedFile(path: string, pageBytes: number): void {
-  let file: number;
+/** Undefined if the file is missing. */
+function opened(path: string): number | undefined {
   try {
-    file = openSync(path, 'r');
+    return openSync(path, 'r');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return;
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
     throw error;
   }
+}
+
+/** Whether the file has other contents than the header of a store without a commit. Its pages have the size of the system's. */
+export function isDamagedEmptyStore(path: string): boolean {
+  const file = opened(path);
+  if (file === undefined) return false;
+  try {
+    const { size } = fstatSync(file);
+    const pageBytes = readMeta(file, 0)?.pageBytes ?? 0;
+    const isEmpty = (meta: Meta | undefined): boolean =>
+      meta?.pageBytes === pageBytes && meta.lastPage === 1 && meta.roots.every((root) => root === NO_PAGE);
+    const isIntact = pageBytes > 0 && size >= 2 * pageBytes && [0, pageBytes].every((at) => isEmpty(readMeta(file, at)));
+    return size > 0 && !isIntact;
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Throws `fileCorrupt` if the file exists and is not a complete data file with pages of this size. */
+export function refuseDamagedFile(path: string, pageBytes: number): void {
+  const file = opened(path);
+  if (file === undefined) return;
   try {
     const metas = [0, pageBytes].map((at) => readMeta(file, at));
     // Read after the header: another process may be writing, and the file grows before its header changes.
@@ -46,9 +69,12 @@ export function refuseDamagedFile(path: string, pageBytes: number): void {
     const newest = first.transaction > second.transaction ? first : second;
     const expected = (newest.lastPage + 1) * pageBytes;
     // LMDB counts the pages that a transaction took and freed again, but does not write them.
-    if (size >= expected || hasUsedPages(file, size, pageBytes, newest.roots)) return;
+    const isComplete = size >= expected;
+    if (isComplete && endianness() !== 'LE') return;
+    if (hasUsedPages(file, size, pageBytes, newest.roots, isComplete ? CHECKED_PAGES_MAX : Number.POSITIVE_INFINITY)) return;
     // A process that is writing may have reused pages during the walk. It has checked the file itself.
     if ([0, pageBytes].some((at) => (readMeta(file, at)?.transaction ?? 0n) > newest.transaction)) return;
+    if (isComplete) throw corrupt(path, 'a page that holds data is damaged');
     throw corrupt(path, `it has ${size} bytes, its header says ${expected}: it was truncated, or copied while in use`);
   } finally {
     closeSync(file);

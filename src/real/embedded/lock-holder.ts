@@ -2,7 +2,7 @@
 import { closeSync, constants, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
-const FILE = 'writer.pid';
+export const NOTE_FILE = 'writer.pid';
 /** Each id covers the previous one. */
 const LENGTH = 12;
 
@@ -19,7 +19,7 @@ export class LockNote {
   readonly #file: number | undefined;
 
   constructor(directory: string) {
-    this.#file = attempt(() => openSync(join(directory, FILE), constants.O_WRONLY | constants.O_CREAT));
+    this.#file = attempt(() => openSync(join(directory, NOTE_FILE), constants.O_WRONLY | constants.O_CREAT | constants.O_NONBLOCK));
   }
 
   write(): void {
@@ -34,7 +34,7 @@ export class LockNote {
 
 /** For a commit that has waited for seconds. */
 export function whyStalled(directory: string): string {
-  const pid = Number(attempt(() => readFileSync(join(directory, FILE), 'utf8')));
+  const pid = Number(attempt(() => readFileSync(join(directory, NOTE_FILE), 'utf8')));
   const waits = `commits to the store in ${directory} are waiting`;
   if (!(pid > 0) || pid === process.pid) return `${waits} for the disk, or for a process that is opening the store`;
   return `${waits} for process ${pid}, which holds its write lock. If that process is stopped, continue it (kill -CONT ${pid}) or end it`;

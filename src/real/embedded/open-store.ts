@@ -1,11 +1,10 @@
 /** Opens the files of a store, which blocks until LMDB's write lock is free. The binding shares one environment among all opens of a process. */
-import { closeSync, fsyncSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
-import { refuseDamagedFile } from './file-header.js';
 import { withNewNames } from './new-names.js';
 import type { ByteStore } from './records.js';
 import { READERS_MAX } from './snapshots.js';
+import { GATE_FILE, prepareFiles } from './store-files.js';
 
 /** Address space per byte of `bytesMax`: for half-full pages, old versions and the log. LMDB maps the file again when it needs more. */
 const MAP_FACTOR = 4;
@@ -13,8 +12,6 @@ const MAP_FACTOR = 4;
 const MAP_BYTES_MAX = 2 ** 40;
 /** The largest page size at which LMDB allows the longest keys of its binding. */
 export const PAGE_BYTES = 8_192;
-const DATA_FILE = 'data.mdb';
-const GATE_FILE = 'gate.mdb';
 
 export interface OpenStore {
   readonly root: RootDatabase;
@@ -24,16 +21,6 @@ export interface OpenStore {
   /** A write transaction, during which no process opens the store. */
   readonly write: <T>(work: () => T) => T;
   close(): Promise<void>;
-}
-
-/** LMDB does not sync the header of a new store, and a torn one would not open. */
-function syncFile(path: string): void {
-  const file = openSync(path, 'r+');
-  try {
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
 }
 
 function openTables(directory: string, bytesMax: number): Pick<OpenStore, 'root' | 'meta' | 'log' | 'data'> {
@@ -65,10 +52,9 @@ function openTables(directory: string, bytesMax: number): Pick<OpenStore, 'root'
  */
 export function openStore(directory: string, bytesMax: number): OpenStore {
   return withNewNames(directory, () => {
-    refuseDamagedFile(join(directory, DATA_FILE), PAGE_BYTES);
+    prepareFiles(directory, PAGE_BYTES);
     const gate = open({ path: join(directory, GATE_FILE), noSubdir: true, overlappingSync: false });
     try {
-      syncFile(join(directory, GATE_FILE));
       const tables = gate.transactionSync(() => openTables(directory, bytesMax));
       return {
         ...tables,

@@ -1,27 +1,33 @@
-/** Walks the B-trees in LMDB's data file, with the layout of a little-endian 64-bit machine, to see whether the file has all of their pages. */
+/** Walks the B-trees in LMDB's data file, with the layout of a little-endian 64-bit machine, to see whether the file has their pages intact. */
 import { readSync } from 'node:fs';
 
-const PAGE = { flags: 18, lower: 20, header: 24 } as const;
+const PAGE = { number: 0, flags: 18, lower: 20, header: 24 } as const;
 const NODE = { flags: 4, keyBytes: 6, key: 8 } as const;
-const IS_BRANCH = 0x01;
+const [IS_BRANCH, IS_LEAF] = [0x01, 0x02];
 const [HAS_OVERFLOW, HAS_TREE] = [0x01, 0x02];
 const OVERFLOW_COUNT_AT = 16;
 /** In the record of a tree. */
 export const ROOT_AT = 40;
-const NO_PAGE = 0xffff_ffff_ffff_ffffn;
+export const NO_PAGE = 0xffff_ffff_ffff_ffffn;
 
-/** @param roots the first pages of the trees that the header names. */
-export function hasUsedPages(file: number, fileBytes: number, pageBytes: number, roots: readonly bigint[]): boolean {
+/**
+ * @param roots the first pages of the trees that the header names.
+ * @param visitsMax the pages after so many count as intact. Those near the roots come first.
+ */
+export function hasUsedPages(file: number, fileBytes: number, pageBytes: number, roots: readonly bigint[], visitsMax: number): boolean {
   const count = Math.floor(fileBytes / pageBytes);
   const page = Buffer.alloc(pageBytes);
   const waiting = [...roots];
   let visits = 0;
   try {
-    for (let number = waiting.pop(); number !== undefined; number = waiting.pop()) {
+    for (const number of waiting) {
+      if (visits >= visitsMax) return true;
       if (number === NO_PAGE) continue;
       // A damaged tree may have a cycle.
       if (number >= count || ++visits > count) return false;
       readSync(file, page, 0, pageBytes, Number(number) * pageBytes);
+      const isOfTree = (page.readUInt16LE(PAGE.flags) & (IS_BRANCH | IS_LEAF)) !== 0;
+      if (!isOfTree || page.readBigUInt64LE(PAGE.number) !== number) return false;
       const { children, end } = referencesOf(page);
       if (end > count) return false;
       waiting.push(...children);
@@ -49,7 +55,7 @@ function referencesOf(page: Buffer): { readonly children: readonly bigint[]; rea
     else if ((flags & HAS_OVERFLOW) !== 0) {
       const after = page.readBigUInt64LE(value) + page.readBigUInt64LE(value + OVERFLOW_COUNT_AT);
       if (after > end) end = after;
-    }
+    } else if (value + page.readUInt32LE(node) > page.length) throw new RangeError('a value ends outside its page');
   }
   return { children, end };
 }

@@ -1,0 +1,50 @@
+/** The files in the directory of a store, and what is checked before LMDB opens them. Its binding crashes the process if an open fails. */
+import { accessSync, constants, lstatSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { DatabaseError, databaseErrorCode } from '../../core/ports.js';
+import { messageOf } from '../../core/values.js';
+import { isDamagedEmptyStore, refuseDamagedFile } from './file-header.js';
+import { NOTE_FILE } from './lock-holder.js';
+
+const DATA_FILE = 'data.mdb';
+export const GATE_FILE = 'gate.mdb';
+/** LMDB rewrites its lock files when the first process opens the store, whatever they contain. */
+const WITHOUT_DATA = [GATE_FILE, 'gate.mdb-lock', 'lock.mdb'];
+
+/** @param ifNoFile the remedy if something else is in its place */
+function refuseUnusable(path: string, ifNoFile: string): void {
+  const refuse = (why: string): never => {
+    throw new DatabaseError(databaseErrorCode.ioError, `${path} cannot be used: ${why}`);
+  };
+  const found = statSync(path, { throwIfNoEntry: false });
+  const isBrokenLink = found === undefined && lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+  if (isBrokenLink || found?.isFile() === false) refuse(`it is not a regular file; ${ifNoFile}`);
+  try {
+    accessSync(found === undefined ? dirname(path) : path, constants.R_OK | constants.W_OK);
+  } catch (error) {
+    // Another process may be replacing the gate.
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
+    refuse(`${messageOf(error)}; let the user of this process read and write the store`);
+  }
+}
+
+/** Throws DatabaseError for a file that LMDB cannot open. A damaged gate is deleted, since it has no data, and its lock is in another file. */
+export function prepareFiles(directory: string, pageBytes: number): void {
+  refuseUnusable(join(directory, DATA_FILE), 'restore the store from a copy, or name another directory');
+  for (const name of WITHOUT_DATA) refuseUnusable(join(directory, name), 'remove it, since it holds no data');
+  refuseDamagedFile(join(directory, DATA_FILE), pageBytes);
+  if (isDamagedEmptyStore(join(directory, GATE_FILE))) rmSync(join(directory, GATE_FILE), { force: true });
+}
+
+/** A warning if the store has had commits, and would now start empty. Its user may have wanted that. */
+export function lostDataWarning(directory: string): string | undefined {
+  const sizeOf = (name: string): number => {
+    try {
+      return statSync(join(directory, name)).size;
+    } catch {
+      return 0;
+    }
+  };
+  if (sizeOf(NOTE_FILE) === 0 || sizeOf(DATA_FILE) > 0) return undefined;
+  return `${join(directory, DATA_FILE)} is missing or empty, although the store has had commits, so it starts without data; if you need that data, stop all nodes and restore the store from a copy`;
+}
