@@ -22,10 +22,12 @@ const flags = yargs(hideBin(process.argv))
   .options({
     all: { type: 'boolean', default: false, describe: 'Run all public tests instead of the sample' },
     only: { type: 'string', array: true, describe: 'Run the public tests whose paths contain one of these' },
+    name: { type: 'string', describe: 'With --only: run the tests whose names match this pattern' },
     release: { type: 'string', default: COMMIT, describe: 'The commit with the tests. Only the default has listed differences' },
     archive: { type: 'string', describe: "A result of 'npm pack' to test instead of this checkout" },
     workers: { type: 'string', default: '100%', describe: 'Test files that run at once' },
   })
+  .implies('name', 'only')
   .strict()
   .parseSync();
 
@@ -71,7 +73,8 @@ function runTests(tests: readonly string[]): readonly TestResult[] {
   const { NODE_EXTRA_CA_CERTS: certificates = '' } = process.env;
   // As in the release's own config.
   const variables = { KELPIE_DST_TIER: isSample ? 'packed' : '', NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: certificates };
-  spawnSync(process.execPath, [...vitest, ...reporters, ...(isSample ? ['--tagsFilter=!full'] : []), ...tests], {
+  const filters = [...(isSample ? ['--tagsFilter=!full'] : []), ...(flags.name === undefined ? [] : ['-t', flags.name])];
+  spawnSync(process.execPath, [...vitest, ...reporters, ...filters, ...tests], {
     cwd: directory,
     env: { ...process.env, ...variables },
     stdio: 'inherit',
