@@ -1,6 +1,6 @@
 /**
  * `npm run previous:check`: the examples and public tests of the previous release, unchanged from git, against the packed package. Its examples and
- * the `ts` blocks of its manual must compile, and its tests must pass, except those that release.ts lists.
+ * the `ts` blocks of its manual must compile, its tests must pass, and its exports must keep their meanings, except as release.ts lists.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
@@ -12,7 +12,8 @@ import { hideBin } from 'yargs/helpers';
 import { EXIT } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { pack } from '../pack.js';
-import { COMMIT, DIFFERENCES, SAMPLE } from './release.js';
+import { meaningsIn, problemsOfMeanings } from './meanings.js';
+import { CHANGED_MEANINGS, COMMIT, DIFFERENCES, SAMPLE } from './release.js';
 import { problemsOf, type TestResult } from './verdict.js';
 import { makeWorkspace, TSCONFIG, VITEST_CONFIG } from './workspace.js';
 
@@ -85,11 +86,14 @@ function runTests(tests: readonly string[]): readonly TestResult[] {
 try {
   mkdirSync(directory);
   const archive = flags.archive === undefined ? pack(root, scratch) : resolve(flags.archive);
-  const tests = chosen(makeWorkspace({ root, commit: flags.release, archive, directory }));
+  const released = makeWorkspace({ root, commit: flags.release, archive, directory });
+  const tests = chosen(released.tests);
+  const hasLists = flags.release === COMMIT;
+  const ofMeanings = problemsOfMeanings(released.meanings, meaningsIn(directory), hasLists ? Object.keys(CHANGED_MEANINGS) : []);
   const ofTypes = typeProblems();
   const results = runTests(tests);
   const isWhole = flags.all && flags.only === undefined;
-  const problems = [...ofTypes, ...problemsOf(results, flags.release === COMMIT ? DIFFERENCES : [], isWhole)];
+  const problems = [...ofMeanings, ...ofTypes, ...problemsOf(results, hasLists ? DIFFERENCES : [], isWhole)];
   const count = (hasPassed: boolean | undefined): number => results.filter((one) => one.hasPassed === hasPassed).length;
   console.log(
     `${tests.length} test files of ${flags.release}: ${count(true)} tests pass, ${count(false)} differ, ${count(undefined)} were skipped`,
@@ -98,7 +102,7 @@ try {
   console.log(
     problems.length === 0
       ? 'Every difference is listed.'
-      : '\nRepair the package. Only if a test expects a wrong or unpromised result, list it in tools/previous-release/release.ts.',
+      : '\nRepair the package. Only what breaks no promised result may be listed in tools/previous-release/release.ts, with its reason.',
   );
   process.exitCode = problems.length === 0 ? EXIT.clean : EXIT.bug;
 } catch (error) {

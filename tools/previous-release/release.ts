@@ -1,4 +1,4 @@
-/** The release whose own tests must pass with today's package. After a release, name its commit here, and empty the differences. */
+/** The release whose own tests must pass with today's package. After a release, name its commit here, and empty the two lists. */
 import type { Difference } from './verdict.js';
 
 /** 0.5.0. */
@@ -12,5 +12,26 @@ export const SAMPLE: readonly string[] = [
   'runner/cases/given-budget.test.ts',
   'runner/commands/check-history.command.test.ts',
 ];
+
+const STRICT = 'It means what it meant in 0.4.0. Runs that failed now pass, with a caveat that names `failsOnCrash`.';
+const PLAIN_REPORT = 'It is the interface of 0.4.0 again, and every field can still be read.';
+
+/** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
+export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
+  checkRaces: 'It returns `RacesReport`, which now has every field that `WholeRacesReport` had.',
+  Config: 'It names the new option `failsOnCrash`.',
+  'Config.strict': STRICT,
+  'HostHandle.stop': 'It has a further overload.',
+  'KnownBug.scenarios': 'It describes a new flag.',
+  'RacesDefinition.instances': 'It means the same unless a worker has the new option.',
+  RacesReport: PLAIN_REPORT,
+  'RacesReport.excuses': PLAIN_REPORT,
+  'RacesReport.tried': PLAIN_REPORT,
+  'RunnableScenario.failsOnCrash': 'The new option of the config can set it.',
+  'RunnableScenario.judgesRestarts': 'It names `failsOnCrash` in place of `strict`.',
+  'RunnableScenario.strict': STRICT,
+  'Sim.eventually': 'It polls as often as in 0.4.0, and so sees all that it saw.',
+  'SimulationOptions.strict': STRICT,
+};
 
 export const DIFFERENCES: readonly Difference[] = [];

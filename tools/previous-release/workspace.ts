@@ -7,6 +7,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
 import { modulesOf, writeModules, writtenPages } from '../reference/manual.js';
+import { type Meanings, meaningsIn } from './meanings.js';
 import { publicTests } from './public-tests.js';
 
 export const TSCONFIG = 'tsconfig.previous.json';
@@ -48,6 +49,12 @@ export interface WorkspaceOptions {
   readonly directory: string;
 }
 
+export interface Released {
+  /** Its public tests. */
+  readonly tests: readonly string[];
+  readonly meanings: Meanings;
+}
+
 function extract({ root, commit, directory }: WorkspaceOptions): readonly string[] {
   const listed = spawnSync('git', ['ls-tree', '-r', '-z', '--name-only', commit], { cwd: root, encoding: 'utf8' });
   if (listed.status !== 0)
@@ -58,8 +65,8 @@ function extract({ root, commit, directory }: WorkspaceOptions): readonly string
   return listed.stdout.split('\0');
 }
 
-/** Returns the release's public tests. Throws UsageError if git lacks the commit. */
-export function makeWorkspace(options: WorkspaceOptions): readonly string[] {
+/** Throws UsageError if git lacks the commit. */
+export function makeWorkspace(options: WorkspaceOptions): Released {
   const { root, archive, directory } = options;
   const read = (path: string): string => readFileSync(join(directory, path), 'utf8');
   const sources = extract(options)
@@ -68,6 +75,7 @@ export function makeWorkspace(options: WorkspaceOptions): readonly string[] {
   const { exports } = JSON.parse(read('package.json')) as { readonly exports: Readonly<Record<string, { readonly default?: string }>> };
   const builtEntries = Object.values(exports).flatMap((entry) => entry.default ?? []);
   const entries = new Map(builtEntries.map((built) => [built.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts'), built]));
+  const meanings = meaningsIn(directory);
   const pages = ['README.md', ...writtenPages(directory)];
   mkdirSync(join(directory, 'manual'));
   writeModules(
@@ -81,5 +89,5 @@ export function makeWorkspace(options: WorkspaceOptions): readonly string[] {
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   writeFileSync(join(directory, TSCONFIG), JSON.stringify(COMPILED));
   writeFileSync(join(directory, VITEST_CONFIG), `export default ${JSON.stringify({ test: TESTED })};\n`);
-  return publicTests(sources, [...entries.keys()]);
+  return { tests: publicTests(sources, [...entries.keys()]), meanings };
 }
