@@ -34,4 +34,40 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   'SimulationOptions.strict': STRICT,
 };
 
-export const DIFFERENCES: readonly Difference[] = [];
+const HISTORIES = 'runner/commands/check-history.command.test.ts';
+const ONLY_WRITES = 'A history whose only results are those of writes passed, although it had compared nothing.';
+const CLI = 'runner/commands/cli.command.test.ts';
+
+export const DIFFERENCES: readonly Difference[] = [
+  ...['é', '€', '😀'].map((character) => ({
+    file: HISTORIES,
+    test: `check-history checks a file that ends within the character ${character}`,
+    corrected: ONLY_WRITES,
+  })),
+  { file: HISTORIES, test: 'check-history accepts JSON as lines or as an array, and prints the verdict as JSON', corrected: ONLY_WRITES },
+  {
+    file: HISTORIES,
+    test: 'a weak model lists what was lost and what was duplicated',
+    corrected: 'A queue from which nothing was dequeued passed, although any value might have been lost.',
+  },
+  ...['register', 'list-append'].map((model) => ({
+    file: HISTORIES,
+    test: `a history of a ${model} in which no operation succeeded is undecided`,
+    unpromised: 'The words of the terminal report. The exit code is the same.',
+  })),
+  {
+    file: CLI,
+    test: 'run prints the seed, the case, the verdict and the command that runs it again',
+    unpromised: 'The first line of the terminal report, which now names the version too.',
+  },
+  {
+    file: CLI,
+    test: 'a known bug ends with exit code 1 and shows what led to the failure',
+    unpromised: 'The run of a seed in another version. Without --scenario, the seed now chooses the scenario.',
+  },
+  ...['plain', 'compressed'].map((encoding) => ({
+    file: 'runner/campaigns/races/responses.command.test.ts',
+    test: `a ${encoding} response above the limit is refused`,
+    corrected: 'A response above 50 MB was refused, although 0.4.0 had accepted it.',
+  })),
+];
