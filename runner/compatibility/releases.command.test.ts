@@ -67,7 +67,7 @@ const RELEASES: readonly Release[] = [
       ['report storm-killed', 1, /5 of (8|40) runs passed, 3 failed/],
       ...fullOnly([`${KELPIE} --seeds 40 --out storm-killed --resume`, 1, / of 40 runs passed/]),
       ['storm --seeds 1 --workers 1 --out storm-bare --resume', 0, /not your code[\s\S]*1 of 1 runs? passed/],
-      ['run --seed 42 --sim-time 1s', 0, /kelpie-cluster, not your code/],
+      ['run --seed 42 --sim-time 1s', 0, /built-in scenarios, not your code/],
       ...fullOnly(
         ['spec trace events.jsonl', 0, /all allowed/],
         ['run --scenario wal-recovery --seed 3 --trace new-events.jsonl', 0, PASSES, 'run'],

@@ -14,7 +14,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { pack } from '../pack.js';
 import { meaningsIn, problemsOfMeanings } from './meanings.js';
 import { CHANGED_MEANINGS, COMMIT, DIFFERENCES, SAMPLE } from './release.js';
-import { problemsOf, type TestResult } from './verdict.js';
+import { namePattern, problemsOf, type TestResult } from './verdict.js';
 import { makeWorkspace, TSCONFIG, VITEST_CONFIG } from './workspace.js';
 
 const MESSAGE_LINES_MAX = 12;
@@ -36,6 +36,8 @@ const root = join(import.meta.dirname, '..', '..', '..');
 const scratch = realpathSync(mkdtempSync(join(tmpdir(), 'kelpie-dst-previous-')));
 const directory = join(scratch, 'release');
 const isSample = !flags.all && flags.only === undefined;
+const hasLists = flags.release === COMMIT;
+const differences = hasLists ? DIFFERENCES : [];
 
 function typeProblems(): readonly string[] {
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
@@ -74,7 +76,7 @@ function runTests(tests: readonly string[]): readonly TestResult[] {
   const { NODE_EXTRA_CA_CERTS: certificates = '' } = process.env;
   // As in the release's own config.
   const variables = { KELPIE_DST_TIER: isSample ? 'packed' : '', NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: certificates };
-  const filters = [...(isSample ? ['--tagsFilter=!full'] : []), ...(flags.name === undefined ? [] : ['-t', flags.name])];
+  const filters = [...(isSample ? ['--tagsFilter=!full'] : []), '-t', namePattern(differences, flags.name)];
   spawnSync(process.execPath, [...vitest, ...reporters, ...filters, ...tests], {
     cwd: directory,
     env: { ...process.env, ...variables },
@@ -88,12 +90,11 @@ try {
   const archive = flags.archive === undefined ? pack(root, scratch) : resolve(flags.archive);
   const released = makeWorkspace({ root, commit: flags.release, archive, directory });
   const tests = chosen(released.tests);
-  const hasLists = flags.release === COMMIT;
   const ofMeanings = problemsOfMeanings(released.meanings, meaningsIn(directory), hasLists ? Object.keys(CHANGED_MEANINGS) : []);
   const ofTypes = typeProblems();
   const results = runTests(tests);
   const isWhole = flags.all && flags.only === undefined;
-  const problems = [...ofMeanings, ...ofTypes, ...problemsOf(results, hasLists ? DIFFERENCES : [], isWhole)];
+  const problems = [...ofMeanings, ...ofTypes, ...problemsOf(results, differences, isWhole)];
   const count = (hasPassed: boolean | undefined): number => results.filter((one) => one.hasPassed === hasPassed).length;
   console.log(
     `${tests.length} test files of ${flags.release}: ${count(true)} tests pass, ${count(false)} differ, ${count(undefined)} were skipped`,

@@ -69,5 +69,6 @@ export const DIFFERENCES: readonly Difference[] = [
     file: 'runner/campaigns/races/responses.command.test.ts',
     test: `a ${encoding} response above the limit is refused`,
     corrected: 'A response above 50 MB was refused, although 0.4.0 had accepted it.',
+    isSkipped: encoding === 'compressed',
   })),
 ];

@@ -5,6 +5,8 @@ export type Difference = {
   readonly file: string;
   /** With the names of its suites, as Vitest joins them. */
   readonly test: string;
+  /** It would take minutes to fail. */
+  readonly isSkipped?: boolean;
 } & (
   | { /** The wrong result that the test expects. */ readonly corrected: string }
   | { /** What it expects that docs/reference/compatibility.md does not promise. */ readonly unpromised: string }
@@ -20,6 +22,12 @@ export interface TestResult {
 }
 
 const nameOf = ({ file, test }: Difference | TestResult): string => `${file} > ${test}`;
+
+/** For Vitest's `-t`. @param wanted a pattern that the names must match too */
+export function namePattern(differences: readonly Difference[], wanted = ''): string {
+  const skipped = differences.filter(({ isSkipped }) => isSkipped).map(({ test }) => test.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'));
+  return `^${skipped.map((name) => `(?!${name}$)`).join('')}[^]*(?:${wanted})`;
+}
 
 /**
  * Empty if the release's tests differ exactly as listed.
