@@ -285,7 +285,7 @@ test.each([
 ])('a history of a %s in which no operation succeeded is undecided', { tags: 'full' }, (model, operation) => {
   const file = written(`${model}.edn`, `[0 :invoke ${operation}]`, `[0 :info ${operation}]`);
   const { code, stdout } = checkHistory(file, '--model', model);
-  expect([code, stdout]).toEqual([3, expect.stringMatching(/: unknown\n {2}Too little was checked: no operation succeeded/)]);
+  expect([code, stdout]).toEqual([3, expect.stringMatching(/: unknown\n {2}No operation succeeded/)]);
   expect(JSON.parse(checkHistory(file, '--model', model, '--json').stdout)).toMatchObject({ verdict: 'unknown', operations: 1 });
 });
 

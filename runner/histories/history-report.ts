@@ -32,11 +32,9 @@ export function whyEmpty(model: string, invocations: readonly Invocation[]): Und
   return hasValue || model === 'mutex' ? undefined : NO_VALUE;
 }
 
-export const undecidedText = ({ reason, remedy }: Undecided): string => `Too little was checked: ${reason}. ${remedy}`;
-
 export function uncheckedReport(title: string, { document }: HistoryReport, fileNotes: readonly string[], why: Undecided): HistoryReport {
-  const { reason } = why;
-  const notes = [...fileNotes, undecidedText(why)];
+  const { reason, remedy } = why;
+  const notes = [...fileNotes, `${reason.charAt(0).toUpperCase()}${reason.slice(1)}, so a pass would say nothing. ${remedy}`];
   return {
     verdict: 'unknown',
     document: { ...document, verdict: 'unknown', reason, notes },

@@ -1,16 +1,18 @@
 /** Says what a weak checker has found: as text, as JSON and for a page. */
 import { counted, printable } from '../../reports/text.js';
-import type { HistoryEvent, Invocation } from '../../src/checkers/histories/history.js';
+import type { HistoryEvent, Invocation, Undecided } from '../../src/checkers/histories/history.js';
 import { mayBeLinearizable, passesIfLinearizable } from '../../src/checkers/histories/history-models.js';
 import { documentValue } from '../../src/checkers/linearizability/value-text.js';
 import { checkWeak, UNREAD, type WeakModelName, type WeakResult } from '../../src/checkers/weak/check-weak.js';
 import { byValue, evidenceOf, type Finding, hasFailed, hasSucceeded, type WeakInput } from '../../src/checkers/weak/weak-checker.js';
-import { type HistoryReport, shortTitle, undecidedText } from './history-report.js';
+import { type HistoryReport, shortTitle } from './history-report.js';
 
 /** Findings of each kind, and operations of each finding, that the text shows; --json has all of them. */
 const SHOWN_MAX = 5;
 
 const VERDICTS = { yes: 'valid', no: 'not valid', unknown: 'unknown' } as const;
+
+const undecidedText = ({ reason, remedy }: Undecided): string => `Too little was checked: ${reason}. ${remedy}`;
 
 const placeOf = ({ file, line }: HistoryEvent): string => `line ${line}${file === undefined ? '' : ` of ${file}`}`;
 
