@@ -50,11 +50,6 @@ export const DIFFERENCES: readonly Difference[] = [
     test: 'a weak model lists what was lost and what was duplicated',
     corrected: 'A queue from which nothing was dequeued passed, although any value might have been lost.',
   },
-  ...['register', 'list-append'].map((model) => ({
-    file: HISTORIES,
-    test: `a history of a ${model} in which no operation succeeded is undecided`,
-    unpromised: 'The words of the terminal report. The exit code is the same.',
-  })),
   {
     file: CLI,
     test: 'run prints the seed, the case, the verdict and the command that runs it again',
