@@ -52,6 +52,8 @@ export const capacityConsistency: Invariant<EventBody> = {
     const nodes = new Map<string, NodeCounts>();
     const empty = (): NodeCounts => ({ counts: [], held: new Map(), renewal: undefined });
     const placed = new PlacedActors();
+    /** The event of each node's latest registration, at which its count begins at 0. */
+    const registered = new Map<string, number>();
     return {
       observe(event) {
         const body = bodyOf(event);
@@ -60,6 +62,7 @@ export const capacityConsistency: Invariant<EventBody> = {
         switch (body.type) {
           case 'node.register':
             nodes.set(event.node, empty());
+            registered.set(event.node, event.index);
             return undefined;
           case 'claim.commit':
             if (body.version < 0) return undefined;
@@ -74,6 +77,8 @@ export const capacityConsistency: Invariant<EventBody> = {
               event,
               `the count of ${event.node} is at most ${countMax}, the number of actors that it claimed and did not release`,
               `after the release of ${body.actor} it is ${body.count}`,
+              undefined,
+              [registered.get(event.node)],
             );
           }
           case 'lease.renew': {
