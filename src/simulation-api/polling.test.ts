@@ -28,6 +28,25 @@ test('in a case of 0.5.0, an async check slows down, and still has an attempt at
 
 test('intervalMs sets the pace', async () => expect(await polled(true, { intervalMs: 7_000 })).toEqual({ attempts: 6, lastMs: 30_000 }));
 
-test('every check polls each 10 ms by default, so that it sees a short state', async () => {
-  expect([(await polled(false, {})).attempts, (await polled(true, {})).attempts]).toEqual([3_001, 3_001]);
+test('a check that is not async polls each 10 ms', async () => expect((await polled(false, {})).attempts).toBe(3_001));
+
+test('an async check is called less often while nothing else runs, and still at its limit', async () => {
+  const { attempts, lastMs } = await polled(true, {});
+  expect(attempts).toBeLessThan(320);
+  expect(lastMs).toBe(30_000);
+});
+
+test.each([20_000, 20_003, 20_050])('an async check sees a state of 15 ms that begins after %i idle ms', async (idleMs) => {
+  const scenario = simulation('short', async (sim) => {
+    let isRunning = false;
+    sim.host('job', async (host) => {
+      await host.sleep(idleMs);
+      isRunning = true;
+      await host.sleep(15);
+      isRunning = false;
+    });
+    await sim.eventually('it runs', async () => isRunning, { withinMs: 30_000 });
+  });
+  const { run } = await simulate({ ...draw(0, scenario, { faults: [] }), quantumMicros: 1 }, { scenario, faults: [] });
+  expect(run.verdict).toBe('pass');
 });

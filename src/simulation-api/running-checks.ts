@@ -18,6 +18,9 @@ import { running } from '../sim/guard/gate.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
+/** When nothing else has run for so long, only the clock can change what an async check without I/O sees. It is then called less often. */
+const IDLE_AFTER_MICROS: Micros = 500_000;
+const IDLE_LOOK_MICROS: Micros = 120_000;
 /** In the cases of 0.5.0, the pause of an async check grows after this time by a 25th of the further wait, up to a second. */
 const SLOWS_AFTER_MICROS: Micros = 4_000_000;
 const SLOWING_DIVISOR = 25;
@@ -132,6 +135,7 @@ export class Checks {
     this.#waits.add(wait);
     this.#stage.held?.(name, 0);
     let quietMicros = 0;
+    let idleMicros = 0;
     let hasComplained = false;
     for (;;) {
       const [begun, since] = [clock.monotonicMicros(), this.#stage.quietSinceMicros()];
@@ -158,12 +162,20 @@ export class Checks {
         throw new AssertionFailed(message);
       }
       const usualMicros = slows && isPromise(result) ? slowedMicros(clock.monotonicMicros() - firstMicros) : LOOK_MICROS;
-      // The last attempt comes at the limit, not long after it.
-      const pauseMicros = Math.min(intervalMicros ?? usualMicros, Math.max(LOOK_MICROS, withinMicros - quietMicros));
-      await pause(pauseMicros);
-      // Another fault starts the limit again.
-      if (since !== this.#stage.quietSinceMicros()) quietMicros = 0;
-      if (this.#stage.quietSinceMicros() !== undefined) quietMicros += pauseMicros;
+      const maySkip = isPromise(result) && intervalMicros === undefined && !slows && clock.monotonicMicros() === begun;
+      for (let [pausedMicros, before] = [0, since]; ; before = this.#stage.quietSinceMicros()) {
+        // The last attempt comes at the limit, not long after it.
+        const pauseMicros = Math.min(intervalMicros ?? usualMicros, Math.max(LOOK_MICROS, withinMicros - quietMicros));
+        const callbacks = this.#stage.callbacks?.() ?? 0;
+        await pause(pauseMicros);
+        // Another fault starts the limit again.
+        if (before !== this.#stage.quietSinceMicros()) quietMicros = 0;
+        if (this.#stage.quietSinceMicros() !== undefined) quietMicros += pauseMicros;
+        // One callback has ended this pause.
+        idleMicros = maySkip && this.#stage.callbacks?.() === callbacks + 1 ? idleMicros + pauseMicros : 0;
+        pausedMicros += pauseMicros;
+        if (idleMicros < IDLE_AFTER_MICROS || pausedMicros >= IDLE_LOOK_MICROS || quietMicros >= withinMicros) break;
+      }
     }
   }
 

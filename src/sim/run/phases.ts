@@ -46,6 +46,8 @@ export class Phases<Parts> {
   readonly #scenario: RunnableScenario<Parts>;
   readonly #parts: RunParts<Parts>;
   readonly #busyClients = new Set<NodeId>();
+  /** Callbacks that have only looked for convergence. */
+  looks = 0;
   #phase: Phase = 'setup';
   #pending: readonly string[] = [];
 
@@ -113,7 +115,11 @@ export class Phases<Parts> {
       const pending = this.#pendingNow();
       if (pending.length === 0) this.#verify(bound);
       else if (this.#kernel.now() >= bound && this.#isQuietForLong()) this.#endPending(pending);
-      else this.#kernel.after(CONVERGENCE_TICK_MICROS, undefined, 'convergence', look);
+      else this.#kernel.after(CONVERGENCE_TICK_MICROS, undefined, 'convergence', lookAgain);
+    };
+    const lookAgain = (): void => {
+      this.looks++;
+      look();
     };
     look();
   }

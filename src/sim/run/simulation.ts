@@ -165,6 +165,7 @@ export class Simulation<Parts> {
       ...(scenario.leadsPhases === true && {
         phases: phaseControl(this.#kernel, { chaos: () => this.#phases.chaos(), heal: () => this.#phases.heal() }),
       }),
+      callbacks: () => this.#kernel.eventsRun - this.#phases.looks,
       quietSinceMicros: () => this.#plan.quietSinceMicros,
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
       held: (name, times) => this.#invariants.held(name, times),
