@@ -32,6 +32,7 @@ export const quiet = simulation('quiet', async () => undefined);
 export const silent = simulation('silent', async () => undefined);`,
   'kelpie-dst.config.js': `import { defineConfig, defineInvariant } from 'kelpie-dst';
 const observe = (instances) => ({ body }) => instances.see(body.door, { key: body.action, steps: [{ action: body.action }] });
+const parts = () => ({ moves: [['front', 'Open'], ['back', 'Open'], ['front', 'Close'], ['front', 'Close']] });
 export default defineConfig({
   scenarios: ['./doors.sim.js'],
   invariants: [defineInvariant({
@@ -39,7 +40,11 @@ export default defineConfig({
     start: () => ({ observe: ({ at, index }) => ({ expected: 'silence', seen: 'an alarm', atMicros: at, nodes: [], event: index }) }),
   })],
   specs: [{ module: './Door.tla', scenarios: ['doors', 'silent'], mapping: { eventTypes: ['door'], start: (instances) => ({ observe: observe(instances) }) } }],
-  bugs: [{ id: 'closes-twice', summary: 'closes a closed door', parts: () => ({ moves: [['front', 'Open'], ['back', 'Open'], ['front', 'Close'], ['front', 'Close']] }) }],
+  bugs: [
+    { id: 'closes-twice', summary: 'closes a closed door', parts },
+    { id: 'diverges', summary: 'the same', violates: 'Door', parts },
+    { id: 'rings', summary: 'the same, with a check that does not notice it', violates: 'no-alarm', parts },
+  ],
   events: { door: { sentence: ({ door, action }) => action.toLowerCase() + 's the ' + door + ' door', subject: ({ door }) => door, importance: 60 } },
 });`,
 };
@@ -75,7 +80,8 @@ test('a known bug diverges from the spec, and the report follows its subject in 
 
 test('bugs measures the known bugs of the project', { tags: 'full' }, () => {
   const { status, stdout } = kelpie('bugs', '--scenario', 'doors', '--storms', '1', '--seeds', '2', '--workers', '1');
-  expect([status, stdout]).toEqual([0, expect.stringContaining('closes-twice')]);
+  expect([status, stdout]).toEqual([1, expect.stringContaining('2 of 3 known bugs found; not found: rings')]);
+  expect(kelpie('bugs', '--default-storm', '5')).toMatchObject({ status: 2, stderr: expect.stringContaining('use --seeds 5') });
 });
 
 test('an invariant is checked in every simulation, and those of Kelpie are not loaded', { tags: 'full' }, () => {
