@@ -51,8 +51,8 @@ test('a killed storm is reported, and resumed with the seeds that were left', ()
   expect(kelpie(folder, ['report', 'storm-killed']).stdout).toMatch(/^7 of 16 runs passed, 9 failed$/m);
   const { code, stdout, stderr } = kelpie(folder, ['storm', ...STORM, '--out', 'storm-killed', '--resume']);
   expect(code).toBe(1);
-  // On a busy machine, it shows its progress.
-  expect(stderr).toMatch(/^(?:\d+ of 24 runs, .*\n)*$/);
+  // It says that another version began the storm. On a busy machine, it also shows its progress.
+  expect(stderr).toMatch(/^kelpie-dst: --resume: The storm began with .*\n(?:\d+ of 24 runs, .*\n)*$/);
   // A runtime that acts otherwise may judge the last eight otherwise.
   expect(stdout).toMatch(/^\d+ of 24 runs passed, \d+ failed$/m);
 });
