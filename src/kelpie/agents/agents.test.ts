@@ -342,7 +342,8 @@ describe('the loop of an agent', () => {
         while (valueOf(await service.message('a', after)).status === 'accepted') await sleep(100_000);
         const all = valueOf(await service.message('a', sent, { turnsAfter: 0 })).turns ?? [];
         const none = valueOf(await service.message('a', sent, { turnsAfter })).turns;
-        return { seen: [...seen.values()], all: all.map(({ role, content }) => `${role}: ${content}`), none };
+        const beyond = valueOf(await service.message('a', sent, { turnsAfter: turnsAfter + 2 })).turns;
+        return { seen: [...seen.values()], all: all.map(({ role, content }) => `${role}: ${content}`), none, beyond };
       },
     });
     expect(result.all).toEqual([
@@ -353,7 +354,7 @@ describe('the loop of an agent', () => {
       expect.stringMatching(/^assistant: /),
     ]);
     expect(result.seen).toEqual(result.all);
-    expect(result.none).toEqual([]);
+    expect([result.none, result.beyond]).toEqual([[], []]);
   });
 
   test('repeats requests that may be repeated, and fails the message otherwise', async () => {

@@ -56,9 +56,10 @@ export interface ActorPage {
 
 /** Actors of a node by name. Errors: `store-unavailable`. */
 export async function actorPage({ runtime }: NodeAccess, node: string, limit: number, after?: ActorKey): Promise<ActorPage> {
-  const found = await actorsPlacedOn(runtime, node, limit, after);
+  // One more tells whether a full page is the last.
+  const found = await actorsPlacedOn(runtime, node, limit + 1, after);
   return {
-    actors: found.map(({ namespace, id }) => ({ namespace, id })),
-    after: found.length < limit ? null : (found.at(-1)?.key ?? null),
+    actors: found.slice(0, limit).map(({ namespace, id }) => ({ namespace, id })),
+    after: found.length > limit ? (found[limit - 1]?.key ?? null) : null,
   };
 }

@@ -111,7 +111,7 @@ describe('agents over HTTP', () => {
 
     await ask('POST', '/v1/agents', { id: 'ben', name: 'Ben' });
     expect(seen(await ask('GET', '/v1/agents?limit=1'))).toEqual([200, { agents: ['ann'], after: 'ann' }]);
-    expect(seen(await ask('GET', '/v1/agents?limit=5&after=ann'))).toEqual([200, { agents: ['ben'], after: null }]);
+    expect(seen(await ask('GET', '/v1/agents?limit=1&after=ann'))).toEqual([200, { agents: ['ben'], after: null }]);
     for (const agent of ['ann', 'ben']) expect((await ask('DELETE', `/v1/agents/${agent}`)).status).toBe(200);
     expect(refused(await ask('GET', '/v1/agents/ann'))).toEqual([404, 'not-found']);
     expect(refused(await ask('GET', '/v1/agents/ann/blocks/x'))).toEqual([404, 'not-found']);
@@ -324,6 +324,8 @@ describe('operators', () => {
       nodes: [{ node: 'n1', status: 'active', member: 'active', isPrimary: true }],
     });
     expect((await ask('GET', '/v1/cluster/actors?limit=1')).body).toMatchObject({ actors: [{}], after: expect.any(String) });
+    const { actors } = (await ask('GET', '/v1/cluster/actors')).body;
+    expect((await ask('GET', `/v1/cluster/actors?limit=${actors.length}`)).body).toMatchObject({ after: null });
     expect(refused(await ask('GET', '/v1/cluster/actors?limit=0'))).toEqual([400, 'invalid-argument']);
     const page = await (await fetch(`${openUrl}/admin`)).text();
     expect(page).toContain('The primary is n1, in term 1.');
