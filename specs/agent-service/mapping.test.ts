@@ -262,6 +262,8 @@ describe('events of an agent that the spec allows:', () => {
   test('instances that the model cannot represent are not judged', () => {
     const reach = (op: string): Line[] => [invoke(op, 'update'), ...refused(op, 'update', 'not-found')];
     expect(judge([load(1, null), ...reach('a'), ...reach('b'), ...reach('d')])).toMatch(/^left: three operations without a response/);
+    const reused = [load(1, null), ...refused('a', 'update', 'invalid-argument'), ...refused('a', 'delete', 'not-found')];
+    expect(judge(reused)).toMatch(/^left: the key of a refused operation/);
     const keyless = [load(1, null), effect('create', 'r', 1)];
     expect(judge(keyless)).toBe('left: an operation without an idempotency key');
   });

@@ -55,6 +55,8 @@ const isKind = (operation: string): operation is Kind => operation === 'create' 
 interface Place {
   readonly key: string;
   readonly client: Client;
+  /** The operation that the model has for this client. */
+  kind: Kind;
   /**
    * `waits`: sent. `reached`: it has reached the actor. `succeeded` and `failed`: the client knows the result. `unknown`: the client has
    * given up without a result.
@@ -237,7 +239,7 @@ class Agents implements Projection<Type> {
     const before = agent.places.get(client);
     if (before !== undefined && before.phase !== 'waits') agent.past.add(before.key);
     if (['waits', 'unknown'].includes(agent.places.get(client)?.phase ?? '')) this.#see(agent, giveUp(client));
-    const place: Place = { key, client, phase: 'waits', refused: false, hadUnknownResult: false };
+    const place: Place = { key, client, kind, phase: 'waits', refused: false, hadUnknownResult: false };
     agent.places.set(client, place);
     this.#see(agent, step('Request', client, kind));
     return place;
@@ -262,7 +264,7 @@ class Agents implements Projection<Type> {
 
   /** Sends a failed operation again under the same key. */
   #retry(agent: Agent, place: Place, kind: Kind): void {
-    Object.assign(place, { phase: 'waits', refused: false });
+    Object.assign(place, { kind, phase: 'waits', refused: false });
     this.#see(agent, step('Request', place.client, kind));
   }
 
@@ -373,6 +375,7 @@ class Agents implements Projection<Type> {
     if (place === undefined) return this.#instances.leave(agent.instance, 'three operations without a response have reached one agent');
     // The first of two operations with this key has failed.
     if (place.phase === 'failed') this.#retry(agent, place, kind);
+    if (place.kind !== kind) return this.#instances.leave(agent.instance, 'the key of a refused operation is used for one of another kind');
     if (place.phase === 'waits') place.phase = 'reached';
     if (how === 'hit') this.#see(agent, repeat(place.client));
   }

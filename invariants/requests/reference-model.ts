@@ -1,0 +1,205 @@
+/**
+ * The reference model of agents, sandboxes and counters. One client at a time uses each target, and repeats each request under its key until
+ * the answer is final. So every answer follows from the requests before it, and from what the services have responded.
+ */
+import type { TraceValue } from '../../src/core/ports.js';
+import { canonical } from '../../src/core/trace.js';
+import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { type Agent, changed, newAgent } from './agent-model.js';
+import { futuresOf, plainTurn, requestOf, started, stepOf } from './conversation.js';
+import { type Mismatch, mismatchOf } from './difference.js';
+import type { PeerRequest, PeerResponse } from './request-events.js';
+import { type Answer, COMMANDS, type Fields, isFields, LONG_TEXT, named, PROFILES, type Request } from './request.js';
+import { type Files, run } from './sandbox-model.js';
+
+type Asking<Action extends Request['action']> = Request & { readonly action: Action };
+type Change = Asking<'create' | 'update' | 'delete' | 'send'>;
+
+/** The outcome of a request that has failed on its way, where the model cannot see how. */
+export const UNSEEN_FAILURE = 'unreachable';
+
+const NOT_FOUND: Answer = { refused: 'not-found' };
+const stampOf = ({ id, incarnation, version }: Agent): Answer => ({ result: { id, incarnation, version } });
+
+function viewOf({ id, incarnation, version, name, system, tools, blocks, messages }: Agent): Answer {
+  const pending = messages.filter(({ end }) => end === undefined).length;
+  return { result: { id, incarnation, version, name, system, tools, blocks, pending } };
+}
+
+function endOf(agent: Agent, { incarnation, message, turnsAfter }: Asking<'read'>): Answer {
+  const found = agent.incarnation === incarnation ? agent.messages[message - 1] : undefined;
+  if (found === undefined) return NOT_FOUND;
+  if (found.end === undefined) return { result: { message, status: 'accepted' } };
+  const { answer, error, iterations, turns: range } = found.end;
+  const turns = agent.turns.map((said, at) => ({ turn: at + 1, ...said })).slice(Math.max(range[0], turnsAfter), range[1]);
+  return { result: { message, status: error === null ? 'done' : 'failed', answer, error, iterations, turns } };
+}
+
+/** Leaves the words of errors out. */
+function plainAnswer(answer: Answer): Answer {
+  if (!('result' in answer) || !isFields(answer.result)) return answer;
+  const { message, error, turns, ...rest } = answer.result;
+  if (rest['kind'] === 'failed') return { result: rest };
+  if (!Array.isArray(turns)) return answer;
+  const said = (turns as readonly Fields[]).map(plainTurn);
+  return { result: { message: message ?? null, ...rest, error: isFields(error) ? (error['code'] ?? null) : null, turns: said } };
+}
+
+export class ReferenceModel {
+  /** For each agent that exists, all that it may be now. They differ only in how its messages have gone. */
+  readonly #agents = new Map<string, readonly Agent[]>();
+  readonly #incarnations = new Set<string>();
+  readonly #files = new Map<string, Files>();
+  readonly #sums = new Map<string, number>();
+  /** By target and key: the request that has taken effect under it. */
+  readonly #keys = new Map<string, { readonly request: string; readonly answer: Answer }>();
+  /** By target. A message has its answer at once, since the agent may begin before its sender hears of it. */
+  readonly #open = new Map<string, { readonly request: Request; readonly expected: Answer | undefined }>();
+  /** By step. */
+  readonly #requests = new Map<string, Omit<PeerRequest, 'step'>>();
+  /** The first request of a step may be so late that the step has been given up. These are the agents that may have been at it. */
+  readonly #passed = new Map<string, Set<Agent>>();
+  readonly #responses = new Map<string, PeerResponse[]>();
+  readonly #seesFailures: boolean;
+
+  /** @param seesFailures false if the services report the traffic of agents, since they do not know which requests have failed. */
+  constructor(seesFailures: boolean) {
+    this.#seesFailures = seesFailures;
+  }
+
+  begin(request: Request): void {
+    this.#open.set(request.target, { request, expected: request.action === 'send' ? this.#expected(request, undefined) : undefined });
+  }
+
+  end(target: string, given: Answer): Mismatch | undefined {
+    const open = this.#open.get(target);
+    if (open === undefined) throw new RangeError(`${target} has an answer without a request`);
+    const { request } = open;
+    const answer = plainAnswer(given);
+    const what = `the answer of ${target} to ${request.action}`;
+    if (this.#agents.has(target) && (request.action === 'get' || request.action === 'read')) {
+      const expected = (agent: Agent): Answer => (request.action === 'read' ? endOf(agent, request) : viewOf(agent));
+      return this.#narrow(target, this.#futuresOf(target), (agent) => mismatchOf(what, expected(agent), answer));
+    }
+    return mismatchOf(what, open.expected ?? this.#expected(request, answer), answer);
+  }
+
+  /** An agent asks a service. `body` has gone through `plainRequest`. */
+  asks({ step, ...request }: PeerRequest): Mismatch | undefined {
+    const [id = ''] = step.split('/');
+    const what = `the request of ${id} to the service ${request.service}`;
+    // A node may repeat a step long after another has finished it.
+    const first = this.#requests.get(step);
+    if (first !== undefined) return mismatchOf(`${what}, like the first one of its step,`, first, request);
+    this.#requests.set(step, request);
+    const futures = this.#futuresOf(id);
+    const waiting = futures.filter((agent) => stepOf(agent) === step);
+    if (waiting.length > 0) return this.#narrow(id, waiting, (agent) => mismatchOf(what, requestOf(agent), request));
+    const late = [...(this.#passed.get(step) ?? [])].map((agent) => mismatchOf(what, requestOf(agent), request));
+    if (late.length > 0) return late.includes(undefined) ? undefined : late[0];
+    const next = futures.map(stepOf).findLast((one) => one !== undefined);
+    return {
+      expected: `${id} ${next === undefined ? 'has no work' : `is at step ${next}`}`,
+      seen: `it asks the service ${request.service} for step ${step}`,
+    };
+  }
+
+  responds(response: PeerResponse): void {
+    const known = getOrInsert(this.#responses, response.step, () => []);
+    if (!known.some((one) => canonical(one) === canonical(response))) known.push(response);
+  }
+
+  #futuresOf(id: string): Agent[] {
+    const responsesTo = (step: string): readonly PeerResponse[] => [
+      ...(this.#responses.get(step) ?? []),
+      ...(this.#seesFailures ? [] : [{ step, outcome: UNSEEN_FAILURE, body: null }]),
+    ];
+    const futures = (this.#agents.get(id) ?? []).flatMap((agent) => futuresOf(agent, responsesTo));
+    for (const agent of futures) getOrInsert(this.#passed, stepOf(agent) ?? '', () => new Set<Agent>()).add(agent);
+    return futures;
+  }
+
+  /** Keeps those that fit. If none does, the one that has said most explains why. */
+  #narrow(id: string, agents: readonly Agent[], mismatch: (agent: Agent) => Mismatch | undefined): Mismatch | undefined {
+    const fitting = agents.filter((agent) => mismatch(agent) === undefined);
+    if (fitting.length === 0) return mismatch(agents.reduce((best, agent) => (agent.turns.length > best.turns.length ? agent : best)));
+    this.#agents.set(id, [...new Map(fitting.map((agent) => [JSON.stringify(agent), agent])).values()]);
+    return undefined;
+  }
+
+  #expected(request: Request, seen: Answer | undefined): Answer {
+    const { target, key } = request;
+    if (request.action === 'get' || request.action === 'read') return NOT_FOUND;
+    if (request.action === 'list') return this.#page(request);
+    const first = this.#keys.get(`${target} ${key}`);
+    if (first !== undefined) return first.request === canonical(request) ? first.answer : { refused: 'idempotency-mismatch' };
+    const answer = this.#apply(request, seen);
+    if ('result' in answer) this.#keys.set(`${target} ${key}`, { request: canonical(request), answer });
+    return answer;
+  }
+
+  #page({ after, limit }: Asking<'list'>): Answer {
+    if (limit < 1) return { refused: 'invalid-argument' };
+    const later = [...this.#agents.keys()].sort().filter((id) => after === null || id > after);
+    return { result: { agents: later.slice(0, limit), after: later.length > limit ? (later[limit - 1] ?? null) : null } };
+  }
+
+  #apply(request: Request, seen: Answer | undefined): Answer {
+    const { target } = request;
+    switch (request.action) {
+      case 'add':
+        this.#sums.set(target, (this.#sums.get(target) ?? 0) + request.amount);
+        return { result: this.#sums.get(target) ?? 0 };
+      case 'run': {
+        const [files, answer] = run(this.#files.get(target) ?? {}, named(COMMANDS, request.command));
+        this.#files.set(target, files);
+        return answer;
+      }
+      case 'erase':
+        this.#files.delete(target);
+        return { result: null };
+      case 'suspend':
+        return { result: null };
+      default:
+        return this.#change(request as Change, seen); // the other actions change nothing
+    }
+  }
+
+  #change(request: Change, seen: Answer | undefined): Answer {
+    const { target } = request;
+    const before = this.#agents.get(target);
+    if (request.action === 'create' && before !== undefined) return { refused: 'already-exists' };
+    const agents = request.action === 'create' ? [newAgent(target, this.#newIncarnation(seen))] : (before ?? []);
+    const [agent] = agents;
+    if (agent === undefined) return NOT_FOUND;
+    if (request.action === 'delete') {
+      this.#agents.delete(target);
+      return stampOf(agent);
+    }
+    if (request.action === 'send') {
+      if (request.text === LONG_TEXT) return { refused: 'too-large' };
+      const { text } = request;
+      this.#agents.set(
+        target,
+        agents.map((one) => started({ ...one, messages: [...one.messages, { text }] })),
+      );
+      return { result: { incarnation: agent.incarnation, message: agent.messages.length + 1 } };
+    }
+    const [profile, refused] = named(PROFILES, request.profile);
+    if (refused !== undefined) return { refused };
+    this.#agents.set(
+      target,
+      agents.map((one) => changed(one, profile)),
+    );
+    return stampOf(changed(agent, profile));
+  }
+
+  /** The runtime chooses it, but never twice. */
+  #newIncarnation(seen: Answer | undefined): string {
+    const chosen: TraceValue | undefined =
+      seen !== undefined && 'result' in seen && isFields(seen.result) ? seen.result['incarnation'] : undefined;
+    if (typeof chosen !== 'string' || this.#incarnations.has(chosen)) return 'a new one';
+    this.#incarnations.add(chosen);
+    return chosen;
+  }
+}

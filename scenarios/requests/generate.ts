@@ -1,0 +1,117 @@
+/** Draws the requests of generated clients: every operation, with wrong input, failing commands and keys that were used before. */
+import { COMMANDS, LONG_TEXT, PROFILES, type Request } from '../../invariants/requests/request.js';
+import type { Micros, Random } from '../../src/core/ports.js';
+import type { Operation } from '../../src/core/run.js';
+import { drawBurstMoments } from '../workloads/draw-operations.js';
+
+/**
+ * A refused request may run again later, since nothing is stored of it. So each agent has a role in which that changes nothing: one always
+ * exists, one never, and the client of the third sends it only what it does not refuse for being there or not.
+ */
+export const KEPT = 'kept';
+const ABSENT = 'absent';
+export const RENEWED = 'renewed';
+
+export interface Surface {
+  /** Actors besides the agents, with what they can do. */
+  readonly others: 'sandboxes' | 'counters';
+  readonly requests: readonly [min: number, max: number];
+}
+
+export const OTHERS = ['one', 'two'];
+export const CLIENTS = 2;
+const CLIENT_OF: Readonly<Record<string, number>> = { [KEPT]: 1, one: 1, two: 1, [RENEWED]: 2, [ABSENT]: 2 };
+
+/** `waits`: the client reads the end of its messages before its next message. It always does before other requests. */
+export type RequestOperation = Operation & { readonly kind: Request['action']; readonly request: Request; readonly waits: boolean };
+
+const LABELS = ['persona', 'plan', 'new', ''];
+const WORDS = ['Red fox', 'red HEN', 'blue fox', ''];
+const KEYS = ['a', 'b', ''];
+
+const USES: Readonly<Record<string, (random: Random) => object>> = {
+  memory_set: (random) => ({ label: random.pick(LABELS), text: random.pick([...WORDS, 7]) }),
+  memory_append: (random) => ({ label: random.pick(LABELS), text: random.pick(WORDS) }),
+  archival_insert: (random) => ({ text: random.pick(WORDS) }),
+  archival_search: (random) => ({ query: random.pick(['FOX', 'fox red', 'wolf', '', null]) }),
+  working_set: (random) => ({
+    key: random.pick(KEYS),
+    ...random.pick([{}, { ttlMicros: 0 }, { ttlMicros: 1e15 }]),
+    value: random.pick([5, 'text', [{}]]),
+  }),
+  working_get: (random) => ({ key: random.pick(KEYS) }),
+  working_count: (random) => ({ by: random.pick([1, -3, 0.5]), key: random.pick(KEYS) }),
+  http_put: (random) => ({ key: random.pick(['a', 4]), value: random.int(9) }),
+  http_get: (random) => ({ key: random.pick(KEYS) }),
+  http_delete: (random) => ({ key: random.pick(KEYS) }),
+  pause_heartbeats: (random) => ({ seconds: random.pick([1, 0]) }),
+  ask_agent: () => ({ agent: ABSENT, text: 'hello' }),
+  echo: (random) => ({ say: random.pick(WORDS) }),
+  add: (random) => random.pick([{ a: 1, b: 2 }, { a: 1 }, { a: 1, b: 'two' }]),
+  count: () => ({ name: 'c' }),
+  fail: () => ({}),
+  note: (random) => ({ n: random.int(9) }),
+  crash: () => ({}),
+};
+
+/** The simulated model calls the tools that a message names. Five are more than a message may have. */
+function drawText(random: Random, tools: readonly string[], nth: number): string {
+  if (random.chance(1, 20)) return LONG_TEXT;
+  const uses = Array.from({ length: random.pick([0, 1, 2, 3, 4, 5]) }, () => random.pick(tools));
+  return [`message ${nth}`, ...uses.map((name) => `use ${name} ${JSON.stringify(USES[name]?.(random))}`)].join('\n');
+}
+
+/** What one seed draws from. A few tools meet each other more often than all do. */
+interface Swarm {
+  readonly tools: readonly string[];
+  readonly profiles: readonly string[];
+  readonly others: Surface['others'];
+}
+
+function drawRequest(random: Random, { tools, profiles, others }: Swarm, target: string, key: string, nth: number): Request {
+  const to = { target, key };
+  if (OTHERS.includes(target)) {
+    if (others === 'counters') return { ...to, action: 'add', amount: random.between(1, 9) };
+    if (random.chance(1, 5)) return { ...to, action: random.pick(['suspend', 'suspend', 'erase'] as const) };
+    return { ...to, action: 'run', command: random.pick(random.chance(1, 2) ? ['append', 'show'] : Object.keys(COMMANDS)) };
+  }
+  const own =
+    target === RENEWED ? (['create', 'create', 'delete', 'list'] as const) : (['send', target === KEPT ? 'create' : 'delete'] as const);
+  const action = random.pick(['send', 'send', 'send', 'update', 'update', 'get', ...own] as const);
+  switch (action) {
+    case 'send':
+      return { ...to, action, text: drawText(random, tools, nth) };
+    case 'create':
+    case 'update':
+      return { ...to, action, profile: random.pick(profiles) };
+    case 'list':
+      return { ...to, action, after: random.pick([null, null, KEPT, 'l']), limit: random.pick([0, 1, 1, 100]) };
+    default:
+      return { ...to, action };
+  }
+}
+
+export const firstProfileOf = ({ others }: Pick<Surface, 'others'>): string => (others === 'sandboxes' ? 'sandboxed' : 'served');
+
+/** Requests of one moment go to different targets and have the same key. */
+export function drawRequests(random: Random, chaosMicros: Micros, { others, requests }: Surface): RequestOperation[] {
+  const choices = random.fork('swarm');
+  const swarm: Swarm = {
+    tools: Array.from({ length: choices.between(3, 12) }, () => choices.pick(Object.keys(USES))),
+    profiles: Object.keys(PROFILES).filter((name) => others === 'sandboxes' || name !== 'sandboxed'),
+    others,
+  };
+  const drawn: RequestOperation[] = [];
+  for (const [nth, atMicros] of drawBurstMoments(random.fork('moments'), choices.between(...requests), chaosMicros).entries()) {
+    const own = random.fork(`moment ${nth}`);
+    for (const target of own.pick([[KEPT], [KEPT], [RENEWED], [KEPT, RENEWED], [KEPT, ABSENT], OTHERS, [own.pick(OTHERS)]])) {
+      const earlier = drawn.map(({ request }) => request).filter((request) => request.target === target);
+      const used = earlier.length > 0 && own.chance(1, 5) ? own.pick(earlier) : undefined;
+      // Only agents promise to notice another request under a used key.
+      const isRepeated = used !== undefined && (OTHERS.includes(target) || own.chance(1, 2));
+      const request = isRepeated ? used : drawRequest(own, swarm, target, used?.key ?? `k${nth}`, nth);
+      drawn.push({ kind: request.action, client: CLIENT_OF[target] ?? 1, atMicros, request, waits: own.chance(1, 2) });
+    }
+  }
+  return drawn;
+}
