@@ -1,124 +1,75 @@
 /**
- * Three `kelpie-node` processes with their HTTP fronts, on simulated machines. Clients send each request under an idempotency key, and again
- * until it is answered, while nodes are killed and the network fails. Each request must take effect exactly once, and stay.
+ * Three `kelpie-node` processes with their HTTP fronts, on simulated machines and under all faults. The generated clients of `generated-agents`
+ * drive them, and the same reference model judges their answers and all that they send to their model and tools.
  */
-import { createServer } from 'node:http';
-import { type HostContext, type Sim, simulation } from 'kelpie-dst';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { buffer } from 'node:stream/consumers';
+import { type HostContext, simulation } from 'kelpie-dst';
+import { plainRequest } from '../../invariants/requests/conversation.js';
+import type { RequestEventBody } from '../../invariants/requests/request-events.js';
+import { requestChecker, requestsFollowTheModel } from '../../invariants/requests/requests-follow-the-model.js';
+import { drawRequests, type Surface } from '../../scenarios/requests/generate.js';
+import { performRequests, prepareRequests, type RequestContext, verifyRequests } from '../../scenarios/requests/request-client.js';
+import { jsonIn } from '../../scenarios/requests/watched-services.js';
+import { SECOND } from '../../src/core/time.js';
+import { defaultPeers } from '../../src/sim/services/peers.js';
+import { httpAttempt } from './http-attempt.js';
 import { NODES, startNodes } from './simulated-nodes.js';
 
-const CLIENTS = ['ann', 'ben'];
-const COUNTERS = ['one', 'two'];
-const REQUESTS = 8;
 const HTTP_PORT = 8_080;
-const TOKEN = 'a-token-for-simulated-nodes';
-const PAUSE_MS = 2_000;
-/** A node may be down or cut off for longer. The client then goes on to the next one. */
-const ATTEMPT_MS = 15_000;
+const FRONTS = { origins: NODES.map((node) => `http://${node}:${HTTP_PORT}`), token: 'a-token-for-simulated-nodes' };
+const SURFACE: Surface = { others: 'counters', requests: [10, 20] };
+const WORK_MICROS = 15 * SECOND;
+const SERVICES = ['model', 'tools', 'http'] as const;
 
-interface Answer {
-  readonly status: number;
-  readonly body: Readonly<Record<string, unknown>>;
+/** Serves the simulator's model, tools and HTTP resource under `/SERVICE/OPERATION`, and reports their traffic. */
+function serveServices({ tracer, random, clock }: HostContext): void {
+  const peers = defaultPeers();
+  const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const [, name, operation = ''] = (request.url ?? '').split('/');
+    const service = SERVICES.find((one) => one === name);
+    const body = await buffer(request).catch(() => undefined);
+    if (service === undefined || body === undefined) return void response.destroy();
+    const step = String(request.headers['idempotency-key']);
+    const about = { actor: `agents:${step.split('/')[0]}`, step };
+    tracer.emit({ type: 'outside.request', ...about, service, operation, body: plainRequest(jsonIn(body)) } satisfies RequestEventBody);
+    const answer = peers[service].handle({ operation, body, headers: { 'idempotency-key': step } }, random);
+    tracer.emit({
+      type: 'outside.response',
+      ...about,
+      outcome: `status-${answer.status}`,
+      body: jsonIn(answer.body),
+    } satisfies RequestEventBody);
+    await clock.sleep(peers[service].latencyMicros(random));
+    response.writeHead(answer.status, answer.headers).end(answer.body);
+  };
+  createServer((request, response) => void serve(request, response)).listen(HTTP_PORT);
 }
 
-/** Sends a request, and again to the next node as long as that may help. */
-async function ask(host: HostContext, method: string, path: string, body?: unknown, key?: string): Promise<Answer> {
-  const keyed = key === undefined ? {} : { 'idempotency-key': key };
-  const headers = { authorization: `Bearer ${TOKEN}`, 'content-type': 'application/json', ...keyed };
-  const sent = body === undefined ? {} : { body: JSON.stringify(body) };
-  for (let turn = host.random.int(NODES.length); ; turn++) {
-    const url = `http://${NODES[turn % NODES.length]}:${HTTP_PORT}${path}`;
-    try {
-      const response = await fetch(url, { method, headers, signal: AbortSignal.timeout(ATTEMPT_MS), ...sent });
-      const answer = { status: response.status, body: (await response.json()) as Answer['body'] };
-      if (answer.body['retriable'] !== true) return answer;
-    } catch {
-      // The node is down, or its answer was lost.
-    }
-    await host.sleep(500 + host.random.int(500));
-  }
-}
-
-/** What has been answered as done. */
-interface Done {
-  /** Sum of the additions to each counter. */
-  readonly added: Map<string, number>;
-  /** Updates of each agent. */
-  readonly updates: Map<string, number>;
-  /** Messages to each agent. */
-  readonly messages: Map<string, Answer['body'][]>;
-}
-
-const count = (counts: Map<string, number>, name: string): number => {
-  const sum = (counts.get(name) ?? 0) + 1;
-  counts.set(name, sum);
-  return sum;
-};
-
-async function send(sim: Sim, host: HostContext, name: string, done: Done): Promise<void> {
-  const created = await ask(host, 'POST', '/v1/agents', { id: name, name }, `${name}-create`);
-  sim.assert(created.status === 201, `the agent of ${name} was not created: ${JSON.stringify(created)}`);
-  for (let nth = 0; nth < REQUESTS; nth++) {
-    const key = `${name}-${nth}`;
-    const kind = host.random.pick(['add', 'update', 'message'] as const);
-    if (kind === 'add') {
-      const counter = host.random.pick(COUNTERS);
-      const answer = await ask(host, 'POST', `/v1/actors/counter/${counter}/add`, 1, key);
-      sim.assert(answer.status === 200, `an addition to ${counter} was not done: ${JSON.stringify(answer)}`);
-      count(done.added, counter);
-    } else if (kind === 'update') {
-      const { status, body } = await ask(host, 'PATCH', `/v1/agents/${name}`, { system: `prompt ${nth}` }, key);
-      const expected = 1 + count(done.updates, name);
-      const seen = `an update of ${name} got status ${status}: ${JSON.stringify(body)}; version ${expected} was expected`;
-      sim.assert(status === 200 && body['version'] === expected, seen);
-    } else {
-      const { status, body } = await ask(host, 'POST', `/v1/agents/${name}/messages`, { text: `hello ${nth}` }, key);
-      sim.assert(status === 200 || status === 202, `a message to ${name} got status ${status}: ${JSON.stringify(body)}`);
-      done.messages.set(name, [...(done.messages.get(name) ?? []), body]);
-    }
-    await host.sleep(host.random.int(PAUSE_MS));
-  }
-}
-
-async function check(sim: Sim, host: HostContext, { added, updates, messages }: Done): Promise<void> {
-  for (const [counter, sum] of added) {
-    const { body } = await ask(host, 'POST', `/v1/actors/counter/${counter}/get`);
-    sim.assert(body['result'] === sum, `${sum} additions to ${counter} were acknowledged; it is ${JSON.stringify(body)}`);
-  }
-  for (const [agent, sum] of updates) {
-    const { body } = await ask(host, 'GET', `/v1/agents/${agent}`);
-    sim.assert(body['version'] === 1 + sum, `${sum} updates of ${agent} were acknowledged; it is ${JSON.stringify(body)}`);
-  }
-  for (const [agent, answered] of messages) {
-    for (const [index, before] of answered.entries()) {
-      const { status, body } = await ask(host, 'GET', `/v1/agents/${agent}/messages/${index + 1}`);
-      const isSame = before['status'] === 'accepted' || (body['status'] === before['status'] && body['answer'] === before['answer']);
-      const seen = `message ${index + 1} of ${agent} had the response ${JSON.stringify(before)}; later it is ${status}: ${JSON.stringify(body)}`;
-      sim.assert(status === 200 && before['message'] === index + 1 && isSame, seen);
-    }
-    const { status } = await ask(host, 'GET', `/v1/agents/${agent}/messages/${answered.length + 1}`);
-    sim.assert(status === 404, `${answered.length} messages were sent to ${agent}, and it has more`);
-  }
-  const { body: cluster } = await ask(host, 'GET', '/v1/cluster');
-  sim.assert(NODES.includes(String(cluster['answeredBy'])), `the view of the cluster is ${JSON.stringify(cluster)}`);
-}
+const contextOf = ({ clock, tracer, random }: HostContext): RequestContext => ({
+  clock,
+  tracer,
+  others: SURFACE.others,
+  attempt: httpAttempt(FRONTS, random),
+});
 
 export default simulation(
   'the HTTP front of kelpie nodes',
-  { faults: ['crash/kill', 'crash/graceful-stop', 'network/partition', 'network/loss', 'network/delay'], timeoutMs: 3_600_000 },
+  { faults: 'swarm', invariants: [{ ...requestsFollowTheModel, start: () => requestChecker(false) }], timeoutMs: 3_600_000 },
   async (sim) => {
-    sim.host('model', () => {
-      const answer = JSON.stringify({ type: 'text', text: 'hello' });
-      createServer((_, response) => response.writeHead(200, { 'content-type': 'application/json' }).end(answer)).listen(HTTP_PORT);
-    });
+    sim.host('services', serveServices);
     await startNodes(sim, {
       settings: {
-        services: { model: { baseUrl: `http://model:${HTTP_PORT}` } },
+        services: Object.fromEntries(SERVICES.map((name) => [name, { baseUrl: `http://services:${HTTP_PORT}/${name}` }])),
         http: { host: '0.0.0.0', port: HTTP_PORT, tokenFromEnvironment: 'KELPIE_TOKEN' },
       },
-      env: { KELPIE_TOKEN: TOKEN },
+      env: { KELPIE_TOKEN: FRONTS.token },
     });
-    const done: Done = { added: new Map(), updates: new Map(), messages: new Map() };
-    await Promise.all(CLIENTS.map((name) => sim.host(name, (host) => send(sim, host, name, done)).finished));
-    await sim.host('reader', (host) => check(sim, host, done)).finished;
+    await sim.host('client', async (host) => {
+      const context = contextOf(host);
+      await prepareRequests(context);
+      await performRequests(context, drawRequests(host.random.fork('requests'), WORK_MICROS, SURFACE));
+      await verifyRequests(context);
+    }).finished;
   },
 );

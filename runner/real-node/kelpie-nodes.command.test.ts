@@ -7,7 +7,7 @@ import { bin } from '../fixtures/built.js';
 
 test.each([
   ['kelpie-nodes.sim.ts', 'loses no acknowledged call', 12],
-  ['kelpie-http.sim.ts', 'loses nothing that it answered as done over HTTP, and does nothing twice', 8],
+  ['kelpie-http.sim.ts', 'answers over HTTP as the reference model does', 8],
 ])('%s: kelpie-node on simulated machines %s', (file, _, seeds) => {
   const scenario = join(import.meta.dirname, file);
   const { stdout, stderr } = spawnSync(process.execPath, [bin, 'storm', '--scenario', scenario, '--seeds', String(seeds), '--json'], {
