@@ -7,12 +7,12 @@
 import type { Json } from '../src/kelpie/values/json.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import type { Micros, Random } from '../src/core/ports.js';
-import { hasFormOf, mustFail } from './workloads/answer-checks.js';
+import { all, type AnswerCheck, hasFormOf, mustFail } from './workloads/answer-checks.js';
 import { type HistoryEntry, type Outcome, LONG_DEADLINE_MICROS } from './workloads/history.js';
 import { kelpieScenario, type WorkloadClient } from './builders/kelpie-scenario.js';
 import { allInvariantsExcept, type ClientContext } from './builders/kelpie-system.js';
 import { activationGoals, commitGoals, seen } from './builders/coverage-goals.js';
-import { mind, mindType, type MindView, type MemoryChange } from './workloads/agent-memory-actor.js';
+import { mind, type MindAnswer, mindType, type MindView, type MemoryChange } from './workloads/agent-memory-actor.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { type BaseOperation, drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
 
@@ -26,6 +26,8 @@ const KEYS = ['k1', 'k2', 'k3', 'k4', 'k5'];
 const LABELS = ['log', 'persona', 'human', 'plan'];
 /** Three of the long ones fill the working memory. */
 const LENGTHS = [1_000, 300_000, 330_000, 400_000];
+
+const followsTheModel: AnswerCheck = (answer) => (answer as MindAnswer).mismatches[0];
 
 class MemoryClient implements WorkloadClient<MindOperation> {
   constructor(readonly context: ClientContext) {}
@@ -57,7 +59,7 @@ class MemoryClient implements WorkloadClient<MindOperation> {
       args: thought,
       writes: thought.kind === 'together' ? [actor.key] : [],
       ...(thought.spoils ? { refusals: ['invalid-argument'] } : {}),
-      answer: thought.spoils ? mustFail : hasFormOf({ stateSequence: 0, keysSequence: 0 }),
+      answer: thought.spoils ? mustFail : all(hasFormOf({ mismatches: [''] }), followsTheModel),
     };
     await history.record(entry, () => client.invoke(actor, 'think', thought, { deadlineMicros }));
   }
@@ -72,7 +74,7 @@ const viewEntry = (op: string, name: string): HistoryEntry<MindView> => ({
   op,
   kind: 'view',
   args: { mind: name },
-  answer: hasFormOf({ stateSequence: 0, keysSequence: 0, marks: [''] }),
+  answer: all(hasFormOf({ mismatches: [''], marks: [''] }), followsTheModel),
   // A search finds the latest passages first.
   shows: ({ marks }) => ({ target: mind(name).key, marks: marks.toReversed(), inOrder: true }),
 });

@@ -4,7 +4,7 @@ import { kelpieBug } from './bug.js';
 export const expiredEntriesCapacity = kelpieBug({
   id: 'expired-entries-capacity',
   summary: 'Expired entries still count against the capacity of the working memory',
-  violates: 'state-consistency',
+  violates: 'answers-fit-requests',
   scenarios: ['memory-tiers'],
   parts: ({ memory }) => ({ memory: { ...memory, reclaim: () => Promise.resolve(0) } }),
 });
