@@ -4,8 +4,8 @@
  * Bounds on time and work come from fixed limits, the run's settings and the longest latency of its network. Timeouts and retry delays are also
  * checked under faults that do not delay timers; `bookkeeping/undisturbed.ts` says when the tightest bounds apply.
  *
- * Known gaps: no invariant bounds the agent settings `sweepMicros`, `askMicros` and `drainMicros`, the time between agent steps, or the journal's
- * size. Invariants trust the runtime's counts of missed heartbeats and attempts to join, and `memory-returns` sees only collections with a gauge.
+ * Known gaps: `settings/` names the promises of settings that nothing checks, and no invariant bounds the time between agent steps.
+ * Invariants trust the runtime's counts of missed heartbeats and attempts to join, and `memory-returns` sees only collections with a gauge.
  */
 import { activationFindsCommits } from './safety/activation-finds-commits.js';
 import { actorLinearizability } from './responses/actor-linearizability.js';
@@ -17,7 +17,6 @@ import { answersUnderLease } from './safety/answers-under-lease.js';
 import { atomicCommit } from './fdb-transaction/atomic-commit.js';
 import { atomicVisibility } from './wal/atomic-visibility.js';
 import { auditsMatchRequests } from './responses/audits-match-requests.js';
-import { boundedQueues } from './limits/bounded-queues.js';
 import { bufferEmptyWhenIdle } from './actor-state/buffer-empty-when-idle.js';
 import { callsAreNotOvertaken } from './safety/calls-are-not-overtaken.js';
 import { callsEndInTime } from './limits/calls-end-in-time.js';
@@ -34,7 +33,6 @@ import { configurationAtomicity } from './sandbox/configuration-atomicity.js';
 import { conflictDetection } from './fdb-transaction/conflict-detection.js';
 import { conservation } from './responses/conservation.js';
 import { consistentHolder } from './single-activation/consistent-holder.js';
-import { countsMatchSettings } from './limits/counts-match-settings.js';
 import { deadlinesArePassedOn } from './limits/deadlines-are-passed-on.js';
 import { doubtHasACause } from './decisions/doubt-has-a-cause.js';
 import { durability } from './wal/durability.js';
@@ -62,7 +60,6 @@ import { leasesAreRenewed } from './liveness/leases-are-renewed.js';
 import { leasesAreTakenOver } from './liveness/leases-are-taken-over.js';
 import { leavingIsRecorded } from './safety/leaving-is-recorded.js';
 import { lifecycleOrdering } from './actor-lifecycle/lifecycle-ordering.js';
-import { lossesHaveACause } from './decisions/losses-have-a-cause.js';
 import { membershipConsistency } from './cluster-membership/membership-consistency.js';
 import { memoryReturns } from './limits/memory-returns.js';
 import { messagesAreFound } from './responses/messages-are-found.js';
@@ -71,8 +68,6 @@ import { migrationAtomicity } from './migration/migration-atomicity.js';
 import { migrationRollback } from './migration/migration-rollback.js';
 import { monotonicity } from './wal/monotonicity.js';
 import { movesAreCarriedOut } from './responses/moves-are-carried-out.js';
-import { movesCoolDown } from './limits/moves-cool-down.js';
-import { noBlameForOutages } from './responses/no-blame-for-outages.js';
 import { noEffectOnFailure } from './responses/no-effect-on-failure.js';
 import { noLeak } from './liveness/no-leak.js';
 import { noLostWakeUp } from './liveness/no-lost-wake-up.js';
@@ -84,9 +79,7 @@ import { noStateLoss } from './migration/no-state-loss.js';
 import { noZombieComplete } from './wal/no-zombie-complete.js';
 import { noZombieWrite } from './single-activation/no-zombie-write.js';
 import { oneCallAtATime } from './safety/one-call-at-a-time.js';
-import { periodsAreKept } from './limits/periods-are-kept.js';
 import { placementAgreesWithActivation } from './liveness/placement-agrees-with-activation.js';
-import { placementFollowsItsStrategy } from './safety/placement-follows-its-strategy.js';
 import { readAfterWrite } from './agent-service/read-after-write.js';
 import { readYourWrites } from './fdb-transaction/read-your-writes.js';
 import { recoveryCompleteness } from './wal/recovery-completeness.js';
@@ -121,14 +114,14 @@ import { stopsInTime } from './liveness/stops-in-time.js';
 import { storeHoldsCommits } from './safety/store-holds-commits.js';
 import { strictSerializability } from './responses/strict-serializability.js';
 import { termMonotonic } from './cluster-membership/term-monotonic.js';
-import { timeoutsAreEnforced } from './limits/timeouts-are-enforced.js';
 import { transactionAtomicity } from './actor-state/transaction-atomicity.js';
-import { untouchedJournalsAreUsable } from './liveness/untouched-journals-are-usable.js';
-import { waitsAreKept } from './limits/waits-are-kept.js';
 import { waitsEndUnderFaults } from './limits/waits-end-under-faults.js';
 import { countersAreTrue } from './limits/counters-are-true.js';
 import { readsSeeOneVersion } from './safety/reads-see-one-version.js';
 import { workSucceeds } from './liveness/work-succeeds.js';
+import { requestsFollowTheModel } from './requests/requests-follow-the-model.js';
+import { settingsAreKept } from './settings/settings-are-kept.js';
+import { alarmsMatchTroubles } from './alarms/alarms-match-troubles.js';
 import { withExercise } from './exercise.js';
 
 const all: readonly Invariant[] = [
@@ -140,7 +133,6 @@ const all: readonly Invariant[] = [
   atomicCommit,
   atomicVisibility,
   auditsMatchRequests,
-  boundedQueues,
   bufferEmptyWhenIdle,
   callsAreNotOvertaken,
   callsEndInTime,
@@ -156,7 +148,6 @@ const all: readonly Invariant[] = [
   conflictDetection,
   conservation,
   consistentHolder,
-  countsMatchSettings,
   deadlinesArePassedOn,
   durability,
   durableOnSuccess,
@@ -189,8 +180,6 @@ const all: readonly Invariant[] = [
   migrationRollback,
   monotonicity,
   movesAreCarriedOut,
-  movesCoolDown,
-  noBlameForOutages,
   noEffectOnFailure,
   noLeak,
   noLostWakeUp,
@@ -202,9 +191,7 @@ const all: readonly Invariant[] = [
   noZombieComplete,
   noZombieWrite,
   oneCallAtATime,
-  periodsAreKept,
   placementAgreesWithActivation,
-  placementFollowsItsStrategy,
   readAfterWrite,
   readYourWrites,
   recoveryCompleteness,
@@ -236,10 +223,7 @@ const all: readonly Invariant[] = [
   storeHoldsCommits,
   strictSerializability,
   termMonotonic,
-  timeoutsAreEnforced,
   transactionAtomicity,
-  untouchedJournalsAreUsable,
-  waitsAreKept,
   waitsEndUnderFaults,
   countersAreTrue,
   readsSeeOneVersion,
@@ -247,12 +231,14 @@ const all: readonly Invariant[] = [
   claimsKnowTheirPast,
   doubtHasACause,
   errorsTellTheTruth,
-  lossesHaveACause,
   possibleMovesSucceed,
   renewalsAreOnTime,
   routesHaveACause,
   actorsFollowTheModel,
   callsTakeTheirTime,
+  requestsFollowTheModel,
+  settingsAreKept,
+  alarmsMatchTroubles,
 ];
 
 /** A scenario uses only some subsystems, so the invariants of the others get no events. */

@@ -5,6 +5,7 @@ import { LISTED } from './exercise.js';
 import { actorLifecycle } from './fixtures/actor-lifecycle.js';
 import { actorState } from './fixtures/actor-state.js';
 import { agentService } from './fixtures/agent-service.js';
+import { alarms } from './fixtures/alarms.js';
 import { answers } from './fixtures/answers.js';
 import { audits } from './fixtures/audits.js';
 import { clients } from './fixtures/clients.js';
@@ -23,20 +24,36 @@ import { programs } from './fixtures/programs.js';
 import { quantities } from './fixtures/quantities.js';
 import { registry } from './fixtures/registry.js';
 import { reminders } from './fixtures/reminders.js';
+import { requests } from './fixtures/requests.js';
 import { sandboxes } from './fixtures/sandboxes.js';
 import { settings } from './fixtures/settings.js';
 import { singleActivation } from './fixtures/single-activation.js';
 import { success } from './fixtures/success.js';
 import { underFaults } from './fixtures/under-faults.js';
 import { checkpoint, wal } from './fixtures/wal.js';
-import { invariants } from './index.js';
+import { invariants as catalogue } from './index.js';
+import { ALARM_ROWS } from './alarms/alarms-match-troubles.js';
+import { PROMISES, SETTING_ROWS } from './settings/settings-are-kept.js';
+import { agentOptions } from '../src/kelpie/agents/agent-options.js';
+import { sandboxOptions } from '../src/kelpie/sandboxes/sandbox-options.js';
+import { kelpieConfig } from '../src/kelpie/settings/config.js';
 import type { EventBody } from '../src/kelpie/events/kelpie-events.js';
-import type { ViolationDetails, Invariant } from '../src/core/invariant.js';
+import { idsOf, type Invariant, invariantsWith, type ViolationDetails } from '../src/core/invariant.js';
+
+/** The rows of a table that have an id are tested like an invariant with that id. */
+const invariants = catalogue.flatMap((whole) =>
+  idsOf(whole).map((id) => ({
+    ...invariantsWith([whole], (one) => one === id)[0],
+    id,
+    statement: whole.rows?.statements[id] ?? whole.statement,
+  })),
+);
 
 const EXAMPLES: Examples = {
   ...actorLifecycle,
   ...actorState,
   ...agentService,
+  ...alarms,
   ...answers,
   ...audits,
   ...checkpoint,
@@ -54,6 +71,7 @@ const EXAMPLES: Examples = {
   ...quantities,
   ...registry,
   ...reminders,
+  ...requests,
   ...sandboxes,
   ...settings,
   ...singleActivation,
@@ -67,6 +85,7 @@ const SHOWN_BY_ONE_EVENT: ReadonlySet<string> = new Set([
   'answers-fit-requests',
   'answers-under-lease',
   'atomic-visibility',
+  'bounded-queues',
   'calls-end-in-time',
   'capacity-bounds',
   'configuration-atomicity',
@@ -112,6 +131,21 @@ function judge({ id, eventTypes, start }: Invariant, lines: readonly Line[]): Vi
 
 it('every invariant has examples', () => {
   expect(Object.keys(EXAMPLES).sort()).toEqual(invariants.map(({ id }) => id).sort());
+});
+
+it('every row of a table rejects an example', () => {
+  const stated = invariants.flatMap((one) => Object.values(EXAMPLES[one.id].bad).map(([, lines]) => judge(one, lines)?.statement));
+  const unseen = [...SETTING_ROWS, ...ALARM_ROWS].map(({ statement }) => statement).filter((statement) => !stated.includes(statement));
+  // The same rule stands under leaseGraceMicros, where it fires first.
+  expect(unseen).toEqual([expect.stringContaining('leaseSkewMicros')]);
+});
+
+it('every setting has a promise in both directions, which names only checks that exist', () => {
+  const prefixed = (prefix: string, settings: object) => Object.keys(settings).map((name) => prefix + name);
+  const settings = [...prefixed('', kelpieConfig()), ...prefixed('agents.', agentOptions()), ...prefixed('sandboxPool.', sandboxOptions())];
+  expect(Object.keys(PROMISES).sort()).toEqual(settings.sort());
+  const named = Object.values(PROMISES).flatMap(({ atMost, atLeast }) => [atMost, atLeast].flatMap((side) => side.checkedBy ?? []));
+  expect(invariants.map(({ id }) => id)).toEqual(expect.arrayContaining(named));
 });
 
 it('says only of invariants that exist what exercises them', () => {

@@ -2,6 +2,7 @@
 import { faults } from '../faults/index.js';
 import { invariants } from '../invariants/index.js';
 import { programEvents } from '../invariants/programs/program-events.js';
+import { requestEvents } from '../invariants/requests/request-events.js';
 import { bugs } from './bugs/index.js';
 import { scenarios } from './index.js';
 import { usualCoverage } from './builders/usual-coverage.js';
@@ -19,6 +20,6 @@ export const catalogue: Catalogue = {
   invariants,
   bugs,
   mappings,
-  events: { ...kelpieEvents, ...programEvents },
+  events: { ...kelpieEvents, ...programEvents, ...requestEvents },
   players: async () => (await import('./counterexamples/index.js')).players,
 };

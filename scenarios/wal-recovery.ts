@@ -146,7 +146,7 @@ export const walRecovery: Scenario<KelpieParts> = storageScenario({
   order: 'by-name',
   storage(platform, { knobs, parts }) {
     const { walKeptMicros: keptMicros = KEPT_MICROS, ...options } = knobs;
-    platform.tracer.emit({ type: 'node.settings', settings: knobs } satisfies NodeEvent);
+    platform.tracer.emit({ type: 'node.settings', settings: { ...knobs, walCleanupMicros: CLEANUP_MICROS } } satisfies NodeEvent);
     return new LoggedStorage(platform, parts, { ...options, keptMicros });
   },
 });

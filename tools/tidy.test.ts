@@ -69,7 +69,9 @@ const registeredMappings: readonly Registered[] = mappings.map(({ module }) => (
 }));
 
 const folderOf = (module: string): string | undefined => specs.find((spec) => spec.module === module)?.folder;
-const WITHOUT_SPEC = ['safety', 'liveness', 'limits', 'responses', 'decisions', 'programs'].map((name) => `invariants/${name}`);
+const WITHOUT_SPEC = ['safety', 'liveness', 'limits', 'responses', 'decisions', 'programs', 'requests', 'settings', 'alarms'].map(
+  (name) => `invariants/${name}`,
+);
 const invariantFolders = [...specs.map(({ folder }) => `invariants/${folder}`), ...WITHOUT_SPEC];
 
 /** An invariant is in the directory of its spec. One without a spec is in any of the others. */
@@ -114,7 +116,10 @@ describe('this project', () => {
   test('checks every invariant in some scenario, and has each of them registered', () => {
     const used = new Set(catalogue.scenarios.flatMap(({ invariants }) => invariants));
     expect(catalogue.invariants.filter((invariant) => !used.has(invariant)).map(({ id }) => id)).toEqual(NONE);
-    expect([...used].filter((invariant) => !catalogue.invariants.includes(invariant)).map(({ id }) => id)).toEqual(NONE);
+    // A scenario may leave out rows of a table.
+    expect(
+      [...used].filter((invariant) => !catalogue.invariants.includes(invariant) && invariant.rows === undefined).map(({ id }) => id),
+    ).toEqual(NONE);
   });
   test('refers in its invariants only to operators that a spec defines and checks', () => {
     expect(operators(project, catalogue.invariants, UNWRITTEN_SPECS)).toEqual(NONE);

@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { faults } from '../../faults/index.js';
+import { invariantsWith } from '../../src/core/invariant.js';
 import { draw } from '../../runner/cases/draw.js';
 import { kelpieCluster } from '../../scenarios/kelpie-cluster.js';
 import { leaseHandover } from '../../scenarios/lease-handover.js';
@@ -59,7 +60,9 @@ describe.each<[string, Scenario<KelpieParts>, KelpieParts, string]>([
   ['conflicts without a retry', kelpieCluster, { ...correctParts, commit: refuse('transaction-conflict') }, 'errors-tell-the-truth'],
 ])('%s', (_, scenario, parts, invariantId) => {
   it(`violates ${invariantId}`, { tags: 'slow', timeout: TIMEOUT_MS }, async () => {
-    const { verdict, violations } = await firstFailure(scenario, parts);
+    // That table would notice some of these failures first.
+    const beside = invariantsWith(scenario.invariants, (id) => id !== 'alarms-match-troubles');
+    const { verdict, violations } = await firstFailure({ ...scenario, invariants: beside }, parts);
     expect({ verdict, invariants: violations.map(({ invariant }) => invariant) }).toEqual({
       verdict: 'violation',
       invariants: [invariantId],

@@ -20,6 +20,7 @@ import { type CheckRow, checkOne } from '../spec-checking/model-checkers/check-a
 import { embeddedChecker } from '../spec-checking/model-checkers/embedded.js';
 import { readSpecs } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { decodeText } from '../../src/text/text-file.js';
+import { idsOf } from '../../src/core/invariant.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
@@ -151,7 +152,7 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
   }
   if (args.json) printJson(jsonDocument(rows));
   if (args.out !== undefined) {
-    const invariants = catalogue.invariants.map(({ id }) => id);
+    const invariants = catalogue.invariants.flatMap(idsOf);
     const untried = asked.slice(rows.length).map(({ id }) => id);
     await writeResult(args.out, 'page', detectionPage(rows, { ...options, invariants, narrowed, untried }));
   }

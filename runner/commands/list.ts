@@ -50,12 +50,10 @@ const CATALOGUES: Readonly<Record<string, (catalogue: Catalogue) => readonly Row
       ...(checked[id] ?? { fired: 0, hadEffect: 0 }),
     })),
   invariants: ({ invariants }) =>
-    invariants.map(({ id, statement, kind, spec }) => ({
-      id,
-      summary: statement,
-      kind,
-      ...(spec === undefined ? {} : { spec }),
-    })),
+    invariants.flatMap(({ id, statement, kind, spec, rows }) => [
+      { id, summary: statement, kind, ...(spec === undefined ? {} : { spec }) },
+      ...Object.entries(rows?.statements ?? {}).map(([row, summary]) => ({ id: row, summary, kind, rowOf: id })),
+    ]),
   specs: () =>
     readSpecs().map(({ module, summary, good, bugs }) => ({
       id: module,

@@ -10,6 +10,7 @@ import { draw } from '../../runner/cases/draw.js';
 import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
 import { fullUnless, scaled } from '../../src/fixtures/effort.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
+import { idsOf } from '../../src/core/invariant.js';
 import { type Run, VERDICTS } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
 import { kelpieCluster } from '../kelpie-cluster.js';
@@ -43,9 +44,9 @@ describe.each(bugs.map((bug) => [bug.id, bug] as const))('%s', (_, bug) => {
 
   it('names an invariant or a verdict, and scenarios that have that check', () => {
     const isVerdict = VERDICTS.some((verdict) => verdict === bug.violates);
-    expect(['liveness', 'hang', 'crash', ...invariants.map(({ id }) => id)]).toContain(bug.violates);
+    expect(['liveness', 'hang', 'crash', ...invariants.flatMap(idsOf)]).toContain(bug.violates);
     for (const id of bug.scenarios ?? []) {
-      const checks = find('scenario', scenarios, id).invariants.map((invariant) => invariant.id);
+      const checks = find('scenario', scenarios, id).invariants.flatMap(idsOf);
       if (!isVerdict) expect(checks).toContain(bug.violates);
     }
   });

@@ -1,4 +1,6 @@
 /** Wraps parts of the runtime, so that invariants see steps for which production has no event. The parts behave as before. */
+import type { Tracer } from '../../src/core/ports.js';
+import type { ProbeEvent } from '../../src/kelpie/events/probe-events.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { type RenewalResult, servesFor } from '../../src/kelpie/ownership/lease-renewal.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
@@ -45,5 +47,23 @@ export const probed = (parts: KelpieParts): KelpieParts => ({
     const nodeLife = runtime.incarnation;
     await parts.sweep(runtime);
     runtime.emitter.emit({ type: 'probe.swept', nodeLife });
+  },
+});
+
+/** For every scenario, since it costs one event for each placement. */
+export const withPlacementProbe = (parts: KelpieParts, tracer: Tracer): KelpieParts => ({
+  ...parts,
+  place: (config) => (question) => {
+    const chosen = parts.place(config)(question);
+    const candidates = question.candidates.map(({ node, count, capacity }) => ({ node, count, capacity }));
+    const event = {
+      type: 'probe.placed',
+      actor: question.actor.key,
+      strategy: config.placement,
+      candidates,
+      chosen: chosen ?? null,
+    } as const;
+    tracer.emit(event satisfies ProbeEvent);
+    return chosen;
   },
 });

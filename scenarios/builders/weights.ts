@@ -9,6 +9,7 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['kelpie-cluster', 25],
   ['generated-actors', 10],
   ['generated-faults', 7],
+  ['generated-agents', 6],
   // `wal-partial-replay`
   ['wal-recovery', 10],
   // `wal-endless-cleanup`

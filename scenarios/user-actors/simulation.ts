@@ -44,8 +44,11 @@ import { mappings } from '../../specs/index.js';
 import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
 import { ignoredIn, keepIgnored } from '../../src/core/ignored-input.js';
 
-/** These need the probes of Kelpie's own scenarios, or assume which errors their actors throw. */
+/** These need the probes of Kelpie's own scenarios, or assume what their actors do. Of the two tables, the rows with other ids stay. */
 const OF_OWN_WORKLOADS = [
+  'alarms-match-troubles',
+  'settings-are-kept',
+  'requests-follow-the-model',
   'claims-know-their-past',
   'doubt-has-a-cause',
   'errors-tell-the-truth',

@@ -44,6 +44,8 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
   readonly eventTypes?: readonly Body['type'][];
   /** Correct runs may have no event of `eventTypes`. Without this, a storm or test in which none occurred has a caveat. */
   readonly allowsNoEvents?: boolean;
+  /** For an invariant that is a table of rules. */
+  readonly rows?: InvariantRows;
   /**
    * The arguments are for invariants that bound how long something may take.
    * @param knobs the values drawn for this run.
@@ -51,6 +53,25 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
    */
   start(knobs?: Knobs, messageMicros?: Micros): Checker<Body>;
 }
+
+/** Rows of an invariant that report their violations under ids of their own. */
+export interface InvariantRows {
+  /** What they state, by those ids. */
+  readonly statements: Readonly<Record<string, string>>;
+  /** The invariant with only some rows. The id of the invariant stands for those that have none. */
+  only(keeps: (id: string) => boolean): Invariant;
+}
+
+/** The ids that a violation of this invariant may report. */
+export const idsOf = ({ id, rows }: Pick<Invariant, 'id' | 'rows'>): readonly string[] => [id, ...Object.keys(rows?.statements ?? {})];
+
+/** The invariants and rows with some ids. An invariant that loses nothing stays the same object. */
+export const invariantsWith = (invariants: readonly Invariant[], keeps: (id: string) => boolean): readonly Invariant[] =>
+  invariants.flatMap((invariant) => {
+    const kept = idsOf(invariant).filter(keeps);
+    if (kept.length === 0) return [];
+    return kept.length === idsOf(invariant).length ? [invariant] : [{ ...invariant, ...invariant.rows?.only(keeps) }];
+  });
 
 export type { Judgement };
 

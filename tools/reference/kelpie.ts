@@ -1,11 +1,44 @@
 /** The pages about Kelpie: its catalogue, and the settings of a node. */
 import { join } from 'node:path';
+import { ALARM_ROWS } from '../../invariants/alarms/alarms-match-troubles.js';
+import type { Side } from '../../invariants/settings/promises.js';
+import { DIRECTIONS, PROMISES, settingsAreKept } from '../../invariants/settings/settings-are-kept.js';
 import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
 import { kelpieConfig } from '../../src/kelpie/settings/config.js';
 import { exportsOf } from './exports.js';
 import { code, GENERATED, table } from './markdown.js';
+
+function checksOf(side: Side): string {
+  if ('unchecked' in side) return `not checked. ${side.unchecked}`;
+  return 'checkedBy' in side
+    ? `see ${code(side.checkedBy)}`
+    : side.map(({ what, unit }) => (unit === 'count' ? `has ${what}` : what)).join('; ');
+}
+
+const rowsOfTables = (): readonly string[] => [
+  '### Settings',
+  '',
+  '`settings-are-kept` bounds how long a node does these things, or how many it has. Some rows report one of these ids instead:',
+  '',
+  ...table(
+    ['Id', 'Statement'],
+    Object.entries(settingsAreKept.rows?.statements ?? {}).map(([id, statement]) => [code(id), statement]),
+  ),
+  ...table(
+    ['Setting', 'At most', 'At least'],
+    Object.entries(PROMISES).map(([setting, sides]) => [code(setting), ...DIRECTIONS.map((direction) => checksOf(sides[direction]))]),
+  ),
+  '### Alarms and reactions',
+  '',
+  '`alarms-match-troubles` compares what nodes conclude with what the simulator has done.',
+  '',
+  ...table(
+    ['Row', 'Own id'],
+    ALARM_ROWS.map(({ id, statement }) => [statement, id === undefined ? '' : code(id)]),
+  ),
+];
 
 export function cataloguePage(): string {
   const { scenarios, invariants, bugs } = catalogue;
@@ -26,6 +59,7 @@ export function cataloguePage(): string {
       ['Invariant', 'Statement', 'Kind', 'Operator of a spec'],
       invariants.map(({ id, statement, kind, spec = '' }) => [code(id), statement, kind, spec]),
     ),
+    ...rowsOfTables(),
     '## Specs',
     '',
     ...table(

@@ -1,7 +1,7 @@
 /** Runs the checkers of a scenario's invariants over a trace, during a run or over a stored one. */
-import type { Checker, Invariant, ViolationDetails } from '../../core/invariant.js';
+import { type Checker, idsOf, type Invariant, type ViolationDetails } from '../../core/invariant.js';
 import type { Micros } from '../../core/ports.js';
-import type { Case, Caveat, Judgement, Violation } from '../../core/run.js';
+import type { Case, Caveat, Judgement, Run, Violation } from '../../core/run.js';
 import type { TraceEvent } from '../../core/trace.js';
 import { UsageError } from '../../core/usage-error.js';
 import { EventBatch } from './event-batch.js';
@@ -129,7 +129,18 @@ export class InvariantChecker {
   }
 
   judgements(): Record<string, Judgement> {
-    return Object.fromEntries(this.#checkers.map(({ invariant, judgement }) => [invariant.id, judgement]));
+    const ofEntry = ({ invariant, judgement }: Entry): (readonly [string, Judgement])[] =>
+      idsOf(invariant).map((id) => {
+        // The other rows of a violated invariant have not seen the whole run.
+        const isOtherRow = judgement === 'violated' && id !== invariant.id && !this.violations.some((one) => one.invariant === id);
+        return [id, isOtherRow ? 'unknown' : judgement];
+      });
+    return Object.fromEntries(this.#checkers.flatMap(ofEntry));
+  }
+
+  rows(): Pick<Run, 'rows'> {
+    const rows = this.#checkers.flatMap(({ invariant }) => Object.keys(invariant.rows?.statements ?? {}).map((id) => [id, invariant.id]));
+    return rows.length === 0 ? {} : { rows: Object.fromEntries(rows) };
   }
 
   /** Ids of the invariants that expect events and got none. */
@@ -141,7 +152,7 @@ export class InvariantChecker {
   unexercised(): string[] {
     return this.#checkers
       .filter(({ isExercised, judgement }) => !isExercised && judgement !== 'violated')
-      .map(({ invariant }) => invariant.id);
+      .flatMap(({ invariant }) => idsOf(invariant));
   }
 
   #check(entry: Entry, event: TraceEvent): void {

@@ -1,0 +1,197 @@
+/**
+ * What a cluster must have done once nothing has happened to it for a while: what its nodes say about members, primary and failovers then
+ * agrees with the processes that really run.
+ */
+import { violationAt } from '../../src/core/invariant.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { isCurrent, isVoter, type Member } from '../bookkeeping/members.js';
+import { DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
+import type { Facts, On, Row, Verdict } from '../tables/row.js';
+import { STORE_DELAYS } from './alarm.js';
+
+/** A node reads the view at least this often, and needs another round to act on it. */
+const ROUNDS_TO_LEARN = 7;
+/** Those of three transactions, one of which conflicts. */
+const MESSAGES_TO_ACT = 40;
+
+/** The cluster at one moment. */
+interface Cluster {
+  readonly facts: Facts;
+  readonly now: TraceEvent;
+  /** Members whose process runs and takes part. */
+  readonly running: readonly Member[];
+  /** Members whose process is dead or paused. */
+  readonly silent: readonly Member[];
+  readonly hasMajority: boolean;
+  /** For how long there was no fault, and no process or member has changed. */
+  readonly calmMicros: Micros;
+}
+
+interface Reaction {
+  readonly statement: string;
+  /** How long it may take, besides learning of the trouble. */
+  micros(setting: (name: string) => number, cluster: Cluster): Micros;
+  /** What is still wrong, if anything. */
+  missing(cluster: Cluster): Missing | undefined;
+}
+
+interface Missing {
+  readonly expected: string;
+  readonly seen: string;
+  readonly nodes: readonly NodeId[];
+}
+
+function clusterOf(facts: Facts, now: TraceEvent): Cluster | undefined {
+  const { truth, members } = facts;
+  if (truth.isSlow || members.all.size === 0) return undefined;
+  const calmMicros = now.at - Math.max(truth.untilMicros(STORE_DELAYS), truth.changedMicros, members.changedMicros);
+  if (calmMicros <= 0) return undefined;
+  const current = [...members.all.values()].filter(isCurrent);
+  const running = current.filter(({ node, life }) => members.lives(node, life) && members.takesPartSince(node) !== undefined);
+  const silent = current.filter(({ node }) => truth.stateOf(node) !== 'running');
+  // A node that is stopping or starting is neither, and may change the cluster at any time.
+  if (running.length + silent.length < current.length) return undefined;
+  return { facts, now, running, silent, calmMicros, hasMajority: 2 * running.length > current.filter(isVoter).length };
+}
+
+function judge({ micros, missing }: Reaction, cluster: Cluster): Verdict {
+  const { facts, now, running, calmMicros } = cluster;
+  const setting = (name: string): number => Math.max(...running.map(({ event, node }) => facts.settings.of({ ...event, node }, name)));
+  const allowed = micros(setting, cluster) + ROUNDS_TO_LEARN * setting('heartbeatMicros');
+  if (running.length === 0 || !(calmMicros > allowed + allowed / DRIFT_ONE_IN + MESSAGES_TO_ACT * (facts.messageMicros ?? 0)))
+    return undefined;
+  const wrong = missing(cluster);
+  if (wrong === undefined) return undefined;
+  const witnesses = wrong.nodes.flatMap((node) => [facts.truth.lastChangeOf(node)?.index, facts.members.all.get(node)?.event.index]);
+  return violationAt(
+    now,
+    `${wrong.expected} within ${allowed} us`,
+    `${wrong.seen} after ${calmMicros} us without a fault`,
+    wrong.nodes,
+    witnesses,
+  );
+}
+
+function primaryOf({ facts, running }: Cluster): Member | undefined {
+  const { node, life } = facts.members.primary;
+  return running.find((member) => member.node === node && member.life === life);
+}
+
+const suspects = ({ facts }: Cluster, by: Member, { node, life }: Member): boolean =>
+  facts.members.suspicion(by.node, node, life)?.untilMicros === Number.POSITIVE_INFINITY;
+
+/** The first pair for which this holds. */
+const pairOf = (these: readonly Member[], those: readonly Member[], isSo: (one: Member, other: Member) => boolean): Member[] | undefined =>
+  these.flatMap((one) => those.map((other) => [one, other])).find(([one, other]) => one !== other && isSo(one as Member, other as Member));
+
+const rounds = (setting: (name: string) => number, name: string, more = 0): Micros => (setting(name) + more) * setting('heartbeatMicros');
+/** Candidates wait one round for each member before them. */
+const untilFailed = (setting: (name: string) => number, { running }: Cluster): Micros =>
+  rounds(setting, 'heartbeatsMissedFailed', running.length);
+
+const REACTIONS: readonly Reaction[] = [
+  {
+    statement: 'Every node suspects a member that is dead or paused, even one that has never responded to it.',
+    micros: (setting) => rounds(setting, 'heartbeatsMissedSuspect'),
+    missing(cluster) {
+      const [by, member] = pairOf(cluster.running, cluster.silent, (one, other) => !suspects(cluster, one, other)) ?? [];
+      // Without a primary, nobody says whether a former one has failed the member before it died.
+      if (by === undefined || member === undefined || primaryOf(cluster) === undefined) return undefined;
+      return { expected: `${by.node} suspects the silent ${member.node}`, seen: 'it does not', nodes: [by.node, member.node] };
+    },
+  },
+  {
+    statement: 'A node trusts a member again that responds.',
+    micros: () => 0,
+    missing(cluster) {
+      const { facts, now, running, calmMicros } = cluster;
+      const isSlowToRespond = facts.truth.chosenMicros('heartbeat/late-answer') >= now.at - calmMicros;
+      const [by, member] = pairOf(running, running, (one, other) => suspects(cluster, one, other)) ?? [];
+      if (by === undefined || member === undefined || isSlowToRespond || isLatencyNearRound(cluster)) return undefined;
+      return { expected: `${by.node} trusts ${member.node}, which runs,`, seen: 'it still suspects it', nodes: [by.node, member.node] };
+    },
+  },
+  {
+    statement: 'A majority of running members has a primary.',
+    micros: untilFailed,
+    missing(cluster) {
+      if (!cluster.hasMajority || primaryOf(cluster) !== undefined || mayLackResponses(cluster)) return undefined;
+      const nodes = cluster.running.map(({ node }) => node);
+      return { expected: `${nodes.join(', ')} elect a primary`, seen: 'none of them is primary', nodes };
+    },
+  },
+  {
+    statement: 'A primary declares a member failed that is dead or paused, or steps down if too many are.',
+    micros: untilFailed,
+    missing(cluster) {
+      const primary = primaryOf(cluster);
+      const [member] = cluster.silent;
+      if (primary === undefined || member === undefined) return undefined;
+      const nodes = [primary.node, member.node];
+      if (!cluster.hasMajority) return { expected: `${primary.node} steps down without a majority`, seen: 'it is still primary', nodes };
+      return { expected: `${primary.node} declares the silent ${member.node} failed`, seen: `it is still ${member.state}`, nodes };
+    },
+  },
+  {
+    statement: 'A running node learns that it was declared failed.',
+    micros: () => 0,
+    missing({ facts: { members } }) {
+      const unaware = [...members.all.values()].find(
+        ({ node, life, state }) => state === 'failed' && members.lives(node, life) && members.takesPartSince(node) !== undefined,
+      );
+      return unaware && { expected: `${unaware.node} learns that it has failed`, seen: 'it still takes part', nodes: [unaware.node] };
+    },
+  },
+];
+
+/** Then a heartbeat may miss its round without any fault. */
+function isLatencyNearRound({ facts: { settings, messageMicros = 0 }, running }: Cluster): boolean {
+  return running.some(({ event, node }) => 2 * messageMicros >= settings.of({ ...event, node }, 'heartbeatMicros'));
+}
+
+const mayLackResponses = (cluster: Cluster): boolean =>
+  isLatencyNearRound(cluster) || cluster.facts.truth.chosenMicros('heartbeat/late-answer') >= cluster.now.at - cluster.calmMicros;
+
+const rowOf = (reaction: Reaction, on: On<undefined> = {}): Row => ({
+  statement: reaction.statement,
+  start: (facts) => ({
+    on,
+    tick(now) {
+      const cluster = clusterOf(facts, now);
+      return cluster && judge(reaction, cluster);
+    },
+  }),
+});
+
+const failovers: Row = {
+  statement: 'A primary releases the actors of a failed member once their leases are over.',
+  start(facts) {
+    /** By member: its last progress. */
+    const open = new Map<NodeId, Micros>();
+    const progress = ({ member }: { readonly member: NodeId }, { at }: TraceEvent): undefined => void open.set(member, at);
+    const reaction: Reaction = {
+      statement: this.statement,
+      // A new primary watches a lease for its whole length before it judges it.
+      micros: (setting) => 2 * setting('leaseMicros'),
+      missing(cluster) {
+        const primary = primaryOf(cluster);
+        const [member] = [...open].find(([, at]) => at <= cluster.now.at - cluster.calmMicros) ?? [];
+        if (primary === undefined || member === undefined) return undefined;
+        const expected = `${primary.node} releases the actors of the failed ${member}`;
+        return { expected, seen: 'the failover has not ended', nodes: [primary.node, member] };
+      },
+    };
+    const on: On<undefined> = {
+      'failover.plan': progress,
+      'failover.actor': (freed, event) => (open.has(freed.member) ? progress(freed, event) : undefined),
+      'failover.done': ({ member }) => void open.delete(member),
+      'primary.view'({ failovers: left }) {
+        for (const member of open.keys()) if (!left.includes(member)) open.delete(member);
+      },
+    };
+    return rowOf(reaction, on).start(facts);
+  },
+};
+
+export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), failovers];

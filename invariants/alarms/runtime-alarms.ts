@@ -1,0 +1,229 @@
+/** The alarms of leases, calls, migrations, agents, the disk and sandboxes. Each is safe, so no other invariant asks why it was raised. */
+import { violationAt } from '../../src/core/invariant.js';
+import { databaseErrorCode, type Micros, type NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Facts, On, Row } from '../tables/row.js';
+import { alarm, type Causes, DELAYS, STORE_DELAYS } from './alarm.js';
+
+const LOSSES = 'losses-have-a-cause';
+const JOURNALS = 'untouched-journals-are-usable';
+const BLAME = 'no-blame-for-outages';
+
+/** The causes for a transaction that has failed or was late, on the node of the event. */
+const ofStore = ({ settings }: Facts, event: TraceEvent, does: string, moreMicros: Micros = 0): Causes => ({
+  does,
+  withinMicros: 2 * settings.of(event, 'storeMicros') + moreMicros,
+  troubles: STORE_DELAYS,
+  absent: [event.node],
+  isNormalIfSlow: true,
+});
+
+/** An actor whose lease is lost ends without `onDeactivate`, and starts again at its next call. */
+const losses: Row = {
+  id: LOSSES,
+  statement: 'A node loses a lease only to a newer claim, or when the members of its cluster may have declared it failed.',
+  start({ truth }) {
+    let hasMembers = false;
+    /** A node that takes the cluster over has suspected nobody, and may die before it says so. */
+    let mayTakeOver = false;
+    const suspected = new Set<NodeId>();
+    const claims = new Map<string, number>();
+    return {
+      on: {
+        'member.join': () => void (hasMembers = true),
+        kill: () => void (mayTakeOver = true),
+        'primary.takeover': () => void (mayTakeOver = true),
+        'heartbeat.suspect': ({ member }) => void suspected.add(member),
+        'claim.commit': ({ actor, token }, { index }) => void claims.set(`${actor} ${token}`, index),
+        'lease.lost'({ actor, token, newestToken }, event) {
+          const mayBeFailed = suspected.has(event.node) || mayTakeOver || truth.isSlow || truth.untilMicros(STORE_DELAYS) >= 0;
+          if (newestToken !== token || (hasMembers && mayBeFailed)) return undefined;
+          const expected = `${event.node} keeps ${actor}, since its claim is the newest`;
+          return violationAt(event, expected, 'it drops the actor as lost', undefined, [claims.get(`${actor} ${token}`)]);
+        },
+      },
+    };
+  },
+};
+
+const expiries = alarm('A lease runs out on its holder only if that cannot reach the database in time.', (facts) => ({
+  'lease.expire-local': ({ actor }, event) => ({
+    ...ofStore(facts, event, `lets its lease of ${actor} run out`, facts.settings.of(event, 'leaseMicros')),
+    chosen: ['lease/give-up'],
+  }),
+}));
+
+function takenLeases({ settings }: Facts): On<Causes | undefined> {
+  /** When the latest term of each claim was reported. */
+  const terms = new Map<string, Micros>();
+  const note = ({ actor, token }: { readonly actor: string; readonly token: number }, { at }: TraceEvent): undefined =>
+    void terms.set(`${actor} ${token}`, at);
+  return {
+    'claim.commit': note,
+    'lease.renew': note,
+    'lease.judge-expired': ({ actor, token, holder }, event) => ({
+      does: `finds that the lease of ${holder} on ${actor} has expired`,
+      withinMicros: event.at - (terms.get(`${actor} ${token}`) ?? 0) + settings.of(event, 'storeMicros'),
+      troubles: STORE_DELAYS,
+      absent: [holder],
+      chosen: ['lease/give-up'],
+      isNormalIfSlow: true,
+    }),
+  };
+}
+
+const storeFailures = alarm(
+  'A transaction fails or stays without a result only if the database or the way to it is in trouble, or others conflict with it.',
+  (facts) => {
+    const conflicts = new Map<NodeId, Micros>();
+    // Its attempts share one timeout, which conflicts can use up.
+    const unlessContended = (event: TraceEvent, does: string): Causes | undefined =>
+      event.at - (conflicts.get(event.node) ?? -Infinity) <= facts.settings.of(event, 'storeMicros')
+        ? undefined
+        : ofStore(facts, event, does);
+    return {
+      database: ({ code }, { node, at }) => void (code === databaseErrorCode.notCommitted && conflicts.set(node, at)),
+      'commit.unknown': ({ actor }, event) => ({
+        ...ofStore(facts, event, `has no result for a commit of ${actor}`),
+        chosen: ['commit/doubt'],
+      }),
+      'activate.fail': ({ actor, code }, event) =>
+        code === 'store-unavailable' ? unlessContended(event, `cannot start ${actor}`) : undefined,
+      'node.register-fail': (_, event) => unlessContended(event, 'cannot register'),
+    };
+  },
+);
+
+const damagedRecords = alarm('A node finds a record of the database damaged only if it is, and no fault damages one.', () => ({
+  'member.blocked': ({ reason }) => ({ does: `cannot change the list of members: ${reason}` }),
+  'claim.release-fail': ({ actor, code }) => ({ does: `cannot release ${actor}: ${code}` }),
+  'lease.damaged': ({ actor }) => ({ does: `cannot read its lease of ${actor}` }),
+}));
+
+const uncleanStops: Row = {
+  statement: 'A node that stops releases its actors and records that it has left, unless the database or the way to it is in trouble.',
+  start(facts) {
+    const stops = new Map<NodeId, Micros>();
+    const row = alarm(this.statement, () => ({
+      'node.stop': (_, { node, at }) => void stops.set(node, at),
+      'node.leave': ({ recorded }, event) =>
+        recorded === false
+          ? { ...ofStore(facts, event, 'leaves without a record of it', event.at - (stops.get(event.node) ?? 0)), absent: [] }
+          : undefined,
+    }));
+    return row.start(facts);
+  },
+};
+
+const abortedMoves = alarm('A migration is given up for a silent target only if that, or the way to it, is in trouble.', ({ settings }) => {
+  const moves = new Map<string, { readonly to: NodeId; readonly at: Micros }>();
+  return {
+    'migrate.prepare': ({ migration, to }, { at }) => void moves.set(migration, { to, at }),
+    'migrate.abort'({ migration, actor, step, code }, event) {
+      const move = moves.get(migration);
+      if (move === undefined || step !== 'transfer' || code !== 'timeout') return undefined;
+      return {
+        does: `gives up moving ${actor}`,
+        withinMicros: event.at - move.at + settings.of(event, 'migrationStepMicros'),
+        troubles: STORE_DELAYS,
+        absent: [move.to, event.node],
+        chosen: ['rpc/lose-answer'],
+        isNormalIfSlow: true,
+      };
+    },
+  };
+});
+
+const droppedMessages = alarm('A node drops a message as damaged or misdelivered only if the network has done that.', () => ({
+  'rpc.drop': ({ why, from }) =>
+    why === 'malformed' || why === 'misdelivered' ? { does: `drops a ${why} message of ${from}`, troubles: DELAYS } : undefined,
+}));
+
+/** A call that is suspected gets an error which says that it has cost a node. */
+const blame: Row = {
+  id: BLAME,
+  statement: 'No call is rejected for the loss of a node if only the database has failed.',
+  start() {
+    let outageEvent: number | undefined;
+    let mayHaveLostNode = false;
+    const mayLose = (): undefined => void (mayHaveLostNode = true);
+    return {
+      on: {
+        kill: mayLose,
+        crash: mayLose,
+        pause: mayLose,
+        // Any other fault may cut one node off, which the others cannot tell from its loss.
+        fault: ({ fault }, { index }) => (fault === 'database/outage' ? void (outageEvent = index) : mayLose()),
+        'invoke.suspected'({ request, actor }, event) {
+          if (outageEvent === undefined || mayHaveLostNode) return undefined;
+          const seen = 'it is blamed for a lost node, although all nodes are up';
+          return violationAt(event, `the call ${request} of ${actor} starts again`, seen, undefined, [outageEvent]);
+        },
+      },
+    };
+  },
+};
+
+/** A node continues without its log or checkpoints, so one that refuses every entry only costs time. */
+const unusableJournals = alarm(
+  'A node can use its log and its checkpoints unless its disk has failed, even after a crash.',
+  () => ({ 'journal.unusable': ({ what, code }) => ({ does: `cannot use its ${what}: ${code}`, troubles: ['disk'] }) }),
+  JOURNALS,
+);
+
+const damagedFiles: Row = {
+  statement: 'A node finds a file damaged only if its disk has failed, or if it was killed while it wrote to the end of its log.',
+  start(facts) {
+    const killed = new Set<NodeId>();
+    const row = alarm(this.statement, () => ({
+      kill: (_, { node }) => void killed.add(node),
+      'checkpoint.damaged': ({ sequence }) => ({ does: `finds checkpoint ${sequence} damaged`, troubles: ['disk'] }),
+      'wal.recover': ({ cutBytes }, { node }) =>
+        cutBytes === 0 || killed.has(node) ? undefined : { does: `cuts ${cutBytes} bytes off its log`, troubles: ['disk'] },
+    }));
+    return row.start(facts);
+  },
+};
+
+const takenSteps = alarm('A node takes a step of an agent from its driver only if that is in trouble.', () => {
+  /** Agents whose step may take longer than a takeover waits. */
+  const waiting = new Set<string>();
+  return {
+    'message.step': ({ actor, kind }) => void ((kind === 'ask' || kind === 'pause') && waiting.add(actor)),
+    'drive.takeover': ({ actor, mark, unchangedMicros }) =>
+      waiting.has(actor)
+        ? undefined
+        : {
+            does: `takes over the work on ${actor}`,
+            withinMicros: 2 * unchangedMicros,
+            troubles: [...STORE_DELAYS, 'service', 'disk', 'sandbox'],
+            absent: mark.split('/').slice(3, 4),
+            chosen: ['lease/give-up', 'rpc/lose-answer', 'commit/late'],
+            isNormalIfSlow: true,
+          },
+  };
+});
+
+const lostSandboxes = alarm('A node cannot use the suspended files of a sandbox only if its disk or its sandboxes have failed.', () => ({
+  'sandbox.refuse': ({ actor, reason }, { node }) => ({
+    does: `cannot use the files of ${actor}: ${reason}`,
+    troubles: ['disk', 'sandbox', 'timers'],
+    absent: [node],
+  }),
+}));
+
+export const RUNTIME_ALARMS: readonly Row[] = [
+  losses,
+  expiries,
+  alarm('A node takes an actor from a lease that has run out only if its holder is in trouble.', takenLeases),
+  storeFailures,
+  damagedRecords,
+  uncleanStops,
+  abortedMoves,
+  droppedMessages,
+  blame,
+  unusableJournals,
+  damagedFiles,
+  takenSteps,
+  lostSandboxes,
+];

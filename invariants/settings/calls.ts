@@ -1,0 +1,240 @@
+/** What the settings of calls and activations promise. */
+import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { count, type Rule, span } from '../tables/bounds.js';
+import type { Facts, On, Verdict } from '../tables/row.js';
+import { COUNTS, QUEUES, type Promises, TIMEOUTS, WAITS } from './promises.js';
+
+interface Call {
+  readonly actor: string;
+  readonly request: string;
+  readonly depth?: number | undefined;
+}
+
+/** Follows the open calls of each process. `counted` gets them when one is accepted, or refused as overloaded. */
+function ofOpenCalls(
+  at: 'request.accept' | 'request.refuse',
+  counted: (open: readonly Call[], call: Call, event: TraceEvent) => number | undefined,
+): On<number | undefined> {
+  const byNode = new Map<NodeId, Call[]>();
+  const openOf = ({ node }: TraceEvent): Call[] => getOrInsert(byNode, node, () => []);
+  return {
+    boot: (_, { node }) => void byNode.delete(node),
+    'request.accept'(call, event) {
+      openOf(event).push(call);
+      return at === 'request.accept' ? counted(openOf(event), call, event) : undefined;
+    },
+    'request.refuse': (call, event) =>
+      at === 'request.refuse' && call.code === 'overloaded' ? counted(openOf(event), call, event) : undefined,
+    'request.answer'(call, event) {
+      const open = openOf(event);
+      const index = open.findIndex(({ actor, request }) => request === call.request && actor === call.actor);
+      if (index >= 0) open.splice(index, 1);
+      return undefined;
+    },
+  };
+}
+
+const ofActor = (open: readonly Call[], { actor }: Call): number => open.filter((other) => other.actor === actor).length;
+const ofDepth = (open: readonly Call[], { depth }: Call): number => open.filter((other) => other.depth === depth).length;
+
+/** A node that refuses calls below its limits has lost places, and will lose all. Either limit is a reason, so this serves both settings. */
+const refusesOnlyWhenFull = count(COUNTS, 'open calls when it refuses one', ({ settings }) =>
+  ofOpenCalls('request.refuse', (open, call, event) =>
+    ofActor(open, call) >= settings.of(event, 'pendingPerActor') ? undefined : ofDepth(open, call),
+  ),
+);
+
+function callsOfOneActor(): On<number | undefined> {
+  const calling = new Map<string, number>();
+  const add = (event: TraceEvent, actor: string, change: number): number => {
+    const calls = Math.max(0, (calling.get(localKey(event, actor)) ?? 0) + change);
+    calling.set(localKey(event, actor), calls);
+    return calls;
+  };
+  return {
+    'activate.load': ({ actor }, event) => void calling.delete(localKey(event, actor)),
+    'call.start': ({ actor, inFlight }, event) => Math.max(add(event, actor, 1), inFlight),
+    'call.end': ({ actor }, event) => void add(event, actor, -1),
+  };
+}
+
+interface Use {
+  calls: number;
+  isActive: boolean;
+  last: TraceEvent;
+  /** Of its type, if that has its own. */
+  idleMicros?: Micros | undefined;
+}
+
+const idleActorsEnd: Rule = {
+  id: TIMEOUTS,
+  what: 'keeps an actor without calls',
+  unit: 'time',
+  start({ settings, delays }, setting) {
+    const uses = new Map<string, Use>();
+    const use = (event: TraceEvent, actor: string): Use =>
+      Object.assign(
+        getOrInsert(uses, localKey(event, actor), (): Use => ({ calls: 0, isActive: false, last: event })),
+        { last: event },
+      );
+    const judge = (event: TraceEvent, actor: string, stays: boolean): Verdict => {
+      const used = uses.get(localKey(event, actor));
+      if (used?.isActive !== true) return undefined;
+      used.isActive = stays;
+      const own = used.idleMicros === undefined ? {} : { value: used.idleMicros };
+      return used.calls > 0 ? undefined : settings.atMost(delays.punctualSince(used.last), event, this.what, { setting, ...own });
+    };
+    return {
+      on: {
+        'request.accept': ({ actor }, event) => void (use(event, actor).calls += 1),
+        'request.answer': ({ actor }, event) => void (use(event, actor).calls -= 1),
+        'activate.start': ({ actor }, event) => void (use(event, actor).isActive = false),
+        'activate.done': ({ actor, idleMicros }, event) => void Object.assign(use(event, actor), { isActive: true, idleMicros }),
+        // The idle time begins when the code has ended.
+        'invoke.end': ({ actor, codeRuns }, event) => void (codeRuns === true && (use(event, actor).isActive = false)),
+        // Hooks of the runtime have no `invoke.end`, and their code too may go on after a timeout.
+        rollback: ({ actor, reason }, event) => void (reason === 'timeout' && (use(event, actor).isActive = false)),
+        'deactivate.start': ({ actor }, event) => judge(event, actor, false),
+        'activate.drop': ({ actor }, event) => judge(event, actor, false),
+        'lease.renew': ({ actor }, event) => judge(event, actor, true),
+      },
+    };
+  },
+};
+
+/** `idle-timeout-respected` takes the time from the runtime's word. This takes it from the settings. */
+const idleActorsStay: Rule = {
+  id: WAITS,
+  what: 'keeps an actor without calls',
+  unit: 'time',
+  start({ settings, truth }, setting) {
+    const uses = new Map<string, Pick<Use, 'last' | 'idleMicros'>>();
+    return {
+      on: {
+        'activate.done': ({ actor, idleMicros }, last) => void uses.set(localKey(last, actor), { last, idleMicros }),
+        'invoke.start': ({ actor }, last) => void Object.assign(uses.get(localKey(last, actor)) ?? {}, { last }),
+        'deactivate.start': ({ actor, reason }, event) => {
+          const used = uses.get(localKey(event, actor));
+          if (used === undefined || reason !== 'idle' || truth.chosenMicros('actor/idle-now') >= used.last.at) return undefined;
+          return settings.atLeast(used.last, event, this.what, {
+            setting,
+            ...(used.idleMicros !== undefined && { value: used.idleMicros }),
+          });
+        },
+      },
+    };
+  },
+};
+
+const silentForwards: Rule = {
+  id: TIMEOUTS,
+  what: 'waits for a silent node',
+  unit: 'time',
+  start(facts: Facts, setting, direction) {
+    /** A node that has accepted a call says that it works on it, which extends the wait. */
+    const accepted = new Set<string>();
+    const { on } = span({
+      what: this.what,
+      from: { forward: ({ request }) => request },
+      to: { 'forward.fail': ({ request, to }) => (accepted.has(`${to} ${request}`) ? undefined : request) },
+      // A sender that learns the incarnation of the receiver sends again and waits once more.
+      bound: () => ({ times: 2 }),
+    }).start(facts, setting, direction);
+    return { on: { ...on, 'request.accept': ({ request }, { node }) => void accepted.add(`${node} ${request}`) } };
+  },
+};
+
+const ENDS_AT_DEADLINE = 'The deadline of a call may end it sooner, and events do not have that.';
+
+export const CALL_PROMISES = {
+  invocationMicros: {
+    atMost: [
+      span({
+        id: TIMEOUTS,
+        what: 'works on a call',
+        from: { 'request.accept': ({ request }) => request },
+        to: {
+          'invoke.start': ({ request }) => request,
+          'commit.start': ({ request }) => request ?? undefined,
+          forward: ({ request }) => request,
+        },
+      }),
+    ],
+    atLeast: { checkedBy: 'calls-take-their-time' },
+  },
+  idleMicros: { atMost: [idleActorsEnd], atLeast: [idleActorsStay] },
+  pendingPerActor: {
+    atMost: [count(QUEUES, 'open calls of one actor', () => ofOpenCalls('request.accept', ofActor))],
+    atLeast: { checkedBy: COUNTS },
+  },
+  mailbox: {
+    atMost: [count(COUNTS, 'open calls of one depth', () => ofOpenCalls('request.accept', ofDepth))],
+    atLeast: [refusesOnlyWhenFull],
+  },
+  forwardMicros: { atMost: [silentForwards], atLeast: { unchecked: ENDS_AT_DEADLINE } },
+  hops: {
+    atMost: [count(QUEUES, 'hops in a call', () => ({ forward: ({ hops }) => hops }))],
+    atLeast: { checkedBy: 'errors-tell-the-truth' },
+  },
+  callDepth: {
+    atMost: [count(QUEUES, 'calls in a chain', () => ({ 'call.start': ({ depth }) => depth }))],
+    atLeast: { checkedBy: 'actors-follow-the-model' },
+  },
+  callsInFlight: {
+    atMost: [count(QUEUES, 'open calls from one actor', callsOfOneActor)],
+    atLeast: { unchecked: 'A call that exceeds it has no event.' },
+  },
+  drainMicros: {
+    atMost: [
+      span({
+        what: 'begins commits of calls after it has begun to stop',
+        from: { 'node.stop': () => 'stop' },
+        to: { 'commit.start': ({ request }) => (request === null ? undefined : 'stop') },
+      }),
+    ],
+    atLeast: [
+      span({
+        id: WAITS,
+        what: 'lets accepted calls run',
+        from: { 'node.stop': () => 'stop' },
+        to: { 'node.leave': ({ abandoned }) => (abandoned === 0 ? undefined : 'stop') },
+      }),
+    ],
+  },
+  storeMicros: {
+    atMost: [
+      span({
+        id: TIMEOUTS,
+        what: 'tries a transaction',
+        across: 'cluster',
+        from: { 'claim.read': ({ claim }, event) => localKey(event, claim) },
+        to: { 'claim.commit': ({ claim }, event) => localKey(event, claim), 'claim.lost': ({ claim }, event) => localKey(event, claim) },
+      }),
+    ],
+    atLeast: [
+      span({
+        id: WAITS,
+        what: 'keeps the transaction in which a call reads',
+        from: { 'invoke.start': ({ actor, token }) => `${actor} ${token}` },
+        to: {
+          'commit.start': ({ actor, token, renewed, request }) => (renewed === true && request !== null ? `${actor} ${token}` : undefined),
+        },
+        bound: () => ({ times: 1 / 2 }),
+      }),
+    ],
+  },
+  outcomeKeptMicros: {
+    atMost: { checkedBy: 'store-holds-commits' },
+    atLeast: [
+      span({
+        id: WAITS,
+        what: 'keeps the outcomes of requests',
+        across: 'cluster',
+        from: { 'commit.start': ({ actor, epoch }) => (epoch === undefined ? undefined : `${actor} ${epoch}`) },
+        to: { 'commit.start': ({ actor, epoch }) => (epoch === undefined ? undefined : `${actor} ${epoch - 1}`) },
+      }),
+    ],
+  },
+} satisfies Promises;

@@ -1,0 +1,238 @@
+/** What the settings of leases, members, migrations and reminders promise. */
+import { violationAt } from '../../src/core/invariant.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { CalendarTime } from '../bookkeeping/calendar-time.js';
+import { localKey } from '../bookkeeping/event-keys.js';
+import { count, type Rule, span } from '../tables/bounds.js';
+import type { Facts, On } from '../tables/row.js';
+import { COOL_DOWN, COUNTS, PERIODS, type Promises, TIMEOUTS, WAITS } from './promises.js';
+
+interface Term {
+  readonly event: TraceEvent;
+  /** The event of the term before. An event may come long after its commit, but the next term begins only after it. */
+  readonly after: TraceEvent | undefined;
+  readonly leaseMicros: number;
+}
+
+/** Keeps the latest term of each claim in `terms`, by actor and token. */
+function followingTerms({ settings }: Facts, terms: Map<string, Term>): On<undefined> {
+  const note = ({ actor, token }: { readonly actor: string; readonly token: number }, event: TraceEvent): undefined => {
+    const key = `${actor} ${token}`;
+    terms.set(key, { event, after: terms.get(key)?.event, leaseMicros: settings.of(event, 'leaseMicros') });
+  };
+  return { 'claim.commit': note, 'lease.renew': note };
+}
+
+const failedMembersKeepLeases: Rule = {
+  id: WAITS,
+  what: 'leaves an actor to a failed member',
+  unit: 'time',
+  start(facts, setting) {
+    const terms = new Map<string, Term>();
+    const on = followingTerms(facts, terms);
+    return {
+      on: {
+        ...on,
+        'failover.free': ({ actor, token }, event) => {
+          const term = terms.get(`${actor} ${token}`);
+          return term && facts.settings.atLeast(term.after, event, this.what, { setting, value: term.leaseMicros });
+        },
+      },
+    };
+  },
+};
+
+/** Grace period and skew both shorten the time for which a holder serves, and by no more than their values. */
+const servesItsTerm: Rule = {
+  what: 'gives up an actor no sooner than that before the end of its lease',
+  unit: 'other',
+  start(facts) {
+    const { settings, truth } = facts;
+    const terms = new Map<string, Term>();
+    const on = followingTerms(facts, terms);
+    return {
+      on: {
+        ...on,
+        'lease.expire-local'({ actor, token }, event) {
+          const after = terms.get(`${actor} ${token}`)?.after;
+          if (after === undefined || truth.chosenMicros('lease/give-up') >= after.at) return undefined;
+          const plus = -settings.of(event, 'leaseGraceMicros') - settings.of(event, 'leaseSkewMicros');
+          return settings.atLeast(after, event, 'serves under a lease', { setting: 'leaseMicros', plus });
+        },
+      },
+    };
+  },
+};
+
+const suspectsWait: Rule = {
+  id: WAITS,
+  what: 'waits for a suspected member',
+  unit: 'time',
+  start(facts, _, direction) {
+    /** A node that takes the cluster over has not exchanged heartbeats with the members that it fails. */
+    const takenOver = new Set<number>();
+    const { on } = span({
+      what: this.what,
+      across: 'cluster',
+      from: { 'heartbeat.suspect': ({ member, nodeLife }) => `${member} ${nodeLife}` },
+      to: { 'failover.plan': ({ member, nodeLife, term }) => (takenOver.has(term) ? undefined : `${member} ${nodeLife}`) },
+      bound: ({ settings }, _from, to) => ({
+        times: settings.of(to, 'heartbeatsMissedFailed') - settings.of(to, 'heartbeatsMissedSuspect'),
+      }),
+    }).start(facts, 'heartbeatMicros', direction);
+    return { on: { ...on, 'primary.takeover': ({ term }) => void takenOver.add(term) } };
+  },
+};
+
+function recordsOfOthers(): On<number | undefined> {
+  const names = new Set<string>();
+  return { 'node.settings': (_, { node }) => void names.add(node), 'node.forget': () => names.size - 1 };
+}
+
+/** The clock of the node may be fast, even beyond the fault budget. */
+const COUNTED_PERCENT = 90;
+
+/**
+ * An actor that is moved again and again serves nobody. The target of a move counts the pause from the message that asks it to start the
+ * actor. A call may be faster than that message, so only an activation that began after it is judged.
+ */
+const movesCoolDown: Rule = {
+  id: COOL_DOWN,
+  what: 'keeps an actor that was moved to it',
+  unit: 'time',
+  start({ settings }, setting) {
+    const arrivals = new Map<string, { readonly event: TraceEvent; activates?: true; token?: number }>();
+    return {
+      on: {
+        'migrate.start': ({ actor }, event) => void arrivals.set(localKey(event, actor), { event }),
+        'activate.start': ({ actor }, event) => void Object.assign(arrivals.get(localKey(event, actor)) ?? {}, { activates: true }),
+        'activate.done'({ actor, token }, event) {
+          const arrival = arrivals.get(localKey(event, actor));
+          if (arrival?.activates === true) arrival.token = token;
+          return undefined;
+        },
+        'migrate.prepare'({ actor, token }, event) {
+          const arrival = arrivals.get(localKey(event, actor));
+          if (arrival?.token !== token) return undefined;
+          const micros = event.at - arrival.event.at;
+          const cooldownMicros = settings.of(event, setting);
+          if (!(100 * micros < COUNTED_PERCENT * cooldownMicros)) return undefined;
+          const expected = `${actor} stays on ${event.node} for ${cooldownMicros} us after a move`;
+          return violationAt(event, expected, `its next move begins after ${micros} us`, undefined, [arrival.event.index]);
+        },
+      },
+    };
+  },
+};
+
+/** The commit of a reminder, and the transactions of two searches. */
+const MESSAGES_TO_FIND = 40;
+/** The clock of reminders is behind by up to one period on the node that sets, and the search comes up to one later. */
+const POLLS_TO_FIND = 3;
+/** With fewer places, deliveries of reminders wait for each other. */
+const MAILBOX_MIN = 100;
+
+interface SetReminder {
+  event: TraceEvent;
+  readonly afterMicros: Micros;
+  readonly skippedMicros: Micros;
+  /** Absent until it is written. */
+  plannedBy?: number | undefined;
+}
+
+const remindersAreFound: Rule = {
+  id: PERIODS,
+  what: 'leaves a reminder waiting',
+  unit: 'time',
+  start(facts, setting) {
+    const { settings, messageMicros = 0 } = facts;
+    const calendar = new CalendarTime();
+    const unfound = new Map<string, SetReminder>();
+    return {
+      on: {
+        skip: (_, event) => void calendar.of(event),
+        'reminder.set': ({ actor, name, afterMicros }, event) =>
+          void unfound.set(`${actor} ${name}`, { event, afterMicros, skippedMicros: calendar.skippedMicros }),
+        // The code of the call may have taken long since it set the reminder.
+        'reminder.write': ({ actor, name, after }, event) =>
+          void Object.assign(unfound.get(`${actor} ${name}`) ?? {}, { event, plannedBy: after?.plannedBy }),
+        rollback() {
+          unfound.clear();
+          return undefined;
+        },
+        'reminder.find': ({ actor, name, plannedBy }, event) => {
+          const set = unfound.get(`${actor} ${name}`);
+          // An earlier reminder of this name may still come due.
+          if (set?.plannedBy !== plannedBy) return undefined;
+          unfound.delete(`${actor} ${name}`);
+          if (!facts.isUndisturbed || settings.of(event, 'mailbox') < MAILBOX_MIN) return undefined;
+          const plus = set.afterMicros - (calendar.skippedMicros - set.skippedMicros) + MESSAGES_TO_FIND * messageMicros;
+          return settings.atMost(set.event, event, this.what, { setting, times: POLLS_TO_FIND, plus });
+        },
+      },
+    };
+  },
+};
+
+const REACTIONS = { checkedBy: 'alarms-match-troubles' };
+const MARGINS = { checkedBy: 'lease-margins-are-kept' };
+const missedAtSuspicion = (): On<number> => ({ 'heartbeat.suspect': ({ missed }) => missed });
+
+export const LEASE_PROMISES = {
+  leaseMicros: { atMost: { checkedBy: 'leases-are-taken-over' }, atLeast: [failedMembersKeepLeases] },
+  leaseRenewMicros: {
+    atMost: { checkedBy: 'renewals-are-on-time' },
+    atLeast: [
+      span({
+        id: PERIODS,
+        what: 'waits between two renewals',
+        from: { 'lease.renew': ({ actor, token }) => `${actor} ${token}` },
+        to: { 'lease.renew': ({ actor, token }) => `${actor} ${token}` },
+        isOnlyUndisturbed: true,
+        // A lease joins a renewal of others up to half a period early.
+        bound: () => ({ times: 1 / 2 }),
+      }),
+    ],
+  },
+  leaseGraceMicros: { atMost: [servesItsTerm], atLeast: MARGINS },
+  leaseSkewMicros: { atMost: [servesItsTerm], atLeast: MARGINS },
+  heartbeatMicros: { atMost: REACTIONS, atLeast: [suspectsWait] },
+  heartbeatsMissedSuspect: {
+    atMost: [count(undefined, 'missed heartbeats when it suspects a member', missedAtSuspicion)],
+    atLeast: [count(COUNTS, 'missed heartbeats when it suspects a member', missedAtSuspicion)],
+  },
+  heartbeatsMissedFailed: { atMost: REACTIONS, atLeast: { checkedBy: WAITS } },
+  joinTries: {
+    atMost: { unchecked: 'A node goes on trying as long as it cannot tell that the members are alive.' },
+    atLeast: [count(COUNTS, 'failed attempts when it gives up joining', () => ({ 'member.join-fail': ({ tries }) => tries }))],
+  },
+  goneNodesKept: {
+    atMost: { unchecked: 'Records are removed only when a node with a new name registers.' },
+    atLeast: [count(COUNTS, 'records of other nodes when it removes one', recordsOfOthers)],
+  },
+  reminderPollMicros: { atMost: [remindersAreFound], atLeast: { unchecked: 'A search that finds nothing has no event.' } },
+  migrationCooldownMicros: { atMost: { unchecked: 'A rejected migration does not say why.' }, atLeast: [movesCoolDown] },
+  migrationStepMicros: {
+    atMost: [
+      span({
+        id: TIMEOUTS,
+        what: 'waits for the target of a move',
+        from: { 'migrate.stop': ({ migration }) => migration },
+        to: {
+          'migrate.transfer': ({ migration }) => migration,
+          'migrate.abort': ({ migration, step }) => (step === 'transfer' ? migration : undefined),
+        },
+      }),
+    ],
+    atLeast: [
+      span({
+        what: 'waits for the target of a move',
+        from: { 'migrate.prepare': ({ migration }) => migration },
+        to: { 'migrate.abort': ({ migration, step, code }) => (step === 'transfer' && code === 'timeout' ? migration : undefined) },
+        // A target that has restarted says so at once, and the source reports that as a timeout.
+        bound: ({ truth }, prepared) => (truth.changedMicros < prepared.at ? {} : undefined),
+      }),
+    ],
+  },
+} satisfies Promises;

@@ -1,0 +1,52 @@
+/** One table of what each setting promises. A test fails if a setting is missing. */
+import type { Invariant } from '../../src/core/invariant.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import type { Direction, Rule } from '../tables/bounds.js';
+import type { Row } from '../tables/row.js';
+import { table } from '../tables/table.js';
+import { AGENT_PROMISES } from './agents.js';
+import { CALL_PROMISES } from './calls.js';
+import { LEASE_PROMISES } from './cluster.js';
+import { PLACEMENT_PROMISES } from './placement.js';
+import { COOL_DOWN, COUNTS, PERIODS, PLACEMENT, type Promises, QUEUES, rulesOf, TIMEOUTS, WAITS } from './promises.js';
+import { SANDBOX_PROMISES } from './sandboxes.js';
+
+export const PROMISES: Promises = { ...CALL_PROMISES, ...PLACEMENT_PROMISES, ...LEASE_PROMISES, ...AGENT_PROMISES, ...SANDBOX_PROMISES };
+
+export const DIRECTIONS: readonly Direction[] = ['atMost', 'atLeast'];
+
+function statementOf({ what, unit }: Rule, setting: string, direction: Direction): string {
+  if (unit === 'time') return `A node ${what} no ${direction === 'atMost' ? 'longer' : 'shorter'} than ${setting} says.`;
+  if (unit === 'count') return `A node has no ${direction === 'atMost' ? 'more' : 'fewer'} ${what} than ${setting} says.`;
+  return `As ${setting} says, a node ${what}.`;
+}
+
+export const SETTING_ROWS: readonly Row[] = Object.entries(PROMISES).flatMap(([setting, sides]) =>
+  DIRECTIONS.flatMap((direction) =>
+    rulesOf(sides[direction]).map(
+      (rule): Row => ({
+        id: rule.id,
+        statement: statementOf(rule, setting, direction),
+        start: (facts) => rule.start(facts, setting, direction),
+      }),
+    ),
+  ),
+);
+
+export const settingsAreKept: Invariant<EventBody> = table({
+  id: 'settings-are-kept',
+  statement: 'Every setting of a node holds in both directions: no sooner and no later, no less and no more.',
+  rows: SETTING_ROWS,
+  names: {
+    [TIMEOUTS]: 'A node obeys its timeouts: for calls, forwards, transactions, moves, services and idle actors.',
+    [WAITS]:
+      'A node waits as long as its settings say before it forgets a request, fails a member, frees its actors, abandons a call or takes over a step.',
+    [COUNTS]: 'A node accepts exactly as many calls as its settings allow, and tries as often as they say.',
+    [QUEUES]:
+      'Calls stay within their limits: those that wait for an actor, those that an actor makes at once, the depth of a call chain, and the hops between nodes.',
+    [PERIODS]: 'Before the first fault, a node does not renew leases too often, use an outdated list of nodes, or find reminders late.',
+    [COOL_DOWN]: 'A node does not move an actor on before the cool-down after its arrival is over.',
+    [PLACEMENT]:
+      'Before the first fault, a node with affinity keeps new actors, and one with round-robin takes turns with the other nodes.',
+  },
+});
