@@ -47,6 +47,8 @@ class StepsArePromptChecker implements Checker {
   /** When a request of each node to the database failed last. */
   readonly #failedAt = new Map<NodeId, Micros>();
   readonly #actors = new Set<string>();
+  /** The node to which a client has sent each request last. */
+  readonly #targets = new Map<string, NodeId>();
 
   constructor(messageMicros: Micros) {
     this.#messageMicros = messageMicros;
@@ -61,6 +63,7 @@ class StepsArePromptChecker implements Checker {
       case 'client.invoke':
         return begin('the first attempt', body.request);
       case 'client.attempt':
+        this.#targets.set(body.request, body.to);
         begin('the delivery', on(body.request, body.to));
         return end('the first attempt', body.request);
       case 'forward':
@@ -90,7 +93,8 @@ class StepsArePromptChecker implements Checker {
         begin('the way back', body.request);
         return end('the response', on(`${body.actor} to ${body.request}`));
       case 'client.answer':
-        return body.outcome === 'ok' ? end('the way back', body.request) : undefined;
+        if (body.outcome === 'ok') return end('the way back', body.request);
+        return this.#giveUp(`the delivery of ${on(body.request, this.#targets.get(body.request))}`, event);
       case 'database':
         return body.outcome === 'committed' ? undefined : void this.#failedAt.set(event.node, event.at);
       case 'activate.start':
@@ -117,6 +121,12 @@ class StepsArePromptChecker implements Checker {
       default:
         return undefined;
     }
+  }
+
+  /** A client whose deadline comes before a delivery is due does not send again. A later call with the same id is then no end of that delivery. */
+  #giveUp(delivery: string, event: TraceEvent): undefined {
+    const begun = this.#begun.get(delivery);
+    if (begun !== undefined && event.at - begun.at <= MESSAGES['the delivery'] * this.#messageMicros) this.#begun.delete(delivery);
   }
 
   #end(step: Step, what: string, event: TraceEvent): ViolationDetails | undefined {
