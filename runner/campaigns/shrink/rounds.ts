@@ -32,8 +32,7 @@ export async function shrink(from: Case, verdict: CaseVerdict, options: ShrinkOp
   try {
     while (simpler) {
       while (await round(COARSE_PASSES));
-      simpler = (await round(FINE_PASSES)) && (await round(COARSE_PASSES));
-      simpler ||= await simplify(SEEDS_PASS);
+      simpler = (await round(FINE_PASSES)) || (await simplify(SEEDS_PASS));
     }
     await simplify(DECISIONS_PASS);
   } catch (error) {
