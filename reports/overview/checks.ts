@@ -7,14 +7,13 @@ import type { CheckedInvariant, CheckedSpec, Checks } from './overview.js';
 /** Reports the failures of the checks that a simulation states. Those are listed in its place. */
 export const STATED_CHECKS = 'stated-checks';
 
-type Judged = Pick<Run, 'judgements' | 'rows' | 'unexercised' | 'statedChecks' | 'violations'>;
+type Judged = Pick<Run, 'judgements' | 'unexercised' | 'statedChecks' | 'violations'>;
 
-/** The result of each invariant of the run, and of each check that it stated. A violated row stands for its invariant. */
-export function resultsOf({ judgements, rows = {}, unexercised = [], statedChecks = {}, violations }: Judged): readonly CheckedInvariant[] {
+/** The result of each invariant of the run, and of each check that it stated. */
+export function resultsOf({ judgements, unexercised = [], statedChecks = {}, violations }: Judged): readonly CheckedInvariant[] {
   const violated = new Set(violations.map(({ invariant }) => invariant));
-  const replaced = new Set([STATED_CHECKS, ...Object.entries(rows).map(([row, invariant]) => (violated.has(row) ? invariant : row))]);
   const given = Object.entries(judgements)
-    .filter(([id]) => !replaced.has(id))
+    .filter(([id]) => id !== STATED_CHECKS)
     .map(([id, judgement]): CheckedInvariant => ({ id, result: unexercised.includes(id) ? 'unexercised' : judgement }));
   const stated = Object.entries(statedChecks).map(([id, times]): CheckedInvariant => {
     if (violated.has(id)) return { id, result: 'violated', times };

@@ -32,7 +32,7 @@ test('a check that is not async polls each 10 ms', async () => expect((await pol
 
 test('an async check is called less often while nothing else runs, and still at its limit', async () => {
   const { attempts, lastMs } = await polled(true, {});
-  expect(attempts).toBeLessThan(320);
+  expect(attempts).toBeLessThan(600);
   expect(lastMs).toBe(30_000);
 });
 
@@ -47,6 +47,14 @@ test.each([20_000, 20_003, 20_050])('an async check sees a state of 15 ms that b
     });
     await sim.eventually('it runs', async () => isRunning, { withinMs: 30_000 });
   });
+  const { run } = await simulate({ ...draw(0, scenario, { faults: [] }), quantumMicros: 1 }, { scenario, faults: [] });
+  expect(run.verdict).toBe('pass');
+});
+
+test('an async check sees a short state of the clock in its first seconds', async () => {
+  const scenario = simulation('grace', (sim) =>
+    sim.eventually('in grace', async () => sim.now() >= 3_000 && sim.now() < 3_015, { withinMs: 9_000 }),
+  );
   const { run } = await simulate({ ...draw(0, scenario, { faults: [] }), quantumMicros: 1 }, { scenario, faults: [] });
   expect(run.verdict).toBe('pass');
 });

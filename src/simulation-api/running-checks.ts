@@ -18,10 +18,10 @@ import { running } from '../sim/guard/gate.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
-/** When nothing else has run for so long, only the clock can change what an async check without I/O sees. It is then called less often. */
-const IDLE_AFTER_MICROS: Micros = 500_000;
-const IDLE_LOOK_MICROS: Micros = 120_000;
-/** In the cases of 0.5.0, the pause of an async check grows after this time by a 25th of the further wait, up to a second. */
+/**
+ * When nothing else has run for this time, only the clock can change what an async check without I/O sees. Its pause then grows by a 25th of the
+ * further wait, up to a second. In the cases of 0.5.0, that of every async check does.
+ */
 const SLOWS_AFTER_MICROS: Micros = 4_000_000;
 const SLOWING_DIVISOR = 25;
 const LOOK_MICROS_MAX: Micros = 1_000_000;
@@ -174,7 +174,7 @@ export class Checks {
         // One callback has ended this pause.
         idleMicros = maySkip && this.#stage.callbacks?.() === callbacks + 1 ? idleMicros + pauseMicros : 0;
         pausedMicros += pauseMicros;
-        if (idleMicros < IDLE_AFTER_MICROS || pausedMicros >= IDLE_LOOK_MICROS || quietMicros >= withinMicros) break;
+        if (pausedMicros + LOOK_MICROS > slowedMicros(idleMicros) || quietMicros >= withinMicros) break;
       }
     }
   }
