@@ -1,4 +1,5 @@
 /** `report`: what a storm had to say, again from what it stored; of shards of a storm or of `races`, what the whole has to say. */
+import { storedOriginText } from '../../reports/origin.js';
 import type { InferredOptionTypes } from 'yargs';
 import { jsonDocument } from '../../reports/json-document.js';
 import { findingText, summaryText } from '../../reports/races/races-text.js';
@@ -15,7 +16,7 @@ import { runCommandOf } from '../campaigns/storm/plan.js';
 import { readStorms } from '../campaigns/storm/stored-storm.js';
 import { exitCodeOf } from '../campaigns/storm/tally.js';
 import { writeReports } from '../campaigns/storm/write-reports.js';
-import { printJson, printText } from '../output/print.js';
+import { printError, printJson, printText } from '../output/print.js';
 import { printableStorm } from '../output/printable-reporters.js';
 import { writeStormPage } from '../pages/storm-file.js';
 import type { Command } from './command.js';
@@ -74,7 +75,13 @@ async function reportRaces({ folders, out, scenario, verbose, json, color }: Rep
 }
 
 async function report({ folders, out, scenario, json, color, verbose }: ReportArguments): Promise<number> {
-  const { plan, origin, missingShards, tally, stopped, wallMs, runs, machines, faultEffects, tlc } = await readStorms(folders);
+  const { plan, origins, missingShards, tally, stopped, wallMs, runs, machines, faultEffects, tlc } = await readStorms(folders);
+  const [origin] = origins;
+  const other = origins.findIndex((one) => storedOriginText(one) !== storedOriginText(origin));
+  if (other >= 0) {
+    const ran = (at: number): string => `'${folders[at]}' ran with ${storedOriginText(origins[at])}`;
+    printError(`${ran(0)}, and ${ran(other)}. A seed repeats its run only with the version that ran it.`);
+  }
   const { catalogue, flagsOf } = await openStorm(plan, scenario);
   const tallied = tally.report(plan, catalogue, {
     origin,

@@ -14,8 +14,8 @@ import type { Stopped } from './storm-options.js';
 export interface StoredStorm {
   /** The plan of the whole storm when there are several shards. */
   readonly plan: Plan;
-  /** Of the first directory. */
-  readonly origin: StormReport['origin'];
+  /** Of each directory. */
+  readonly origins: readonly StormReport['origin'][];
   readonly missingShards: readonly number[];
   readonly tally: Tally;
   readonly stopped: Stopped | undefined;
@@ -79,7 +79,7 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
   const machines = reports.length === 1 ? known[0]?.machines : undefined;
   return {
     plan,
-    origin: headers[0]?.origin,
+    origins: headers.map(({ origin }) => origin),
     missingShards: missingShardsOf(plans),
     tally,
     tlc: joinedCrossChecks(known.flatMap(({ tlc }) => tlc ?? [])),
