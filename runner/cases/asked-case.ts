@@ -1,5 +1,6 @@
 /** The case that a command line asks for, as data for the thread that loads its project. */
 import type { Case, Seed } from '../../src/core/run.js';
+import type { Scenario } from '../../src/core/scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { find } from './catalogue.js';
 import { type DrawOptions, draw } from './draw.js';
@@ -25,8 +26,11 @@ export function drawAsked({ seed, options }: AskedCase, project: Project): Case 
   try {
     return draw(seed, scenario, { ...options, faults });
   } catch (error) {
-    // A seed may choose a scenario that cannot have the named faults. The default one can have most.
+    // A seed may choose a scenario that cannot have the named faults. The default one can have most, and another the rest.
     if (project.mix === undefined || !(error instanceof UsageError)) throw error;
-    return draw(seed, onlyScenario(project), { ...options, faults });
+    const offersAll = ({ offers }: Scenario): boolean =>
+      (only ?? []).every((id) => find('fault', faults, id).needs.every((need) => offers.includes(need)));
+    const fallback = [onlyScenario(project), ...project.catalogue.scenarios].find(offersAll) ?? onlyScenario(project);
+    return draw(seed, fallback, { ...options, faults });
   }
 }

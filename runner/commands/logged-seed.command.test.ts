@@ -62,6 +62,20 @@ describe('a failure of a storm without --scenario', () => {
   });
 });
 
+test('a report names shards of different versions', () => {
+  for (const shard of [1, 2]) kelpie(`storm --scenario wal-recovery --seeds 2 --workers 1 --shard ${shard}/2 --out shard-${shard}`);
+  const { origin: _, ...header } = JSON.parse(project.read('shard-2/storm.json'));
+  project.write({ 'shard-2/storm.json': JSON.stringify(header) });
+  expect(kelpie('report shard-1 shard-2')).toMatchObject({
+    code: 0,
+    output: expect.stringContaining("'shard-2' ran with kelpie-dst 0.5.0 or earlier"),
+  });
+});
+
+test('a fault that neither the scenario of a seed nor the cluster can have runs in another', () => {
+  expect(documentOf('run --seed 49 --fault sandbox/boot-fail').scenario).toMatch(/sandbox|snapshot|teleport|aimed/);
+});
+
 test('the examples with a known bug show what the help promises', () => {
   const example = (command: string) => new RegExp(`kelpie-dst (${command} .*--bug racy-claim)`).exec(kelpie(`${command} --help`).output)[1];
   const { code, output } = kelpie(example('run'));
