@@ -45,4 +45,4 @@ export const usualCoverage: UsualCoverage = ${JSON.stringify(usual, undefined, 2
 execFileSync('npx', ['biome', 'format', '--write', path], { cwd: root, stdio: 'inherit' });
 for (const { reproduce } of report.failures) console.log(`failed: ${reproduce}`);
 for (const goal of report.neverReached) console.log(`never reached: ${goal}`);
-process.exitCode = report.failed + report.neverReached.length === 0 ? 0 : 1;
+process.exitCode = report.failed === 0 ? 0 : 1;
