@@ -187,6 +187,7 @@ describe.each(invariants.map((invariant) => [invariant.id, invariant] as const))
     const checker = invariant.start(...(EXAMPLES[id]?.start ?? []));
     const exercised = read.map((event) => [checker.isExercisedBy?.(event) ?? true, checker.observe(event)][0]);
     expect(exercised).toContain(true);
+    if (invariant.rows?.statements[id] !== undefined) expect(checker.exercisedRows).toContain(id);
   });
 
   it('names the events that contradict the one that shows the violation', () => {

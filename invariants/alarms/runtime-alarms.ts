@@ -227,3 +227,8 @@ export const RUNTIME_ALARMS: readonly Row[] = [
   takenSteps,
   lostSandboxes,
 ];
+
+export const ALARM_EXERCISES: Readonly<Record<string, On<boolean>>> = {
+  [LOSSES]: { 'claim.commit': () => true, 'lease.lost': () => true },
+  [BLAME]: { fault: ({ fault }) => fault.startsWith('database/') },
+};

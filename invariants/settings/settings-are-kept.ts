@@ -37,6 +37,11 @@ export const settingsAreKept: Invariant<EventBody> = table({
   id: 'settings-are-kept',
   statement: 'Every setting of a node holds in both directions: no sooner and no later, no less and no more.',
   rows: SETTING_ROWS,
+  exercises: {
+    [COOL_DOWN]: { 'migrate.start': () => true },
+    [PERIODS]: { 'lease.renew': () => true, 'claim.lost': () => true, 'reminder.find': () => true },
+    [PLACEMENT]: { 'claim.read': () => true },
+  },
   names: {
     [TIMEOUTS]: 'A node obeys its timeouts: for calls, forwards, transactions, moves, services and idle actors.',
     [WAITS]:

@@ -8,7 +8,7 @@ import { NodeSettings, SETTINGS_TYPES } from '../bookkeeping/node-settings.js';
 import { DELAY_TYPES, ProcessDelays } from '../bookkeeping/process-delays.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 import { DISTURBANCES, disturbs } from '../bookkeeping/undisturbed.js';
-import { applied, type EventType, type Facts, type Row, type RowChecker, type Verdict } from './row.js';
+import { applied, type EventType, type Facts, type On, type Row, type RowChecker, type Verdict } from './row.js';
 
 const FACT_TYPES: ReadonlySet<EventType> = new Set([...TRUTH_TYPES, ...MEMBER_TYPES, ...SETTINGS_TYPES, ...DELAY_TYPES, ...DISTURBANCES]);
 /** Rows follow these, but they come in every run, so they do not show that a row had something to judge. */
@@ -21,6 +21,8 @@ export interface TableDesign extends Pick<Invariant, 'id' | 'statement'> {
   readonly rows: readonly Row[];
   /** What the rows with each id state together. */
   readonly names: Readonly<Record<string, string>>;
+  /** Which events give the rows with an id something to check. By default, any that they read. */
+  readonly exercises: Readonly<Record<string, On<boolean>>>;
 }
 
 function factsOf(knobs: Knobs, messageMicros: Micros | undefined): Facts {
@@ -30,6 +32,8 @@ function factsOf(knobs: Knobs, messageMicros: Micros | undefined): Facts {
 }
 
 class TableChecker implements Checker {
+  readonly exercisedRows = new Set<string>();
+  readonly #exercises: TableDesign['exercises'];
   readonly #rows: readonly Row[];
   /** The places of the rows that read each type. */
   readonly #readers: ReadonlyMap<string, readonly number[]>;
@@ -38,8 +42,9 @@ class TableChecker implements Checker {
   readonly #watchesTime: boolean;
   #nextTickMicros: Micros = 0;
 
-  constructor(rows: readonly Row[], readers: ReadonlyMap<string, readonly number[]>, facts: Facts) {
+  constructor({ rows, exercises }: TableDesign, readers: ReadonlyMap<string, readonly number[]>, facts: Facts) {
     this.#rows = rows;
+    this.#exercises = exercises;
     this.#readers = readers;
     this.#facts = facts;
     this.#checkers = rows.map((row) => row.start(facts));
@@ -56,10 +61,17 @@ class TableChecker implements Checker {
     if (late !== undefined) return late;
     if (FACT_TYPES.has(event.body.type as EventType)) this.#learn(event, bodyOf(event));
     for (const at of this.#readers.get(event.body.type) ?? []) {
+      this.#noteExercise(this.#rows[at]?.id, event);
       const violation = applied(this.#checkers[at]?.on ?? {}, event);
       if (violation !== undefined) return this.#named(at, violation);
     }
     return undefined;
+  }
+
+  #noteExercise(id: string | undefined, event: TraceEvent): void {
+    if (id === undefined || this.exercisedRows.has(id)) return;
+    const exercise = this.#exercises[id];
+    if (exercise === undefined ? !BACKGROUND.has(event.body.type) : applied(exercise, event) === true) this.exercisedRows.add(id);
   }
 
   #tick(event: TraceEvent): Verdict {
@@ -98,7 +110,7 @@ export function table(design: TableDesign): Invariant<EventBody> {
     statement,
     kind: 'always',
     eventTypes: [...new Set([...FACT_TYPES, ...SIGNS_OF_TIME, ...(readers.keys() as Iterable<EventType>)])],
-    start: (knobs = {}, messageMicros) => new TableChecker(rows, readers, factsOf(knobs, messageMicros)),
+    start: (knobs = {}, messageMicros) => new TableChecker(design, readers, factsOf(knobs, messageMicros)),
     rows: {
       statements: Object.fromEntries(Object.entries(names).filter(([name]) => rows.some((row) => row.id === name))),
       only: (keeps) => table({ ...design, rows: rows.filter((row) => keeps(row.id ?? id)) }),

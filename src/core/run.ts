@@ -251,8 +251,6 @@ export interface Run {
   /** Of a run that did not finish in time: the TCP clients that still waited for a response, in one sentence each. */
   readonly waiting?: readonly string[];
   readonly judgements: Readonly<Record<string, Judgement>>;
-  /** The ids in `judgements` that name rows of an invariant, each with the id of that invariant. Absent if there are none. */
-  readonly rows?: Readonly<Record<string, string>>;
   /** Ids of the invariants that had nothing to check, whatever their judgement is. Absent if there are none. */
   readonly unexercised?: readonly string[];
   /** How often each check that a `simulation()` states has held, by its name; all assertions are `assert`. Absent if there are none. */

@@ -61,8 +61,8 @@ function checkLines(rows: readonly Detection[], { invariants }: DetectionSetting
   return [
     '## Which checks fire',
     '',
-    'Each run that found a bug is repeated with all checks, and goes on after violations. Other runs of the bug may violate more. A name that begins with a',
-    'capital letter is a spec from which the run diverges.',
+    'Each run that found a bug is repeated with all checks, and goes on after violations, but a table stops at its first row that fires. Other runs of',
+    'the bug may violate more. A name that begins with a capital letter is a spec from which the run diverges.',
     '',
     '| bug | its check | other checks |',
     '| --- | --- | --- |',

@@ -2,6 +2,7 @@
 import { ranked, STATED_CHECKS } from '../../../reports/overview/checks.js';
 import type { InvariantFigures, StormReport } from '../../../reports/storm-report.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
+import type { Invariant } from '../../../src/core/invariant.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { SeedResult } from './seed-result.js';
 
@@ -42,7 +43,11 @@ export class CheckTally {
   /** @param scenarios those of the storm */
   figures(scenarios: readonly Scenario[], { specified, mappings = [] }: Catalogue): Pick<StormReport, 'checks'> {
     if (this.#runs === 0) return {};
-    const declared = new Map(scenarios.flatMap(({ invariants }) => invariants).map((invariant) => [invariant.id, invariant]));
+    const declared = new Map<string, Pick<Invariant, 'statement' | 'spec'>>();
+    for (const invariant of scenarios.flatMap(({ invariants }) => invariants)) {
+      declared.set(invariant.id, invariant);
+      for (const [id, statement] of Object.entries(invariant.rows?.statements ?? {})) declared.set(id, { statement });
+    }
     declared.delete(STATED_CHECKS);
     const ids = [...new Set([...declared.keys(), ...this.#invariants.keys()])].sort();
     const invariants = ids.map((id): InvariantFigures => {

@@ -60,7 +60,6 @@ export function resultOf(input: ResultInput): Run {
     pending: input.pending,
     ...(waiting.length === 0 ? {} : { waiting }),
     judgements: invariants.judgements(),
-    ...invariants.rows(),
     ...(unexercised.length === 0 ? {} : { unexercised }),
     ...(invariants.statedChecks.size === 0 ? {} : { statedChecks: Object.fromEntries(invariants.statedChecks) }),
     ...(idleInvariants.length === 0 ? {} : { idleInvariants }),

@@ -1,7 +1,7 @@
 /** Runs the checkers of a scenario's invariants over a trace, during a run or over a stored one. */
 import { type Checker, idsOf, type Invariant, type ViolationDetails } from '../../core/invariant.js';
 import type { Micros } from '../../core/ports.js';
-import type { Case, Caveat, Judgement, Run, Violation } from '../../core/run.js';
+import type { Case, Caveat, Judgement, Violation } from '../../core/run.js';
 import type { TraceEvent } from '../../core/trace.js';
 import { UsageError } from '../../core/usage-error.js';
 import { EventBatch } from './event-batch.js';
@@ -132,15 +132,10 @@ export class InvariantChecker {
     const ofEntry = ({ invariant, judgement }: Entry): (readonly [string, Judgement])[] =>
       idsOf(invariant).map((id) => {
         // The other rows of a violated invariant have not seen the whole run.
-        const isOtherRow = judgement === 'violated' && id !== invariant.id && !this.violations.some((one) => one.invariant === id);
+        const isOtherRow = judgement === 'violated' && invariant.rows !== undefined && !this.violations.some((one) => one.invariant === id);
         return [id, isOtherRow ? 'unknown' : judgement];
       });
     return Object.fromEntries(this.#checkers.flatMap(ofEntry));
-  }
-
-  rows(): Pick<Run, 'rows'> {
-    const rows = this.#checkers.flatMap(({ invariant }) => Object.keys(invariant.rows?.statements ?? {}).map((id) => [id, invariant.id]));
-    return rows.length === 0 ? {} : { rows: Object.fromEntries(rows) };
   }
 
   /** Ids of the invariants that expect events and got none. */
@@ -150,9 +145,10 @@ export class InvariantChecker {
 
   /** Ids of the invariants that had nothing to check. */
   unexercised(): string[] {
-    return this.#checkers
-      .filter(({ isExercised, judgement }) => !isExercised && judgement !== 'violated')
-      .flatMap(({ invariant }) => idsOf(invariant));
+    return this.#checkers.flatMap(({ invariant, checker, isExercised, judgement }) => {
+      if (judgement === 'violated') return [];
+      return idsOf(invariant).filter((id) => !(id === invariant.id ? isExercised : checker.exercisedRows?.has(id)));
+    });
   }
 
   #check(entry: Entry, event: TraceEvent): void {
