@@ -132,7 +132,10 @@ it('the model accepts the failure of a reminder that times out while it waits fo
     steps: [{ do: 'call', actor: calls, operation: 'run', steps: [], argument: null }],
   });
   // The two hooks wait for each other until their deadline, and the reminder comes due meanwhile.
-  const remind = call([{ do: 'reminders.set', name: 'r1', afterMicros: 0, steps: [], value: null }], { actor: 'plain:c', atMicros: 1_767_739 });
+  const remind = call([{ do: 'reminders.set', name: 'r1', afterMicros: 0, steps: [], value: null }], {
+    actor: 'plain:c',
+    atMicros: 1_767_739,
+  });
   const run = caseOf([hook('plain:c', 'onDeactivate', 'checked:b'), remind, hook('checked:b', 'onActivate', 'plain:c')]);
   // Its deadline must pass in the millisecond between the next activation and its turn, so all times of this case matter.
   const knobs = { idleMicros: 300_000, invocationMicros: 10_000_000, reminderPollMicros: 300_000 };

@@ -9,5 +9,5 @@ test('the report of the public types covers every entry of the package', () => {
   const path = 'tools/public-types/entries.d.ts';
   const covered = importsOf({ path, text: read(path) }).map(({ specifier }) => specifier?.replace('kelpie-dst', '.'));
   const entries = Object.keys(JSON.parse(read('package.json')).exports).filter((entry) => !entry.endsWith('.json'));
-  expect(covered.sort()).toEqual(entries.sort());
+  expect(new Set(covered)).toEqual(new Set(entries));
 });
