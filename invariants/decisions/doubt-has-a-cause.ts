@@ -21,6 +21,8 @@ class DoubtHasACauseChecker implements Checker {
   readonly #calls = new Map<string, Call>();
   /** By incarnation and actor. */
   readonly #running = new Map<string, Call | undefined>();
+  /** By incarnation and actor, for those that activate: whether a call of the hook has failed. Its error goes to the calls that wait. */
+  readonly #hooks = new Map<string, boolean>();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = anyBodyOf(event);
@@ -30,7 +32,9 @@ class DoubtHasACauseChecker implements Checker {
     }
     const call = this.#callOf(event, body);
     if (body.type === 'invoke.start') this.#running.set(localKey(event, body.actor), call);
+    const hasHookFailed = this.#followHook(event, body);
     if (call === undefined || call.isShared) return undefined;
+    call.mayDoubt ||= hasHookFailed;
     if (body.type !== 'client.answer') return note(call, body);
 
     const violation = (expected: string, seen: string) =>
@@ -40,6 +44,15 @@ class DoubtHasACauseChecker implements Checker {
     }
     if (body.outcome !== 'unknown' || !THROWN.has(body.code) || call.mustDoubt || call.mayDoubt) return undefined;
     return violation('has certainly failed, since its actor has rejected it', `'${body.code}' is reported as indeterminate`);
+  }
+
+  /** Returns whether the event is an answer with the error of such a hook. */
+  #followHook(event: TraceEvent, body: AnyBody): boolean {
+    if (body.type === 'activate.load') this.#hooks.set(localKey(event, body.actor), false);
+    else if (body.type === 'activate.done') this.#hooks.delete(localKey(event, body.actor));
+    else if (body.type === 'call.end' && body.outcome !== 'ok' && this.#hooks.has(localKey(event, body.actor)))
+      this.#hooks.set(localKey(event, body.actor), true);
+    return body.type === 'request.answer' && this.#hooks.get(localKey(event, body.actor)) === true;
   }
 
   #callOf(event: TraceEvent, body: AnyBody): Call | undefined {
@@ -89,6 +102,9 @@ export const doubtHasACause: Invariant<AnyBody> = {
     'client.attempt',
     'client.answer',
     'forward.fail',
+    'activate.load',
+    'activate.done',
+    'request.answer',
     'invoke.start',
     'invoke.end',
     'invoke.suspected',
