@@ -56,18 +56,19 @@ const COMMON = {
 };
 /** Tests start a thousand processes, and each would parse these certificates, for 50 ms. Only npm needs them. */
 const CERTIFICATES = { NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: process.env['NODE_EXTRA_CA_CERTS'] ?? '' };
+const SEEDED = './tools/suite/seeded-properties.ts';
 const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000, hookTimeout: 600_000 };
 /** A file belongs to the first project that includes it. Projects start in alphabetical order, so the shortest files come last. */
 const PROJECTS = [
   { name: 'releases', include: RELEASE_TESTS, ...BUILT },
   { name: 'last', include: [BENCH_TEST], sequence: { groupOrder: 1 }, ...BUILT },
   { name: 'built', include: [...BUILT_TESTS, ...SLOW_FILES], ...BUILT },
-  { name: 'isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS], execArgv: ENGINE_FLAGS },
+  { name: 'isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS], execArgv: ENGINE_FLAGS, setupFiles: [SEEDED] },
   {
     name: 'shared',
     include: ['**/*.test.ts'],
     isolate: false,
-    setupFiles: ['./tools/suite/shared-process.ts', './tools/suite/equal-bytes.ts'],
+    setupFiles: ['./tools/suite/shared-process.ts', './tools/suite/equal-bytes.ts', SEEDED],
   },
 ];
 

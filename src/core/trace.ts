@@ -240,7 +240,8 @@ export const describer =
 
 /**
  * Rolling hash of 64 bits in two lanes. Each event is hashed field by field, and the hashes of an object's fields are added up. So the
- * order of fields in a literal does not matter, and the hot path sorts nothing. Finaliser constants from MurmurHash3 (Austin Appleby,
+ * order of fields in a literal does not matter, and the hot path sorts nothing. A field whose value equals its name adds nothing, which
+ * must stay so for the hashes that users have stored. Finaliser constants from MurmurHash3 (Austin Appleby,
  * public domain).
  */
 export class RollingHash {
