@@ -4,7 +4,7 @@ import { kelpieBug } from './bug.js';
 export const memoryInterleaving = kelpieBug({
   id: 'memory-interleaving',
   summary: 'Concurrent changes to the memory of an agent overwrite each other',
-  violates: 'actor-linearizability',
+  violates: 'answers-fit-requests',
   scenarios: ['memory-tiers'],
   parts: ({ memory }) => ({ memory: { ...memory, lane: () => ({ run: (operation) => operation() }) } }),
 });
