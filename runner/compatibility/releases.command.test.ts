@@ -198,7 +198,7 @@ describe.each(RELEASES)('$version', ({ samples, project, commands, programs }) =
   });
 });
 
-test.skipIf(tlcPlace === undefined)('`run --tlc` has every field of 0.5.0', { tags: 'full' }, () => {
+test.skipIf(tlcPlace === undefined)('`run --tlc` has every field of 0.5.0', () => {
   const { code, stdout, stderr } = kelpie(fifth, 'run --scenario wal-recovery --seed 3 --sim-time 2s --tlc --json'.split(' '));
   expect(code, stderr).toBe(0);
   expect(lostSince(join(fifth, 'documents', 'run-tlc.json'), stdout)).toEqual([]);
