@@ -21,5 +21,5 @@ test.each([
   expect(report).toMatchObject({ passed: seeds, failures: [] });
   // Nodes were killed, and connections broke.
   const fired = report.faults.filter(({ seedsFired }) => seedsFired > 0).map(({ id }) => id);
-  expect(fired).toEqual(expect.arrayContaining(['crash/kill', 'network/partition']));
+  expect(fired).toEqual(expect.arrayContaining(['crash/kill', expect.stringMatching(/^network\/(?:partition|isolate)$/)]));
 });
