@@ -2,6 +2,7 @@
  * What a request alone says about its answer: its form, and the values that do not depend on other operations. Everything else about answers
  * follows from the history, and models in `invariants/` judge it.
  */
+import { isFields } from '../../invariants/requests/request.js';
 import type { TraceValue } from '../../src/core/ports.js';
 
 /** Says why an answer cannot be right. Undefined if it can be. */
@@ -13,8 +14,6 @@ type Form = TraceValue;
 const ANY_NAME = '*';
 
 const textOf = (value: TraceValue | undefined): string => JSON.stringify(value) ?? 'missing';
-const isFields = (value: TraceValue | undefined): value is { readonly [field: string]: TraceValue } =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** The answer is this value. */
 export const isExactly =
