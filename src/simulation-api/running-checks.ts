@@ -163,7 +163,8 @@ export class Checks {
       }
       const usualMicros = slows && isPromise(result) ? slowedMicros(clock.monotonicMicros() - firstMicros) : LOOK_MICROS;
       const maySkip = isPromise(result) && intervalMicros === undefined && !slows && clock.monotonicMicros() === begun;
-      for (let [pausedMicros, before] = [0, since]; ; before = this.#stage.quietSinceMicros()) {
+      let pausedMicros = 0;
+      for (let before = since; ; before = this.#stage.quietSinceMicros()) {
         // The last attempt comes at the limit, not long after it.
         const pauseMicros = Math.min(intervalMicros ?? usualMicros, Math.max(LOOK_MICROS, withinMicros - quietMicros));
         const callbacks = this.#stage.callbacks?.() ?? 0;

@@ -3,7 +3,8 @@ import { readSync } from 'node:fs';
 
 const PAGE = { number: 0, flags: 18, lower: 20, header: 24 } as const;
 const NODE = { flags: 4, keyBytes: 6, key: 8 } as const;
-const [IS_BRANCH, IS_LEAF] = [0x01, 0x02];
+const IS_BRANCH = 0x01;
+const IS_LEAF = 0x02;
 const [HAS_OVERFLOW, HAS_TREE] = [0x01, 0x02];
 const OVERFLOW_COUNT_AT = 16;
 /** In the record of a tree. */
