@@ -35,7 +35,7 @@ const ALL_OF_KELPIE = [KELPIE, INVARIANTS, SPECS, SCENARIOS];
 const EVERYTHING = [...FRAMEWORK, ...ALL_OF_KELPIE, RUNNER];
 
 /** The only import by which the framework knows Kelpie. */
-export const REGISTRATION = { path: 'runner/cases/built-in.ts', target: 'scenarios/kelpie-catalogue.ts' } as const;
+export const REGISTRATION = { path: 'runner/cases/built-in.ts', target: 'runner/real-node/built-in-catalogue.ts' } as const;
 
 /** From the bottom up. */
 export const LAYERS: readonly Layer[] = [

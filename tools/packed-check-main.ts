@@ -8,6 +8,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { mixOf, scenarioOfSeed } from '../runner/cases/seed-scenario.js';
+import { catalogue } from '../runner/real-node/built-in-catalogue.js';
 import { pack } from './pack.js';
 import { exampleModules } from './reference/examples.js';
 import { modulesOf, writeModules, writtenPages } from './reference/manual.js';
@@ -81,6 +83,10 @@ try {
 
   const lean = install('lean', '--omit=optional', packed);
   run(lean, 'npx', 'kelpie-dst', 'run', '--seed', '42');
+  // A seed whose scenario needs them.
+  let seed = 0;
+  while (scenarioOfSeed(seed, mixOf(catalogue)) !== 'kelpie-node') seed++;
+  run(lean, 'npx', 'kelpie-dst', 'storm', '--seeds', '1', '--from', String(seed));
   console.log('the command runs without the optional packages');
 } finally {
   rmSync(folder, { recursive: true });

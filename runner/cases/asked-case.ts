@@ -27,9 +27,9 @@ export function drawAsked({ seed, options }: AskedCase, project: Project): Case 
     return draw(seed, scenario, { ...options, faults });
   } catch (error) {
     // A seed may choose a scenario that cannot have the named faults. The default one can have most, and another the rest.
-    if (project.mix === undefined || !(error instanceof UsageError)) throw error;
+    if (project.mix === undefined || only === undefined || !(error instanceof UsageError)) throw error;
     const offersAll = ({ offers }: Scenario): boolean =>
-      (only ?? []).every((id) => find('fault', faults, id).needs.every((need) => offers.includes(need)));
+      only.every((id) => find('fault', faults, id).needs.every((need) => offers.includes(need)));
     const fallback = [onlyScenario(project), ...project.catalogue.scenarios].find(offersAll) ?? onlyScenario(project);
     return draw(seed, fallback, { ...options, faults });
   }

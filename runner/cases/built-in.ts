@@ -4,7 +4,7 @@ import type { Scenario } from '../../src/core/scenario.js';
 import type { FormerScenarioFields } from './former-names.js';
 
 /** The module that exports its `catalogue`. */
-export const BUILT_IN_URL = new URL('../../scenarios/kelpie-catalogue.js', import.meta.url);
+export const BUILT_IN_URL = new URL('../real-node/built-in-catalogue.js', import.meta.url);
 
 /** It tests everything at once. Commands take it where no flag names a scenario, and no seed chooses one. */
 export const DEFAULT_SCENARIO = 'kelpie-cluster';
@@ -13,7 +13,7 @@ export const DEFAULT_SCENARIO = 'kelpie-cluster';
 export const BUILT_IN_SOURCES = /^[\\/](?:dist[\\/])?((?:scenarios|src[\\/]kelpie)[\\/].*)/;
 
 /** Called only where it is needed, since loading it takes longer than most runs of a user's program. */
-export const loadBuiltIn = async (): Promise<Catalogue> => (await import('../../scenarios/kelpie-catalogue.js')).catalogue;
+export const loadBuiltIn = async (): Promise<Catalogue> => (await import('../real-node/built-in-catalogue.js')).catalogue;
 
 /**
  * The specs and descriptions that a scenario brings itself. One with the former field `runsKelpie` gets the built-in ones. Rejects with

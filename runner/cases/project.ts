@@ -17,7 +17,7 @@ import { simulationFiles, simulationFilesLike } from './simulation-files.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
 import type { Config } from './config.js';
 import { BUILT_IN_URL, DEFAULT_SCENARIO, loadBuiltIn } from './built-in.js';
-import { type Mix, mixOf, scenarioOfSeed } from './seed-scenario.js';
+import { availableMix, type Mix, mixOf, scenarioOfSeed } from './seed-scenario.js';
 import type { Seed } from '../../src/core/run.js';
 
 export interface Project {
@@ -101,7 +101,7 @@ function builtInMix(catalogue: Catalogue): Project {
     seed !== undefined && scenarioOfSeed(seed, mix) === id && configFile() === undefined && simulationFiles().length === 0;
   return {
     ...builtInOnly(catalogue, [find('scenario', catalogue.scenarios, DEFAULT_SCENARIO)]),
-    mix,
+    mix: availableMix(catalogue, DEFAULT_SCENARIO),
     flagsOf: (id, seed) => (isChosen(id, seed) ? [] : flagWords('scenario', id)),
   };
 }
@@ -173,8 +173,11 @@ export async function loadProject({ named, modules }: ProjectPlace): Promise<Pro
   const ids = idsOf(named);
   if (modules.length === 0) {
     const builtIn = await loadBuiltIn();
-    if (named === 'all') return builtInOnly(builtIn, builtIn.scenarios);
+    const available = builtIn.scenarios.filter(({ id }) => builtIn.whyUnavailable?.(id) === undefined);
+    if (named === 'all') return builtInOnly(builtIn, available);
     const scenarios = ids.map((id) => find('scenario', builtIn.scenarios, id));
+    const [unavailable] = ids.flatMap((id) => builtIn.whyUnavailable?.(id) ?? []);
+    if (unavailable !== undefined) throw new UsageError(unavailable);
     return scenarios.length === 0 ? builtInMix(builtIn) : builtInOnly(builtIn, scenarios);
   }
   const withBuiltIn = (await builtInScenarios(ids)).length > 0;

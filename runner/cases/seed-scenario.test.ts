@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { catalogue } from '../../scenarios/kelpie-catalogue.js';
+import { catalogue } from '../real-node/built-in-catalogue.js';
 import { drawAsked } from './asked-case.js';
 import { openProject } from './project.js';
 import { seedAfter } from './seed.js';
 import { seedCase } from './seed-case.js';
-import { mixOf, scenarioOfSeed } from './seed-scenario.js';
+import { availableMix, mixOf, scenarioOfSeed } from './seed-scenario.js';
 
 const mix = mixOf(catalogue);
 const total = mix.weights.reduce((sum, weight) => sum + weight, 0);
@@ -39,6 +39,13 @@ test('whole clusters have the largest share, and every weight belongs to a scena
 
 test('the order of the catalogue changes no choice', () => {
   expect(mixOf({ ...catalogue, scenarios: catalogue.scenarios.toReversed() })).toEqual(mix);
+});
+
+test('a scenario that is not installed gives its seeds to another one, and moves no other seed', () => {
+  const lean = availableMix({ ...catalogue, whyUnavailable: (id) => (id === 'kelpie-node' ? 'no fastify' : undefined) }, 'kelpie-cluster');
+  const pairs = Array.from({ length: 1_000 }, (_, seed) => [scenarioOfSeed(seed, mix), scenarioOfSeed(seed, lean)]);
+  expect(new Set(pairs.filter(([whole, without]) => whole !== without).map(String))).toEqual(new Set(['kelpie-node,kelpie-cluster']));
+  expect(availableMix(catalogue, 'kelpie-cluster')).toEqual(mix);
 });
 
 describe('without a named scenario', async () => {

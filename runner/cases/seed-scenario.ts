@@ -20,6 +20,12 @@ export function mixOf({ scenarios, shares }: Pick<Catalogue, 'scenarios' | 'shar
   return { scenarios: ids, weights: ids.map(weightOf) };
 }
 
+/** Gives `substitute` the seeds of each scenario that this installation cannot run. All other seeds keep their scenario. */
+export function availableMix(catalogue: Catalogue, substitute: string): Mix {
+  const { scenarios, weights } = mixOf(catalogue);
+  return { scenarios: scenarios.map((id) => (catalogue.whyUnavailable?.(id) === undefined ? id : substitute)), weights };
+}
+
 /**
  * The choice is not random: consecutive seeds give each scenario its share, give or take a few runs. A scenario with ten runs in a storm would
  * otherwise sometimes get three.

@@ -14,7 +14,8 @@ import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { RUNS_FLAG, runsAsked, WORKERS_FLAG, once, wholeNumber, workersOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
-import { mixOf } from '../cases/seed-scenario.js';
+import { DEFAULT_SCENARIO } from '../cases/built-in.js';
+import { availableMix } from '../cases/seed-scenario.js';
 import { WatchedPool } from '../runs/watched-pool.js';
 import { type CheckRow, checkOne } from '../spec-checking/model-checkers/check-all.js';
 import { embeddedChecker } from '../spec-checking/model-checkers/embedded.js';
@@ -178,7 +179,7 @@ type Storms = Pick<HuntOptions, 'scenarios' | 'seeds' | 'spread' | 'mix'>;
 function stormsOf(args: BugsArguments, catalogue: Catalogue): Storms {
   if (args['default-storm'] !== undefined) return defaultStormOf(args['default-storm'], args, catalogue);
   const seeds = args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX);
-  const names = args.scenario ?? catalogue.scenarios.map(({ id }) => id);
+  const names = args.scenario ?? catalogue.scenarios.map(({ id }) => id).filter((id) => catalogue.whyUnavailable?.(id) === undefined);
   const scenarios = [...new Set(names)].map((id) => find('scenario', catalogue.scenarios, id).id);
   if (args.runs === undefined) return { scenarios, seeds };
   // The page and the gate count seeds that run in every scenario.
@@ -195,7 +196,7 @@ function defaultStormOf(seeds: string, args: BugsArguments, catalogue: Catalogue
       `--default-storm is for the bugs of Kelpie, whose seeds choose their scenario; for your own, use --seeds ${seeds}`,
     );
   }
-  const { scenarios, weights } = mixOf(catalogue);
+  const { scenarios, weights } = availableMix(catalogue, DEFAULT_SCENARIO);
   return { scenarios, mix: weights, seeds: wholeNumber('default-storm', seeds, 1, SEEDS_MAX) };
 }
 

@@ -1,5 +1,6 @@
 /** The flags of `storm`, and the plan that they describe. */
 import { BUILT_IN_URL } from '../cases/built-in.js';
+import { printError } from '../output/print.js';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { InferredOptionTypes } from 'yargs';
@@ -147,7 +148,12 @@ export async function planOf(args: StormArguments, { catalogue, scenarios, mix, 
     throw new UsageError(`--shard ${args.shard}: ${plan.seeds} seeds cannot be shared among ${plan.shard.of}; give more --seeds`);
   // Fails now, and not after hours, when the last seed would be too large.
   runAt(plan, runsOf(plan) - 1);
+  if (args.all || plan.mix !== undefined) warnOfUnavailable(catalogue);
   return plan;
+}
+
+function warnOfUnavailable({ scenarios, whyUnavailable }: Project['catalogue']): void {
+  for (const why of scenarios.flatMap(({ id }) => whyUnavailable?.(id) ?? [])) printError(`this storm leaves out a scenario: ${why}`);
 }
 
 /** The profile that all scenarios have by default; `swarm` when they differ. */

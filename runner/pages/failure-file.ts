@@ -84,10 +84,16 @@ async function pageOf(
 }
 
 /** The script that simulates this run in the page, or why there is none. */
-async function simulatorOf(run: Run, { moduleOf }: Pick<Project, 'moduleOf'>, { simulator }: PageAssets): Promise<OwnSimulator> {
+async function simulatorOf(
+  run: Run,
+  { catalogue, moduleOf }: Pick<Project, 'catalogue' | 'moduleOf'>,
+  { simulator }: PageAssets,
+): Promise<OwnSimulator> {
   if (run.traceHash === '') return { why: 'it never ended' };
   if (run.verdict === 'spec-divergence') return { why: 'only the command has the specs' };
   if (run.verdict === 'nondeterminism') return { why: 'it does something else each time' };
   const module = moduleOf(run.scenario);
-  return module === undefined ? { script: simulator } : ownSimulator(module, run);
+  if (module !== undefined) return ownSimulator(module, run);
+  const needsNode = catalogue.scenarios.some(({ id, environment }) => id === run.scenario && environment !== undefined);
+  return needsNode ? { why: 'its programs need Node' } : { script: simulator };
 }

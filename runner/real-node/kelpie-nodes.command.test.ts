@@ -5,11 +5,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { bin } from '../fixtures/built.js';
 
-test.each([
-  ['kelpie-nodes.sim.ts', 'loses no acknowledged call', 12],
-  ['kelpie-http.sim.ts', 'answers over HTTP as the reference model does', 8],
-])('%s: kelpie-node on simulated machines %s', (file, _, seeds) => {
-  const scenario = join(import.meta.dirname, file);
+test('kelpie-node on simulated machines loses no call that it has acknowledged to a client over TCP', () => {
+  const seeds = 12;
+  const scenario = join(import.meta.dirname, 'kelpie-nodes.sim.ts');
   const { stdout, stderr } = spawnSync(process.execPath, [bin, 'storm', '--scenario', scenario, '--seeds', String(seeds), '--json'], {
     encoding: 'utf8',
   });

@@ -2,18 +2,40 @@
  * Three `kelpie-node` processes as they run in production: their TCP transport, their files, their logs and their client of FoundationDB, on
  * simulated machines. Clients add to counters while nodes are killed and the network fails.
  */
-import { type HostContext, simulation } from 'kelpie-dst';
+import { type HostContext, type Sim, simulation } from 'kelpie-dst';
 import { KelpieClient } from '../../src/kelpie/calls/client.js';
 import { actorRef } from '../../src/kelpie/values/ids.js';
 import { openTcpTransport } from '../../src/real/tcp-transport.js';
-import { NODES, PORT, startNodes } from './simulated-nodes.js';
 
+const NODES = ['n1', 'n2', 'n3'];
+const PORT = 7_101;
+const READY_MS = 10_000;
 const CLIENTS = ['ann', 'ben'];
 const COUNTERS = ['one', 'two'];
 const ADDITIONS = 6;
 const PAUSE_MS = 2_000;
 /** A node that lost power comes back, and its leases must have ended by then. */
 const PATIENCE_MICROS = 240_000_000;
+
+const settingsOf = (node: string): string =>
+  JSON.stringify({
+    node,
+    listen: { host: '0.0.0.0', port: PORT },
+    peers: Object.fromEntries(NODES.filter((other) => other !== node).map((other) => [other, { host: other, port: PORT }])),
+    dataDirectory: 'data',
+    database: { kind: 'foundationdb', clusterFile: 'fdb.cluster' },
+  });
+
+async function startNodes(sim: Sim): Promise<void> {
+  for (const node of NODES) {
+    sim.host(node, '../kelpie-node.ts', {
+      args: ['--config', 'node.json'],
+      files: { 'node.json': settingsOf(node), 'fdb.cluster': 'simulated:simulated@127.0.0.1:4500' },
+      restart: 'always',
+    });
+  }
+  await sim.sleep(READY_MS);
+}
 
 async function clientOf(host: HostContext): Promise<KelpieClient> {
   const { node: self, clock, random, tracer } = host;

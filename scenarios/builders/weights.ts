@@ -10,6 +10,8 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['generated-actors', 10],
   ['generated-faults', 7],
   ['generated-agents', 6],
+  // A run takes about six times as long as others.
+  ['kelpie-node', 2],
   // `wal-partial-replay`
   ['wal-recovery', 10],
   // `wal-endless-cleanup`

@@ -24,9 +24,13 @@ export const AGENT_KNOBS = {
 
 const NORMAL = Object.entries(AGENT_KNOBS).map(([name, { normal }]) => [name, normal] as const);
 
-export function agentProgram(platform: Platform, { parts, knobs }: Stage<KelpieParts>): Required<Omit<KelpieProgram, 'config'>> {
+export function agentSettingsOf(knobs: Readonly<Record<string, number>>): Record<string, number> {
   // Stored cases may lack these knobs.
   const own = [...NORMAL, ...Object.entries(knobs)].filter(([name]) => name.startsWith(PREFIX));
-  const agents = new AgentNode(platform, parts, Object.fromEntries(own.map(([name, value]) => [name.slice(PREFIX.length), value])));
+  return Object.fromEntries(own.map(([name, value]) => [name.slice(PREFIX.length), value]));
+}
+
+export function agentProgram(platform: Platform, { parts, knobs }: Stage<KelpieParts>): Required<Omit<KelpieProgram, 'config'>> {
+  const agents = new AgentNode(platform, parts, agentSettingsOf(knobs));
   return { actors: agents.actors, services: [agents] };
 }

@@ -1,6 +1,9 @@
 /** Packages that only shared storms or real nodes need. `npm install --omit=optional` does not install them. */
 import { UsageError } from './usage-error.js';
 
+export const missingPackageText = (purpose: string, name: string): string =>
+  `${purpose} needs the package '${name}', which is not installed; run 'npm install' without --omit=optional`;
+
 /** Loads a module that imports such packages. Throws UsageError, which says what to install, if one is missing. */
 export async function withOptionalPackages<T>(purpose: string, load: () => Promise<T>): Promise<T> {
   try {
@@ -9,6 +12,6 @@ export async function withOptionalPackages<T>(purpose: string, load: () => Promi
     const { code, message } = error as NodeJS.ErrnoException;
     const [, name] = code === 'ERR_MODULE_NOT_FOUND' ? (/Cannot find package '([^']+)'/.exec(message) ?? []) : [];
     if (name === undefined) throw error;
-    throw new UsageError(`${purpose} needs the package '${name}', which is not installed; run 'npm install' without --omit=optional`);
+    throw new UsageError(missingPackageText(purpose, name));
   }
 }

@@ -4,7 +4,7 @@ import { ALARM_ROWS } from '../../invariants/alarms/alarms-match-troubles.js';
 import type { Side } from '../../invariants/settings/promises.js';
 import { DIRECTIONS, PROMISES, settingsAreKept } from '../../invariants/settings/settings-are-kept.js';
 import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
-import { catalogue } from '../../scenarios/kelpie-catalogue.js';
+import { catalogue } from '../../runner/real-node/built-in-catalogue.js';
 import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
 import { kelpieConfig } from '../../src/kelpie/settings/config.js';
 import { exportsOf } from './exports.js';

@@ -205,7 +205,7 @@ export class Tally {
   /** Whether missing coverage fails a storm of this plan, and why. */
   coverage(plan: Plan, catalogue: Pick<Catalogue, 'scenarios' | 'usualCoverage'>): StormReport['coverage'] {
     return coverageRule(plan, catalogue, {
-      runs: plan.scenarios.map((id) => this.#scenarios.get(id)?.seeds ?? 0),
+      runs: [...new Set(plan.scenarios)].map((id) => this.#scenarios.get(id)?.seeds ?? 0),
       reached: new Set(this.#reached.keys()),
       fired: new Set(this.#fired.keys()),
     });

@@ -1,0 +1,24 @@
+/** The project that comes with the package: Kelpie's pure catalogue, and the scenario that needs Node. */
+import { createRequire } from 'node:module';
+import { catalogue as pure } from '../../scenarios/kelpie-catalogue.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
+import { missingPackageText } from '../../src/core/optional-package.js';
+import { kelpieNodeScenario } from './kelpie-node-scenario.js';
+
+const OPTIONAL_PACKAGES = ['fastify', 'pino', 'prom-client'];
+
+function isMissing(name: string): boolean {
+  try {
+    createRequire(import.meta.url).resolve(name);
+    return false;
+  } catch {
+    return true;
+  }
+}
+
+function whyUnavailable(id: string): string | undefined {
+  const missing = id === kelpieNodeScenario.id ? OPTIONAL_PACKAGES.find(isMissing) : undefined;
+  return missing && missingPackageText(`the scenario '${id}'`, missing);
+}
+
+export const catalogue: Catalogue = { ...pure, scenarios: [...pure.scenarios, kelpieNodeScenario], whyUnavailable };

@@ -1,0 +1,89 @@
+/**
+ * The scenario of the program that users deploy: three unmodified `kelpie-node` processes with their HTTP API, TCP transport, files and
+ * FoundationDB adapter. The generated clients of `generated-agents` drive them, and the same reference model judges them.
+ */
+import { faults } from '../../faults/index.js';
+import { requestEvents } from '../../invariants/requests/request-events.js';
+import { requestChecker, requestsFollowTheModel } from '../../invariants/requests/requests-follow-the-model.js';
+import { KELPIE_CONVERGENCE_MICROS, KELPIE_KNOBS } from '../../scenarios/builders/kelpie-scenario.js';
+import { kelpieBudget } from '../../scenarios/builders/kelpie-system.js';
+import { CLIENTS, drawRequests, type RequestOperation, type Surface } from '../../scenarios/requests/generate.js';
+import { performRequests, prepareRequests, type RequestContext, verifyRequests } from '../../scenarios/requests/request-client.js';
+import { AGENT_KNOBS } from '../../scenarios/workloads/agent-program.js';
+import type { Platform } from '../../src/core/ports.js';
+import type { Caveat } from '../../src/core/run.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import { SECOND } from '../../src/core/time.js';
+import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
+import { statedChecks } from '../../src/simulation-api/checks.js';
+import { mappings } from '../../specs/index.js';
+import { httpAttempt } from './http-attempt.js';
+import type * as Hosts from './simulated-hosts.js';
+
+const SURFACE: Surface = { others: 'counters', requests: [10, 20] };
+const SERVICES_HOST = 'services';
+
+const WITHOUT_BUG: Caveat = {
+  id: 'bug-without-effect',
+  text: "The known bug had no effect, because 'kelpie-node' runs the unmodified program. Choose another scenario with --scenario.",
+};
+
+/** Node's simulated modules take long to load, and no other scenario of Kelpie needs them. */
+let loaded: typeof Hosts | undefined;
+
+function hosts(): typeof Hosts {
+  if (loaded === undefined) throw new Error("call prepareCase of 'kelpie-node' before you simulate it");
+  return loaded;
+}
+
+const contextOf = ({ clock, tracer, random }: Platform): RequestContext => ({
+  clock,
+  tracer,
+  others: SURFACE.others,
+  attempt: httpAttempt(hosts().FRONTS, random),
+});
+
+export const kelpieNodeScenario: Scenario<KelpieParts> = {
+  id: 'kelpie-node',
+  summary: 'Generated clients use three unmodified kelpie-node processes over HTTP, which must behave as the reference model says',
+  offers: ['network', 'connections', 'disk', 'process', 'resource', 'clock', 'schedule', 'database'],
+  sendsDatagrams: false,
+  // The processes write their events to a log, and not to the trace.
+  invariants: [{ ...requestsFollowTheModel, start: () => requestChecker(false) }, statedChecks],
+  withoutSpecs: mappings.map(({ module }) => module),
+  events: requestEvents,
+  parts: correctParts,
+  knobs: { ...KELPIE_KNOBS, ...AGENT_KNOBS },
+  chaosMicros: [4 * SECOND, 8 * SECOND],
+  mainFaults: { 'crash/kill': 1, 'crash/graceful-stop': 1 },
+  // These restart a node with settings that only simulated nodes read.
+  withoutFaults: faults.filter(({ variant }) => variant !== undefined).map(({ id }) => id),
+  convergenceMicros: KELPIE_CONVERGENCE_MICROS,
+  ambient: 'adopt',
+  startsHosts: true,
+  environment: {
+    program: (...given) => hosts().environment.program(...given),
+    attach: (process) => hosts().environment.attach(process),
+  },
+  async prepareCase() {
+    loaded ??= await import('./simulated-hosts.js');
+  },
+  draw: (random, chaosMicros) => ({ nodes: 3, clients: CLIENTS, operations: drawRequests(random, chaosMicros, SURFACE) }),
+  budget(workload, chaosMicros) {
+    const budget = kelpieBudget(workload, chaosMicros);
+    // A node does not start if its disk has lost its identity.
+    return { ...budget, clients: [...(budget.clients ?? []), SERVICES_HOST], outside: [SERVICES_HOST], lyingDisksMax: 0 };
+  },
+  serve: () => Promise.reject(new Error('the setup starts the nodes')),
+  async setUp(platform, stage) {
+    if (stage.parts !== correctParts) stage.caveat(WITHOUT_BUG);
+    await hosts().startHosts(platform, stage, SERVICES_HOST);
+    await prepareRequests(contextOf(platform));
+  },
+  // `draw` made the operations.
+  client: (platform, _stage, operations) => performRequests(contextOf(platform), operations as readonly RequestOperation[]),
+  async verify(platform, stage) {
+    await hosts().checkNodes(platform, stage);
+    await verifyRequests(contextOf(platform));
+  },
+};
