@@ -1,4 +1,4 @@
-/** Makes generated requests through the HTTP API of the nodes, each attempt at the next node. */
+/** Makes generated requests through the HTTP API of the nodes, mostly at the same node as the last one, so that they meet there. */
 import { UNSEEN_FAILURE } from '../../invariants/requests/reference-model.js';
 import { type Answer, type Fields, isFields, named, PROFILES, type Request, textOf } from '../../invariants/requests/request.js';
 import type { Attempt } from '../../scenarios/requests/request-client.js';
@@ -88,13 +88,14 @@ function refusalOf(status: number, { code, retriable, unsure }: Fields): Answer 
 export function httpAttempt({ origins, token }: HttpFronts, random: Random): Attempt {
   let turn = random.int(origins.length);
   return async (request) => {
+    if (random.chance(1, 4)) turn++;
     const [method, path, body, more = {}] = callOf(request);
     const sent = body === undefined ? {} : { body: JSON.stringify(body) };
     const headers = { authorization: `Bearer ${token}`, ...(body === undefined ? {} : { 'content-type': 'application/json' }), ...more };
     let response: Response;
     let text: string;
     try {
-      response = await fetch(`${origins[turn++ % origins.length]}${path}`, {
+      response = await fetch(`${origins[turn % origins.length]}${path}`, {
         method,
         headers,
         signal: AbortSignal.timeout(ATTEMPT_MS),
@@ -103,6 +104,7 @@ export function httpAttempt({ origins, token }: HttpFronts, random: Random): Att
       text = await response.text();
     } catch {
       // The node is down, or its answer was lost.
+      turn++;
       return undefined;
     }
     if (!response.ok) return refusalOf(response.status, JSON.parse(text) as Fields);
