@@ -19,7 +19,6 @@ import { atomicVisibility } from './wal/atomic-visibility.js';
 import { auditsMatchRequests } from './responses/audits-match-requests.js';
 import { bufferEmptyWhenIdle } from './actor-state/buffer-empty-when-idle.js';
 import { callsAreNotOvertaken } from './safety/calls-are-not-overtaken.js';
-import { callsEndInTime } from './limits/calls-end-in-time.js';
 import { cancelledRemindersStaySilent } from './reminders/cancelled-reminders-stay-silent.js';
 import { capacityBounds } from './registry/capacity-bounds.js';
 import { capacityConsistency } from './registry/capacity-consistency.js';
@@ -70,7 +69,6 @@ import { monotonicity } from './wal/monotonicity.js';
 import { movesAreCarriedOut } from './responses/moves-are-carried-out.js';
 import { noEffectOnFailure } from './responses/no-effect-on-failure.js';
 import { noLeak } from './liveness/no-leak.js';
-import { noLostWakeUp } from './liveness/no-lost-wake-up.js';
 import { noPartialState } from './actor-state/no-partial-state.js';
 import { noResurrection } from './actor-lifecycle/no-resurrection.js';
 import { noSandboxIsLeft } from './liveness/no-sandbox-is-left.js';
@@ -79,7 +77,6 @@ import { noStateLoss } from './migration/no-state-loss.js';
 import { noZombieComplete } from './wal/no-zombie-complete.js';
 import { noZombieWrite } from './single-activation/no-zombie-write.js';
 import { oneCallAtATime } from './safety/one-call-at-a-time.js';
-import { placementAgreesWithActivation } from './liveness/placement-agrees-with-activation.js';
 import { readAfterWrite } from './agent-service/read-after-write.js';
 import { readYourWrites } from './fdb-transaction/read-your-writes.js';
 import { recoveryCompleteness } from './wal/recovery-completeness.js';
@@ -96,7 +93,6 @@ import { retriesAreBounded } from './limits/retries-are-bounded.js';
 import { rollbackCorrectness } from './actor-state/rollback-correctness.js';
 import { routesHaveACause } from './decisions/routes-have-a-cause.js';
 import { sandboxStateConsistency } from './sandbox/sandbox-state-consistency.js';
-import { sandboxesAreNotShared } from './safety/sandboxes-are-not-shared.js';
 import { sandboxesEndWithTheirActor } from './safety/sandboxes-end-with-their-actor.js';
 import { sequenceGapFree } from './checkpoint/sequence-gap-free.js';
 import { serializableIsolation } from './fdb-transaction/serializable-isolation.js';
@@ -117,12 +113,12 @@ import { termMonotonic } from './cluster-membership/term-monotonic.js';
 import { transactionAtomicity } from './actor-state/transaction-atomicity.js';
 import { waitsEndUnderFaults } from './limits/waits-end-under-faults.js';
 import { countersAreTrue } from './limits/counters-are-true.js';
-import { readsSeeOneVersion } from './safety/reads-see-one-version.js';
 import { workSucceeds } from './liveness/work-succeeds.js';
 import { requestsFollowTheModel } from './requests/requests-follow-the-model.js';
 import { settingsAreKept } from './settings/settings-are-kept.js';
 import { alarmsMatchTroubles } from './alarms/alarms-match-troubles.js';
 import { withExercise } from './exercise.js';
+import { withMerged } from './merged.js';
 
 const all: readonly Invariant[] = [
   activationFindsCommits,
@@ -135,7 +131,6 @@ const all: readonly Invariant[] = [
   auditsMatchRequests,
   bufferEmptyWhenIdle,
   callsAreNotOvertaken,
-  callsEndInTime,
   cancelledRemindersStaySilent,
   capacityBounds,
   capacityConsistency,
@@ -182,7 +177,6 @@ const all: readonly Invariant[] = [
   movesAreCarriedOut,
   noEffectOnFailure,
   noLeak,
-  noLostWakeUp,
   noPartialState,
   noResurrection,
   noSandboxIsLeft,
@@ -191,7 +185,6 @@ const all: readonly Invariant[] = [
   noZombieComplete,
   noZombieWrite,
   oneCallAtATime,
-  placementAgreesWithActivation,
   readAfterWrite,
   readYourWrites,
   recoveryCompleteness,
@@ -205,7 +198,6 @@ const all: readonly Invariant[] = [
   retriesAreBounded,
   rollbackCorrectness,
   sandboxStateConsistency,
-  sandboxesAreNotShared,
   sandboxesEndWithTheirActor,
   sequenceGapFree,
   serializableIsolation,
@@ -226,7 +218,6 @@ const all: readonly Invariant[] = [
   transactionAtomicity,
   waitsEndUnderFaults,
   countersAreTrue,
-  readsSeeOneVersion,
   workSucceeds,
   claimsKnowTheirPast,
   doubtHasACause,
@@ -242,4 +233,4 @@ const all: readonly Invariant[] = [
 ];
 
 /** A scenario uses only some subsystems, so the invariants of the others get no events. */
-export const invariants: readonly Invariant[] = all.map((invariant) => ({ ...withExercise(invariant), allowsNoEvents: true }));
+export const invariants: readonly Invariant[] = all.map((invariant) => ({ ...withMerged(withExercise(invariant)), allowsNoEvents: true }));

@@ -32,6 +32,7 @@ import { success } from './fixtures/success.js';
 import { underFaults } from './fixtures/under-faults.js';
 import { checkpoint, wal } from './fixtures/wal.js';
 import { invariants as catalogue } from './index.js';
+import { MERGED } from './merged.js';
 import { ALARM_ROWS } from './alarms/alarms-match-troubles.js';
 import { PROMISES, SETTING_ROWS } from './settings/settings-are-kept.js';
 import { agentOptions } from '../src/kelpie/agents/agent-options.js';
@@ -42,11 +43,13 @@ import { idsOf, type Invariant, invariantsWith, type ViolationDetails } from '..
 
 /** The rows of a table that have an id are tested like an invariant with that id. */
 const invariants = catalogue.flatMap((whole) =>
-  idsOf(whole).map((id) => ({
-    ...invariantsWith([whole], (one) => one === id)[0],
-    id,
-    statement: whole.rows?.statements[id] ?? whole.statement,
-  })),
+  idsOf(whole)
+    .filter((id) => !(id in MERGED))
+    .map((id) => ({
+      ...invariantsWith([whole], (one) => one === id)[0],
+      id,
+      statement: whole.rows?.statements[id] ?? whole.statement,
+    })),
 );
 
 const EXAMPLES: Examples = {
@@ -86,14 +89,12 @@ const SHOWN_BY_ONE_EVENT: ReadonlySet<string> = new Set([
   'answers-under-lease',
   'atomic-visibility',
   'bounded-queues',
-  'calls-end-in-time',
   'capacity-bounds',
   'configuration-atomicity',
   'counters-are-true',
   'counts-match-settings',
   'failover-waits-cheaply',
   'memory-returns',
-  'no-lost-wake-up',
   'registry-placement-consistency',
   'reminders-are-not-lost',
   'silent-owners-are-left',
@@ -131,6 +132,11 @@ function judge({ id, eventTypes, start }: Invariant, lines: readonly Line[]): Vi
 
 it('every invariant has examples', () => {
   expect(Object.keys(EXAMPLES).sort()).toEqual(invariants.map(({ id }) => id).sort());
+});
+
+it('a former id selects the invariant that stands for it', () => {
+  const selected = Object.keys(MERGED).map((former) => [former, invariantsWith(catalogue, (id) => id === former)[0]?.id]);
+  expect(Object.fromEntries(selected)).toEqual(MERGED);
 });
 
 it('every row of a table rejects an example', () => {

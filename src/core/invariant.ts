@@ -21,7 +21,7 @@ export interface Checker<Body extends ProgramEvent = ProgramEvent | WorldEvent> 
    * Reports count the invariant as holding only in runs with such an event. By default, every event that it reads is one.
    */
   isExercisedBy?(event: TraceEvent<Body>): boolean;
-  /** For an invariant with `rows`: the ids of those that have had something to check. */
+  /** For an invariant with `rows`: the ids of those that have had something to check. By default, all have if the invariant has. */
   readonly exercisedRows?: ReadonlySet<string>;
   /** Called at the end, unless an invariant was violated before. May report a late violation, or `unknown`. */
   finish?(): ViolationDetails | 'unknown' | undefined;

@@ -147,7 +147,7 @@ export class InvariantChecker {
   unexercised(): string[] {
     return this.#checkers.flatMap(({ invariant, checker, isExercised, judgement }) => {
       if (judgement === 'violated') return [];
-      return idsOf(invariant).filter((id) => !(id === invariant.id ? isExercised : checker.exercisedRows?.has(id)));
+      return idsOf(invariant).filter((id) => !(id === invariant.id ? isExercised : (checker.exercisedRows?.has(id) ?? isExercised)));
     });
   }
 

@@ -1,0 +1,21 @@
+/** Ids of former invariants. Another one found every defect that was aimed at them, and reports still judge these ids, as its rows. */
+import type { Invariant } from '../src/core/invariant.js';
+
+/** The former id, then the invariant that stands for it. */
+export const MERGED: Readonly<Record<string, string>> = {
+  'calls-end-in-time': 'memory-returns',
+  'no-lost-wake-up': 'work-succeeds',
+  'placement-agrees-with-activation': 'single-activation',
+  'reads-see-one-version': 'snapshot-reads',
+  'sandboxes-are-not-shared': 'requests-follow-the-model',
+};
+
+function withRows(invariant: Invariant, ids: readonly string[]): Invariant {
+  const statements = Object.fromEntries(ids.map((id) => [id, `A former name of ${invariant.id}, which reports the violations.`]));
+  return { ...invariant, rows: { statements, only: (keeps) => withRows(invariant, ids.filter(keeps)) } };
+}
+
+export function withMerged(invariant: Invariant): Invariant {
+  const ids = Object.keys(MERGED).filter((id) => MERGED[id] === invariant.id);
+  return ids.length === 0 ? invariant : withRows(invariant, ids);
+}
