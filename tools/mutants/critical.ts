@@ -1,6 +1,9 @@
 /** The critical files of the runtime, which are mutated, and the tests of each file. */
 import { UsageError } from '../../src/core/usage-error.js';
 
+const inDirectory = (directory: string, ...names: readonly string[]): readonly string[] =>
+  names.map((name) => `src/kelpie/${directory}/${name}.ts`);
+
 const CRITICAL: Readonly<Record<string, readonly string[]>> = {
   wal: ['src/kelpie/wal/segment-format.ts', 'src/kelpie/wal/segment-files.ts', 'src/kelpie/wal/wal.ts'],
   commit: ['src/kelpie/storage/commit.ts', 'src/kelpie/actor/execution.ts', 'src/kelpie/actor/task.ts'],
@@ -14,6 +17,9 @@ const CRITICAL: Readonly<Record<string, readonly string[]>> = {
   ],
   dispatcher: ['src/kelpie/calls/dispatcher.ts', 'src/kelpie/calls/routed-call.ts', 'src/kelpie/calls/owner-cache.ts'],
   migration: ['src/kelpie/migration/migrations.ts', 'src/kelpie/migration/move.ts', 'src/kelpie/migration/migration-parts.ts'],
+  membership: inDirectory('membership', 'changes', 'detector', 'failover', 'membership', 'takeover'),
+  agents: inDirectory('agents', 'journal', 'loop', 'operations', 'step-driver'),
+  sandboxes: inDirectory('sandboxes', 'sandbox-actor', 'sandbox-pool', 'sandbox-slot', 'suspended-sandboxes'),
 };
 
 export const SUBJECTS = Object.keys(CRITICAL);
@@ -93,6 +99,9 @@ const TESTS: Readonly<Record<string, readonly string[]>> = {
   'src/kelpie/migration/migrations.ts': MIGRATION_TESTS,
   'src/kelpie/migration/move.ts': MIGRATION_TESTS,
   'src/kelpie/migration/migration-parts.ts': MIGRATION_TESTS,
+  ...Object.fromEntries(
+    ['membership', 'agents', 'sandboxes'].flatMap((subject) => criticalFiles([subject]).map((file) => [file, [`src/kelpie/${subject}/`]])),
+  ),
 };
 
 /** Paths with which the tests of a file begin. Throws UsageError for a file that is not mutated. */
