@@ -88,6 +88,16 @@ test('a deeply nested response is refused', { tags: 'full' }, () => {
   expect([code, output]).toEqual([2, expect.stringContaining("request 'tree': the response is nested more than")]);
 });
 
+test('a response that is too deep to take apart is compared as a string', { tags: 'full' }, () => {
+  project.write({
+    'deep.js':
+      "import http from 'node:http'; http.createServer((_, response) => response.end('['.repeat(1600) + ']'.repeat(1600))).listen(80);",
+    'deep.races.js': "export default { app: './deep.js', requests: { tree: ['POST', '/'] } };",
+  });
+  const { code, output } = project.shell('npx kelpie-dst races deep.races.js --workers 1 2>&1');
+  expect(code, output).toBe(0);
+});
+
 test('a response above 50 MB is compared', { tags: 'full' }, () => {
   project.write({
     'large.js': `import http from 'node:http'; import zlib from 'node:zlib';

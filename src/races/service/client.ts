@@ -5,18 +5,18 @@ import type { JsonValue } from '../../simulation-api/sim.js';
 import { decodedWithin, encoded, firstHalfOf } from '../bodies.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from '../definition.js';
 import { TEXT_LENGTH_MAX } from '../judge/digests.js';
-import { DEPTH_MAX } from '../nesting.js';
+import { isTooDeep, RESPONSE_DEPTH_MAX } from '../nesting.js';
 import { structured } from '../sources.js';
 import type { Sent } from '../trial.js';
 
 /** Longer than any lock timeout that a service is likely to have. */
 const RESPONSE_TIMEOUT_MS = 120_000;
-const REFUSED = Symbol('refused');
+const DEEP = Symbol('deep');
 const HOLD_MARGIN = 1.5;
 /** A string of V8 holds little more. */
 const RESPONSE_BYTES_MAX = 500_000_000;
 const TOO_LARGE = `the response has more than ${RESPONSE_BYTES_MAX / 1e6} MB, which is the limit of races; request a smaller page, or leave the request out`;
-const TOO_DEEP = `the response is nested more than ${DEPTH_MAX} levels deep, which is the limit of races; request less of it, or leave the request out`;
+const TOO_DEEP = `the response is nested more than ${RESPONSE_DEPTH_MAX} levels deep, which is the limit of races; request less of it, or leave the request out`;
 
 /** Whether a response exceeds a limit of `races`. Its body then says which. */
 export const exceedsLimit = ({ status, body }: Pick<RaceResponse, 'status' | 'body'>): boolean =>
@@ -89,8 +89,9 @@ export function send(
         const text = decodedWithin(RESPONSE_BYTES_MAX, Buffer.concat(parts), message.headers['content-encoding']);
         if (text === undefined) return failed(new Error(TOO_LARGE));
         const { 'content-type': type, location } = message.headers;
-        const body = structured(text, type, isCompared ? REFUSED : text);
-        if (body === REFUSED) return failed(new Error(TOO_DEEP));
+        const parsed = structured(text, type, DEEP);
+        if (parsed === DEEP && isCompared && isTooDeep(text, RESPONSE_DEPTH_MAX)) return failed(new Error(TOO_DEEP));
+        const body = parsed === DEEP ? text : parsed;
         const large = isCompared && text.length > TEXT_LENGTH_MAX && { source: JSON.stringify([type, location]) + text };
         resolve({ status: message.statusCode ?? 0, headers: message.headers, body, ...large });
       });
