@@ -10,6 +10,7 @@ export const drift = striking({
   id: 'clock/drift',
   summary: 'Both clocks of some servers run fast or slow',
   needs: ['clock'],
+  effects: ['clock'],
   core: false,
   allowed: (budget) => budget.clockDriftPpmMax > 0,
   ...parameters(

@@ -7,6 +7,7 @@ export const jumpBackward = striking({
   id: 'clock/jump-backward',
   summary: 'Wall clocks of some servers jump backward',
   needs: ['clock'],
+  effects: ['clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) > 0,
   ...parameters({ nodes: servers(), micros: amountWithin(CLOCK_MICROS_MAX, clockSkewMax) }),

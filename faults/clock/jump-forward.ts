@@ -7,6 +7,7 @@ export const jumpForward = striking({
   id: 'clock/jump-forward',
   summary: 'Wall clocks of some servers jump forward',
   needs: ['clock'],
+  effects: ['clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) > 0,
   ...parameters({ nodes: servers(), micros: amountWithin(CLOCK_MICROS_MAX, clockSkewMax) }),

@@ -9,6 +9,7 @@ export const leapSecond = striking({
   id: 'clock/leap-second',
   summary: 'Some servers see a leap second, inserted or skipped',
   needs: ['clock'],
+  effects: ['clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) >= SECOND_MICROS,
   ...parameters({ nodes: servers(), inserted: oneOf(true, false) }),

@@ -7,6 +7,7 @@ export const skew = striking({
   id: 'clock/skew',
   summary: 'Wall clocks of some servers are wrong, each by its own amount',
   needs: ['clock'],
+  effects: ['clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) > 0,
   ...parameters({ nodes: servers(), micros: amountWithin(CLOCK_MICROS_MAX, clockSkewMax) }, LONG_EPISODE),

@@ -10,6 +10,7 @@ export const slew = striking({
   id: 'clock/slew',
   summary: 'Wall clocks of some servers are adjusted in many small steps',
   needs: ['clock'],
+  effects: ['clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) > 0,
   ...parameters({ nodes: servers(), micros: signedAmountWithin(CLOCK_MICROS_MAX, clockSkewMax) }, LONG_EPISODE),

@@ -6,6 +6,7 @@ export const timerLate = judging('timer', {
   id: 'clock/timer-late',
   summary: 'Timers of some servers fire late',
   needs: ['clock'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(300, 1000), micros: amount(500, 5_000_000) }),
   judge(event, params, random) {

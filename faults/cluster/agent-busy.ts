@@ -6,6 +6,7 @@ export const agentBusy = judging('service', {
   id: 'cluster/agent-busy',
   summary: 'Agents are busy with one message for long, because their model answers slowly',
   needs: ['service', 'cluster'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(300, 1000), micros: amount(2_000_000, 60_000_000) }, LONG_EPISODE),
   judge(event, params, random) {

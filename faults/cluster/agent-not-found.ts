@@ -8,6 +8,7 @@ export const agentNotFound = judging('service', {
   id: 'cluster/agent-not-found',
   summary: 'Models tell agents to ask agents that do not exist',
   needs: ['service', 'cluster'],
+  effects: ['bad-data'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(100, 1000) }, LONG_EPISODE),
   judge(event, params, random) {

@@ -10,6 +10,7 @@ export const callRejected = striking({
   id: 'cluster/call-rejected',
   summary: 'Nodes have room for one actor and refuse to host others',
   needs: ['process', 'cluster'],
+  effects: ['shutdown', 'other-settings'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax) }, LONG_EPISODE),

@@ -8,6 +8,7 @@ export const callTimeout = judging('packet', {
   id: 'cluster/call-timeout',
   summary: 'Replies of some servers are lost, but not their requests',
   needs: ['network', 'cluster'],
+  effects: ['message-loss'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(300, 1000) }),
   judge(packet, params, random) {

@@ -8,6 +8,7 @@ export const falseSuspicion = judging('packet', {
   id: 'cluster/false-suspicion',
   summary: 'Heartbeats of some servers are lost, so that healthy servers seem dead',
   needs: ['network', 'membership'],
+  effects: ['message-loss'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(300, 1000) }, LONG_EPISODE),
   judge(packet, params, random) {

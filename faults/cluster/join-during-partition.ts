@@ -3,6 +3,7 @@
  * reach do not see it join.
  */
 import { judging } from '../../src/core/fault.js';
+import { CRASH } from '../../src/core/fault-effects.js';
 import { setting, LONG_EPISODE, nodeNames, parameters } from '../parameters.js';
 
 /** The server that joins, followed by those that it cannot reach. */
@@ -15,6 +16,7 @@ export const joinDuringPartition = judging('packet', {
   id: 'cluster/join-during-partition',
   summary: 'A server restarts and joins while it cannot reach some of the others',
   needs: ['network', 'process', 'cluster'],
+  effects: ['partition', ...CRASH],
   core: false,
   allowed: (budget) => budget.nodes.length > 1 && budget.downMax > 0,
   ...parameters({ cut, downMicros: setting(1_000, 1_000_000) }, LONG_EPISODE),

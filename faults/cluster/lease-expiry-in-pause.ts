@@ -14,6 +14,7 @@ export const leaseExpiryInPause = striking({
   id: 'cluster/lease-expiry-in-pause',
   summary: 'A lease holder or the primary is paused until another node has taken over',
   needs: ['process', 'cluster'],
+  effects: ['pause'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters(

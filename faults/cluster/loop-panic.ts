@@ -18,6 +18,7 @@ export const loopPanic = judging('service', {
   id: 'cluster/loop-panic',
   summary: 'Models answer with JSON of the wrong shape',
   needs: ['service', 'cluster'],
+  effects: ['bad-data'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(100, 1000) }, LONG_EPISODE),
   judge(event, params, random) {

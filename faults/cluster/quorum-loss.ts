@@ -15,6 +15,7 @@ export const quorumLoss = judging('packet', {
   id: 'cluster/quorum-loss',
   summary: 'So many servers cannot reach each other that there is no majority',
   needs: ['network', 'cluster'],
+  effects: ['partition'],
   core: false,
   allowed: (budget) => budget.nodes.length > 1,
   ...parameters({ lost }),

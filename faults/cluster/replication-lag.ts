@@ -13,8 +13,10 @@ export const replicationLag = judging('database', {
   id: 'cluster/replication-lag',
   summary: 'Storage servers of the database lag behind, so that reads wait or fail (1009)',
   needs: ['database', 'cluster'],
+  effects: ['delay', 'service-error'],
   core: false,
   ...parameters({ nodes: servers(), micros: amount(1_000, 4_000_000) }),
+  effectsWith: ({ micros }) => (micros > WAIT_MICROS_MAX ? ['delay', 'service-error'] : ['delay']),
   judge(event, params, random, elapsedMicros) {
     if (event.operation !== 'read' || params.micros === 0 || !params.nodes.includes(event.node)) return undefined;
     // The lag grows during the first half of the episode and shrinks during the second.

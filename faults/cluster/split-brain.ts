@@ -24,6 +24,7 @@ export const splitBrain = judging('packet', {
   id: 'cluster/split-brain',
   summary: 'The cluster splits into two halves, each with its own clients',
   needs: ['network', 'cluster'],
+  effects: ['partition'],
   core: false,
   allowed: (budget) => budget.nodes.length > 1,
   ...parameters({ halves }, LONG_EPISODE),

@@ -6,6 +6,7 @@ export const gracefulStop = striking({
   id: 'crash/graceful-stop',
   summary: 'Servers stop gracefully and start again when the episode ends',
   needs: ['process'],
+  effects: ['shutdown'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax), aim: nodesOrRole }),

@@ -1,11 +1,13 @@
 /** A process dies between sending a commit and receiving the answer. Whether the database applies the commit is random. */
 import { judging } from '../../src/core/fault.js';
+import { CRASH } from '../../src/core/fault-effects.js';
 import { downMax, happens, parameters, rate, servers } from '../parameters.js';
 
 export const killInTransaction = judging('database', {
   id: 'crash/kill-in-transaction',
   summary: 'Servers crash between a FoundationDB commit and its response',
   needs: ['process', 'database'],
+  effects: CRASH,
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax), rate: rate(100, 1000) }),

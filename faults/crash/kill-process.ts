@@ -6,6 +6,7 @@ export const killProcess = striking({
   id: 'crash/kill-process',
   summary: 'Processes are killed while their machines keep running',
   needs: ['process', 'simulation'],
+  effects: ['kill'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax) }),

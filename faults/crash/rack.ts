@@ -1,5 +1,6 @@
 /** Neighbouring servers share a rack and lose power almost together. They are as many as may be down at once. */
 import { striking } from '../../src/core/fault.js';
+import { POWER_LOSS } from '../../src/core/fault-effects.js';
 import { amount, downMax, nodeNames, parameters } from '../parameters.js';
 
 /** Servers that follow each other in boot order. */
@@ -13,6 +14,7 @@ export const rack = striking({
   id: 'crash/rack',
   summary: 'All servers of a rack crash almost at the same time',
   needs: ['process'],
+  effects: POWER_LOSS,
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: rackmates, spreadMicros: amount(1, 50_000) }),

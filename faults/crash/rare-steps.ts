@@ -4,6 +4,7 @@
  * the faults that hit instead of this one.
  */
 import type { Fault, StepChooser } from '../../src/core/fault.js';
+import { POWER_LOSS } from '../../src/core/fault-effects.js';
 import type { Micros, NodeId, Random } from '../../src/core/ports.js';
 import type { Budget, CrashBehaviour } from '../../src/core/seams.js';
 import { STEP_KINDS, type Step, type StepContext, type StepCounts, type StepKind } from '../../src/core/steps.js';
@@ -269,6 +270,7 @@ export const rareSteps: Fault<RareStepsParams> = {
   id: 'crash/rare-steps',
   summary: 'Servers are killed, paused or isolated directly before sends, writes and other rare steps',
   needs: ['process'],
+  effects: ['partition', 'pause', ...POWER_LOSS],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...fields,

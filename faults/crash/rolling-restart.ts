@@ -6,6 +6,7 @@ export const rollingRestart = striking({
   id: 'crash/rolling-restart',
   summary: 'Servers get SIGTERM and restart, one after the other',
   needs: ['process', 'simulation'],
+  effects: ['shutdown'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(), stepMicros: setting(20_000, 1_000_000) }, LONG_EPISODE),

@@ -11,6 +11,7 @@ export const rollingUpgrade = striking({
   id: 'crash/rolling-upgrade',
   summary: 'Two versions run at once while an upgrade is rolled out and back',
   needs: ['process', 'cluster'],
+  effects: ['shutdown', 'other-settings'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(), stepMicros: setting(100_000, 3_000_000) }, LONG_EPISODE),

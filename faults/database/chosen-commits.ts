@@ -5,6 +5,7 @@
 import { databaseErrorCode } from '../../src/core/ports.js';
 import type { DatabaseVerdict } from '../../src/core/seams.js';
 import { judging } from '../../src/core/fault.js';
+import { CRASH } from '../../src/core/fault-effects.js';
 import { type Field, fewer, parameters, servers } from '../parameters.js';
 
 /** What can happen to a commit instead of succeeding. The fates that crash the sender come last. */
@@ -50,9 +51,11 @@ export const chosenCommits = judging('database', {
   id: 'database/chosen-commits',
   summary: 'Commits conflict, have an unknown result, or crash their sender (scripted cases only)',
   needs: ['database'],
+  effects: ['service-error', ...CRASH],
   core: false,
   scripted: true,
   ...parameters({ nodes: servers(), commits }),
+  effectsWith: ({ commits: chosen }) => chosen.flatMap(({ fate }) => (VERDICTS[fate].kind === 'crash' ? CRASH : ['service-error'])),
   judge(event, params) {
     if (event.commit === undefined || !params.nodes.includes(event.node)) return undefined;
     const fate = params.commits.find(({ commit }) => commit === event.commit)?.fate;

@@ -7,6 +7,7 @@ export const clientClockTimeout = judging('database', {
   id: 'database/client-clock-timeout',
   summary: 'Transactions time out in the client (1031)',
   needs: ['database'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 900) }),
   judge: (event, params, random) =>

@@ -7,6 +7,7 @@ export const clusterVersionChanged = judging('database', {
   id: 'database/cluster-version-changed',
   summary: 'The database is upgraded during transactions (1039)',
   needs: ['database'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 900) }),
   judge: (event, params, random) =>

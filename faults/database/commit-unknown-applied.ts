@@ -7,6 +7,7 @@ export const commitUnknownApplied = judging('database', {
   id: 'database/commit-unknown-applied',
   summary: 'Commits take effect, but their result is reported as unknown (1021)',
   needs: ['database'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 900) }),
   judge: (event, params, random) =>

@@ -7,6 +7,7 @@ export const conflict = judging('database', {
   id: 'database/conflict',
   summary: 'Commits fail with a conflict (1020)',
   needs: ['database'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 900) }),
   judge: (event, params, random) =>

@@ -7,6 +7,7 @@ export const futureVersion = judging('database', {
   id: 'database/future-version',
   summary: 'Reads fail because a storage server has not reached their version (1009)',
   needs: ['database'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 900) }),
   judge: (event, params, random) =>

@@ -7,6 +7,7 @@ export const locked = judging('database', {
   id: 'database/locked',
   summary: 'Transactions fail because the database is locked (1038)',
   needs: ['database'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 900) }),
   judge: (event, params, random) =>

@@ -15,6 +15,7 @@ export const outage = judging('database', {
   id: 'database/outage',
   summary: 'FoundationDB responds to no server for about 20 seconds, and fails again shortly after it returns',
   needs: ['database'],
+  effects: ['delay'],
   core: false,
   allowed: ({ chaosMicros }) => chaosMicros >= CHAOS_MICROS_MIN,
   ...parameters({ nodes: allServers, downMicros: setting(18 * SECOND, 22 * SECOND), upMicros: setting(SECOND / 10, SECOND) }, EPISODE),

@@ -7,6 +7,7 @@ export const processBehind = judging('database', {
   id: 'database/process-behind',
   summary: 'Reads fail because a storage server lags too far behind (1037)',
   needs: ['database'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 900) }),
   judge: (event, params, random) =>

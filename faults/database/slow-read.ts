@@ -9,6 +9,7 @@ export const slowRead = judging('database', {
   id: 'database/slow-read',
   summary: 'Reads from FoundationDB are slow',
   needs: ['database'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 1000), micros: amount(1_000, 6_000_000) }),
   judge(event, params, random) {

@@ -6,6 +6,7 @@ export const slowStatement = judging('sql', {
   id: 'database/slow-statement',
   summary: 'Statements of PostgreSQL, MySQL or MongoDB are slow',
   needs: ['postgres'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(20, 500), micros: amount(1_000, 10_000_000) }, LONG_EPISODE),
   judge: (event, params, random) =>

@@ -16,6 +16,7 @@ export const stuckCommits = striking({
   id: 'database/stuck-commits',
   summary: 'FoundationDB holds back the commits of some servers, but not their reads',
   needs: ['database'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: servers(allButOne), aim: nodesOrRole, lateMicros: setting(1_000, 1_000_000) }, EPISODE),
   strike(world, { nodes, aim, lateMicros }) {

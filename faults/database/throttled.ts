@@ -7,6 +7,7 @@ export const throttled = judging('database', {
   id: 'database/throttled',
   summary: 'Transactions are throttled (1213)',
   needs: ['database'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 900) }),
   judge: (event, params, random) =>

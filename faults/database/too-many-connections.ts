@@ -6,6 +6,7 @@ export const tooManyConnections = judging('sql', {
   id: 'database/too-many-connections',
   summary: 'PostgreSQL, MySQL or MongoDB has no connections left',
   needs: ['postgres'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(300, 1000) }, LONG_EPISODE),
   judge: (event, params, random) => (event.operation === 'connect' && hits(event, params, random) ? { kind: 'refuse' } : undefined),

@@ -7,6 +7,7 @@ export const transactionTooOld = judging('database', {
   id: 'database/transaction-too-old',
   summary: 'Transactions fail because their read version is too old (1007)',
   needs: ['database'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 900) }),
   judge: (event, params, random) =>

@@ -6,6 +6,7 @@ export const unavailable = judging('database', {
   id: 'database/unavailable',
   summary: 'FoundationDB does not respond until the episode ends',
   needs: ['database'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: servers() }),
   judge: (event, params) => (params.nodes.includes(event.node) ? { kind: 'hold' } : undefined),

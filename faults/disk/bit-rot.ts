@@ -6,6 +6,7 @@ export const bitRot = striking({
   id: 'disk/bit-rot',
   summary: 'Bits of stored data flip',
   needs: ['disk'],
+  effects: ['disk-damage'],
   core: true,
   allowed: (budget) => budget.lyingDisksMax > 0,
   ...parameters({ nodes: serversWithLyingDisks(), bitFlips: amount(1, 64) }),

@@ -9,6 +9,7 @@ export const fsyncFail = judging('disk', {
   id: 'disk/fsync-fail',
   summary: 'fsync fails, and the next one succeeds without the lost data',
   needs: ['disk'],
+  effects: ['io-error', 'unsynced-loss'],
   core: true,
   ...parameters({ nodes: servers(), rate: rate(100, 1000) }, LONG_EPISODE),
   judge: (event, params, random) => (event.operation === 'sync' && hits(event, params, random) ? { kind: 'fail-and-forget' } : undefined),

@@ -6,6 +6,7 @@ export const fsyncLie = judging('disk', {
   id: 'disk/fsync-lie',
   summary: 'fsync reports success without making data durable',
   needs: ['disk'],
+  effects: ['disk-damage'],
   core: true,
   allowed: (budget) => budget.lyingDisksMax > 0,
   ...parameters({ nodes: serversWithLyingDisks(), rate: rate(300, 1000) }, LONG_EPISODE),

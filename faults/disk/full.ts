@@ -9,6 +9,7 @@ export const full = striking({
   id: 'disk/full',
   summary: 'Disks are almost full, so that writes soon fail (ENOSPC)',
   needs: ['disk'],
+  effects: ['io-error'],
   core: true,
   ...parameters({ nodes: servers(), spareBytes: setting(512, 16_384) }),
   strike(world, params) {

@@ -7,6 +7,7 @@ export const misdirectedRead = judging('disk', {
   id: 'disk/misdirected-read',
   summary: 'Reads return data from another place in the file',
   needs: ['disk'],
+  effects: ['disk-damage'],
   core: true,
   allowed: (budget) => budget.lyingDisksMax > 0,
   ...parameters({ nodes: serversWithLyingDisks(), rate: rate(300, 1000), pages: amount(1, 64) }, LASTING_EPISODE),

@@ -6,6 +6,7 @@ export const misdirectedWrite = judging('disk', {
   id: 'disk/misdirected-write',
   summary: 'Writes land at another place in the file',
   needs: ['disk'],
+  effects: ['disk-damage'],
   core: true,
   allowed: (budget) => budget.lyingDisksMax > 0,
   ...parameters({ nodes: serversWithLyingDisks(), rate: rate(100, 1000), pages: amount(1, 64) }, LONG_EPISODE),

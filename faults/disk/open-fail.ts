@@ -6,6 +6,7 @@ export const openFail = judging('disk', {
   id: 'disk/open-fail',
   summary: 'Opening files fails (EIO)',
   needs: ['disk'],
+  effects: ['io-error'],
   core: true,
   ...parameters({ nodes: servers(), rate: rate(100, 1000) }, LONG_EPISODE),
   judge: (event, params, random) => (event.operation === 'open' && hits(event, params, random) ? { kind: 'fail', code: 'EIO' } : undefined),

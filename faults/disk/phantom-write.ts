@@ -6,6 +6,7 @@ export const phantomWrite = judging('disk', {
   id: 'disk/phantom-write',
   summary: 'Writes are acknowledged but not performed',
   needs: ['disk'],
+  effects: ['disk-damage'],
   core: true,
   allowed: (budget) => budget.lyingDisksMax > 0,
   ...parameters({ nodes: serversWithLyingDisks(), rate: rate(100, 1000) }, LONG_EPISODE),

@@ -7,6 +7,7 @@ export const readFail = judging('disk', {
   id: 'disk/read-fail',
   summary: 'Reads fail (EIO)',
   needs: ['disk'],
+  effects: ['io-error'],
   core: true,
   ...parameters({ nodes: servers(), rate: rate(300, 1000) }, LASTING_EPISODE),
   companions: restartsForReads,

@@ -14,6 +14,7 @@ export const readOnly = judging('disk', {
   id: 'disk/read-only',
   summary: 'Disks become read-only (EROFS)',
   needs: ['disk'],
+  effects: ['io-error'],
   core: true,
   ...parameters({ nodes: servers() }, LONG_EPISODE),
   judge: (event, params) => (changes(event) && params.nodes.includes(event.node) ? { kind: 'fail', code: 'EROFS' } : undefined),

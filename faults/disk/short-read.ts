@@ -7,6 +7,7 @@ export const shortRead = judging('disk', {
   id: 'disk/short-read',
   summary: 'Reads return fewer bytes than requested',
   needs: ['disk'],
+  effects: ['short-io'],
   core: true,
   ...parameters({ nodes: servers(), rate: rate(300, 1000), part: rate(1, 999) }, LASTING_EPISODE),
   companions: restartsForReads,

@@ -6,6 +6,7 @@ export const shortWrite = judging('disk', {
   id: 'disk/short-write',
   summary: 'Writes store fewer bytes than requested',
   needs: ['disk'],
+  effects: ['short-io'],
   core: true,
   ...parameters({ nodes: servers(), rate: rate(100, 1000), part: rate(1, 999) }, LONG_EPISODE),
   judge: (event, params, random) =>

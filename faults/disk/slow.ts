@@ -6,6 +6,7 @@ export const slow = judging('disk', {
   id: 'disk/slow',
   summary: 'Disk operations are slow',
   needs: ['disk'],
+  effects: ['delay'],
   core: true,
   ...parameters({ nodes: servers(), rate: rate(100, 1000), micros: amount(500, 2_000_000) }, LONG_EPISODE),
   judge(event, params, random) {

@@ -7,6 +7,7 @@ export const staleRead = judging('disk', {
   id: 'disk/stale-read',
   summary: 'Reads return old data from before the latest change',
   needs: ['disk'],
+  effects: ['disk-damage'],
   core: true,
   allowed: (budget) => budget.lyingDisksMax > 0,
   ...parameters({ nodes: serversWithLyingDisks(), rate: rate(300, 1000) }, LASTING_EPISODE),

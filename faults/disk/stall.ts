@@ -6,6 +6,7 @@ export const stall = judging('disk', {
   id: 'disk/stall',
   summary: 'Disk operations hang until the episode ends',
   needs: ['disk'],
+  effects: ['delay'],
   core: true,
   ...parameters({ nodes: servers() }, LONG_EPISODE),
   judge: (event, params) => (params.nodes.includes(event.node) ? { kind: 'hold' } : undefined),

@@ -10,6 +10,7 @@ export const throttle = judging('disk', {
   id: 'disk/throttle',
   summary: 'Disks transfer few bytes a second',
   needs: ['disk'],
+  effects: ['delay'],
   core: true,
   ...parameters({ nodes: servers(), bytesPerSecond: setting(1_000, 1_000_000) }, LONG_EPISODE),
   judge(event, params) {

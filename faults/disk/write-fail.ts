@@ -6,6 +6,7 @@ export const writeFail = judging('disk', {
   id: 'disk/write-fail',
   summary: 'Writes fail (EIO)',
   needs: ['disk'],
+  effects: ['io-error'],
   core: true,
   ...parameters({ nodes: servers(), rate: rate(100, 1000) }, LONG_EPISODE),
   judge: (event, params, random) =>

@@ -6,6 +6,7 @@ export const clogIn = judging('packet', {
   id: 'network/clog-in',
   summary: 'Messages to some servers wait until the episode ends',
   needs: ['network'],
+  effects: ['delay'],
   core: true,
   ...parameters({ nodes: servers(), aim: nodesOrRole }),
   target: resolveTarget,

@@ -6,6 +6,7 @@ export const clogOut = judging('packet', {
   id: 'network/clog-out',
   summary: 'Messages from some servers wait until the episode ends',
   needs: ['network'],
+  effects: ['delay'],
   core: true,
   ...parameters({ nodes: servers(), aim: nodesOrRole }),
   target: resolveTarget,

@@ -6,6 +6,7 @@ export const connectionExhaustion = striking({
   id: 'network/connection-exhaustion',
   summary: 'Servers can send to only a few peers at a time (not on TCP)',
   needs: ['network'],
+  effects: ['message-loss'],
   onlyDatagrams: true,
   core: true,
   ...parameters({ nodes: servers(), connectionsMax: setting(1, 3) }),

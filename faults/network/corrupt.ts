@@ -6,6 +6,7 @@ export const corrupt = judging('packet', {
   id: 'network/corrupt',
   summary: 'Bits of messages flip (not on TCP)',
   needs: ['network'],
+  effects: ['bad-data'],
   onlyDatagrams: true,
   core: true,
   ...parameters({ rate: rate(20, 600), among: addresses(), bitFlips: amount(1, 64) }),

@@ -6,6 +6,7 @@ export const delay = judging('packet', {
   id: 'network/delay',
   summary: 'Messages to and from some addresses are delayed',
   needs: ['network'],
+  effects: ['delay'],
   core: true,
   ...parameters({ rate: rate(20, 1000), among: addresses(), micros: amount(200, 3_000_000) }),
   judge(packet, params, random) {

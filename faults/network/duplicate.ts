@@ -6,6 +6,7 @@ export const duplicate = judging('packet', {
   id: 'network/duplicate',
   summary: 'Messages arrive more than once (not on TCP)',
   needs: ['network'],
+  effects: ['duplicate'],
   onlyDatagrams: true,
   core: true,
   ...parameters({ rate: rate(50, 1000), among: addresses(), copies: amount(1, 4), spreadMicros: amount(100, 5_000_000) }),

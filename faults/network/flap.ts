@@ -7,6 +7,7 @@ export const flap = judging('packet', {
   id: 'network/flap',
   summary: 'A partition appears and disappears many times',
   needs: ['network'],
+  effects: ['partition'],
   core: true,
   ...parameters({ groups, periodMicros: setting(20_000, 5_000_000) }),
   judge(packet, params, _random, elapsedMicros) {

@@ -6,6 +6,7 @@ export const isolate = judging('packet', {
   id: 'network/isolate',
   summary: 'Some servers lose contact with everything else',
   needs: ['network'],
+  effects: ['partition'],
   core: true,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax), aim: nodesOrRole }),

@@ -7,6 +7,7 @@ export const jam = judging('packet', {
   id: 'network/jam',
   summary: 'Messages between groups of addresses wait until the episode ends',
   needs: ['network'],
+  effects: ['delay'],
   core: true,
   ...parameters({ groups }),
   judge: (packet, params) => (packet.phase === 'arrive' && separated(packet, params.groups) ? { kind: 'hold' } : undefined),

@@ -6,6 +6,7 @@ export const loss = judging('packet', {
   id: 'network/loss',
   summary: 'Messages to and from some addresses are lost',
   needs: ['network'],
+  effects: ['message-loss'],
   core: true,
   ...parameters({ rate: rate(10, 600), among: addresses() }),
   judge(packet, params, random) {

@@ -22,6 +22,7 @@ export const majoritiesRing = judging('packet', {
   id: 'network/majorities-ring',
   summary: 'Every server reaches a majority, but each server a different one',
   needs: ['network'],
+  effects: ['partition'],
   core: true,
   allowed: (budget) => budget.nodes.length >= SERVERS_MIN,
   ...parameters({ ring }),

@@ -9,6 +9,7 @@ export const misdeliver = judging('packet', {
   id: 'network/misdeliver',
   summary: 'Messages reach the wrong server (not on TCP)',
   needs: ['network'],
+  effects: ['bad-data'],
   onlyDatagrams: true,
   core: true,
   allowed: (budget) => budget.nodes.length > 1,

@@ -7,6 +7,7 @@ export const partitionOneway = judging('packet', {
   id: 'network/partition-oneway',
   summary: 'One group cannot send to the others but still receives from them',
   needs: ['network'],
+  effects: ['partition'],
   core: true,
   ...parameters({ groups }),
   judge(packet, { groups: [silenced = [], ...others] }) {

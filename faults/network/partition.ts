@@ -7,6 +7,7 @@ export const partition = judging('packet', {
   id: 'network/partition',
   summary: 'Servers, clients and database split into groups that cannot reach each other',
   needs: ['network'],
+  effects: ['partition'],
   core: true,
   ...parameters({ groups }),
   judge: (packet, params) => (separated(packet, params.groups) ? { kind: 'drop' } : undefined),

@@ -6,6 +6,7 @@ export const reorder = judging('packet', {
   id: 'network/reorder',
   summary: 'Messages arrive out of order (not on TCP)',
   needs: ['network'],
+  effects: ['delay'],
   onlyDatagrams: true,
   core: true,
   ...parameters({ rate: rate(50, 700), among: addresses(), windowMicros: amount(100, 100_000) }),

@@ -18,6 +18,7 @@ export const slowPair = judging('packet', {
   id: 'network/slow-pair',
   summary: 'Messages from one address to one other address are slow',
   needs: ['network'],
+  effects: ['delay'],
   core: true,
   ...parameters({ pair, micros: amount(1_000, 5_000_000) }, LONG_EPISODE),
   judge(packet, params) {

@@ -30,6 +30,7 @@ export const swizzleClog = judging('packet', {
   id: 'network/swizzle-clog',
   summary: 'Half of all addresses are clogged one by one and released in another order',
   needs: ['network'],
+  effects: ['delay'],
   core: true,
   ...parameters({ orders }),
   judge(packet, { orders: { clog, free }, durationMicros }, _random, elapsedMicros) {

@@ -6,6 +6,7 @@ export const tailLatency = judging('packet', {
   id: 'network/tail-latency',
   summary: 'A few messages in a thousand are very late',
   needs: ['network'],
+  effects: ['delay'],
   core: true,
   ...parameters({ rate: rate(1, 20), among: addresses(), micros: amount(100_000, 20_000_000) }, LONG_EPISODE),
   judge(packet, params, random) {

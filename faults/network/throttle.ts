@@ -6,6 +6,7 @@ export const throttle = judging('packet', {
   id: 'network/throttle',
   summary: 'Links of some addresses carry few bytes a second',
   needs: ['network'],
+  effects: ['delay'],
   core: true,
   ...parameters({ among: addresses(), bytesPerSecond: setting(500, 200_000) }),
   judge(packet, params) {

@@ -6,6 +6,7 @@ export const truncate = judging('packet', {
   id: 'network/truncate',
   summary: 'Messages arrive cut short (not on TCP)',
   needs: ['network'],
+  effects: ['bad-data'],
   onlyDatagrams: true,
   core: true,
   ...parameters({ rate: rate(20, 600), among: addresses(), keep: rate(1, 999) }),

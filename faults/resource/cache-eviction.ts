@@ -12,6 +12,7 @@ export const cacheEviction = striking({
   id: 'resource/cache-eviction',
   summary: 'Nodes keep almost nothing in memory',
   needs: ['process', 'resource'],
+  effects: ['shutdown', 'other-settings'],
   variant: VARIANT,
   core: false,
   allowed: (budget) => budget.downMax > 0,

@@ -6,6 +6,7 @@ export const cpuStarvation = judging('step', {
   id: 'resource/cpu-starvation',
   summary: 'Every step of some servers waits for the processor',
   needs: ['process', 'resource'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: servers(), micros: amount(100, 200_000) }),
   judge(event, params, random) {

@@ -6,6 +6,7 @@ export const fdExhaustion = judging('disk', {
   id: 'resource/fd-exhaustion',
   summary: 'Servers can open no files (EMFILE); TCP connections still work',
   needs: ['disk', 'network', 'resource'],
+  effects: ['message-loss', 'io-error'],
   core: false,
   ...parameters({ nodes: servers() }),
   judge: (event, params) =>

@@ -11,6 +11,7 @@ export const mailboxFull = striking({
   id: 'resource/mailbox-full',
   summary: 'Mailboxes of actors have room for one call',
   needs: ['process', 'resource'],
+  effects: ['shutdown', 'other-settings'],
   variant: VARIANT,
   core: false,
   allowed: (budget) => budget.downMax > 0,

@@ -9,6 +9,7 @@ export const queueFull = striking({
   id: 'resource/queue-full',
   summary: 'The call queue of a node is very short',
   needs: ['process', 'resource'],
+  effects: ['shutdown', 'other-settings'],
   variant: VARIANT,
   core: false,
   allowed: (budget) => budget.downMax > 0,

@@ -9,6 +9,7 @@ export const tinyBuffers = striking({
   id: 'resource/tiny-buffers',
   summary: 'All queues and limits of a node are as small as allowed',
   needs: ['process', 'resource'],
+  effects: ['shutdown', 'other-settings'],
   variant: VARIANT,
   core: false,
   allowed: (budget) => budget.downMax > 0,

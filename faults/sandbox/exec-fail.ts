@@ -6,6 +6,7 @@ export const execFail = judging('sandbox', {
   id: 'sandbox/exec-fail',
   summary: 'Programs in sandboxes cannot be started',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(50, 500) }, LASTING_EPISODE),
   judge: (event, params, random) =>

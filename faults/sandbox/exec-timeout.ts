@@ -6,6 +6,7 @@ export const execTimeout = judging('sandbox', {
   id: 'sandbox/exec-timeout',
   summary: 'Programs in sandboxes do not end',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(50, 500) }, LASTING_EPISODE),
   judge: (event, params, random) =>

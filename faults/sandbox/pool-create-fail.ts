@@ -6,6 +6,7 @@ export const poolCreateFail = judging('sandbox', {
   id: 'sandbox/pool-create-fail',
   summary: 'A node cannot start a second sandbox beside the first',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers() }, LASTING_EPISODE),
   judge: ({ operation, sandboxes, node }, { nodes }) =>

@@ -6,6 +6,7 @@ export const poolExhausted = judging('sandbox', {
   id: 'sandbox/pool-exhausted',
   summary: 'The host of the sandboxes accepts no new one',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(500, 1000) }, LASTING_EPISODE),
   judge: (event, params, random) => (event.operation === 'create' && hits(event, params, random) ? { kind: 'fail' } : undefined),

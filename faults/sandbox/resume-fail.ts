@@ -6,6 +6,7 @@ export const resumeFail = judging('sandbox', {
   id: 'sandbox/resume-fail',
   summary: 'Paused sandboxes cannot continue',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 700) }, LASTING_EPISODE),
   judge: (event, params, random) => (event.operation === 'resume' && hits(event, params, random) ? { kind: 'fail' } : undefined),

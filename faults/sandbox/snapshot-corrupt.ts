@@ -6,6 +6,7 @@ export const snapshotCorrupt = judging('sandbox', {
   id: 'sandbox/snapshot-corrupt',
   summary: 'The files of sandboxes are damaged on their way out',
   needs: ['sandbox'],
+  effects: ['bad-data'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(500, 1000) }, LASTING_EPISODE),
   judge: (event, params, random) => (event.operation === 'send' && hits(event, params, random) ? { kind: 'garble' } : undefined),

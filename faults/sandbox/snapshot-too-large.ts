@@ -6,6 +6,7 @@ export const snapshotTooLarge = judging('sandbox', {
   id: 'sandbox/snapshot-too-large',
   summary: 'Sandboxes have more files than can be kept',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 700), bytes: amount(4_000_000, 1_000_000_000) }, LASTING_EPISODE),
   judge(event, params, random) {

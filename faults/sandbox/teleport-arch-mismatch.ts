@@ -6,6 +6,7 @@ export const teleportArchMismatch = judging('sandbox', {
   id: 'sandbox/teleport-arch-mismatch',
   summary: 'Nodes move to machines of another architecture',
   needs: ['sandbox'],
+  effects: ['other-settings'],
   core: false,
   ...parameters({ nodes: servers(), architecture: oneOf('arm64', 'riscv64') }, LASTING_EPISODE),
   judge: ({ operation, node }, params) =>

@@ -6,6 +6,7 @@ export const teleportImageMismatch = judging('sandbox', {
   id: 'sandbox/teleport-image-mismatch',
   summary: 'Nodes have another version of the image',
   needs: ['sandbox'],
+  effects: ['other-settings'],
   core: false,
   ...parameters({ nodes: servers(), imageVersion: oneOf('1.5.0', '2.0.0') }, LASTING_EPISODE),
   judge: ({ operation, node }, params) =>

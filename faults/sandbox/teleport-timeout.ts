@@ -6,6 +6,7 @@ export const teleportTimeout = judging('sandbox', {
   id: 'sandbox/teleport-timeout',
   summary: 'Files stop on their way to a new sandbox',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(50, 500) }, LASTING_EPISODE),
   judge: (event, params, random) => (event.operation === 'receive' && hits(event, params, random) ? { kind: 'hang' } : undefined),

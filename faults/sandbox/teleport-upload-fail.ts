@@ -6,6 +6,7 @@ export const teleportUploadFail = judging('sandbox', {
   id: 'sandbox/teleport-upload-fail',
   summary: 'Packed files do not leave their sandbox',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 700) }, LASTING_EPISODE),
   judge: (event, params, random) => (event.operation === 'send' && hits(event, params, random) ? { kind: 'fail' } : undefined),

@@ -6,6 +6,7 @@ export const wasmCacheEvict = judging('sandbox', {
   id: 'sandbox/wasm-cache-evict',
   summary: 'Compiled WebAssembly programs are forgotten',
   needs: ['sandbox'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 700) }, LASTING_EPISODE),
   judge: (event, params, random) =>

@@ -6,6 +6,7 @@ export const wasmCompileFail = judging('sandbox', {
   id: 'sandbox/wasm-compile-fail',
   summary: 'WebAssembly programs cannot be compiled',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(500, 1000) }, LASTING_EPISODE),
   judge: (event, params, random) => (event.operation === 'compile' && hits(event, params, random) ? { kind: 'fail' } : undefined),

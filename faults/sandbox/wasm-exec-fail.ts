@@ -6,6 +6,7 @@ export const wasmExecFail = judging('sandbox', {
   id: 'sandbox/wasm-exec-fail',
   summary: 'WebAssembly programs trap',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 700) }, LASTING_EPISODE),
   judge: (event, params, random) =>

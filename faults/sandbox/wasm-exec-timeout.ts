@@ -6,6 +6,7 @@ export const wasmExecTimeout = judging('sandbox', {
   id: 'sandbox/wasm-exec-timeout',
   summary: 'WebAssembly programs do not end',
   needs: ['sandbox'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 700) }, LASTING_EPISODE),
   judge: (event, params, random) =>

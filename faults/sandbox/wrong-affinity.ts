@@ -6,6 +6,7 @@ export const wrongAffinity = judging('sandbox', {
   id: 'sandbox/wrong-affinity',
   summary: 'Commands run in the sandbox of another actor',
   needs: ['sandbox'],
+  effects: ['bad-data'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 700) }, LASTING_EPISODE),
   // With a single sandbox there is none to confuse it with.

@@ -6,6 +6,7 @@ export const burst = judging('schedule', {
   id: 'schedule/burst',
   summary: 'One server runs everything that it can before the others',
   needs: ['schedule'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: servers(single), rate: rate(300, 1000) }),
   judge(event, params, random) {

@@ -6,6 +6,7 @@ export const eventLoopStall = striking({
   id: 'schedule/event-loop-stall',
   summary: 'The event loop of a server is blocked repeatedly',
   needs: ['process', 'simulation'],
+  effects: ['pause'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(single), stallMicros: setting(20_000, 2_000_000), gapMicros: setting(5_000, 500_000) }, LONG_EPISODE),

@@ -9,6 +9,7 @@ export const machineFreeze = judging('packet', {
   id: 'schedule/freeze',
   summary: 'Servers and their outgoing messages are paused (scripted cases only)',
   needs: ['process', 'schedule'],
+  effects: ['pause'],
   core: false,
   scripted: true,
   allowed: (budget) => budget.downMax > 0,

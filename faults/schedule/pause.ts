@@ -9,6 +9,7 @@ export const pause = striking({
   id: 'schedule/pause',
   summary: 'Servers are paused and resume when the episode ends',
   needs: ['process', 'schedule'],
+  effects: ['pause'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax), aim: nodesOrRole }, { shortestMicros: 5_000, longest: { numerator: 3, denominator: 4 } }),

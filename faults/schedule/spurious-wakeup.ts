@@ -6,6 +6,7 @@ export const spuriousWakeup = striking({
   id: 'schedule/spurious-wakeup',
   summary: 'Servers keep receiving empty messages (not on TCP)',
   needs: ['schedule', 'network'],
+  effects: ['bad-data'],
   onlyDatagrams: true,
   core: false,
   ...parameters({ nodes: servers(), periodMicros: setting(1_000, 500_000) }),

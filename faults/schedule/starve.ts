@@ -6,6 +6,7 @@ export const starve = judging('schedule', {
   id: 'schedule/starve',
   summary: 'One server runs only when no other server can',
   needs: ['schedule'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: servers(single), rate: rate(300, 1000) }),
   judge(event, params, random) {

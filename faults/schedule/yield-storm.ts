@@ -6,6 +6,7 @@ export const yieldStorm = judging('step', {
   id: 'schedule/yield-storm',
   summary: 'Steps of some servers are postponed, so that others run in between',
   needs: ['schedule'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 700), micros: amount(1, 20_000) }),
   judge(event, params, random) {

@@ -6,6 +6,7 @@ export const duplicateDelivery = judging('service', {
   id: 'service/duplicate-delivery',
   summary: 'External services receive a request twice',
   needs: ['service'],
+  effects: ['duplicate'],
   onlyByName: true,
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),

@@ -6,6 +6,7 @@ export const error4xx = judging('service', {
   id: 'service/error-4xx',
   summary: 'External services respond with 400, 403, 404, 409 or 422',
   needs: ['service'],
+  effects: ['service-error'],
   onlyByName: true,
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000), status: oneOf(400, 403, 404, 409, 422) }, LONG_EPISODE),

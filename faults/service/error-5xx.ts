@@ -6,6 +6,7 @@ export const error5xx = judging('service', {
   id: 'service/error-5xx',
   summary: 'External services respond with 500, 502, 503 or 504',
   needs: ['service'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000), status: oneOf(500, 502, 503, 504) }, LONG_EPISODE),
   judge: (event, params, random) =>

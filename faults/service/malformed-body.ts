@@ -6,6 +6,7 @@ export const malformedBody = judging('service', {
   id: 'service/malformed-body',
   summary: 'External services respond with a damaged body',
   needs: ['service'],
+  effects: ['bad-data'],
   onlyByName: true,
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),

@@ -6,6 +6,7 @@ export const rateLimited = judging('service', {
   id: 'service/rate-limited',
   summary: 'External services respond with 429 and a Retry-After header',
   needs: ['service'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000), retryAfterSeconds: amount(1, 60) }, LONG_EPISODE),
   judge: (event, params, random) =>

@@ -6,6 +6,7 @@ export const refused = judging('service', {
   id: 'service/refused',
   summary: 'External services refuse or close connections, and do not act',
   needs: ['service'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),
   judge: (event, params, random) => (hits(event, params, random) ? { kind: 'fail', code: 'refused', acted: false } : undefined),

@@ -6,6 +6,7 @@ export const responseTooLarge = judging('service', {
   id: 'service/response-too-large',
   summary: 'External services send a very large response',
   needs: ['service'],
+  effects: ['bad-data'],
   onlyByName: true,
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000), bytes: amount(65_536, 67_108_864) }, LONG_EPISODE),

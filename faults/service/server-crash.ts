@@ -6,6 +6,7 @@ export const serverCrash = judging('service', {
   id: 'service/server-crash',
   summary: 'External services crash while they handle a request',
   needs: ['service'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),
   judge: (event, params, random) => (hits(event, params, random) ? { kind: 'fail', code: 'reset', acted: random.chance(1, 2) } : undefined),

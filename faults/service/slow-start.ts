@@ -6,6 +6,7 @@ export const slowStart = judging('service', {
   id: 'service/slow-start',
   summary: 'External services respond slowly at first and then speed up',
   needs: ['service'],
+  effects: ['delay'],
   core: false,
   ...parameters({ nodes: callers(), micros: amount(10_000, 30_000_000) }, LONG_EPISODE),
   judge(event, params, _random, elapsedMicros) {

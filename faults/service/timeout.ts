@@ -11,6 +11,7 @@ export const timeout = judging('service', {
   id: 'service/timeout',
   summary: 'External services do not respond in time',
   needs: ['service'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000), silence }, LONG_EPISODE),
   judge: (event, params, random) =>

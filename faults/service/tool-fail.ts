@@ -6,6 +6,7 @@ export const toolFail = judging('service', {
   id: 'service/tool-fail',
   summary: 'The service named "tools" reports a failure',
   needs: ['service'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),
   judge(event, params, random) {

@@ -6,6 +6,7 @@ export const truncatedStream = judging('service', {
   id: 'service/truncated-stream',
   summary: 'Responses of external services are cut off',
   needs: ['service'],
+  effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),
   judge: (event, params, random) => (hits(event, params, random) ? { kind: 'fail', code: 'truncated', acted: true } : undefined),

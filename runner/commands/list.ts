@@ -37,12 +37,13 @@ const COLUMNS_DEFAULT: readonly (keyof Row)[] = ['id', 'summary'];
 const CATALOGUES: Readonly<Record<string, (catalogue: Catalogue) => readonly Row[]>> = {
   scenarios: ({ scenarios }) => scenarios.map(({ id, summary, offers }) => ({ id, summary, offers })),
   faults: ({ faults }) =>
-    faults.map(({ id, summary, core, needs, beyondBudget = false, scripted = false }) => ({
+    faults.map(({ id, summary, core, needs, effects = [], beyondBudget = false, scripted = false }) => ({
       id,
       summary,
       family: id.slice(0, id.indexOf('/')),
       core,
       needs,
+      effects,
       beyondBudget,
       // Written into cases by `explore`, never drawn, so it has no figures.
       scripted,

@@ -2,6 +2,7 @@
  * The contract of the catalogue. A fault answers at one seam of the simulation (`judge`: drop this message, fail this read), or acts on the
  * world when its episode begins (`strike`: kill this server) and undoes that when the episode ends.
  */
+import type { FaultEffect } from './fault-effects.js';
 import type { Micros, Random, TraceValue } from './ports.js';
 import type { Episode } from './run.js';
 import type { Budget, Capability, Held, Seam, SeamEvent, Seams, SeamVerdict, World } from './seams.js';
@@ -38,6 +39,10 @@ export interface Fault<Params extends FaultParams = FaultParams> {
   readonly summary: string;
   /** The fault is drawn only for scenarios that offer all of these. Elsewhere it would have no effect. */
   readonly needs: readonly Capability[];
+  /** All that it may do to a system. Storms say in these words what a failure needs, and name a fault without them by its id. */
+  readonly effects?: readonly FaultEffect[];
+  /** Those of `effects` that it may have with these parameters. All of them when left out. */
+  effectsWith?(params: NoInfer<Params>): readonly FaultEffect[];
   /** It acts on single messages. Connections repair what it does, so it is not drawn where hosts have nothing else. */
   readonly onlyDatagrams?: boolean;
   /** It restarts servers with this variant of their settings, which simulations do not have. */

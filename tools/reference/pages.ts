@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { faults } from '../../faults/index.js';
 import { whyNotOffered } from '../../runner/cases/draw.js';
 import { FAMILIES, type Fault } from '../../src/core/fault.js';
+import { EFFECT_WORDS, FAULT_EFFECTS } from '../../src/core/fault-effects.js';
 import type { Budget } from '../../src/core/seams.js';
 import { randomOf } from '../../src/sim/random.js';
 import { commandsPage } from './commands.js';
@@ -76,7 +77,8 @@ function conditionOf(fault: Fault): string {
 
 function faultsPage(): string {
   const general = faults.filter((fault) => whyNotOffered(fault, SIMULATION, 'swarm') === undefined);
-  const rowOf = (fault: Fault): string => `| \`${fault.id}\` | ${fault.summary}${conditionOf(fault)} | ${parametersOf(fault)} |`;
+  const effectsOf = ({ effects = [] }: Fault): string => effects.map((effect) => `\`${effect}\``).join(', ');
+  const rowOf = (fault: Fault): string => `| \`${fault.id}\` | ${fault.summary}${conditionOf(fault)} | ${effectsOf(fault)} | ${parametersOf(fault)} |`;
   return [
     '# Faults of simulations',
     '',
@@ -87,9 +89,17 @@ function faultsPage(): string {
     '',
     'Faults of `database` that name a numeric error or FoundationDB act only on the simulated FoundationDB.',
     '',
+    '## Effects',
+    '',
+    'Each fault declares all that it may do to a system. A storm says in these words [what a group of failures needs](failure-groups.md). They are listed from mild to severe.',
+    '',
+    '| Effect | Description |',
+    '| --- | --- |',
+    ...FAULT_EFFECTS.map((effect) => `| \`${effect}\` | ${EFFECT_WORDS[effect]} |`),
+    '',
     ...FAMILIES.flatMap((family) => {
       const own = general.filter(({ id }) => id.startsWith(`${family}/`));
-      return own.length === 0 ? [] : [`## ${family}`, '', '| Fault | Effect | Parameters |', '| --- | --- | --- |', ...own.map(rowOf), ''];
+      return own.length === 0 ? [] : [`## ${family}`, '', '| Fault | Description | Effects | Parameters |', '| --- | --- | --- | --- |', ...own.map(rowOf), ''];
     }),
   ].join('\n');
 }

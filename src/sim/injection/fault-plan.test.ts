@@ -39,6 +39,7 @@ const WORLD: SharedWorld = {
   network: { limitConnections: () => true, stray: () => true },
   database: { stallCommits: () => true },
   mayFall: (node) => node === 'n1',
+  keepUnsynced: () => {},
   targetOf: (machine) => machine,
 };
 

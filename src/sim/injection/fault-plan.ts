@@ -19,6 +19,8 @@ import { WakeUps, withHost } from './wake-ups.js';
 export type SharedWorld = Omit<World, 'random' | 'after' | 'note'> & {
   /** Whether the budget permits this server to go down now. */
   readonly mayFall: (node: NodeId) => boolean;
+  /** The server's disk keeps its unsynced data when its process dies next. */
+  readonly keepUnsynced: (node: NodeId) => void;
   /**
    * The host whose faults act on the clock and traffic of a machine: one that is `named`, or else its first server. The machine has the name of
    * its first host.
@@ -84,6 +86,7 @@ export class FaultPlan implements Judge {
   /**
    * Throws RangeError for a drawn fault that the registry does not have.
    * @param disabled Labels or ids of faults that begin and heal as drawn but do nothing. All other events are as if these faults were absent.
+   * It may also name `CRASH_SIDE_EFFECTS`, which the crashes of all faults then lack.
    * @param startOf When a fault begins, called at the start of the chaos phase.
    */
   constructor(
@@ -270,11 +273,18 @@ export class FaultPlan implements Judge {
       if (verdict !== undefined && this.#mayAnswer(event, verdict)) {
         instance.fired++;
         this.#lastHolder = instance;
-        if (verdict.kind === 'crash' && 'node' in event) this.#superviseRestart(instance, event.node);
+        if (verdict.kind === 'crash' && 'node' in event) {
+          this.#spareDisk(event.node);
+          this.#superviseRestart(instance, event.node);
+        }
         return verdict; // the fault answers at the seam it names
       }
     }
     return undefined;
+  }
+
+  #spareDisk(node: NodeId): void {
+    if (this.#disabled.has('unsynced-loss')) this.#world?.keepUnsynced(node);
   }
 
   /** Traffic goes between machines, and faults name servers. */
@@ -405,7 +415,10 @@ export class FaultPlan implements Judge {
       now: () => shared.now(),
       role: (name) => shared.role(name),
       isUp: (node) => shared.isUp(node),
-      kill: (node, reason, lost) => fired(shared.kill(node, reason, lost)),
+      kill: (node, reason, lost) => {
+        if (shared.isUp(node)) this.#spareDisk(node);
+        return fired(shared.kill(node, reason, lost === 'power' && this.#disabled.has('vanish') ? 'process' : lost));
+      },
       stop: (node) => fired(shared.stop(node)),
       restart: (node) => shared.restart(node),
       pause: (node) => fired(shared.pause(node)),

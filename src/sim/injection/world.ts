@@ -68,11 +68,15 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
     targetOf,
     isUp: (node) => server(node)?.isUp === true,
     mayFall: (node) => mayFell(server(node)),
+    keepUnsynced: (node) => {
+      const machine = server(node);
+      if (machine !== undefined) machine.keepsUnsynced = true;
+    },
     kill: (node, reason, lost = 'process') => {
       const machine = server(node);
       if (!mayFell(machine) || machine.process === undefined) return false;
       if (lost === 'power') machine.hardware.hasPower = false;
-      machine.keepsUnsynced = lost === 'memory';
+      machine.keepsUnsynced ||= lost === 'memory';
       kernel.kill(machine.process, reason);
       return true;
     },

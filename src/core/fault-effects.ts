@@ -1,0 +1,61 @@
+/** What faults do to a system, in the words of reports. Many faults share an effect, and one fault may have several. */
+
+/** From mild to severe. The names are part of stored storms and of the ids of accepted groups, so they never change. */
+export const FAULT_EFFECTS = [
+  'delay',
+  'short-io',
+  'duplicate',
+  'message-loss',
+  'connection-reset',
+  'service-error',
+  'partition',
+  'pause',
+  'shutdown',
+  'other-settings',
+  'kill',
+  'vanish',
+  'clock',
+  'io-error',
+  'unsynced-loss',
+  'bad-data',
+  'disk-damage',
+] as const;
+
+/** What a fault does to a system, such as `kill` or `partition`. */
+export type FaultEffect = (typeof FAULT_EFFECTS)[number];
+
+/** Each follows "needs". */
+export const EFFECT_WORDS: Readonly<Record<FaultEffect, string>> = {
+  delay: 'a delay',
+  'short-io': 'a partial read or write',
+  duplicate: 'a duplicated message',
+  'message-loss': 'a lost message',
+  'connection-reset': 'a broken connection',
+  'service-error': 'an error of a database or service',
+  partition: 'a partition',
+  pause: 'a paused process',
+  shutdown: 'a graceful shutdown',
+  'other-settings': 'a server with other settings',
+  kill: 'a killed process',
+  vanish: 'a peer that vanishes without closing its connections',
+  clock: 'a wrong clock',
+  'io-error': 'a failed I/O call',
+  'unsynced-loss': 'the loss of unsynced data',
+  'bad-data': 'a damaged message or response',
+  'disk-damage': 'damage to stored data',
+};
+
+/** A crash can happen without these, and is then a mere `kill`. A run leaves one out if it is named in `disabled`. */
+export const CRASH_SIDE_EFFECTS: readonly FaultEffect[] = ['vanish', 'unsynced-loss'];
+
+/** Of a machine whose kernel dies with its process, and whose peers are told. */
+export const CRASH: readonly FaultEffect[] = ['kill', 'unsynced-loss'];
+export const POWER_LOSS: readonly FaultEffect[] = ['kill', 'vanish', 'unsynced-loss'];
+
+export const isFaultEffect = (name: string): name is FaultEffect => Object.hasOwn(EFFECT_WORDS, name);
+
+/** The id of a fault that declares no effects stands for them, and counts as the most severe. */
+export const severityOf = (effect: string): number => (isFaultEffect(effect) ? FAULT_EFFECTS.indexOf(effect) : FAULT_EFFECTS.length);
+
+export const mildestFirst = (effects: Iterable<string>): readonly string[] =>
+  [...new Set(effects)].sort().sort((a, b) => severityOf(a) - severityOf(b));
