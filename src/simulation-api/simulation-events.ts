@@ -67,10 +67,12 @@ const REQUESTS: EventDescriptions = {
   'request.failed': { operationStep: ({ to, request }) => ({ id: JSON.stringify([to, request]), outcome: 'failed' }) },
 };
 
-export const simulationEvents: EventDescriptions = extended(
-  describing(SIMULATION_SENTENCES, (type) => IMPORTANCE[type]),
-  REQUESTS,
-);
+const WITHOUT_OPERATIONS = describing(SIMULATION_SENTENCES, (type) => IMPORTANCE[type]);
+
+export const simulationEvents: EventDescriptions = extended(WITHOUT_OPERATIONS, REQUESTS);
+
+/** For a simulation that has operations of its own, of which its requests are only parts. */
+export const plainRequests: EventDescriptions = Object.fromEntries(Object.entries(WITHOUT_OPERATIONS).filter(([type]) => type in REQUESTS));
 
 /** The fields of `handle` where the request is text, as in HTTP, Redis and SQL. */
 export interface Handled {

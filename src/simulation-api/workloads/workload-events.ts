@@ -1,5 +1,6 @@
 /** The events of a workload's operations. */
 import type { EventDescription, EventDescriptions, OperationOutcome } from '../../core/event-descriptions.js';
+import { plainRequests } from '../simulation-events.js';
 
 export type WorkloadOutcome = 'ok' | 'failed' | 'unknown';
 
@@ -34,4 +35,4 @@ const result: EventDescription<Extract<WorkloadEvent, { type: 'workload.result' 
   operationStep: ({ id, outcome }) => ({ id: `workload ${id}`, outcome: OUTCOMES[outcome] }),
 };
 
-export const workloadEvents = { 'workload.call': call, 'workload.result': result } as EventDescriptions;
+export const workloadEvents = { ...plainRequests, 'workload.call': call, 'workload.result': result } as EventDescriptions;
