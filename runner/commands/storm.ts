@@ -23,7 +23,7 @@ import { Gathered } from '../campaigns/storm/gathered.js';
 import { GuidedBatches } from '../campaigns/guided/guided-batches.js';
 import { guidedCommandOf, saveGuidedFailures } from '../campaigns/guided/guided-failures.js';
 import { type Plan, runCommandOf, runsOf } from '../campaigns/storm/plan.js';
-import { FaultEffectsPool } from '../campaigns/storm/fault-effects-pool.js';
+import { CasePool } from '../runs/case-pool.js';
 import { potencies, type FaultEffect, FAULT_EFFECT_SCHEMA } from '../campaigns/storm/fault-effects.js';
 import { progressView } from '../campaigns/storm/progress-view.js';
 import { saveFailures } from '../campaigns/storm/save-failures.js';
@@ -293,7 +293,7 @@ async function faultEffectsHere(
   signal: AbortSignal,
 ): Promise<readonly FaultEffect[] | undefined> {
   try {
-    return await potencies(plan, tally.firedAt, catalogue, new FaultEffectsPool(pool, workers.catalogueUrl));
+    return await potencies(plan, tally.firedAt, catalogue, new CasePool({ ...workers, pool, workers: pool.workers, signal }));
   } catch (error) {
     // An interrupted check must not hide the results of the storm.
     if (signal.aborted) return undefined;

@@ -1,72 +1,57 @@
 /** The thread of a case pool. Runs one case for each order and returns its verdict. Only `case-pool.ts` loads it. */
-import type { HeldLink } from '../../src/core/hosts.js';
-import type { TraceEvent } from '../../src/core/trace.js';
 import type { Case, Run } from '../../src/core/run.js';
-import { type CaseVerdict, verdictOf, verdictWithin } from './case-verdict.js';
-import { EffectsHash } from './effects.js';
+import { verdictOf, verdictWithin } from './case-verdict.js';
+import { EffectsHash, EffectsTrail } from './effects.js';
 import { statementsSoFar } from '../../src/servers/statement-count.js';
-import { type Limited, LimitWatch, type RunLimit } from './run-limit.js';
+import { LimitWatch, type RunLimit } from './run-limit.js';
 import { startMeasuring } from './work.js';
 import { Horizon, type Moment } from './horizon.js';
 import { keepStandIns } from '../../src/sim/guard/guard.js';
-import { keepAlive, startOrder, withStacks } from './pool-thread.js';
-import { loadCatalogue, simulateCase, progressReporter } from './simulate-case.js';
-import type { BatchProgressBuffers } from './batch-progress.js';
-import type { Redraw } from '../../src/sim/simulate-options.js';
+import { openOrder, type Order } from './open-order.js';
+import { withStacks } from './pool-thread.js';
+import { simulateCase } from './simulate-case.js';
+import type { Rerun, Variation } from './reruns.js';
 
-export interface CaseOrder {
+export interface CaseOrder extends Order, Variation {
   readonly run: Case;
-  readonly disabled: readonly string[];
-  readonly redraw?: Redraw;
-  readonly heldLinks?: readonly HeldLink[];
   readonly record?: boolean;
   /** Whether the response has the whole result. */
   readonly wantsRun?: boolean;
   readonly limit?: RunLimit | undefined;
   /** Ends the run soon after this moment of another one. */
   readonly soonAfter?: Moment | undefined;
-  readonly batchProgress: BatchProgressBuffers;
-  /** A module that exports `catalogue`. */
-  readonly catalogueUrl: string;
+  /** Checks nothing, and returns the run's `EffectsTrail`. It ends where it leaves the given one. */
+  readonly trail?: { readonly follows?: Int32Array };
 }
 
 export type CaseAnswer =
-  | {
-      readonly kind: 'done';
-      readonly verdict: CaseVerdict;
-      readonly trace: readonly TraceEvent[];
-      readonly hasFired: boolean;
-      readonly statements: number;
-      readonly limited: Limited | undefined;
-      readonly run?: Run;
-    }
+  | (Rerun & { readonly kind: 'done'; readonly run?: Run; readonly trail?: Int32Array })
   /** The catalogue does not have the parts of the case. */
   | { readonly kind: 'refused'; readonly reason: string };
 
 /** Rejects if an assertion of the simulator fails. */
 export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
-  const batchProgress = startOrder(order.batchProgress);
-  const catalogue = await loadCatalogue(order.catalogueUrl);
-  if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
+  const opened = await openOrder(order);
+  if (typeof opened === 'string') return { kind: 'refused', reason: opened };
+  const { catalogue, watching } = opened;
   // Saves replacing some hundred globals for each run.
   keepStandIns();
-  batchProgress.begin(0);
   const effects = new EffectsHash();
   const workOf = startMeasuring();
   const statementsBefore = statementsSoFar();
   const limit = order.limit && new LimitWatch(order.limit);
-  const onProgress = progressReporter(batchProgress.progress);
   const horizon = order.soonAfter && new Horizon(order.soonAfter);
+  const trail = order.trail && new EffectsTrail(order.trail.follows);
   const simulate = (): ReturnType<typeof simulateCase> =>
     simulateCase(order.run, catalogue, {
-      disabled: order.disabled,
+      ...watching,
+      disabled: order.disabled ?? [],
       ...(order.redraw === undefined ? {} : { redraw: order.redraw }),
       heldLinks: order.heldLinks,
       record: order.record === true,
-      listeners: [effects.listener],
-      onProgress: limit?.after(onProgress) ?? onProgress,
+      ...(limit && { onProgress: limit.after(watching.onProgress) }),
       ...(horizon && { endsAt: horizon.endsAt }),
-      keepAlive,
+      ...(trail === undefined ? { listeners: [effects.listener] } : { judged: false, endsAt: trail.endsAt }),
     });
   const simulated = await (order.wantsRun === true ? withStacks(simulate) : simulate());
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
@@ -78,5 +63,6 @@ export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
     statements: statementsSoFar() - statementsBefore,
     limited: limit?.reached,
     ...(order.wantsRun === true && { run: simulated.run }),
+    ...(trail && { trail: trail.digests() }),
   };
 }

@@ -7,10 +7,9 @@ import type { Case } from '../../src/core/run.js';
 import { type CaseOutcome, runCase } from './run-case.js';
 import type { CaseAnswer, CaseOrder } from './case-pool-worker.js';
 import { type CaseVerdict, verdictOf } from './case-verdict.js';
-import type { RunLimit } from './run-limit.js';
+import type { Order } from './open-order.js';
 import { type Attempt, WatchedPool, type WatchedPoolOptions } from './watched-pool.js';
-import type { Rerun, Variation } from '../campaigns/explain/reruns.js';
-import type { Redraw } from '../../src/sim/simulate-options.js';
+import type { Rerunner, Variation } from './reruns.js';
 import type { Moment } from './horizon.js';
 
 export interface CasePoolOptions extends WatchedPoolOptions {
@@ -19,6 +18,8 @@ export interface CasePoolOptions extends WatchedPoolOptions {
   /** A pool to use, with its own limits. It is not ended afterwards. When absent, a new one is created. */
   readonly pool?: WatchedPool;
 }
+
+type Asked = Omit<CaseOrder, keyof Order>;
 
 /** Why a continuation died says nothing of the run. */
 const DIED: CaseVerdict = { verdict: 'hang', invariant: null, signature: '', traceHash: '', events: 0, effects: '' };
@@ -49,46 +50,31 @@ export class CasePool {
     return new CasePool({ pool: this.#pool, workers: this.workers, catalogueUrl: this.#catalogueUrl, signal });
   }
 
-  /**
-   * Rejects when aborted, and if the catalogue cannot be loaded or lacks the parts of the case. `disabled` are labels of faults that do
-   * nothing. With `redraw`, everything after a moment is drawn anew.
-   */
-  judge(run: Case, disabled: readonly string[] = [], redraw?: Redraw): Promise<CaseVerdict> {
-    return this.#judge({ run, disabled, ...(redraw === undefined ? {} : { redraw }) });
+  /** Rejects when aborted, and if the catalogue cannot be loaded or lacks the parts of the case. */
+  judge(run: Case): Promise<CaseVerdict> {
+    return this.judgeCandidate(run, undefined);
   }
 
   /** Like `judge`, for a candidate of shrinking. It ends soon after the given moment of a failure. */
-  judgeCandidate(run: Case, soonAfter: Moment | undefined): Promise<CaseVerdict> {
-    return this.#judge({ run, disabled: [], soonAfter });
+  async judgeCandidate(run: Case, soonAfter: Moment | undefined): Promise<CaseVerdict> {
+    return (await this.#answer({ run, soonAfter }))?.verdict ?? verdictOf((await this.#alone(run, false)).run);
   }
 
-  async #judge(order: Omit<CaseOrder, 'batchProgress' | 'catalogueUrl'>): Promise<CaseVerdict> {
-    const attempt = await this.#run({ ...order, catalogueUrl: this.#catalogueUrl.href });
-    if (attempt.kind === 'died') return order.redraw === undefined ? verdictOf((await this.#alone(order.run, false)).run) : DIED;
-    const { answer } = attempt;
-    if (answer.kind === 'refused') throw new Error(answer.reason);
-    return answer.verdict;
+  /** Its reruns reject as `judge` does. A variation that ends its worker counts as a hang. */
+  rerunner(run: Case): Rerunner {
+    return async (variation, record = false, limit = undefined) =>
+      (await this.#answer({ run, ...variation, record, limit })) ?? { verdict: DIED, trace: [] };
   }
 
-  /** Rejects as `judge` does. A variation that ends its worker counts as a hang. */
-  async rerun(run: Case, variation: Variation, record: boolean, limit?: RunLimit): Promise<Rerun> {
-    const order = { run, disabled: [], ...variation, record, limit, catalogueUrl: this.#catalogueUrl.href };
-    const attempt = await this.#run(order);
-    if (attempt.kind === 'died') return { verdict: DIED, trace: [] };
-    if (attempt.answer.kind === 'refused') throw new Error(attempt.answer.reason);
-    return attempt.answer;
+  /** The `EffectsTrail` of a variation, up to where it leaves the one that it `follows`. Undefined if it hangs or ends its worker. */
+  async trail(run: Case, variation: Variation, follows?: Int32Array): Promise<Int32Array | undefined> {
+    return (await this.#answer({ run, ...variation, trail: follows === undefined ? {} : { follows } }))?.trail;
   }
 
   /** Like `judge`, with the whole result. */
   async runHere(run: Case, record = false): Promise<CaseOutcome> {
     const begun = performance.now();
-    const attempt = await this.#run({
-      run,
-      disabled: [],
-      record,
-      wantsRun: true,
-      catalogueUrl: this.#catalogueUrl.href,
-    });
+    const attempt = await this.#run({ run, record, wantsRun: true });
     if (attempt.kind === 'died' || attempt.answer.kind === 'refused' || attempt.answer.run === undefined) return this.#alone(run, record);
     return { run: attempt.answer.run, trace: attempt.answer.trace, wallMs: performance.now() - begun, completed: true };
   }
@@ -102,8 +88,16 @@ export class CasePool {
     return this.runHere(run, true);
   }
 
-  #run(order: Omit<CaseOrder, 'batchProgress'>): Promise<Attempt<CaseAnswer>> {
-    return this.#pool.run<CaseOrder, CaseAnswer>(WORKER, order, undefined, this.#signal);
+  /** Undefined if the run has ended its worker. */
+  async #answer(order: Asked): Promise<Extract<CaseAnswer, { kind: 'done' }> | undefined> {
+    const attempt = await this.#run(order);
+    if (attempt.kind === 'died') return undefined;
+    if (attempt.answer.kind === 'refused') throw new Error(attempt.answer.reason);
+    return attempt.answer;
+  }
+
+  #run(order: Asked): Promise<Attempt<CaseAnswer>> {
+    return this.#pool.run<CaseOrder, CaseAnswer>(WORKER, { ...order, catalogueUrl: this.#catalogueUrl.href }, undefined, this.#signal);
   }
 
   /** A new worker also shows why a case has ended the previous one. */

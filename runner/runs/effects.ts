@@ -34,3 +34,25 @@ export class EffectsHash {
     return this.#hash.digest();
   }
 }
+
+/** For each effect of a run, in order, 32 bits of the digest of all effects so far. So two runs are compared without a trace. */
+export class EffectsTrail {
+  readonly #hash = new EffectsHash();
+  readonly #digests: number[] = [];
+  readonly #follows: Int32Array | undefined;
+
+  /** @param follows the trail of another run. This one ends at its first difference. */
+  constructor(follows: Int32Array | undefined) {
+    this.#follows = follows;
+  }
+
+  readonly endsAt = (event: TraceEvent): boolean => {
+    if (!this.#hash.add(event)) return false;
+    const length = this.#digests.push(this.#hash.lane());
+    return this.#follows !== undefined && this.#follows[length - 1] !== this.#digests.at(-1);
+  };
+
+  digests(): Int32Array {
+    return Int32Array.from(this.#digests);
+  }
+}

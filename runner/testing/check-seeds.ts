@@ -9,7 +9,7 @@ import type { Explanation } from '../../reports/explanation.js';
 import { hasStory } from '../../reports/story/tell.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
 import { explainByReruns } from '../campaigns/explain/explain-by-reruns.js';
-import { Budgeted } from '../campaigns/explain/reruns.js';
+import { Budgeted } from '../runs/reruns.js';
 import { OutOfTime } from '../campaigns/shrink/deadline.js';
 import { shrink } from '../campaigns/shrink/shrink.js';
 import { type DrawOptions, draw } from '../cases/draw.js';
@@ -184,7 +184,7 @@ async function failureOf(
 
 async function explained({ run, trace }: Simulated, scenario: Scenario): Promise<Pick<SeedFailure, 'run' | 'trace' | 'explanation'>> {
   if (!hasStory(run, trace)) return { run, trace };
-  const runs = new Budgeted((variation, record, limit) =>
+  const runs = new Budgeted((variation, record = false, limit = undefined) =>
     rerunHere(run.case, { scenario, faults: allFaults, record, ...variation }, limit),
   );
   return { run, trace, explanation: await explainByReruns({ run, trace }, runs) };

@@ -16,7 +16,7 @@ import { guardVitestImports } from './vitest-imports.js';
 import type { RunConformance, Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 import type { Watching } from '../../src/core/watching.js';
 import type { Mapping } from '../../src/core/mapping.js';
-import type { Rerun, Variation } from '../campaigns/explain/reruns.js';
+import type { Rerun, Variation } from '../runs/reruns.js';
 import { preparation } from '../runs/progress.js';
 import { ownPartsOf } from '../cases/built-in.js';
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { verdictOf } from '../../runs/case-verdict.js';
 import { explainFaults } from './explain-by-reruns.js';
-import { Budgeted } from './reruns.js';
+import { Budgeted } from '../../runs/reruns.js';
 
 const drawn = ['network/delay', 'crash/kill'].map((id) => ({ id, label: id, params: {}, fired: 1 }));
 const run = { verdict: 'violation', violations: [{ invariant: 'own', seen: 'wrong' }], faults: drawn, case: { faults: drawn } };

@@ -4,7 +4,7 @@ import type { Explanation, NeededFaults } from '../../../reports/explanation.js'
 import type { Simulated } from '../../../src/sim/simulate-options.js';
 import { nearestPass } from './nearest-pass.js';
 import { neededFaults, suspectsOf } from './needed-faults.js';
-import { type Budgeted, EXPLAINING_MS_MAX } from './reruns.js';
+import { type Budgeted, EXPLAINING_MS_MAX } from '../../runs/reruns.js';
 
 type Findings = Pick<Explanation, 'neededFaults' | 'failsWithoutFaults' | 'outOfBudget'>;
 

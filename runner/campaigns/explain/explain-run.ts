@@ -15,7 +15,7 @@ import { likelihoodOf } from '../likelihood/likelihood.js';
 import { hasStory } from '../../../reports/story/tell.js';
 import { explainByReruns, explainFaults } from './explain-by-reruns.js';
 import { neededFaults, suspectsOf } from './needed-faults.js';
-import { Budgeted, type Rerunner } from './reruns.js';
+import { Budgeted } from '../../runs/reruns.js';
 
 const NEEDED_SHOWN_MAX = 3;
 const WHEN_WORK = 240 * WORK_PER_SECOND;
@@ -39,7 +39,7 @@ export async function explainRun(
 ): Promise<Explanation> {
   const { run, trace, completed } = outcome;
   if (!completed || run.verdict === 'nondeterminism') return explain(run, trace);
-  const rerun: Rerunner = (variation, isRecorded, limit) => pool.rerun(run.case, variation, isRecorded, limit);
+  const rerun = pool.rerunner(run.case);
   const runs = new Budgeted(rerun);
   const isTold = run.verdict !== 'pass' && hasStory(run, trace);
   const hasBudget = run.verdict !== 'pass' && 'hosts' in run.case.workload;
@@ -50,14 +50,14 @@ export async function explainRun(
   const impacts =
     hasBudget && wantsEffects !== true
       ? await impactsWithin(run, runs)
-      : await faultImpacts(run, (disabled) => pool.judge(run.case, disabled));
+      : await faultImpacts(run, async (disabled) => (await rerun({ disabled })).verdict);
   const isOpen =
     !hasBudget && impacts.failsWithoutFaults === false && impacts.faultEffects?.every(({ effect }) => effect !== 'verdict') === true;
   const needed = isOpen && run.verdict !== 'pass' ? await neededFaults(run, suspectsOf(run, trace), new Budgeted(rerun)) : undefined;
   const likelihood =
     when === undefined
       ? undefined
-      : await likelihoodOf(run, trace, verdictOf(run), pool, { work: when, ...(signal === undefined ? {} : { signal }) });
+      : await likelihoodOf(run, trace, verdictOf(run), rerun, { work: when, ...(signal === undefined ? {} : { signal }) });
   const turn = likelihood?.turningPoint?.event;
   const faults = explanation.story === undefined ? startsOfNeeded(trace, needed, impacts.faultEffects) : [];
   const shown = withEvents(explanation, [...faults, ...(turn === undefined ? [] : [turn])]);

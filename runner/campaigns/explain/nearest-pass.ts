@@ -8,7 +8,7 @@ import type { Micros } from '../../../src/core/ports.js';
 import type { FaultDraw, Run } from '../../../src/core/run.js';
 import { roughly, type TraceEvent } from '../../../src/core/trace.js';
 import { nameOf } from './needed-faults.js';
-import type { Budgeted, Variation } from './reruns.js';
+import type { Budgeted, Variation } from '../../runs/reruns.js';
 
 const TRIES_MAX = 4;
 /** The other work goes on a little after its write, and commits. */

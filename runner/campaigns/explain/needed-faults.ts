@@ -3,7 +3,7 @@ import type { NeededFaults } from '../../../reports/explanation.js';
 import type { FaultDraw, Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { failsAlike, verdictOf } from '../../runs/case-verdict.js';
-import type { Budgeted } from './reruns.js';
+import type { Budgeted } from '../../runs/reruns.js';
 
 const STRIKES: ReadonlySet<string> = new Set(['kill', 'pause', 'stop']);
 /** Faults that break connections or processes cause more failures than those that only delay. */

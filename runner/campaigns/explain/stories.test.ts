@@ -21,7 +21,7 @@ import { draw } from '../../cases/draw.js';
 import { programs } from '../../fixtures/recorded.js';
 import { prepareHere, rerunHere, runHere } from '../../testing/run-here.js';
 import { explainByReruns } from './explain-by-reruns.js';
-import { Budgeted } from './reruns.js';
+import { Budgeted } from '../../runs/reruns.js';
 
 type Placed = readonly (readonly [host: string, operation: string, action: StepAction])[];
 

@@ -8,7 +8,7 @@ import { mostTelling } from '../../../reports/explain.js';
 import type { Micros } from '../../../src/core/ports.js';
 import type { Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
-import type { CasePool } from '../../runs/case-pool.js';
+import type { Rerunner } from '../../runs/reruns.js';
 import { type CaseVerdict, failsAlike } from '../../runs/case-verdict.js';
 import type { WorkBudget } from '../../runs/work.js';
 
@@ -35,7 +35,7 @@ export async function likelihoodOf(
   run: Run,
   trace: readonly TraceEvent[],
   verdict: CaseVerdict,
-  pool: Pick<CasePool, 'judge'>,
+  rerun: Rerunner,
   { work, signal }: LikelihoodBounds,
 ): Promise<Likelihood | undefined> {
   const failed = trace.find(({ index }) => index === run.violations[0]?.event) ?? trace.at(-1);
@@ -47,9 +47,9 @@ export async function likelihoodOf(
   const points = new Map<Micros, LikelihoodPoint>();
   const tryAt = async (atMicros: Micros, from = 0): Promise<void> => {
     const continuations = Array.from({ length: CONTINUATIONS }, (_, nth) =>
-      pool.judge(run.case, [], { afterMicros: atMicros, nth: from + nth }),
+      rerun({ redraw: { afterMicros: atMicros, nth: from + nth } }),
     );
-    const verdicts = await Promise.all(continuations);
+    const verdicts = (await Promise.all(continuations)).map((one) => one.verdict);
     for (const one of verdicts) work.spend(one.work);
     const failing = verdicts.filter((other) => failsAlike(verdict, other)).length;
     const before = points.get(atMicros);

@@ -74,7 +74,7 @@ async function search(file: CaseFile, threads: WatchedPool, { catalogue, workers
     const key = canonical(nearby);
     if (known.has(key) || !hasValidFaults(nearby, catalogue)) continue;
     known.add(key);
-    const rerun = await pool.rerun(nearby, {}, false);
+    const rerun = await pool.rerunner(nearby)({});
     // With fewer schedules, a bug would pass as fixed more often. So a system with a database gets more time.
     budget.spend(rerun.verdict.work && rerun.verdict.work - WORK_PER_STATEMENT * (rerun.statements ?? 0));
     // Only a new thread shows why a run has ended its own.

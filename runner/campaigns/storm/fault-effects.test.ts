@@ -12,13 +12,9 @@ const plan: Plan = { scenarios: ['kelpie-cluster'], profile: 'swarm', bug: null,
 function poolOf(differs: boolean) {
   const asked: string[] = [];
   const pool = {
-    stepsOf(run: Case) {
-      asked.push(`complete ${run.seed}`);
-      return Promise.resolve(Int32Array.of(1));
-    },
-    differs(run: Case) {
-      asked.push(`disabled ${run.seed}`);
-      return Promise.resolve(differs);
+    trail(run: Case, _variation: unknown, follows?: Int32Array) {
+      asked.push(`${follows === undefined ? 'complete' : 'disabled'} ${run.seed}`);
+      return Promise.resolve(Int32Array.of(follows !== undefined && differs ? 2 : 1));
     },
   };
   return { asked, pool };

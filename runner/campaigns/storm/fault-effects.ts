@@ -6,8 +6,7 @@ import { rareSteps } from '../../../faults/crash/rare-steps.js';
 import { z } from 'zod';
 import type { Case } from '../../../src/core/run.js';
 import { caseAt, type Plan } from './plan.js';
-import type { FaultEffectsPool } from './fault-effects-pool.js';
-import type { Steps } from './fault-effects-worker.js';
+import type { CasePool } from '../../runs/case-pool.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 
 /** Runs tried before a fault counts as without effect. Most faults change the first or second run, some only one run in twenty. */
@@ -32,7 +31,7 @@ export interface FiredRun {
 interface CompleteRun {
   readonly run: Case;
   /** Undefined when the run hangs or ends its thread. */
-  readonly steps: Steps | undefined;
+  readonly trail: Int32Array | undefined;
 }
 
 /** The result does not depend on the number of workers. `firedAt`: for each fault, the first runs in which it fired. */
@@ -40,12 +39,12 @@ export async function potencies(
   plan: Plan,
   firedAt: ReadonlyMap<string, readonly FiredRun[]>,
   catalogue: Catalogue,
-  pool: Pick<FaultEffectsPool, 'stepsOf' | 'differs'>,
+  pool: Pick<CasePool, 'trail'>,
 ): Promise<readonly FaultEffect[]> {
   const completeRuns = new Map<number, Promise<CompleteRun>>();
   const repeat = async (position: number): Promise<CompleteRun> => {
     const run = caseAt(plan, position, catalogue);
-    return { run, steps: await pool.stepsOf(run) };
+    return { run, trail: await pool.trail(run, {}) };
   };
   const completeRunAt = (position: number): Promise<CompleteRun> => {
     const complete = completeRuns.get(position) ?? repeat(position);
@@ -57,11 +56,13 @@ export async function potencies(
     [...firedAt.keys()].sort().map(async (id) => {
       const runs = [...(firedAt.get(id) ?? [])].sort(fewestRunsFirst).slice(0, RUNS_WITHOUT_FAULT_MAX);
       for (const [nth, { position }] of runs.entries()) {
-        const { run, steps } = await completeRunAt(position);
+        const { run, trail } = await completeRunAt(position);
         const labels = run.faults.filter((fault) => fault.id === id).map(({ label }) => label);
         // The id disables the faults of this kind that the run places at steps.
         const disabled = run.faults.some((fault) => fault.id === rareSteps.id) ? [...labels, id] : labels;
-        if (steps !== undefined && (await pool.differs(run, disabled, steps))) return { id, tried: nth + 1, hadEffect: true };
+        if (trail === undefined) continue;
+        const other = await pool.trail(run, { disabled }, trail);
+        if (other?.length !== trail.length || other.at(-1) !== trail.at(-1)) return { id, tried: nth + 1, hadEffect: true };
       }
       return { id, tried: runs.length, hadEffect: false };
     }),

@@ -1,13 +1,13 @@
-/** Contract of this directory: a failure is explained by running its case again with one thing changed, within a budget of work. */
-import type { HeldLink } from '../../../src/core/hosts.js';
-import type { TraceEvent } from '../../../src/core/trace.js';
-import type { Redraw } from '../../../src/sim/simulate-options.js';
-import type { CaseVerdict } from '../../runs/case-verdict.js';
-import { type Limited, type RunLimit, startBusyClock } from '../../runs/run-limit.js';
-import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
+/** The contract by which searches run a case again with one thing changed, on a `CasePool` or in a test's thread, and a budget for that. */
+import type { HeldLink } from '../../src/core/hosts.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Redraw } from '../../src/sim/simulate-options.js';
+import type { CaseVerdict } from './case-verdict.js';
+import { type Limited, type RunLimit, startBusyClock } from './run-limit.js';
+import { WORK_PER_SECOND, WorkBudget } from './work.js';
 
 export interface Variation {
-  /** Labels of faults that do nothing. */
+  /** Labels or ids of faults that do nothing, and `CRASH_SIDE_EFFECTS` that crashes lack. */
   readonly disabled?: readonly string[];
   readonly heldLinks?: readonly HeldLink[];
   readonly redraw?: Redraw;
@@ -25,7 +25,7 @@ export interface Rerun {
   readonly limited?: Limited | undefined;
 }
 
-export type Rerunner = (variation: Variation, isRecorded: boolean, limit: RunLimit) => Promise<Rerun>;
+export type Rerunner = (variation: Variation, isRecorded?: boolean, limit?: RunLimit) => Promise<Rerun>;
 
 const EXPLAINING_WORK = 8 * WORK_PER_SECOND;
 /** For programs that compute much more than their work shows, and for very slow machines. */
