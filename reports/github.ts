@@ -1,4 +1,5 @@
 /** Reports a storm as annotations of GitHub Actions, which its runner reads from the log of a step (workflow commands). */
+import { causeLines, isOpen, listedGroups } from './failure-groups.js';
 import type { StormReporter } from './reporter.js';
 import { originText } from './origin.js';
 import { failingGapsOf, failsCoverage, gapsOf } from './storm-report.js';
@@ -10,13 +11,16 @@ const ANNOTATIONS_MAX = 10;
 export const github: StormReporter = {
   id: 'github',
   report(storm) {
-    const { failures, coverage, origin } = storm;
+    const { coverage, origin } = storm;
     const version = origin === undefined ? '' : ` with ${originText(origin)}`;
-    const lines = failures
+    const lines = listedGroups(storm)
+      .filter(isOpen)
       .slice(0, ANNOTATIONS_MAX)
-      .map(({ scenario, signature, message = signature, count, reproduce }) =>
-        annotation('error', `${scenario}: ${message}`, `${counted(count, 'failing seed')}${version}\n${reproduce}`),
-      );
+      .map((group) => {
+        const { kind, message, count, reproduce } = group;
+        const details = [`${counted(count, 'failing seed')}${version}`, reproduce, ...causeLines(group)];
+        return annotation('error', `${kind.scenario}: ${message}`, details.join('\n'));
+      });
     const missed = failsCoverage(storm) ? failingGapsOf(storm) : gapsOf(storm);
     if (missed.length > 0)
       lines.push(

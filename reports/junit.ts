@@ -1,4 +1,5 @@
 /** Reports a storm as JUnit XML, which most CI systems show: a test case for each scenario, and one for the coverage. */
+import { causeLines, isOpen, type ListedGroup, listedGroups } from './failure-groups.js';
 import type { StormReporter } from './reporter.js';
 import { failingGapsOf, failsCoverage, type StormReport, whyUndecided } from './storm-report.js';
 import { counted } from './text.js';
@@ -25,23 +26,26 @@ export function junitSuite(command: string, cases: readonly TestCase[], wallMs: 
 interface TestCase {
   readonly name: string;
   readonly failure: { readonly message: string; readonly text: string } | undefined;
+  readonly output?: string;
 }
 
-function scenarioCases({ scenarios, failures }: StormReport): TestCase[] {
-  return scenarios.map(({ id, seeds, failed }) => ({
-    name: id,
-    failure:
-      failed === 0
-        ? undefined
-        : {
-            message: `${failed} of ${counted(seeds, 'seed')} failed`,
-            text: failures
-              .filter(({ scenario }) => scenario === id)
-              .map(({ signature, message = signature, count, reproduce }) => `${message}\n  ${counted(count, 'seed')}\n  ${reproduce}`)
-              .join('\n\n'),
-          },
-  }));
+function scenarioCases(storm: StormReport): TestCase[] {
+  const groups = listedGroups(storm);
+  return storm.scenarios.map(({ id, seeds, failed }) => {
+    const own = groups.filter(({ kind }) => kind.scenario === id);
+    const accepted = own.filter((group) => !isOpen(group));
+    const open = failed - accepted.reduce((sum, { count }) => sum + count, 0);
+    const text = own.filter(isOpen).map(groupText).join('\n\n');
+    return {
+      name: id,
+      failure: open === 0 ? undefined : { message: `${open} of ${counted(seeds, 'seed')} failed`, text },
+      ...(accepted.length === 0 ? {} : { output: accepted.map(groupText).join('\n\n') }),
+    };
+  });
 }
+
+const groupText = (group: ListedGroup): string =>
+  [group.message, ...causeLines(group), counted(group.count, 'seed'), group.reproduce].join('\n  ');
 
 function undecidedCases(storm: StormReport): TestCase[] {
   const message = whyUndecided(storm);
@@ -53,10 +57,13 @@ function coverageCase(storm: StormReport): TestCase {
   return { name: 'every fault fires and every coverage goal is reached', failure };
 }
 
-function caseLines(command: string, { name, failure }: TestCase): string[] {
+function caseLines(command: string, { name, failure, output }: TestCase): string[] {
   const head = `    <testcase classname="${command}" name="${escaped(name)}"`;
-  if (failure === undefined) return [`${head}/>`];
-  return [`${head}>`, `      <failure message="${escaped(failure.message)}">${escaped(failure.text)}</failure>`, '    </testcase>'];
+  const children = [
+    ...(failure === undefined ? [] : [`      <failure message="${escaped(failure.message)}">${escaped(failure.text)}</failure>`]),
+    ...(output === undefined ? [] : [`      <system-out>${escaped(output)}</system-out>`]),
+  ];
+  return children.length === 0 ? [`${head}/>`] : [`${head}>`, ...children, '    </testcase>'];
 }
 
 /** Escapes text and attributes. Characters that XML cannot contain become `?`. */

@@ -2,28 +2,13 @@
  * The report of a storm as plain data. It is the same for any number of workers, except for wall times. `storm --json` prints these fields,
  * so new ones may be added, but none may change.
  */
-import type { Caveat, Profile, Seed, Verdict } from '../src/core/run.js';
+import type { Caveat, Profile, Seed } from '../src/core/run.js';
 import { wasSerialized } from '../src/core/serialized.js';
 import type { CodeCoverage } from './code-coverage.js';
 import { specsOf, type StormCrossCheck, whyUnconfirmed, withResult } from './cross-check.js';
+import type { FailureGroup } from './failure-groups.js';
 import type { Origin } from './origin.js';
-import { counted } from './text.js';
-
-/** Failures with the same signature. */
-export interface FailureGroup {
-  readonly scenario: string;
-  readonly signature: string;
-  /** What the smallest run reported, with its numbers and ids. Absent in the results of earlier versions. */
-  readonly message?: string;
-  readonly verdict: Verdict;
-  readonly count: number;
-  /** The first failing seeds, in the order of the storm. Guided runs have no seed that repeats them, and are only counted. */
-  readonly seeds: readonly Seed[];
-  /** The failing run with the fewest events. */
-  readonly smallest: { readonly seed: Seed; readonly events: number; readonly traceHash: string };
-  /** The command that runs the smallest again. */
-  readonly reproduce: string;
-}
+import { counted, grouped } from './text.js';
 
 /** How much of a spec's state graph the runs visited. A state counts as visited if any execution consistent with the log reaches it. */
 export interface SpecFigures {
@@ -99,7 +84,7 @@ export interface Discovery {
 export interface NewBehaviourEstimate extends NewBehaviour {
   readonly runs: number;
   /**
-   * `goals`: coverage goals. `faultsWithGoals`: pairs of a fault that fired and a goal of the same run. `failures`: signatures.
+   * `goals`: coverage goals. `faultsWithGoals`: pairs of a fault that fired and a goal of the same run. `failures`: their kinds.
    * `specStates`.
    */
   readonly kinds: Readonly<Record<string, NewBehaviour>>;
@@ -136,9 +121,14 @@ export interface StormReport {
   /** Why the storm ended early; null when it did not. */
   readonly stopped: 'budget' | 'fail-fast' | 'interrupted' | 'queue-lost' | null;
   readonly passed: number;
+  /** Includes the runs of accepted groups. */
   readonly failed: number;
-  /** The smallest first. */
+  /** By their mildest cause that is not accepted, and then the smallest first. */
   readonly failures: readonly FailureGroup[];
+  /** The reruns that looked for what failures need, and the budget of one command. Absent if no run failed. */
+  readonly examination?: { readonly notExamined: number; readonly reruns: number; readonly rerunsMax: number };
+  /** The failed runs in accepted groups, and the accepted ids that no group has. Absent if the project accepts none. */
+  readonly accepted?: { readonly runs: number; readonly unseen: readonly string[] };
   readonly faults: readonly FaultFigures[];
   /** Absent if no run had faults at steps. */
   readonly steps?: StepFigures;
@@ -216,6 +206,9 @@ export function withCrossCheck(storm: StormReport, tlc: StormCrossCheck | undefi
   };
 }
 
+/** Failed runs that fail the storm. */
+export const newFailuresOf = ({ failed, accepted }: StormReport): number => failed - (accepted?.runs ?? 0);
+
 /** With which faults a storm ran. */
 export const faultsText = ({ profile, ownFaults }: StormReport): string =>
   ownFaults === true && profile === 'swarm' ? "each simulation's own faults" : `profile ${profile}`;
@@ -259,10 +252,22 @@ export function whyUndecided(storm: StormReport): string | undefined {
   if (wasSerialized(storm.caveats)) return 'Transactions of postgres() could not overlap, so their races were not tested.';
   const unconfirmed = storm.tlc === undefined ? undefined : whyUnconfirmed(specsOf(storm.tlc));
   if (unconfirmed !== undefined) return unconfirmed;
+  const hasOnlyAccepted = storm.failed > 0 && newFailuresOf(storm) === 0;
   // The user asked for these ends.
-  if (stopped === 'budget' || stopped === 'fail-fast') return undefined;
+  if (stopped === 'budget' || (stopped === 'fail-fast' && !hasOnlyAccepted)) return undefined;
   if (notRun > 0) return `The storm did not finish: ${counted(notRun, 'run')} ${notRun === 1 ? 'has' : 'have'} no result.`;
   return stopped !== null && lacksFaultEffects(storm) ? 'The storm did not finish: it ended before its last check.' : undefined;
+}
+
+/** How many failures were examined, and what to do about the others. Undefined if that took no rerun and left none. */
+export function examinationText({ examination, failed }: StormReport): string | undefined {
+  if (examination === undefined || examination.reruns + examination.notExamined === 0) return undefined;
+  const { notExamined, reruns, rerunsMax } = examination;
+  if (reruns === 0)
+    return `${grouped(failed - notExamined)} of ${counted(failed, 'failure')}, without reruns; ${grouped(notExamined)} not examined`;
+  const spent = `${counted(reruns, 'rerun')} (budget ${grouped(rerunsMax)})`;
+  if (notExamined === 0) return `${failed === 1 ? 'the failure' : `all ${grouped(failed)} failures`}, in ${spent}`;
+  return `${grouped(failed - notExamined)} of ${counted(failed, 'failure')}, in ${spent}; ${grouped(notExamined)} not examined: raise --reruns`;
 }
 
 /** What `report` says when it gets one shard of several. */

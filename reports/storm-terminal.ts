@@ -1,15 +1,17 @@
 /** Reports a storm at the terminal: a few lines for each group of failures, the coverage, and what is missing in it. */
-import { Chalk } from 'chalk';
+import { Chalk, type ChalkInstance } from 'chalk';
 import { sampledRunText, type StormCrossCheck, stormCrossCheckLines } from './cross-check.js';
+import { causeLines, isOpen, type ListedGroup, listedGroups } from './failure-groups.js';
 import { storedOriginText } from './origin.js';
 import type { StormReporter } from './reporter.js';
 import {
+  examinationText,
   failingGapsOf,
   failsCoverage,
-  type FailureGroup,
   faultsText,
   lacksFaultEffects,
   needsFaultEffects,
+  newFailuresOf,
   singleShardCaveats,
   type SpecFigures,
   type StepFigures,
@@ -38,11 +40,12 @@ export function stormTerminal({ colour, verbose = false }: TerminalOptions): Sto
   return {
     id: 'storm-terminal',
     report(storm) {
-      const lines = storm.failures.slice(0, GROUPS_MAX).flatMap((group, index) => [...groupLines(group, index + 1, paint.red.bold), '']);
-      if (storm.failures.length > GROUPS_MAX)
-        lines.push(`and ${counted(storm.failures.length - GROUPS_MAX, 'more group')} of failures`, '');
-      const clean = whyUndecided(storm) === undefined ? paint.green.bold('none failed') : paint.yellow.bold('but the storm is incomplete');
-      const verdict = storm.failed > 0 ? paint.red.bold(`${grouped(storm.failed)} failed`) : clean;
+      const groups = listedGroups(storm);
+      const open = groups.filter(isOpen);
+      const lines = open.slice(0, GROUPS_MAX).flatMap((group, index) => [...groupLines(group, index + 1, open, paint.red.bold), '']);
+      if (open.length > GROUPS_MAX) lines.push(`and ${counted(open.length - GROUPS_MAX, 'more group')} of failures`, '');
+      lines.push(...groups.filter((group) => !isOpen(group)).flatMap(acceptedLines), ...howToAccept(open));
+      const verdict = verdictText(storm, paint);
       lines.push(`${grouped(storm.passed)} of ${counted(storm.seeds, 'run')} passed, ${verdict}`);
       for (const [name, value] of verbose ? figures(storm, true) : briefFigures(storm)) lines.push(label(name, value));
       return `${lines.join('\n')}\n`;
@@ -50,20 +53,37 @@ export function stormTerminal({ colour, verbose = false }: TerminalOptions): Sto
   };
 }
 
-function groupLines(
-  { scenario, signature, message, count, seeds, smallest, reproduce }: FailureGroup,
-  nth: number,
-  loud: (text: string) => string,
-): string[] {
+function verdictText(storm: StormReport, paint: ChalkInstance): string {
+  const failed = newFailuresOf(storm);
+  const accepted = storm.failed === failed ? '' : `${grouped(storm.failed - failed)} accepted, `;
+  if (failed > 0) return accepted + paint.red.bold(`${grouped(failed)} failed`);
+  if (whyUndecided(storm) !== undefined) return accepted + paint.yellow.bold('but the storm is incomplete');
+  return accepted + paint.green.bold(accepted === '' ? 'none failed' : 'no other failed');
+}
+
+function groupLines(group: ListedGroup, nth: number, all: readonly ListedGroup[], loud: (text: string) => string): string[] {
+  const { kind, message, count, seeds, smallest, reproduce } = group;
   const named = seeds.slice(0, SEEDS_MAX).join(', ');
   const more = count > Math.min(SEEDS_MAX, seeds.length) ? `, and ${grouped(count - Math.min(SEEDS_MAX, seeds.length))} more` : '';
+  const firstOfKind = all.findIndex((other) => other.kind === kind) + 1;
   return [
-    `${nth}. ${loud(printable(message ?? signature))}`,
+    `${nth}. ${loud(printable(message))}${firstOfKind === nth ? '' : ` (same symptom as ${firstOfKind})`}`,
+    ...indented(causeLines(group)),
     seeds.length === 0
-      ? `   ${scenario}, ${counted(count, 'guided run')}; the smallest has ${counted(smallest.events, 'event')}`
-      : `   ${scenario}, ${counted(count, 'seed')}: ${named}${more}; smallest: ${smallest.seed} with ${counted(smallest.events, 'event')}`,
+      ? `   ${kind.scenario}, ${counted(count, 'guided run')}; the smallest has ${counted(smallest.events, 'event')}`
+      : `   ${kind.scenario}, ${counted(count, 'seed')}: ${named}${more}; smallest: ${smallest.seed} with ${counted(smallest.events, 'event')}`,
     `   ${reproduce}`,
   ];
+}
+
+const indented = (lines: readonly string[]): string[] => lines.map((line) => `   ${printable(line)}`);
+
+const acceptedLines = (group: ListedGroup): string[] => [`Known: ${printable(group.message)}`, ...indented(causeLines(group)), ''];
+
+function howToAccept(open: readonly ListedGroup[]): string[] {
+  const files = new Set(open.flatMap(({ causes, kind }) => (causes.some(({ id }) => id !== null) ? (kind.acceptedFile ?? []) : [])));
+  if (files.size === 0) return [];
+  return [`To accept a group as a known limit, add { "ID": "why" } to ${printable([...files].join(', '))}`, ''];
 }
 
 const SPEC_WIDTH = 24;
@@ -97,6 +117,7 @@ function figures(storm: StormReport, verbose: boolean): (readonly [string, strin
   const { shard, scenarios, faults, determinismChecks, coverage } = storm;
   const fired = faults.filter(({ seedsFired }) => seedsFired > 0).length;
   const goals = Object.keys(storm.sometimes);
+  const examined = examinationText(storm);
   return [
     ['version', storedOriginText(storm.origin)],
     ['scenarios', scenariosText(storm, verbose)],
@@ -113,6 +134,12 @@ function figures(storm: StormReport, verbose: boolean): (readonly [string, strin
       : [['machines', storm.machines.map(({ name, runs }) => `${printable(name)} ${grouped(runs)}`).join(', ')] as const]),
     ...(storm.stopped === null ? [] : [['stopped', `by ${STOPPED[storm.stopped]}; ${counted(storm.notRun, 'run')} not done`] as const]),
     ...caveatsOf(storm).flatMap((text) => folded(text, WIDTH).map((line, at) => [at === 0 ? 'caveat' : '', line] as const)),
+    ...(examined === undefined ? [] : [['examined', examined] as const]),
+    ...notCovered(
+      'never seen',
+      (storm.accepted?.unseen ?? []).map((id) => `accepted group ${printable(id)}`),
+      false,
+    ),
     ['faults', `${fired} of ${faults.length} generated faults fired`],
     ...notCovered('never fired', storm.inert, needsFaultEffects(coverage)),
     ...(storm.withoutEffect === null
@@ -163,6 +190,7 @@ const BRIEF_LINES_MAX = 12;
 const KEPT = [
   'stopped',
   'caveat',
+  'examined',
   'version',
   'cross-check',
   'invariants',

@@ -9,7 +9,7 @@ export const backendTerminated = judging('sql', {
   id: 'database/backend-terminated',
   summary: 'PostgreSQL, MySQL or MongoDB terminates sessions',
   needs: ['postgres'],
-  effects: ['connection-reset', 'service-error'],
+  effects: ['connection-error', 'service-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(10, 300) }, LONG_EPISODE),
   judge: (event, params, random) => (event.operation === 'statement' && hits(event, params, random) ? { kind: 'terminate' } : undefined),

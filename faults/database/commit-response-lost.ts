@@ -6,7 +6,7 @@ export const commitResponseLost = judging('sql', {
   id: 'database/commit-response-lost',
   summary: 'PostgreSQL, MySQL or MongoDB commits, and the connection breaks before the response',
   needs: ['postgres'],
-  effects: ['connection-reset'],
+  effects: ['connection-error'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(50, 500) }, LONG_EPISODE),
   judge: (event, params, random) => (event.operation === 'commit' && hits(event, params, random) ? { kind: 'lose-response' } : undefined),

@@ -6,7 +6,7 @@ export const connectionReset = judging('connection', {
   id: 'network/connection-reset',
   summary: 'Single connections are reset while they are used',
   needs: ['connections'],
-  effects: ['connection-reset'],
+  effects: ['connection-error'],
   core: false,
   ...parameters({ addresses: addresses(), rate: rate(20, 300) }, LONG_EPISODE),
   judge: (event, params, random) =>

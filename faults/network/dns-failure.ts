@@ -6,7 +6,7 @@ export const dnsFailure = judging('connection', {
   id: 'network/dns-failure',
   summary: 'Lookups of host names fail with EAI_AGAIN',
   needs: ['connections'],
-  effects: ['service-error'],
+  effects: ['connection-error'],
   core: false,
   ...parameters({ addresses: addresses(), rate: rate(200, 1000) }, LONG_EPISODE),
   judge: (event, params, random) =>

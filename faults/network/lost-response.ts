@@ -6,7 +6,7 @@ export const lostResponse = judging('connection', {
   id: 'network/lost-response',
   summary: 'Requests are processed, and their connections break before the response',
   needs: ['connections'],
-  effects: ['connection-reset'],
+  effects: ['connection-error'],
   core: false,
   ...parameters({ addresses: addresses(), rate: rate(50, 500) }, LONG_EPISODE),
   judge: (event, params, random) =>

@@ -1,10 +1,12 @@
 /** The page of a storm: its failures with their own pages, its coverage, and what further seeds would add. */
+import { causeLines, isOpen, type ListedGroup, listedGroups } from '../failure-groups.js';
 import { storedOriginText } from '../origin.js';
 import {
+  examinationText,
   failsCoverage,
-  type FailureGroup,
   type FaultFigures,
   faultsText,
+  newFailuresOf,
   singleShardCaveats,
   type StormReport,
   whyUndecided,
@@ -17,30 +19,44 @@ import { bar, section, table, text } from './storm-markup.js';
 
 export interface StormPageInput {
   readonly storm: StormReport;
-  /** For each group of failures, the address of its page relative to this one; undefined where there is none. */
+  /** For each of `listedGroups`, the address of its page relative to this one; undefined where there is none. */
   readonly pages: readonly (string | undefined)[];
   readonly style: string;
 }
 
 export function stormPage({ storm, pages, style }: StormPageInput): string {
-  const { failures, failed, seeds, passed } = storm;
-  const headline =
-    failed === 0
-      ? `No failure in ${counted(seeds, 'run')}.`
-      : `${counted(failures.length, 'kind')} of failure in ${counted(seeds, 'run')}.`;
+  const { failed, seeds, passed } = storm;
+  const groups = listedGroups(storm);
+  const open = groups.filter(isOpen);
+  const kinds = new Set(open.map(({ kind }) => kind)).size;
+  const found =
+    kinds === 0
+      ? `No ${failed === 0 ? '' : 'new '}failure`
+      : `${counted(kinds, 'kind')} of failure${open.length === kinds ? '' : `, with ${open.length} groups,`}`;
+  const headline = `${found} in ${counted(seeds, 'run')}.`;
+  const accepted = failed - newFailuresOf(storm);
+  const examined = examinationText(storm);
   const scenarios = storm.scenarios.map(({ id, seeds: runs }) => `${id} ${grouped(runs)}`).join(', ');
   const objection = whyUndecided(storm) ?? (failsCoverage(storm) ? 'The storm fails because of a gap in its coverage.' : undefined);
   const body = [
     '<div class="storm">',
-    `<header class="summary"><h1><b class="${failed === 0 && objection === undefined ? 'passes' : ''}">Storm:</b> ${text(headline)}</h1>`,
-    `<p>${text(`${grouped(passed)} passed, ${grouped(failed)} failed. Seeds from ${storm.from}, ${faultsText(storm)}${storm.bug === null ? '' : `, with the known bug ${storm.bug}`}.${storm.notRun === 0 ? '' : ` It ended early: ${counted(storm.notRun, 'run')} not done.`}`)}</p>`,
+    `<header class="summary"><h1><b class="${failed === accepted && objection === undefined ? 'passes' : ''}">Storm:</b> ${text(headline)}</h1>`,
+    `<p>${text(`${grouped(passed)} passed, ${accepted === 0 ? '' : `${grouped(accepted)} accepted, `}${grouped(failed - accepted)} failed. Seeds from ${storm.from}, ${faultsText(storm)}${storm.bug === null ? '' : `, with the known bug ${storm.bug}`}.${storm.notRun === 0 ? '' : ` It ended early: ${counted(storm.notRun, 'run')} not done.`}`)}</p>`,
     ...(storm.tlc === undefined ? [] : [`<p>${text(`${stormCrossCheckLines(storm.tlc).join('; ')}.`)}</p>`]),
     ...(objection === undefined ? [] : [`<p class="caveat">${text(objection)}</p>`]),
     ...singleShardCaveats(storm).map((caveat) => `<p class="caveat">${text(caveat)}</p>`),
     ...(storm.caveats ?? []).map((caveat) => `<p class="caveat">${text(`Caveat in ${counted(caveat.runs, 'run')}: ${caveat.text}`)}</p>`),
     `<p class="hint">${text(scenarios)}</p>`,
     `<p class="hint">${text(`The seeds belong to ${storedOriginText(storm.origin)}.`)}</p></header>`,
-    ...(failures.length === 0 ? [] : [section('Failures, the smallest first', failureTable(failures, pages))]),
+    ...(groups.length === 0
+      ? []
+      : [
+          section(
+            'Failures, those that need the least first',
+            failureTable(groups, pages),
+            examined === undefined ? '' : `<p class="hint">${text(`Examined ${examined}.`)}</p>`,
+          ),
+        ]),
     ...(storm.checks === undefined ? [] : [checksSection(storm.checks, storm.scenarios.length > 1)]),
     ...(storm.tlc === undefined ? [] : [crossCheckSection(storm.tlc)]),
     '<div class="columns">',
@@ -56,19 +72,21 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
   return htmlOf({ title: `Storm: ${headline}`, body: body.join('\n'), style });
 }
 
-function failureTable(failures: readonly FailureGroup[], pages: readonly (string | undefined)[]): string {
-  const rows = failures.map(({ signature, message = signature, scenario, count, smallest, reproduce }, place) => {
+function failureTable(groups: readonly ListedGroup[], pages: readonly (string | undefined)[]): string {
+  const rows = groups.map((group, place) => {
+    const { message, kind, count, smallest, reproduce } = group;
     const page = pages[place];
     const name = page === undefined ? text(message) : `<a href="${escaped(encodeURI(page))}">${text(message)}</a>`;
     return [
       name,
-      text(scenario),
+      causeLines(group).map(text).join('<br>'),
+      text(kind.scenario),
       grouped(count),
       `${text(String(smallest.seed))}, ${counted(smallest.events, 'event')}`,
       `<code>${text(reproduce)}</code>`,
     ];
   });
-  return table(['Failure', 'Scenario', 'Runs', 'Smallest seed', 'Command'], rows);
+  return table(['Failure', 'Cause', 'Scenario', 'Runs', 'Smallest seed', 'Command'], rows);
 }
 
 const KINDS: Readonly<Record<string, string>> = {

@@ -13,6 +13,7 @@ import { openStorm } from '../campaigns/storm/storm-project.js';
 import { COLOUR_FLAG, JSON_FLAG, STORM_VERBOSE_FLAG, once, wantsColour } from './flags.js';
 import { guidedCommandOf } from '../campaigns/guided/guided-failures.js';
 import { runCommandOf } from '../campaigns/storm/plan.js';
+import { readAcceptance } from '../campaigns/storm/causes/acceptance.js';
 import { readStorms } from '../campaigns/storm/stored-storm.js';
 import { exitCodeOf } from '../campaigns/storm/tally.js';
 import { writeReports } from '../campaigns/storm/write-reports.js';
@@ -82,8 +83,10 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
     const ran = (at: number): string => `'${folders[at]}' ran with ${storedOriginText(origins[at])}`;
     printError(`${ran(0)}, and ${ran(other)}. A seed repeats its run only with the version that ran it.`);
   }
-  const { catalogue, flagsOf } = await openStorm(plan, scenario);
+  const project = await openStorm(plan, scenario);
+  const { catalogue, flagsOf } = project;
   const tallied = tally.report(plan, catalogue, {
+    acceptance: await readAcceptance(plan.scenarios, project),
     origin,
     stopped,
     wallMs,

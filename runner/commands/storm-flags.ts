@@ -24,6 +24,7 @@ import {
 import { tlcFlags } from './tlc-flags.js';
 import { parseSeed } from '../cases/seed.js';
 import { GUIDED_MAX, type Plan, runAt, runsOf, spreadOf } from '../campaigns/storm/plan.js';
+import { RERUNS_DEFAULT, RERUNS_PER_ACCEPTABLE } from '../campaigns/storm/causes/examine.js';
 import { UsageError } from '../../src/core/usage-error.js';
 
 const SEEDS_DEFAULT = 1_000;
@@ -56,7 +57,12 @@ export const STORM_FLAGS = {
     describe: 'Wall time, such as 10m, after which the workers finish their current runs and stop',
     coerce: once('budget'),
   },
-  'fail-fast': { type: 'boolean', default: false, describe: 'Start no more seeds after the first failure' },
+  'fail-fast': { type: 'boolean', default: false, describe: 'Start no more seeds after the first failure that cannot be accepted' },
+  reruns: {
+    type: 'string',
+    describe: `Most reruns that find out which faults the failures need; by default ${RERUNS_DEFAULT}, and ${RERUNS_PER_ACCEPTABLE} for each failure that may be accepted`,
+    coerce: once('reruns'),
+  },
   shard: { type: 'string', describe: 'Only every n-th seed, such as 2/4 for the second of four machines', coerce: once('shard') },
   queue: {
     type: 'string',
@@ -104,6 +110,10 @@ export const STORM_FLAGS = {
 } as const;
 
 export type StormArguments = InferredOptionTypes<typeof STORM_FLAGS>;
+
+/** Undefined for the default. Throws UsageError. */
+export const rerunsMaxOf = ({ reruns }: StormArguments): number | undefined =>
+  reruns === undefined ? undefined : wholeNumber('reruns', reruns, 0, SEEDS_MAX);
 
 /** The plan that the flags describe. Throws UsageError for flags that are wrong or contradict each other. */
 export async function planOf(args: StormArguments, { catalogue, scenarios, mix, workers, flagOf }: Project): Promise<Plan> {

@@ -1,7 +1,6 @@
 /** `storm`: runs many seeds on worker threads and groups their failures. */
 import { DEFAULT_SCENARIO } from '../cases/built-in.js';
 import { join } from 'node:path';
-import { z } from 'zod';
 import { github } from '../../reports/github.js';
 import { stormJson } from '../../reports/storm-json.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
@@ -24,7 +23,11 @@ import { GuidedBatches } from '../campaigns/guided/guided-batches.js';
 import { guidedCommandOf, saveGuidedFailures } from '../campaigns/guided/guided-failures.js';
 import { type Plan, runCommandOf, runsOf } from '../campaigns/storm/plan.js';
 import { CasePool } from '../runs/case-pool.js';
-import { potencies, type FaultEffect, FAULT_EFFECT_SCHEMA } from '../campaigns/storm/fault-effects.js';
+import { type Acceptance, acceptsSomeOf, readAcceptance } from '../campaigns/storm/causes/acceptance.js';
+import { type Examination, kindIdOf } from '../campaigns/storm/causes/causes.js';
+import { closingReruns } from '../campaigns/storm/closing-reruns.js';
+import type { FaultEffect } from '../campaigns/storm/fault-effects.js';
+import type { Failure } from '../campaigns/storm/seed-result.js';
 import { progressView } from '../campaigns/storm/progress-view.js';
 import { saveFailures } from '../campaigns/storm/save-failures.js';
 import { Store, type StoredBatch } from '../campaigns/storm/store.js';
@@ -48,10 +51,19 @@ import { codeCoverageText } from '../../reports/code-coverage.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
 import { currentOrigin } from '../files/current-origin.js';
 import { isOutOfSpace } from '../files/write-whole.js';
-import { CHECKED_ONE_IN, COVERAGE_DIRECTORY, planOf, QUEUE_NAME_DEFAULT, STORM_FLAGS, type StormArguments } from './storm-flags.js';
+import {
+  CHECKED_ONE_IN,
+  COVERAGE_DIRECTORY,
+  planOf,
+  QUEUE_NAME_DEFAULT,
+  rerunsMaxOf,
+  STORM_FLAGS,
+  type StormArguments,
+} from './storm-flags.js';
 
 const SHOW_EVERY_MS = 1_000;
-const FAULT_EFFECTS = z.array(FAULT_EFFECT_SCHEMA).readonly();
+const EXAMINING_NOTICE_MS = 10_000;
+const EXAMINING = 'Running failures again to find the faults that they need; --reruns 0 leaves that out.';
 
 export const stormCommand: Command<StormArguments> = {
   flags: STORM_FLAGS,
@@ -75,7 +87,8 @@ async function storm(args: StormArguments, signal: AbortSignal): Promise<number>
   const plan = await planOf(args, project);
   const checker = await crossCheckerOf(args, project.catalogue, plan.scenarios, signal);
   const gathered = new Gathered(plan.scenarios);
-  const prepared = { plan, project, gathered, checker };
+  const acceptance = await readAcceptance(plan.scenarios, project);
+  const prepared = { plan, project, gathered, checker, acceptance, rerunsMax: rerunsMaxOf(args) };
   if (args.queue === undefined) return stormOn(args, prepared, signal);
   // It takes long to load, so other storms do without it.
   const { joinStorm } = await withOptionalPackages('--queue', () => import('../campaigns/shared-storm/join-storm.js'));
@@ -113,20 +126,24 @@ interface Prepared {
   readonly plan: Plan;
   readonly project: Project;
   readonly gathered: Gathered;
+  readonly acceptance: Acceptance;
+  readonly rerunsMax: number | undefined;
   /** With --tlc only. */
   readonly checker: CrossChecker | undefined;
 }
 
 async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSignal, shared?: SharedStorm): Promise<number> {
-  const { plan, project, gathered } = prepared;
+  const { plan, project, gathered, acceptance, rerunsMax } = prepared;
   const { catalogue, workers: threads } = project;
+  const grouping = { plan, catalogue, acceptance };
   const workers = workersOf(args.workers);
   const budgetMs = args.budget === undefined ? undefined : parseDuration('--budget', args.budget) / 1_000;
   const { tally, done } = gathered;
   const kept: StoredBatch[] = [];
   const store = await storeOf(args, plan, (batch) => {
     gathered.add(batch.results, batch.visits);
-    if (shared !== undefined) kept.push(batch);
+    if (batch.examination !== undefined) tally.failures.addExamination(batch.examination);
+    else if (shared !== undefined) kept.push(batch);
   });
   gathered.keepIn(store);
   const caveat = store?.caveat;
@@ -135,6 +152,9 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
   if (shared !== undefined) await handIn(kept, gathered, shared);
   const before = tally.runs;
   const failFast = args['fail-fast'];
+  // Whether a failure of an accepted kind is accepted shows only when it is examined, after the last seed.
+  const isNew = ({ scenario, kind = '' }: Failure): boolean => !acceptsSomeOf(acceptance.reasons, kindIdOf(scenario, kind));
+  const mustStop = (): boolean => failFast && tally.failures.some(isNew);
   const view = progressView(runsOf(plan), before, process.stderr, args.json);
   const showing = setInterval(() => view.update(tally.runs, tally.failed), SHOW_EVERY_MS);
   const reproduce = (scenario: string, seed: Seed, isGuided: boolean): string =>
@@ -151,10 +171,11 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
       pool,
       signal: ends,
       failFast,
+      isNew,
       checkedOneIn: args['check-determinism'] ? 1 : CHECKED_ONE_IN,
       done,
       // With --fail-fast, a failure on another machine ends the storm here too.
-      ...(shared === undefined ? {} : { source: { take: (mayBegin) => shared.take(() => mayBegin() && !(failFast && tally.failed > 0)) } }),
+      ...(shared === undefined ? {} : { source: { take: (mayBegin) => shared.take(() => mayBegin() && !mustStop()) } }),
       ...(plan.guided === undefined ? {} : { source: new GuidedBatches(plan, catalogue, done, batchSize(failFast)) }),
       ...(budgetMs === undefined ? {} : { budgetMs }),
       ...(coverage === undefined ? {} : { onCodeCounts: (counts) => coverage.add(counts) }),
@@ -178,7 +199,7 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
           // The shared log has the results of another machine if that one was first.
           gathered.add(results, [], shared.machine);
         }
-        if (failFast && tally.failed > 0) await shared.stop();
+        if (mustStop()) await shared.stop();
       },
     });
   let stopped: Stopped | undefined;
@@ -187,7 +208,7 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
   try {
     try {
       // A resumed storm may already have its first failure.
-      stopped = failFast && tally.failed > 0 ? 'fail-fast' : await running();
+      stopped = mustStop() ? 'fail-fast' : await running();
       if (shared !== undefined) stopped = await stoppedOf(shared, stopped, plan, gathered, signal);
     } catch (error) {
       // A full disk ends the storm, but does not hide its failures.
@@ -198,17 +219,26 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
       clearInterval(showing);
       view.end();
       gathered.seal();
-      store?.close();
     }
-    if (stopped === undefined && needsFaultEffects(tally.coverage(plan, catalogue))) {
-      faultEffects = await faultEffectsOf(plan, tally, project, pool, signal, shared);
-      if (faultEffects === undefined && ends.aborted) stopped = signal.aborted ? 'interrupted' : 'queue-lost';
+    const checksEffects = stopped === undefined && needsFaultEffects(tally.coverage(plan, catalogue));
+    if (unwritten === undefined && (checksEffects || tally.failed > 0)) {
+      const cases = new CasePool({ ...threads, pool, workers, signal: ends });
+      // Machines that stop early have different results, so each examines those that it knows.
+      const sharing = stopped === undefined ? shared : undefined;
+      const notice = args.json || tally.failed === 0 ? undefined : setTimeout(() => printError(EXAMINING), EXAMINING_NOTICE_MS).unref();
+      const found = await closingReruns(tally, { ...grouping, pool: cases, rerunsMax, checksEffects, signal: ends, shared: sharing });
+      clearTimeout(notice);
+      faultEffects = found.faultEffects;
+      if (checksEffects && faultEffects === undefined && ends.aborted) stopped = signal.aborted ? 'interrupted' : 'queue-lost';
+      unwritten = keepExamination(found.examination, tally, store);
     }
   } finally {
+    store?.close();
     await pool.end();
   }
   const tallied = tally.report(plan, catalogue, {
     origin: store === undefined ? currentOrigin() : store.origin,
+    acceptance,
     stopped,
     wallMs: performance.now() - begunMs,
     runs: tally.runs - before,
@@ -233,7 +263,8 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
   if (store !== undefined) {
     await writeReports(store.folder, report);
     const shrinkers = shared === undefined ? undefined : new Shrinkers(shared);
-    const saved = await saveFailures(store.path('failures'), plan, tally.examples(), {
+    const examples = tally.examples(grouping);
+    const saved = await saveFailures(store.path('failures'), plan, examples, {
       ...threads,
       catalogue,
       moduleOf: project.moduleOf,
@@ -242,7 +273,7 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
       ...(args.shrink ? { shrinkWorkers: workers } : {}),
       ...(shrinkers === undefined ? {} : { claims: (example) => shrinkers.claims(example) }),
     });
-    const commands = saved.map((path, at) => replayCommandOf(path, project.moduleOf(tally.examples()[at]?.scenario ?? '')));
+    const commands = saved.map((path, at) => replayCommandOf(path, project.moduleOf(examples[at]?.scenario ?? '')));
     const index = await writeStormPage(store.folder, report);
     if (!args.json) printText(`${savedText(store.folder, commands, [...(shrinkers?.others ?? [])], signal.aborted)}${pageText(index)}`);
   }
@@ -268,35 +299,15 @@ function continuation({ stopped, notRun }: StormReport, folder: string | undefin
   return `\n${counted(notRun, 'run')} not done: ${how}\n`;
 }
 
-async function faultEffectsOf(
-  plan: Plan,
-  tally: Tally,
-  project: Project,
-  pool: WatchedPool,
-  signal: AbortSignal,
-  shared: SharedStorm | undefined,
-): Promise<readonly FaultEffect[] | undefined> {
-  if (shared === undefined) return faultEffectsHere(plan, tally, project, pool, signal);
+/** Returns the error of a full disk, which must not hide the failures. */
+function keepExamination(examination: Examination | undefined, tally: Tally, store: Store | undefined): UsageError | undefined {
+  if (examination === undefined) return undefined;
+  tally.failures.addExamination(examination);
   try {
-    return await shared.once('fault-effects', FAULT_EFFECTS, () => faultEffectsHere(plan, tally, project, pool, signal));
+    store?.append([], [], examination);
+    return undefined;
   } catch (error) {
-    if (shared.lost.aborted) return undefined;
-    throw error;
-  }
-}
-
-async function faultEffectsHere(
-  plan: Plan,
-  tally: Tally,
-  { catalogue, workers }: Project,
-  pool: WatchedPool,
-  signal: AbortSignal,
-): Promise<readonly FaultEffect[] | undefined> {
-  try {
-    return await potencies(plan, tally.firedAt, catalogue, new CasePool({ ...workers, pool, workers: pool.workers, signal }));
-  } catch (error) {
-    // An interrupted check must not hide the results of the storm.
-    if (signal.aborted) return undefined;
+    if (error instanceof UsageError) return error;
     throw error;
   }
 }

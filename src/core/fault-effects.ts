@@ -6,7 +6,7 @@ export const FAULT_EFFECTS = [
   'short-io',
   'duplicate',
   'message-loss',
-  'connection-reset',
+  'connection-error',
   'service-error',
   'partition',
   'pause',
@@ -30,7 +30,7 @@ export const EFFECT_WORDS: Readonly<Record<FaultEffect, string>> = {
   'short-io': 'a partial read or write',
   duplicate: 'a duplicated message',
   'message-loss': 'a lost message',
-  'connection-reset': 'a broken connection',
+  'connection-error': 'a failed connection',
   'service-error': 'an error of a database or service',
   partition: 'a partition',
   pause: 'a paused process',
@@ -47,6 +47,9 @@ export const EFFECT_WORDS: Readonly<Record<FaultEffect, string>> = {
 
 /** A crash can happen without these, and is then a mere `kill`. A run leaves one out if it is named in `disabled`. */
 export const CRASH_SIDE_EFFECTS: readonly FaultEffect[] = ['vanish', 'unsynced-loss'];
+
+/** Each makes a request or a message late or lost, and harms nothing else. A bug that one of them shows usually shows with the others. */
+export const OUTAGES: readonly FaultEffect[] = ['delay', 'message-loss', 'connection-error', 'service-error', 'partition', 'pause'];
 
 /** Of a machine whose kernel dies with its process, and whose peers are told. */
 export const CRASH: readonly FaultEffect[] = ['kill', 'unsynced-loss'];

@@ -78,7 +78,8 @@ function conditionOf(fault: Fault): string {
 function faultsPage(): string {
   const general = faults.filter((fault) => whyNotOffered(fault, SIMULATION, 'swarm') === undefined);
   const effectsOf = ({ effects = [] }: Fault): string => effects.map((effect) => `\`${effect}\``).join(', ');
-  const rowOf = (fault: Fault): string => `| \`${fault.id}\` | ${fault.summary}${conditionOf(fault)} | ${effectsOf(fault)} | ${parametersOf(fault)} |`;
+  const rowOf = (fault: Fault): string =>
+    `| \`${fault.id}\` | ${fault.summary}${conditionOf(fault)} | ${effectsOf(fault)} | ${parametersOf(fault)} |`;
   return [
     '# Faults of simulations',
     '',
@@ -99,7 +100,9 @@ function faultsPage(): string {
     '',
     ...FAMILIES.flatMap((family) => {
       const own = general.filter(({ id }) => id.startsWith(`${family}/`));
-      return own.length === 0 ? [] : [`## ${family}`, '', '| Fault | Description | Effects | Parameters |', '| --- | --- | --- | --- |', ...own.map(rowOf), ''];
+      return own.length === 0
+        ? []
+        : [`## ${family}`, '', '| Fault | Description | Effects | Parameters |', '| --- | --- | --- | --- |', ...own.map(rowOf), ''];
     }),
   ].join('\n');
 }

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
+import type { Rerunner } from '../../runs/reruns.js';
 import { WorkBudget } from '../../runs/work.js';
 import { CONTINUATIONS, likelihoodOf, shareOf } from './likelihood.js';
 import type { Redraw } from '../../../src/sim/simulate-options.js';
@@ -26,14 +27,12 @@ const passed: CaseVerdict = { ...failed, verdict: 'pass', invariant: null };
 /** A pool in which a continuation fails when this function says so. */
 const poolOf = (fails: (redraw: Redraw) => boolean) => {
   const tried = new Set<number>();
-  return {
-    tried,
-    judge: (_run: unknown, _disabled: unknown, redraw?: Redraw) => {
-      if (redraw === undefined) throw new Error('only continuations are judged here');
-      tried.add(redraw.afterMicros);
-      return Promise.resolve(fails(redraw) ? failed : passed);
-    },
+  const rerun: Rerunner = ({ redraw }) => {
+    if (redraw === undefined) throw new Error('only continuations are judged here');
+    tried.add(redraw.afterMicros);
+    return Promise.resolve({ verdict: fails(redraw) ? failed : passed, trace: [] });
   };
+  return Object.assign(rerun, { tried });
 };
 const bounds = { work: new WorkBudget(Infinity) };
 
@@ -61,7 +60,7 @@ test('names no event where the run fails from the start anyway', async () => {
 });
 
 test('counts only failures of the same kind, and stops at its bound', async () => {
-  const other = { judge: () => Promise.resolve({ ...failed, invariant: 'another one' }) };
+  const other = () => Promise.resolve({ verdict: { ...failed, invariant: 'another one' }, trace: [] });
   expect((await likelihoodOf(run, trace, failed, other, bounds))?.points[0]?.failing).toBe(0);
   expect(await likelihoodOf(run, trace, failed, other, { work: new WorkBudget(0) })).toBeUndefined();
   // Two moments, and the failure itself.

@@ -46,9 +46,7 @@ export async function likelihoodOf(
   const isOver = (): boolean => work.isSpent || signal?.aborted === true;
   const points = new Map<Micros, LikelihoodPoint>();
   const tryAt = async (atMicros: Micros, from = 0): Promise<void> => {
-    const continuations = Array.from({ length: CONTINUATIONS }, (_, nth) =>
-      rerun({ redraw: { afterMicros: atMicros, nth: from + nth } }),
-    );
+    const continuations = Array.from({ length: CONTINUATIONS }, (_, nth) => rerun({ redraw: { afterMicros: atMicros, nth: from + nth } }));
     const verdicts = (await Promise.all(continuations)).map((one) => one.verdict);
     for (const one of verdicts) work.spend(one.work);
     const failing = verdicts.filter((other) => failsAlike(verdict, other)).length;

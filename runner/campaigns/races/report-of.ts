@@ -2,7 +2,7 @@
 import { masked } from '../../../reports/credentials.js';
 import { failsSearch, type RaceFinding, type RacesReport } from '../../../reports/races/races-report.js';
 import { EXIT } from '../../../src/core/run.js';
-import { acceptedPathOf } from './accepted.js';
+import { acceptedPathOf } from '../../files/accepted.js';
 import type { Explored } from './search/tally.js';
 
 export const EXIT_OF_VERDICT = { violation: EXIT.bug, pass: EXIT.clean, unknown: EXIT.undecided } as const;

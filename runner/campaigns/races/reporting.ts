@@ -12,7 +12,7 @@ import { moduleFor, replayCommandOf } from '../../cases/case-module.js';
 import type { Project } from '../../cases/project.js';
 import { unwritten, writeResult } from '../../files/write-whole.js';
 import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
-import { acceptedPathOf, readAccepted, writeAccepted } from './accepted.js';
+import { acceptedPathOf, readAccepted, writeAccepted } from '../../files/accepted.js';
 import type { Found } from './findings.js';
 import { type Accepted, reportOf, type Saved, type Searched, withAcceptance, withAllAccepted } from './report-of.js';
 import type { Runs } from './running/runs.js';

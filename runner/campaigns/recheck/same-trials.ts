@@ -11,7 +11,7 @@ import { trialKindOf } from '../../../src/races/trials/lookup.js';
 import type { CaseFile } from '../../cases/case.js';
 import type { Project } from '../../cases/project.js';
 import { type Expected, verdictOf } from '../../runs/case-verdict.js';
-import { acceptedPathOf, readAccepted } from '../races/accepted.js';
+import { acceptedPathOf, readAccepted } from '../../files/accepted.js';
 import type { Found } from '../races/findings.js';
 import { withAcceptance } from '../races/report-of.js';
 import { Runs, Stopped } from '../races/running/runs.js';

@@ -1,7 +1,7 @@
 /** The steps of the command `storm` that only a shared storm needs. */
 import type { Gathered } from '../storm/gathered.js';
 import { type Plan, runsOf } from '../storm/plan.js';
-import type { SeedResult } from '../storm/seed-result.js';
+import type { Failure } from '../storm/seed-result.js';
 import type { StoredBatch } from '../storm/store.js';
 import type { SharedStorm } from './shared-storm.js';
 import type { Stopped } from '../storm/storm-options.js';
@@ -52,10 +52,10 @@ export class Shrinkers {
   }
 
   /** Whether this machine shrinks the failure. False when the connection is lost. */
-  async claims({ scenario, signature }: SeedResult): Promise<boolean> {
+  async claims({ position }: Failure): Promise<boolean> {
     if (this.#shared.lost.aborted) return false;
     try {
-      const machine = await this.#shared.claim(`shrinks ${scenario} ${signature}`);
+      const machine = await this.#shared.claim(`shrinks ${position}`);
       if (machine === this.#shared.machine) return true;
       this.others.add(machine);
     } catch (error) {

@@ -157,7 +157,8 @@ class PlanRunner {
 
   async #deliver(batch: Batch, ran: Ran): Promise<void> {
     const results = await Promise.all(ran.results.map((result) => this.#checked(this.#withCase(result, batch))));
-    if (this.#options.failFast === true && results.some(({ verdict }) => verdict !== 'pass')) this.#stopped ??= 'fail-fast';
+    const { failFast = false, isNew = () => true } = this.#options;
+    if (failFast && results.some((result) => result.verdict !== 'pass' && isNew(result))) this.#stopped ??= 'fail-fast';
     await this.#options.onResults(results, this.#reported.addPacked(ran.visits));
   }
 

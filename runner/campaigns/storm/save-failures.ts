@@ -25,7 +25,8 @@ import type { CaseFile } from '../../cases/case.js';
 import { writeResult } from '../../files/write-whole.js';
 import { logOf, readCaseFile, recordedPartsOf, writeCaseFile } from '../../cases/case-file.js';
 import { caseAt, type Plan } from './plan.js';
-import type { SeedResult } from './seed-result.js';
+import type { Failure } from './seed-result.js';
+import { slug } from './slug.js';
 import { reproduceOf } from './tally.js';
 import { terminalReporter } from '../../output/printable-reporters.js';
 import { writeFailurePage } from '../../pages/failure-file.js';
@@ -33,7 +34,6 @@ import type { Catalogue } from '../../../src/core/catalogue.js';
 
 /** Most groups that are saved. More are not worth reading. */
 const SAVED_MAX = 50;
-const NAME_LENGTH_MAX = 40;
 const SAVED_ENDINGS = ['.json', '.min.json', '.txt', '.html'];
 /** Groups that are shrunk, with a bound on runs that takes about half a minute for each. The command `shrink` tries more. */
 const SHRUNK_MAX = 5;
@@ -51,7 +51,7 @@ export interface SaveOptions {
   /** Threads for shrinking; nothing is shrunk when absent. */
   readonly shrinkWorkers?: number;
   /** Whether this machine shrinks the failure; in a shared storm another one may do it. Always true when absent. */
-  readonly claims?: (example: SeedResult) => Promise<boolean>;
+  readonly claims?: (example: Failure) => Promise<boolean>;
   /** When aborted, the case files are still written, without running the cases again. */
   readonly signal: AbortSignal;
 }
@@ -59,7 +59,7 @@ export interface SaveOptions {
 /**
  * Replaces the failures that an earlier session of the storm saved. Resolves to the paths of the case files, in the order of `examples`.
  */
-export async function saveFailures(folder: string, plan: Plan, examples: readonly SeedResult[], asked: SaveOptions): Promise<string[]> {
+export async function saveFailures(folder: string, plan: Plan, examples: readonly Failure[], asked: SaveOptions): Promise<string[]> {
   const options: Saving = { ...asked, when: new WorkBudget(WHEN_WORK) };
   // The claim to shrink these belongs to the process that wrote them.
   const earlier = (await removeSaved(folder)).map((name) => name.replace(/^\d+-/, ''));
@@ -215,10 +215,3 @@ const runOptions = ({
   ...(hangTimeoutMs === undefined ? {} : { hangTimeoutMs }),
   signal,
 });
-
-const slug = (text: string): string =>
-  text
-    .toLowerCase()
-    .replace(/[^a-z0-9]+/g, '-')
-    .slice(0, NAME_LENGTH_MAX)
-    .replace(/^-|-$/g, '') || 'failure';

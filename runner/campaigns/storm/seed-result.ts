@@ -7,6 +7,7 @@ import { CASE_SCHEMA } from '../../cases/case-file.js';
 import { SEED_SCHEMA } from './plan.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';
 import { messageOf, signatureOf } from '../../runs/signature.js';
+import { kindOf, kindOfSignature } from './causes/kind.js';
 import type { StepSightings } from './step-coverage.js';
 
 export interface SeedResult {
@@ -24,6 +25,8 @@ export interface SeedResult {
   readonly signature: string | null;
   /** The signature with its numbers and ids. */
   readonly message?: string | undefined;
+  /** See `causes/kind.ts`. Absent before 0.6.0. */
+  readonly kind?: string | undefined;
   /** The first violated invariant. */
   readonly invariant: string | null;
   readonly drawn: readonly string[];
@@ -51,6 +54,24 @@ export interface SeedResult {
   readonly case?: Case | undefined;
 }
 
+/** What a storm keeps in memory of a run that failed. */
+export type Failure = Pick<
+  SeedResult,
+  | 'position'
+  | 'scenario'
+  | 'seed'
+  | 'verdict'
+  | 'events'
+  | 'traceHash'
+  | 'signature'
+  | 'message'
+  | 'kind'
+  | 'invariant'
+  | 'fired'
+  | 'twin'
+  | 'case'
+>;
+
 export const SEED_RESULT_SCHEMA = z.strictObject({
   position: z.int().min(0),
   scenario: z.string(),
@@ -61,6 +82,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   outputHash: z.string().optional(),
   signature: z.string().nullable(),
   message: z.string().optional(),
+  kind: z.string().optional(),
   invariant: z
     .string()
     .transform((id) => FORMER_INVARIANT_IDS.get(id) ?? id)
@@ -91,7 +113,7 @@ export function resultOf(run: Run, position: number): SeedResult {
     traceHash: run.traceHash,
     ...(run.outputHash === undefined ? {} : { outputHash: run.outputHash }),
     signature: run.verdict === 'pass' ? null : signatureOf(run),
-    ...(run.verdict === 'pass' ? {} : { message: messageOf(run) }),
+    ...(run.verdict === 'pass' ? {} : { message: messageOf(run), kind: kindOf(run) }),
     invariant: run.violations[0]?.invariant ?? null,
     drawn: run.faults.map(({ id }) => id),
     fired: run.faults.filter(({ fired }) => fired > 0).map(({ id }) => id),
@@ -123,6 +145,7 @@ export function afterCheck(result: SeedResult, outcome: DeterminismOutcome): See
     verdict: 'nondeterminism',
     signature: outcome.signature,
     message: outcome.signature,
+    kind: kindOfSignature(outcome.signature, 'nondeterminism', []),
     invariant: null,
     twin: outcome.report,
   };

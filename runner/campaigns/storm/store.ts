@@ -14,6 +14,7 @@ import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { type Origin, originText, storedOriginText } from '../../../reports/origin.js';
 import { areOf, ORIGIN_SCHEMA, PLAN_SCHEMA, type Plan, settingThatDiffers } from './plan.js';
+import { type Examination, EXAMINATION_SCHEMA } from './causes/causes.js';
 import { SEED_RESULT_SCHEMA, type SeedResult } from './seed-result.js';
 import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
 import type { ProjectDigests } from '../queue/code.js';
@@ -34,9 +35,13 @@ const HEADER = z.strictObject({
   /** Absent before 0.4.0. */
   sources: z.string().optional(),
 });
-export const BATCH_SCHEMA = z.strictObject({ results: z.array(SEED_RESULT_SCHEMA), visits: z.array(VISITS_SCHEMA) });
+export const BATCH_SCHEMA = z.strictObject({
+  results: z.array(SEED_RESULT_SCHEMA),
+  visits: z.array(VISITS_SCHEMA),
+  examination: EXAMINATION_SCHEMA.optional(),
+});
 
-/** Results that arrived together, and the states of the specs that their runs were the first to visit. */
+/** Results that arrived together, and the states of the specs that their runs were the first to visit. An examination has a line of its own. */
 export type StoredBatch = z.infer<typeof BATCH_SCHEMA>;
 
 export class Store {
@@ -115,10 +120,10 @@ export class Store {
   }
 
   /** Writes one line before it returns. Throws UsageError, and keeps the lines before it, when the disk is full. */
-  append(results: readonly SeedResult[], visits: readonly Visits[]): void {
+  append(results: readonly SeedResult[], visits: readonly Visits[], examination?: Examination): void {
     const descriptor = this.#descriptor;
     if (descriptor === undefined) throw new Error('the store is closed');
-    const line = Buffer.from(`${JSON.stringify({ results: storedData(results), visits })}\n`);
+    const line = Buffer.from(`${JSON.stringify({ results: storedData(results), visits, examination })}\n`);
     const { size } = fstatSync(descriptor);
     try {
       // One call may write only a part.

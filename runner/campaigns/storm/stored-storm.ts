@@ -62,7 +62,11 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
     const own = plans[at] as Plan; // one for each folder
     const numbered = (position: number): number => (plan.shard.of === own.shard.of ? position : wholePosition(own, position));
     const before = done.size;
-    await Store.read(folder, ({ results, visits }) => {
+    await Store.read(folder, ({ results, visits, examination }) => {
+      if (examination !== undefined) {
+        const failures = examination.failures.map((one) => ({ ...one, position: numbered(one.position) }));
+        tally.failures.addExamination({ ...examination, failures });
+      }
       tally.visit(visits.map((one) => ({ ...one, alone: one.alone.map(({ run, states }) => ({ run: numbered(run), states })) })));
       for (const result of results) {
         const position = numbered(result.position);

@@ -18,6 +18,8 @@ export interface StormOptions extends WatchedPoolOptions {
   readonly checkedOneIn?: number;
   /** Begins no more runs after the first failure. */
   readonly failFast?: boolean;
+  /** The failures that count for `failFast`. All when absent. */
+  readonly isNew?: (failure: SeedResult) => boolean;
   /** Positions of the plan that are done already. */
   readonly done?: ReadonlySet<number>;
   /** Takes how often the user's code ran in a batch. Nothing is counted when absent. */

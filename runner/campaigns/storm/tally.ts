@@ -3,7 +3,7 @@
  * not grow with the number of runs that pass.
  */
 import { EXIT } from '../../../src/core/run.js';
-import { failsCoverage, type FailureGroup, type FaultFigures, type StormReport, whyUndecided } from '../../../reports/storm-report.js';
+import { failsCoverage, type FaultFigures, newFailuresOf, type StormReport, whyUndecided } from '../../../reports/storm-report.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
 import { CrossCheckSample } from '../../spec-checking/cross-check/sample.js';
 import { CheckTally } from './check-tally.js';
@@ -15,7 +15,9 @@ import { newBehaviour, Sightings } from './new-behaviour.js';
 import { type Plan, runsOf } from './plan.js';
 import { type FiredRun, RUNS_WITHOUT_FAULT_MAX, type FaultEffect } from './fault-effects.js';
 import { StepTally } from './step-coverage.js';
-import type { SeedResult } from './seed-result.js';
+import type { Failure, SeedResult } from './seed-result.js';
+import type { Acceptance } from './causes/acceptance.js';
+import { Failures, type Grouping } from './causes/failures.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { IdleInvariants } from '../../runs/idle-invariants.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
@@ -23,15 +25,6 @@ import type { Stopped } from './storm-options.js';
 
 /** A fault that fewer seeds drew may have had nothing to affect. */
 const DRAWN_MIN = 5;
-/** Seeds that the report names for one group; `count` counts all of them. */
-const SEEDS_NAMED_MAX = 100;
-
-interface Group {
-  count: number;
-  /** Sorted by position. */
-  first: SeedResult[];
-  smallest: SeedResult;
-}
 
 export interface Session {
   /** Of the command that began the storm. Absent if that was before 0.6.0. */
@@ -46,11 +39,11 @@ export interface Session {
   readonly machines?: StormReport['machines'];
   /** Absent when that was not tried. */
   readonly faultEffects?: readonly FaultEffect[];
+  readonly acceptance?: Acceptance;
 }
 
 export class Tally {
   readonly #scenarios = new Map<string, { seeds: number; failed: number }>();
-  readonly #groups = new Map<string, Group>();
   readonly #drawn = new Map<string, number>();
   readonly #fired = new Map<string, number>();
   readonly #reached = new Map<string, number>();
@@ -68,6 +61,7 @@ export class Tally {
   readonly #goals = new Sightings();
   readonly #faultsWithGoals = new Sightings();
   readonly #failures = new Sightings();
+  readonly failures = new Failures();
   readonly sample = new CrossCheckSample();
   runs = 0;
   failed = 0;
@@ -104,7 +98,7 @@ export class Tally {
     if (result.signature === null) return;
     this.failed++;
     scenario.failed++;
-    this.#addFailure(`${result.scenario} ${result.signature}`, result);
+    this.failures.add(result);
   }
 
   get firedAt(): ReadonlyMap<string, readonly FiredRun[]> {
@@ -116,13 +110,14 @@ export class Tally {
     return this.#visits.add(visits);
   }
 
-  /** The smallest failure of each group, in the order of the report. */
-  examples(): readonly SeedResult[] {
-    return this.#ordered().map(({ smallest }) => smallest);
+  /** One failure of each group that is not accepted, in the order of the summary. */
+  examples(grouping: Grouping): readonly Failure[] {
+    return this.failures.groups(grouping, () => '').examples;
   }
 
   report(plan: Plan, catalogue: Catalogue, session: Session): StormReport {
-    const { origin, stopped, wallMs, runs, commandOf, machines, faultEffects } = session;
+    const { origin, stopped, wallMs, runs, commandOf, machines, faultEffects, acceptance } = session;
+    const { kinds } = this.failures.groups({ plan, catalogue, acceptance }, (failure) => reproduceOf(failure, commandOf));
     const ids = [...this.#drawn.keys()].sort();
     const faults: FaultFigures[] = ids.map((id) => ({
       id,
@@ -153,7 +148,8 @@ export class Tally {
       stopped: stopped ?? null,
       passed: this.runs - this.failed,
       failed: this.failed,
-      failures: this.#ordered().map((group) => failureGroup(group, commandOf)),
+      failures: kinds,
+      ...this.#causeFigures(kinds, acceptance),
       faults,
       inert: faults.filter(({ seedsDrawn, seedsFired }) => seedsDrawn >= DRAWN_MIN && seedsFired === 0).map(({ id }) => id),
       withoutEffect: faultEffects?.filter(({ hadEffect }) => !hadEffect).map(({ id }) => id) ?? null,
@@ -187,19 +183,21 @@ export class Tally {
     };
   }
 
-  #addFailure(key: string, result: SeedResult): void {
-    const group = this.#groups.get(key);
-    if (group === undefined) {
-      this.#groups.set(key, { count: 1, first: [result], smallest: result });
-      return;
-    }
-    group.count++;
-    group.first = [...group.first, result].sort((a, b) => a.position - b.position).slice(0, SEEDS_NAMED_MAX);
-    if (smaller(result, group.smallest) < 0) group.smallest = result;
-  }
-
-  #ordered(): Group[] {
-    return [...this.#groups.values()].sort((a, b) => smaller(a.smallest, b.smallest));
+  #causeFigures(kinds: StormReport['failures'], acceptance: Acceptance | undefined): Pick<StormReport, 'examination' | 'accepted'> {
+    const causes = kinds.flatMap((kind) => kind.causes ?? []);
+    const runsIn = (some: typeof causes): number => some.reduce((sum, cause) => sum + cause.count, 0);
+    const { reruns, rerunsMax } = this.failures;
+    const ids = [...(acceptance?.reasons.keys() ?? [])];
+    const accepted = {
+      runs: runsIn(causes.filter((cause) => cause.accepted !== undefined)),
+      unseen: ids.filter((id) => causes.every((cause) => cause.id !== id)),
+    };
+    return {
+      ...(this.failed === 0
+        ? {}
+        : { examination: { notExamined: runsIn(causes.filter(({ needs }) => needs === null)), reruns, rerunsMax } }),
+      ...(ids.length === 0 ? {} : { accepted }),
+    };
   }
 
   /** Whether missing coverage fails a storm of this plan, and why. */
@@ -212,15 +210,15 @@ export class Tally {
   }
 
   /** A fault counts as new behaviour in each run that reaches another coverage goal, because goals mark phases of protocols. */
-  #see({ position, scenario, reached, fired, signature }: SeedResult): void {
+  #see({ position, scenario, reached, fired, signature, kind }: SeedResult): void {
     for (const name of reached) this.#goals.see(name, position);
     for (const id of fired) for (const name of ['', ...reached]) this.#faultsWithGoals.see(`${id} ${name}`, position);
-    if (signature !== null) this.#failures.see(`${scenario} ${signature}`, position);
+    if (signature !== null) this.#failures.see(`${scenario} ${kind ?? signature}`, position);
   }
 }
 
 /** Whether a storm with this report fails. */
-export const isBad = (report: StormReport): boolean => report.failed > 0 || failsCoverage(report);
+export const isBad = (report: StormReport): boolean => newFailuresOf(report) > 0 || failsCoverage(report);
 
 /** Of a storm with this report that was not interrupted. */
 export function exitCodeOf(report: StormReport): number {
@@ -228,28 +226,10 @@ export function exitCodeOf(report: StormReport): number {
   return whyUndecided(report) === undefined ? EXIT.clean : EXIT.undecided;
 }
 
-/** A drawn case comes first, because its seed is enough to repeat it. */
-const smaller = (a: SeedResult, b: SeedResult): number =>
-  Number(a.case !== undefined) - Number(b.case !== undefined) || a.events - b.events || a.position - b.position;
-
 /** A single run cannot show nondeterminism. `replay`, which repeats a guided run, checks for it by itself. */
-export function reproduceOf({ scenario, seed, verdict, case: guided }: SeedResult, commandOf: Session['commandOf']): string {
+export function reproduceOf({ scenario, seed, verdict, case: guided }: Failure, commandOf: Session['commandOf']): string {
   const command = commandOf(scenario, seed, guided !== undefined);
   return verdict === 'nondeterminism' && guided === undefined ? `${command} --check-determinism` : command;
-}
-
-function failureGroup({ count: all, first, smallest }: Group, commandOf: Session['commandOf']): FailureGroup {
-  const { scenario, signature, message, verdict, seed, events, traceHash } = smallest;
-  return {
-    scenario,
-    signature: signature ?? verdict,
-    ...(message === undefined ? {} : { message }),
-    verdict,
-    count: all,
-    seeds: first.flatMap((result) => (result.case === undefined ? [result.seed] : [])),
-    smallest: { seed, events, traceHash },
-    reproduce: reproduceOf(smallest, commandOf),
-  };
 }
 
 function count(counts: Map<string, number>, name: string): void {

@@ -7,7 +7,7 @@ import { messageOf } from '../../../../src/core/values.js';
 import { parseJson, readText } from '../../../../src/text/text-file.js';
 import { moduleFor, replayCommandOf } from '../../../cases/case-module.js';
 import { writeResult } from '../../../files/write-whole.js';
-import { acceptedPathOf, readAccepted } from '../accepted.js';
+import { acceptedPathOf, readAccepted } from '../../../files/accepted.js';
 import { type Accepted, reportOf, type Saved } from '../report-of.js';
 import { casePathOf, makeDirectory, writeReport } from '../reporting.js';
 import { firstDifference, SAME_SEARCH } from './identity.js';

@@ -1,17 +1,17 @@
-/** Findings that the user has accepted: a JSON file beside the description, with a reason for each id. */
+/** Findings of `races` and groups of a storm that the user has accepted: a JSON file beside the module, with a reason for each id. */
 import { existsSync } from 'node:fs';
-import { UsageError } from '../../../src/core/usage-error.js';
-import { isObject, messageOf } from '../../../src/core/values.js';
-import { parseJson, readText } from '../../../src/text/text-file.js';
-import { writeResult } from '../../files/write-whole.js';
-import { exact } from '../../../src/core/secrets/exact-text.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import { isObject, messageOf } from '../../src/core/values.js';
+import { parseJson, readText } from '../../src/text/text-file.js';
+import { writeResult } from './write-whole.js';
+import { exact } from '../../src/core/secrets/exact-text.js';
 
 export const acceptedPathOf = (file: string): string => exact(`${file.replace(/\.[cm]?[jt]s$/, '')}.accepted.json`);
 
 /** Throws UsageError for a file with another form, and for an entry without a reason. */
-export async function readAccepted(path: string): Promise<ReadonlyMap<string, string>> {
+export async function readAccepted(path: string, exampleId = 'lost-update/withdraw'): Promise<ReadonlyMap<string, string>> {
   if (!existsSync(path)) return new Map();
-  const form = 'write it as { "lost-update/withdraw": "why this is acceptable" }';
+  const form = `write it as { "${exampleId}": "why this is acceptable" }`;
   const content = await readText(path)
     .then(parseJson)
     .catch((error: unknown) => {

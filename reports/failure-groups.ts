@@ -1,0 +1,110 @@
+/** The failures of a storm by kind and by cause, as `storm --json` has them, and the words that all its reports share. */
+import { EFFECT_WORDS, isFaultEffect, OUTAGES, severityOf } from '../src/core/fault-effects.js';
+import type { Seed, Verdict } from '../src/core/run.js';
+import { counted } from './text.js';
+
+export interface FailureRuns {
+  /** What the smallest run reported, with its numbers and ids. Absent in the results of earlier versions. */
+  readonly message?: string;
+  readonly count: number;
+  /** The first failing seeds, in the order of the storm. Guided runs have no seed that repeats them, and are only counted. */
+  readonly seeds: readonly Seed[];
+  /** The failing run with the fewest events. For a cause, runs that had no other faults than it needs are preferred. */
+  readonly smallest: { readonly seed: Seed; readonly events: number; readonly traceHash: string };
+  /** The command that runs the smallest again. */
+  readonly reproduce: string;
+}
+
+/** The failures of one kind that need the same. */
+export interface FailureCause extends FailureRuns {
+  /** Accepts them. Null if they were not examined. */
+  readonly id: string | null;
+  /** Effects of faults, the mildest first. Empty if they need no fault, and null if they were not examined. */
+  readonly needs: readonly string[] | null;
+  /** Ids of faults that had these effects in them, the most typical first. */
+  readonly faults: readonly string[];
+  /** The team's reason. */
+  readonly accepted?: string;
+}
+
+/** Failures of one kind: the same scenario, check and form of message. */
+export interface FailureGroup extends FailureRuns {
+  readonly scenario: string;
+  /** Of the smallest. */
+  readonly signature: string;
+  readonly verdict: Verdict;
+  /** Absent for a run with which only TLC disagrees. */
+  readonly causes?: readonly FailureCause[];
+  readonly acceptedFile?: string;
+}
+
+/** One entry of a summary. Its message, smallest run and command are those of its first cause. */
+export interface ListedGroup extends FailureRuns {
+  readonly message: string;
+  readonly kind: FailureGroup;
+  /** One, or all those of its kind that are outages and not accepted. None where only TLC disagrees. */
+  readonly causes: readonly FailureCause[];
+  readonly accepted?: string;
+  /** Runs of its scenario. */
+  readonly runs: number;
+}
+
+function rankOf({ needs }: FailureCause): number {
+  return needs === null ? Number.MAX_SAFE_INTEGER : Math.max(-1, ...needs.map(severityOf));
+}
+
+/** New before accepted, then from no fault over mild to severe ones, and those that were not examined last. */
+export const byUrgency = (a: FailureCause, b: FailureCause): number =>
+  Number(a.accepted !== undefined) - Number(b.accepted !== undefined) ||
+  rankOf(a) - rankOf(b) ||
+  (a.needs?.length ?? 0) - (b.needs?.length ?? 0);
+
+export const isOpen = ({ accepted }: Pick<FailureCause, 'accepted'>): boolean => accepted === undefined;
+
+const isOpenOutage = (cause: FailureCause): boolean =>
+  isOpen(cause) && cause.needs !== null && cause.needs.length > 0 && cause.needs.every((effect) => OUTAGES.some((one) => one === effect));
+
+export function listedGroups(storm: {
+  readonly failures: readonly FailureGroup[];
+  readonly scenarios: readonly { readonly id: string; readonly seeds: number }[];
+}): readonly ListedGroup[] {
+  const listed = storm.failures.flatMap((kind) => {
+    const runs = storm.scenarios.find(({ id }) => id === kind.scenario)?.seeds ?? kind.count;
+    const { causes: all = [] } = kind;
+    if (all.length === 0)
+      return [{ ...kind, id: null, needs: null, faults: [], message: kind.message ?? kind.signature, kind, causes: all, runs }];
+    const outages = all.filter(isOpenOutage);
+    return all
+      .filter((cause) => outages.indexOf(cause) <= 0)
+      .map((first) => {
+        const causes = first === outages[0] ? outages : [first];
+        const count = causes.reduce((sum, cause) => sum + cause.count, 0);
+        const seeds = causes.flatMap((cause) => cause.seeds).sort((a, b) => (a < b ? -1 : 1));
+        return { ...first, message: first.message ?? kind.signature, count, seeds, kind, causes, runs };
+      });
+  });
+  return listed.sort(byUrgency);
+}
+
+/** Such as "a killed process (as in crash/kill-process)". */
+function effectsText({ needs, faults: [typical] }: FailureCause): string {
+  const words = (needs ?? []).map((effect) => (isFaultEffect(effect) ? EFFECT_WORDS[effect] : effect));
+  const list = words.length <= 1 ? (words[0] ?? 'no fault') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+  return typical === undefined || words.includes(typical) ? list : `${list} (as in ${typical})`;
+}
+
+/** What a group needs and its share of the seeds, and then its ids. */
+export function causeLines({ causes, count, runs, accepted }: ListedGroup): readonly string[] {
+  const [first, ...others] = causes;
+  if (first === undefined) return [];
+  const percent = Math.floor((100 * count) / runs);
+  const share = `${percent === 0 ? 'under 1' : percent} % of the seeds`;
+  if (first.id === null) return [`${share}; not examined`];
+  if (others.length === 0)
+    return [`${share}; needs ${effectsText(first)}`, `id: ${first.id}`, ...(accepted === undefined ? [] : [`accepted: ${accepted}`])];
+  return [
+    `${share}; needs a late or lost message, through one of these:`,
+    ...causes.map((cause) => `- ${effectsText(cause)}: ${counted(cause.count, 'seed')}, such as ${cause.smallest.seed}`),
+    `id: ${first.id}, or with ${others.map(({ needs }) => `@${needs?.join('+')}`).join(', ')}`,
+  ];
+}

@@ -1,0 +1,31 @@
+/**
+ * Contract of this directory: failures of one kind (`kind.ts`) are examined by reruns for the effects that they need (`needs.ts`), within
+ * a budget (`examine.ts`). A kind and its needs make a group (`failures.ts`), which a team may accept (`acceptance.ts`).
+ */
+import { z } from 'zod';
+
+/** Effects of faults, the mildest first. Empty for a failure that needs no fault. */
+export type Needs = readonly string[];
+
+export const EXAMINED_SCHEMA = z.strictObject({
+  /** Of the failure in the plan. */
+  position: z.int().min(0),
+  /** Each is enough for the failure. Empty if the reruns did not find out. */
+  causes: z.array(z.array(z.string()).readonly()).readonly(),
+  /** Whether the run was seen to lose its failure without all of these causes. */
+  isComplete: z.boolean(),
+  reruns: z.int().min(0),
+});
+
+export type Examined = Readonly<z.infer<typeof EXAMINED_SCHEMA>>;
+
+/** What one command has examined. */
+export const EXAMINATION_SCHEMA = z.strictObject({ failures: z.array(EXAMINED_SCHEMA).readonly(), rerunsMax: z.int().min(0) });
+
+export type Examination = Readonly<z.infer<typeof EXAMINATION_SCHEMA>>;
+
+/** Begins the id of every group of this kind. */
+export const kindIdOf = (scenario: string, kind: string): string => `${scenario}/${kind}@`;
+
+/** Users store these ids, so they never change. */
+export const groupIdOf = (kindId: string, needs: Needs): string => `${kindId}${needs.length === 0 ? 'no-fault' : needs.join('+')}`;

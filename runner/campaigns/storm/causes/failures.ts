@@ -1,0 +1,189 @@
+/** The failures of a storm, and their groups. Nothing depends on the order in which they arrive. */
+import {
+  byUrgency,
+  type FailureCause,
+  type FailureGroup,
+  type FailureRuns,
+  isOpen,
+  listedGroups,
+} from '../../../../reports/failure-groups.js';
+import type { Catalogue } from '../../../../src/core/catalogue.js';
+import { caseAt, type Plan } from '../plan.js';
+import type { Failure, SeedResult } from '../seed-result.js';
+import type { Acceptance } from './acceptance.js';
+import { type Examination, type Examined, groupIdOf, kindIdOf, type Needs } from './causes.js';
+import { hostsOf, kindOfSignature } from './kind.js';
+import { effectsOf } from './needs.js';
+
+/** Seeds that the report names for one group; `count` counts all of them. */
+const SEEDS_NAMED_MAX = 100;
+
+export interface Grouping {
+  readonly plan: Plan;
+  readonly catalogue: Catalogue;
+  readonly acceptance?: Acceptance | undefined;
+}
+
+export interface Kind {
+  readonly id: string;
+  /** The smallest first. */
+  readonly failures: readonly Failure[];
+}
+
+export interface Groups {
+  readonly kinds: readonly FailureGroup[];
+  /** One failure of each group that is not accepted, in the order of the summary. */
+  readonly examples: readonly Failure[];
+}
+
+/** A drawn case comes first, because its seed is enough to repeat it. */
+export const smaller = (a: Failure, b: Failure): number =>
+  Number(a.case !== undefined) - Number(b.case !== undefined) || a.events - b.events || a.position - b.position;
+
+/** A run that hung would take the whole hang timeout again, and one that does not repeat itself tells nothing. */
+export const isRepeatable = ({ traceHash, verdict }: Failure): boolean => traceHash !== '' && verdict !== 'nondeterminism';
+
+export class Failures {
+  /** The largest budget that a command had. */
+  rerunsMax = 0;
+  readonly #all: Failure[] = [];
+  readonly #examined = new Map<number, Examined>();
+
+  /** Keeps only the fields of a `Failure`. */
+  add(result: SeedResult): void {
+    const { position, scenario, seed, verdict, events, traceHash, signature, message, kind, invariant, fired, twin } = result;
+    this.#all.push({
+      position,
+      scenario,
+      seed,
+      verdict,
+      events,
+      traceHash,
+      signature,
+      message,
+      kind,
+      invariant,
+      fired,
+      twin,
+      case: result.case,
+    });
+  }
+
+  some(fits: (failure: Failure) => boolean): boolean {
+    return this.#all.some(fits);
+  }
+
+  /** Replaces what was known of these failures, unless that was more. */
+  addExamination({ failures, rerunsMax }: Examination): void {
+    this.rerunsMax = Math.max(this.rerunsMax, rerunsMax);
+    for (const examined of failures) {
+      const before = this.#examined.get(examined.position)?.causes.length ?? 0;
+      if (examined.causes.length >= before) this.#examined.set(examined.position, examined);
+    }
+  }
+
+  get reruns(): number {
+    return [...this.#examined.values()].reduce((sum, { reruns }) => sum + reruns, 0);
+  }
+
+  kinds({ plan, catalogue }: Grouping): readonly Kind[] {
+    const hosts = new Map<string, readonly string[]>();
+    const formerKindOf = ({ scenario, position, signature, invariant, verdict }: Failure): string => {
+      const hasHosts = plan.modules !== undefined && catalogue.scenarios.some(({ id }) => id === scenario);
+      if (hasHosts && !hosts.has(scenario)) hosts.set(scenario, hostsOf(caseAt(plan, position, catalogue)));
+      return kindOfSignature(signature ?? verdict, invariant ?? verdict, hosts.get(scenario) ?? []);
+    };
+    const kinds = groupedBy(this.#all.toSorted(smaller), (failure) => kindIdOf(failure.scenario, failure.kind ?? formerKindOf(failure)));
+    return [...kinds].map(([id, failures]) => ({ id, failures }));
+  }
+
+  /** Its first cause that is not accepted. Undefined if it was not examined, or if an accepted cause may hide another one. */
+  needsOf(failure: Failure, isAccepted: (needs: Needs) => boolean): Needs | undefined {
+    if (!isRepeatable(failure)) return undefined;
+    if (failure.fired.length === 0) return [];
+    const { causes = [], isComplete = false } = this.#examined.get(failure.position) ?? {};
+    return causes.find((needs) => !isAccepted(needs)) ?? (isComplete ? causes[0] : undefined);
+  }
+
+  /** @param reproduce the command that runs a failure again. */
+  groups(grouping: Grouping, reproduce: (failure: Failure) => string): Groups {
+    const examples = new Map<FailureCause, Failure>();
+    const kinds = this.kinds(grouping).map(({ id, failures }) => {
+      const reasonOf = (needs: Needs): string | undefined => grouping.acceptance?.reasons.get(groupIdOf(id, needs));
+      const needsOf = (failure: Failure): Needs | undefined => this.needsOf(failure, (needs) => reasonOf(needs) !== undefined);
+      const causes = [...groupedBy(failures, (failure) => JSON.stringify(needsOf(failure) ?? null)).values()].map((own) => {
+        const needs = needsOf(own[0]);
+        const example = (needs && own.find((failure) => hasOnly(failure, needs, grouping.catalogue))) ?? own[0];
+        const accepted = needs && reasonOf(needs);
+        const cause: FailureCause = {
+          id: needs === undefined ? null : groupIdOf(id, needs),
+          needs: needs ?? null,
+          faults: faultsBehind(own, needs ?? [], grouping.catalogue),
+          ...(accepted === undefined ? {} : { accepted }),
+          ...runsOf(own, example, reproduce),
+        };
+        examples.set(cause, example);
+        return cause;
+      });
+      const [smallest] = failures as readonly [Failure]; // a kind has a failure
+      const { scenario, signature, verdict } = smallest;
+      const acceptedFile = grouping.acceptance?.fileOf(scenario);
+      return {
+        scenario,
+        signature: signature ?? verdict,
+        verdict,
+        ...runsOf(failures, smallest, reproduce),
+        causes: causes.sort(byUrgency) as [FailureCause, ...FailureCause[]],
+        ...(acceptedFile === undefined ? {} : { acceptedFile }),
+      };
+    });
+    kinds.sort((a, b) => byUrgency(a.causes[0], b.causes[0]));
+    const open = listedGroups({ failures: kinds, scenarios: [] }).filter(isOpen);
+    return { kinds, examples: open.flatMap(({ causes: [first] }) => (first && examples.get(first)) ?? []) };
+  }
+}
+
+export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, [T, ...T[]]> {
+  const groups = new Map<string, [T, ...T[]]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [item]);
+    else group.push(item);
+  }
+  return groups;
+}
+
+/** The report of such a failure can show no other cause. */
+const hasOnly = ({ fired }: Failure, needs: Needs, { faults }: Catalogue): boolean =>
+  fired.every((id) => effectsOf(id, faults).every((effect) => effect === 'delay' || needs.includes(effect)));
+
+/** The faults that fired and have a needed effect. First come those with the fewest other effects, then the most frequent. */
+function faultsBehind(failures: readonly Failure[], needs: Needs, { faults }: Catalogue): readonly string[] {
+  const figures = [
+    ...groupedBy(
+      failures.flatMap(({ fired }) => fired),
+      (id) => id,
+    ),
+  ].map(([id, { length: runs }]) => {
+    const effects = effectsOf(id, faults);
+    const needed = effects.filter((effect) => needs.includes(effect)).length;
+    return { id, runs, needed, others: effects.length - needed };
+  });
+  return figures
+    .filter(({ needed }) => needed > 0)
+    .sort((a, b) => b.needed - a.needed || a.others - b.others || b.runs - a.runs)
+    .map(({ id }) => id);
+}
+
+function runsOf(failures: readonly Failure[], example: Failure, reproduce: (failure: Failure) => string): FailureRuns {
+  const { message, seed, events, traceHash } = example;
+  const first = failures.toSorted((a, b) => a.position - b.position).slice(0, SEEDS_NAMED_MAX);
+  return {
+    ...(message === undefined ? {} : { message }),
+    count: failures.length,
+    seeds: first.flatMap((failure) => (failure.case === undefined ? [failure.seed] : [])),
+    smallest: { seed, events, traceHash },
+    reproduce: reproduce(example),
+  };
+}

@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import type { Run } from '../../../../src/core/run.js';
+import { signatureOf } from '../../../runs/signature.js';
+import { kindOf, kindOfSignature } from './kind.js';
+
+const hosts = ['east', 'west', 'a'];
+const failing = (seen: string, invariant = 'check'): Run =>
+  ({ verdict: 'violation', violations: [{ invariant, seen, nodes: ['test'] }], case: { workload: { hosts } } }) as unknown as Run;
+
+test.each([
+  ['a lacks 2, which was acknowledged', 'east lacks 12, 13 and 1 more, which were acknowledged'],
+  ['west lacks 2, which was acknowledged', 'a lacks 3, which was acknowledged; then read at east: fetch failed'],
+  ['west has [3,5], and east has {"key":["one"]}', 'east has null, and a has [{"other":"va...'],
+  ['a has 3 in b, and the transfers allow only 4', 'east has nothing in c, and the transfers allow 1 to 9'],
+  ['client-1: read = 2 is impossible after client-2: write 1', 'final-client: cas [1,2] is impossible at the beginning'],
+  ['stale: 2 was acknowledged, and a later read lacks it', 'stale: 3 was read, and a later read lacks it; and 4 more'],
+  ["1 entry of 'alice' is lost", "2 entries of 'bob' are lost"],
+])('%s is the same kind as %s', (one, other) => {
+  expect(kindOf(failing(one))).toBe(kindOf(failing(other)));
+});
+
+test.each([
+  [failing('a lacks 2, which was acknowledged'), failing('a lacks 2, which was read before')],
+  [failing('lost: 2 is gone'), failing('duplicated: 2 is gone')],
+  [failing('it does not hold', 'p50'), failing('it does not hold', 'p99')],
+  [failing('wrong; the total', 'assert'), failing('wrong; the owner', 'assert')],
+  [failing("no properties (reading 'id')", 'assert'), failing("no properties (reading 'name')", 'assert')],
+])('another check or form is another kind, %#', (one, other) => {
+  expect(kindOf(one)).not.toBe(kindOf(other));
+});
+
+test('a stored signature gives the same kind, whose name stays as users have accepted it', () => {
+  const run = failing('east lacks 2, 3, which were acknowledged', 'every node has every element that was acknowledged or read');
+  expect(kindOf(run)).toBe('every-node-has-every-element-825be3c4');
+  expect(kindOfSignature(signatureOf(run), run.violations[0]?.invariant ?? '', hosts)).toBe(kindOf(run));
+});
