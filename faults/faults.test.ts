@@ -277,6 +277,12 @@ describe.each(faults.map((fault) => [fault.id, fault] as const))('%s', (id, faul
     expect(fault.needs.length).toBeGreaterThan(0);
   });
 
+  it('declares its effects, among them those of any parameters', () => {
+    const { effects = [] } = fault;
+    expect(effects).not.toEqual([]);
+    for (const { params } of draws(fault)) expect(effects).toEqual(expect.arrayContaining([...(fault.effectsWith?.(params) ?? [])]));
+  });
+
   it('answers at a seam, strikes or chooses steps', () => {
     expect(fault.judge !== undefined || fault.strike !== undefined || fault.chooseSteps !== undefined).toBe(true);
     expect(fault.judge !== undefined).toBe(fault.seam !== undefined);

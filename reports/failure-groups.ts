@@ -38,28 +38,29 @@ export interface FailureGroup extends FailureRuns {
   readonly acceptedFile?: string;
 }
 
+type Urgency = Pick<FailureCause, 'needs' | 'accepted'>;
+
 /** One entry of a summary. Its message, smallest run and command are those of its first cause. */
-export interface ListedGroup extends FailureRuns {
+export interface ListedGroup extends FailureRuns, Urgency {
   readonly message: string;
   readonly kind: FailureGroup;
   /** One, or all those of its kind that are outages and not accepted. None where only TLC disagrees. */
   readonly causes: readonly FailureCause[];
-  readonly accepted?: string;
   /** Runs of its scenario. */
   readonly runs: number;
 }
 
-function rankOf({ needs }: FailureCause): number {
+function rankOf({ needs }: Urgency): number {
   return needs === null ? Number.MAX_SAFE_INTEGER : Math.max(-1, ...needs.map(severityOf));
 }
 
 /** New before accepted, then from no fault over mild to severe ones, and those that were not examined last. */
-export const byUrgency = (a: FailureCause, b: FailureCause): number =>
+export const byUrgency = (a: Urgency, b: Urgency): number =>
   Number(a.accepted !== undefined) - Number(b.accepted !== undefined) ||
   rankOf(a) - rankOf(b) ||
   (a.needs?.length ?? 0) - (b.needs?.length ?? 0);
 
-export const isOpen = ({ accepted }: Pick<FailureCause, 'accepted'>): boolean => accepted === undefined;
+export const isOpen = ({ accepted }: Urgency): boolean => accepted === undefined;
 
 const isOpenOutage = (cause: FailureCause): boolean =>
   isOpen(cause) && cause.needs !== null && cause.needs.length > 0 && cause.needs.every((effect) => OUTAGES.some((one) => one === effect));
@@ -68,11 +69,11 @@ export function listedGroups(storm: {
   readonly failures: readonly FailureGroup[];
   readonly scenarios: readonly { readonly id: string; readonly seeds: number }[];
 }): readonly ListedGroup[] {
-  const listed = storm.failures.flatMap((kind) => {
+  const listed = storm.failures.flatMap((kind): ListedGroup[] => {
     const runs = storm.scenarios.find(({ id }) => id === kind.scenario)?.seeds ?? kind.count;
     const { causes: all = [] } = kind;
     if (all.length === 0)
-      return [{ ...kind, id: null, needs: null, faults: [], message: kind.message ?? kind.signature, kind, causes: all, runs }];
+      return [{ ...kind, needs: null, message: kind.message ?? kind.signature, kind, causes: all, runs }];
     const outages = all.filter(isOpenOutage);
     return all
       .filter((cause) => outages.indexOf(cause) <= 0)

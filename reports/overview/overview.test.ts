@@ -6,6 +6,7 @@ import type { Invariant } from '../../src/core/invariant.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Run } from '../../src/core/run.js';
 import { simulationEvents } from '../../src/simulation-api/simulation-events.js';
+import { workloadEvents } from '../../src/simulation-api/workloads/workload-events.js';
 import { checksOf } from './checks.js';
 import { HappeningsWatch, readTypesOf } from './happenings.js';
 import type { Happenings } from './overview.js';
@@ -143,4 +144,10 @@ describe('what was checked', () => {
   it('says so if there was nothing', () => {
     expect(checksText({ specs: [], invariants: [] })).toMatch(/^no invariant or spec/);
   });
+});
+
+it('the requests of a workload are no operations, and keep their sentences', () => {
+  const request = { type: 'request', to: 'a:3000', request: 1, body: 'GET /' };
+  const meaning = meaningOf({ ...simulationEvents, ...workloadEvents }, request);
+  expect(meaning).toEqual({ ...meaningOf(simulationEvents, request), operationStep: undefined });
 });

@@ -26,7 +26,7 @@ import { CasePool } from '../runs/case-pool.js';
 import { type Acceptance, acceptsSomeOf, readAcceptance } from '../campaigns/storm/causes/acceptance.js';
 import { type Examination, kindIdOf } from '../campaigns/storm/causes/causes.js';
 import { closingReruns } from '../campaigns/storm/closing-reruns.js';
-import type { FaultEffect } from '../campaigns/storm/fault-effects.js';
+import type { EffectCheck } from '../campaigns/storm/fault-effects.js';
 import type { Failure } from '../campaigns/storm/seed-result.js';
 import { progressView } from '../campaigns/storm/progress-view.js';
 import { saveFailures } from '../campaigns/storm/save-failures.js';
@@ -204,7 +204,7 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
     });
   let stopped: Stopped | undefined;
   let unwritten: UsageError | undefined;
-  let faultEffects: readonly FaultEffect[] | undefined;
+  let faultEffects: readonly EffectCheck[] | undefined;
   try {
     try {
       // A resumed storm may already have its first failure.

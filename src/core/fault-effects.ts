@@ -21,7 +21,7 @@ export const FAULT_EFFECTS = [
   'disk-damage',
 ] as const;
 
-/** What a fault does to a system, such as `kill` or `partition`. */
+/** What a fault does to a system, such as `kill` or `partition`. The list of faults has all names. */
 export type FaultEffect = (typeof FAULT_EFFECTS)[number];
 
 /** Each follows "needs". */

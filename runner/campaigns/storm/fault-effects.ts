@@ -19,7 +19,7 @@ export const FAULT_EFFECT_SCHEMA = z.strictObject({
   hadEffect: z.boolean(),
 });
 
-export type FaultEffect = Readonly<z.infer<typeof FAULT_EFFECT_SCHEMA>>;
+export type EffectCheck = Readonly<z.infer<typeof FAULT_EFFECT_SCHEMA>>;
 
 /** A run in which a fault fired. */
 export interface FiredRun {
@@ -40,7 +40,7 @@ export async function potencies(
   firedAt: ReadonlyMap<string, readonly FiredRun[]>,
   catalogue: Catalogue,
   pool: Pick<CasePool, 'trail'>,
-): Promise<readonly FaultEffect[]> {
+): Promise<readonly EffectCheck[]> {
   const completeRuns = new Map<number, Promise<CompleteRun>>();
   const repeat = async (position: number): Promise<CompleteRun> => {
     const run = caseAt(plan, position, catalogue);

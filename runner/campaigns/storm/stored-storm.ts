@@ -6,7 +6,7 @@ import type { StormReport } from '../../../reports/storm-report.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { CROSS_CHECK_SCHEMA, joinedCrossChecks } from '../../spec-checking/cross-check/stored.js';
 import { type Plan, wholePosition } from './plan.js';
-import type { FaultEffect } from './fault-effects.js';
+import type { EffectCheck } from './fault-effects.js';
 import { parseJson, Store } from './store.js';
 import { Tally } from './tally.js';
 import type { Stopped } from './storm-options.js';
@@ -25,7 +25,7 @@ export interface StoredStorm {
   /** Absent when the storm was not shared, and for several folders. */
   readonly machines?: StormReport['machines'];
   /** Absent when no storm tried. */
-  readonly faultEffects?: readonly FaultEffect[];
+  readonly faultEffects?: readonly EffectCheck[];
   readonly tlc: StormReport['tlc'];
 }
 
@@ -140,7 +140,7 @@ async function reportIn(folder: string): Promise<Report | undefined> {
 }
 
 /** A fault has an effect when it had one in any shard. */
-function faultEffectsOf(reports: readonly Report[]): readonly FaultEffect[] | undefined {
+function faultEffectsOf(reports: readonly Report[]): readonly EffectCheck[] | undefined {
   const tried = reports.flatMap(({ impotent: withoutEffect, faults }) =>
     withoutEffect === null
       ? []

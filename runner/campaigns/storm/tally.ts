@@ -13,7 +13,7 @@ import { packageVersion } from '../../files/current-origin.js';
 import { untriedOf } from './means.js';
 import { newBehaviour, Sightings } from './new-behaviour.js';
 import { type Plan, runsOf } from './plan.js';
-import { type FiredRun, RUNS_WITHOUT_FAULT_MAX, type FaultEffect } from './fault-effects.js';
+import { type FiredRun, RUNS_WITHOUT_FAULT_MAX, type EffectCheck } from './fault-effects.js';
 import { StepTally } from './step-coverage.js';
 import type { Failure, SeedResult } from './seed-result.js';
 import type { Acceptance } from './causes/acceptance.js';
@@ -38,7 +38,7 @@ export interface Session {
   /** Absent when the storm was not shared. */
   readonly machines?: StormReport['machines'];
   /** Absent when that was not tried. */
-  readonly faultEffects?: readonly FaultEffect[];
+  readonly faultEffects?: readonly EffectCheck[];
   readonly acceptance?: Acceptance;
 }
 
