@@ -1,7 +1,8 @@
 /** `run`: one seed, one case, one verdict. */
 import type { InferredOptionTypes } from 'yargs';
 import { json } from '../../reports/json.js';
-import type { RunReporter } from '../../reports/reporter.js';
+import type { Explanation } from '../../reports/explanation.js';
+import type { RunReportInput, RunReporter } from '../../reports/reporter.js';
 import { type Case, PROFILES, type Run } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { refusedRunText } from '../runs/refused-run.js';
@@ -26,6 +27,7 @@ import type { Explainer } from '../campaigns/explain/explain-run.js';
 import { DEBUG_FLAGS, type Debugging, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
 import { crossChecked, crossCheckerOf, exitCodeOf, tlcFlags, wantsTlc } from './tlc-flags.js';
 import type { CrossChecker } from '../spec-checking/cross-check/cross-checker.js';
+import type { FailureFile } from '../pages/failure-file.js';
 import { noticeFallback, placeOfOne } from './built-in-notice.js';
 
 const RUN_FLAGS = {
@@ -96,7 +98,28 @@ export const runCommand: Command<RunArguments> = {
 };
 
 async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
-  let asked = await askedCaseOf(args);
+  const request = await requestOf(args, signal);
+  const first = await runOnce(request);
+  if (args.logs) printLogs(first.outcome.trace, args.json);
+  if (first.outcome.refusal !== undefined) throw new UsageError(refusedRunText(first.outcome.run, first.outcome.refusal));
+  return report(await checkAndExplain(first, request), request);
+}
+
+/** What the flags ask for, checked before anything runs. */
+interface Request {
+  readonly args: RunArguments;
+  readonly asked: AskedCase;
+  readonly bounds: { readonly hangTimeoutMs: number; readonly signal: AbortSignal };
+  readonly debugging: Debugging | undefined;
+  readonly usesTlc: boolean;
+  readonly traceFile: TraceFile | undefined;
+  readonly page: FailureFile | undefined;
+  readonly reporter: RunReporter;
+  readonly print: (text: string) => void;
+}
+
+async function requestOf(args: RunArguments, signal: AbortSignal): Promise<Request> {
+  const asked = await askedCaseOf(args);
   const hangTimeoutMs =
     args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;
   const debugging = debuggingOf(args);
@@ -104,90 +127,111 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   const traceFile = args.trace === undefined ? undefined : await TraceFile.probe(args.trace);
   const page = args.html === undefined ? undefined : await (await import('../pages/failure-file.js')).FailureFile.probe(args.html);
   noticeFallback(asked.project, args.json);
-  const reporter: RunReporter = args.json
+  const reporter = args.json
     ? json
     : terminalReporter({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose });
   const print = args.json ? printJson : printText;
-  const running = {
-    hangTimeoutMs,
-    signal,
-    prints: !args.logs,
-    overview: true,
-    record: usesTlc || args.logs || traceFile !== undefined || page !== undefined,
-  };
-  const onDrawn = (drawn: Case): void => print(reporter.opening?.(drawn) ?? '');
+  return { args, asked, bounds: { hangTimeoutMs, signal }, debugging, usesTlc, traceFile, page, reporter, print };
+}
+
+/** Loads it at the first call: a run that passes needs the project only in its own thread. */
+function lazyProject({ project }: AskedCase, signal: AbortSignal): () => Promise<Project> {
   let loading: Promise<Project> | undefined;
   const load = async (): Promise<Project> => {
-    const loaded = await loadProject(asked.project);
+    const loaded = await loadProject(project);
     await (await import('../spec-checking/conformance/explore-first.js')).exploreFirst(signal, loaded.catalogue);
     return loaded;
   };
-  // A run that passes needs the project only in its own thread.
-  const project = (): Promise<Project> => (loading ??= load());
-  let checker: CrossChecker | undefined;
-  const drawHere = async (): Promise<CaseOutcome> => {
-    asked = { ...asked, project: await placeOfOne(asked.project, args.json) };
-    // Before the graphs of specs are read or explored, so that a wrong name is refused at once.
-    const loaded = await loadProject(asked.project);
-    const drawn = drawAsked(asked, loaded);
-    checker = await crossCheckerOf(args, loaded.catalogue, [drawn.scenario], signal);
+  return () => (loading ??= load());
+}
+
+interface FirstRun {
+  readonly outcome: CaseOutcome;
+  readonly project: () => Promise<Project>;
+  /** With --tlc only. */
+  readonly checker?: CrossChecker | undefined;
+}
+
+async function runOnce({ args, asked, bounds, debugging, usesTlc, traceFile, page, reporter, print }: Request): Promise<FirstRun> {
+  const record = usesTlc || args.logs || traceFile !== undefined || page !== undefined;
+  const running = { ...bounds, prints: !args.logs, overview: true, record };
+  const onDrawn = (drawn: Case): void => print(reporter.opening?.(drawn) ?? '');
+  if (debugging !== undefined) {
+    const project = lazyProject(asked, bounds.signal);
+    const drawn = drawAsked(asked, await project());
     onDrawn(drawn);
-    return runCase(drawn, { ...(await project()).workers, ...running });
-  };
+    const { debugRun } = await import('../runs/debug-run.js');
+    return { outcome: await debugRun(drawn, (await project()).catalogue, debugging), project };
+  }
+  // Whether TLC can check the scenario must be known before the run.
+  const outcome = usesTlc ? undefined : await drawAndRun(asked, running, onDrawn);
+  if (outcome !== undefined) return { outcome, project: lazyProject(asked, bounds.signal) };
+  // If the worker could not generate the case, trying here shows the user why.
+  const placed = { ...asked, project: await placeOfOne(asked.project, args.json) };
+  // Before the graphs of specs are read or explored, so that a wrong name is refused at once.
+  const loaded = await loadProject(placed.project);
+  const drawn = drawAsked(placed, loaded);
+  const checker = await crossCheckerOf(args, loaded.catalogue, [drawn.scenario], bounds.signal);
+  onDrawn(drawn);
+  const project = lazyProject(placed, bounds.signal);
+  return { outcome: await runCase(drawn, { ...(await project()).workers, ...running }), project, checker };
+}
 
-  const debug = async (where: Debugging): Promise<CaseOutcome> => {
-    const loaded = await project();
-    const drawn = drawAsked(asked, loaded);
-    onDrawn(drawn);
-    return (await import('../runs/debug-run.js')).debugRun(drawn, loaded.catalogue, where);
-  };
+interface Checked extends Awaited<ReturnType<typeof crossChecked>> {
+  readonly first: FirstRun;
+  readonly reproduce: string;
+  /** Before TLC judged it. Reruns cannot explain a failure that only TLC sees. */
+  readonly simulated: Run;
+  readonly equalIn: RunReportInput['determinismCheck'];
+  readonly explanation: Explanation | undefined;
+  /** Why the trace is not written. It is thrown after the report. */
+  readonly unwritten: Error | undefined;
+}
 
-  const firstRun = async (): Promise<CaseOutcome> => {
-    if (debugging !== undefined) return debug(debugging);
-    // Whether TLC can check the scenario must be known before the run.
-    if (usesTlc) return drawHere();
-    // Without an outcome, the worker could not generate the case. Trying here shows the user why.
-    return (await drawAndRun(asked, running, onDrawn)) ?? drawHere();
-  };
-
-  const first = await firstRun();
-  if (args.logs) printLogs(first.trace, args.json);
-  if (first.refusal !== undefined) throw new UsageError(refusedRunText(first.run, first.refusal));
-  const drawn = first.run.case;
-  const reproduce = commandOf(args, drawn, checker?.flags);
+async function checkAndExplain(first: FirstRun, { args, bounds, traceFile }: Request): Promise<Checked> {
+  const { outcome: ran, project, checker } = first;
+  const hasFailed = ran.run.verdict !== 'pass';
+  const reproduce = commandOf(args, ran.run.case, checker?.flags);
   // Loaded only here, because most runs pass.
-  const endNotice =
-    first.run.verdict === 'pass' ? undefined : (await import('../campaigns/explain/early-notice.js')).noticeIfSlow(first, reproduce);
+  const endNotice = hasFailed ? (await import('../campaigns/explain/early-notice.js')).noticeIfSlow(ran, reproduce) : undefined;
   const explainerOf = async (): Promise<Explainer> => {
     const explaining = await import('../campaigns/explain/explain-run.js');
-    const when = explaining.whenBudget(first.run.verdict !== 'pass' && args.when);
-    return new explaining.Explainer({ ...(await project()).workers, hangTimeoutMs, signal }, { when, wantsEffects: args['fault-effects'] });
+    const when = explaining.whenBudget(hasFailed && args.when);
+    return new explaining.Explainer({ ...(await project()).workers, ...bounds }, { when, wantsEffects: args['fault-effects'] });
   };
-  const explainer = first.run.verdict !== 'pass' || args['fault-effects'] ? await explainerOf() : undefined;
-  const traced = explainer === undefined ? first : await withTrace(first, () => explainer.record(drawn));
+  const explainer = hasFailed || args['fault-effects'] ? await explainerOf() : undefined;
+  const traced = explainer === undefined ? ran : await withTrace(ran, () => explainer.record(ran.run.case));
   const { outcome: simulated, equalIn } =
     args['check-determinism'] && traced.completed
-      ? await (await import('../campaigns/determinism/check-run.js')).checkRun(traced, await project(), { signal, hangTimeoutMs })
+      ? await (await import('../campaigns/determinism/check-run.js')).checkRun(traced, await project(), bounds)
       : { outcome: traced };
   const { outcome, tlc } = await crossChecked(checker, simulated);
   const unwritten = traceFile !== undefined && outcome.completed ? await errorOf(traceFile.write(outcome.trace)) : undefined;
-  // Reruns cannot explain a failure that only TLC sees.
-  const isFailure = simulated.run.verdict !== 'pass';
-  const explanation = isFailure || args['fault-effects'] ? await (explainer ?? (await explainerOf())).explain(simulated) : undefined;
+  const explains = simulated.run.verdict !== 'pass' || args['fault-effects'];
+  const explanation = explains ? await (explainer ?? (await explainerOf())).explain(simulated) : undefined;
   endNotice?.();
-  const commands = { reproduce, ...shrinkCommandOf(args, simulated.run) };
-  const told = { ...(first.overview && { overview: first.overview }), ...(tlc && { tlc }) };
-  const shown = { outcome, ...told, ...commands, ...(isFailure && explanation !== undefined ? { explanation } : {}) };
-  const withoutPage = page === undefined ? undefined : await errorOf(page.write(shown, await project()));
+  return { first, reproduce, simulated: simulated.run, equalIn, outcome, ...(tlc && { tlc }), explanation, unwritten };
+}
+
+async function report(checked: Checked, { args, traceFile, page, reporter, print }: Request): Promise<number> {
+  const { first, reproduce, simulated, equalIn, outcome, tlc, explanation, unwritten } = checked;
+  const { overview, wallMs } = first.outcome;
+  const isFailure = simulated.verdict !== 'pass';
+  const shown = {
+    ...(overview && { overview }),
+    ...(tlc && { tlc }),
+    ...(isFailure && explanation !== undefined ? { explanation } : {}),
+    reproduce,
+    ...shrinkCommandOf(args, simulated),
+  };
+  const withoutPage = page === undefined ? undefined : await errorOf(page.write({ outcome, ...shown }, await first.project()));
   print(
     reporter.report({
       ...outcome,
-      ...(isFailure && explanation !== undefined ? { explanation } : {}),
-      ...(isFailure ? await (await import('../spec-checking/spec-state.js')).specStateOf(outcome, (await project()).catalogue) : {}),
-      ...told,
+      ...(isFailure ? await (await import('../spec-checking/spec-state.js')).specStateOf(outcome, (await first.project()).catalogue) : {}),
+      ...shown,
       origin: currentOrigin(),
-      wallMs: first.wallMs,
-      ...commands,
+      wallMs,
       ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),
       ...(equalIn === undefined ? {} : { determinismCheck: equalIn }),
       ...(args['fault-effects'] && explanation?.faultEffects !== undefined ? { faultEffects: explanation.faultEffects } : {}),
