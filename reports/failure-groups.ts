@@ -46,7 +46,7 @@ export interface ListedGroup extends FailureRuns, Urgency {
   readonly kind: FailureGroup;
   /** One, or all those of its kind that are outages and not accepted. None where only TLC disagrees. */
   readonly causes: readonly FailureCause[];
-  /** Runs of its scenario. */
+  /** Runs of its scenario, or of the storm if each seed chose one. */
   readonly runs: number;
 }
 
@@ -67,13 +67,14 @@ const isOpenOutage = (cause: FailureCause): boolean =>
 
 export function listedGroups(storm: {
   readonly failures: readonly FailureGroup[];
+  readonly chosenBySeed?: true;
   readonly scenarios: readonly { readonly id: string; readonly seeds: number }[];
 }): readonly ListedGroup[] {
   const listed = storm.failures.flatMap((kind): ListedGroup[] => {
-    const runs = storm.scenarios.find(({ id }) => id === kind.scenario)?.seeds ?? kind.count;
+    const among = storm.scenarios.filter(({ id }) => storm.chosenBySeed === true || id === kind.scenario);
+    const runs = among.reduce((sum, { seeds }) => sum + seeds, 0);
     const { causes: all = [] } = kind;
-    if (all.length === 0)
-      return [{ ...kind, needs: null, message: kind.message ?? kind.signature, kind, causes: all, runs }];
+    if (all.length === 0) return [{ ...kind, needs: null, message: kind.message ?? kind.signature, kind, causes: all, runs }];
     const outages = all.filter(isOpenOutage);
     return all
       .filter((cause) => outages.indexOf(cause) <= 0)

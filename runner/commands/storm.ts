@@ -225,7 +225,10 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
       const cases = new CasePool({ ...threads, pool, workers, signal: ends });
       // Machines that stop early have different results, so each examines those that it knows.
       const sharing = stopped === undefined ? shared : undefined;
-      const notice = args.json || tally.failed === 0 ? undefined : setTimeout(() => printError(EXAMINING), EXAMINING_NOTICE_MS).unref();
+      const notice =
+        args.json || !process.stderr.isTTY || tally.failed === 0
+          ? undefined
+          : setTimeout(() => printError(EXAMINING), EXAMINING_NOTICE_MS).unref();
       const found = await closingReruns(tally, { ...grouping, pool: cases, rerunsMax, checksEffects, signal: ends, shared: sharing });
       clearTimeout(notice);
       faultEffects = found.faultEffects;

@@ -62,8 +62,8 @@ export class CasePool {
 
   /** Its reruns reject as `judge` does. A variation that ends its worker counts as a hang. */
   rerunner(run: Case): Rerunner {
-    return async (variation, record = false, limit = undefined) =>
-      (await this.#answer({ run, ...variation, record, limit })) ?? { verdict: DIED, trace: [] };
+    return async (variation, record, limit) =>
+      (await this.#answer({ run, ...variation, record: record === true, limit })) ?? { verdict: DIED, trace: [] };
   }
 
   /** The `EffectsTrail` of a variation, up to where it leaves the one that it `follows`. Undefined if it hangs or ends its worker. */

@@ -184,8 +184,8 @@ async function failureOf(
 
 async function explained({ run, trace }: Simulated, scenario: Scenario): Promise<Pick<SeedFailure, 'run' | 'trace' | 'explanation'>> {
   if (!hasStory(run, trace)) return { run, trace };
-  const runs = new Budgeted((variation, record = false, limit = undefined) =>
-    rerunHere(run.case, { scenario, faults: allFaults, record, ...variation }, limit),
+  const runs = new Budgeted((variation, record, limit) =>
+    rerunHere(run.case, { scenario, faults: allFaults, record: record === true, ...variation }, limit),
   );
   return { run, trace, explanation: await explainByReruns({ run, trace }, runs) };
 }

@@ -14,6 +14,7 @@ test.each([
   ['a has 3 in b, and the transfers allow only 4', 'east has nothing in c, and the transfers allow 1 to 9'],
   ['client-1: read = 2 is impossible after client-2: write 1', 'final-client: cas [1,2] is impossible at the beginning'],
   ['stale: 2 was acknowledged, and a later read lacks it', 'stale: 3 was read, and a later read lacks it; and 4 more'],
+  ['missing keys: count, note/1; unexpected keys: none', 'missing keys: owner'],
   ["1 entry of 'alice' is lost", "2 entries of 'bob' are lost"],
 ])('%s is the same kind as %s', (one, other) => {
   expect(kindOf(failing(one))).toBe(kindOf(failing(other)));

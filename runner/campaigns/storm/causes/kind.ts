@@ -18,6 +18,8 @@ const HISTORY_FINDING = new RegExp(`^(?:${FINDING_KINDS.join('|')})(?=: )|is imp
 const QUOTED = /"(?:[^"\\]|\\.)*(?:"|$)|(?<![\p{L}\d]|\((?:reading|setting) )'[^']*'(?![\p{L}\d])/gu;
 /** A message may cut a value short. */
 const INNERMOST_VALUE = /[[{][^[\]{}]*(?:[\]}]|$)/g;
+/** As in "missing keys: count, owner". */
+const LABELLED_LIST = /(?<=s): \S+(?:, \S+)*$/;
 /** Values, and the words that come and go with the length of a list. */
 const NOT_FORM = /^(?:\p{L}|null|nil|undefined|nothing|true|false|NaN|and|or|to|only|more|other)$/u;
 const SINGULARS: Readonly<Record<string, string>> = { were: 'was', are: 'is', have: 'has', do: 'does' };
@@ -52,7 +54,7 @@ function kindFrom(check: string, message: string, hosts: readonly string[], plac
 
 function formOf(line: string, hosts: readonly string[]): readonly string[] {
   const [firstClause = ''] = withoutValues(line).split(/[;.] /);
-  return wordsOf(HISTORY_FINDING.exec(firstClause)?.[0] ?? firstClause, hosts);
+  return wordsOf(HISTORY_FINDING.exec(firstClause)?.[0] ?? firstClause.replace(LABELLED_LIST, ''), hosts);
 }
 
 function withoutValues(line: string): string {
