@@ -152,7 +152,8 @@ describe('the command', () => {
     const [group] = report.failures;
     expect(group?.reproduce).toBe(`npx kelpie-dst run --seed ${group?.smallest.seed} --bug kv-write-through`);
     expect(reportOf(readFileSync(join(folder, 'found', 'report.json'), 'utf8'))).toEqual(report);
-    expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8')).toContain('failures="1"');
+    const failing = report.scenarios.filter(({ failed }) => failed > 0);
+    expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8')).toContain(`failures="${failing.length}"`);
 
     // As if the storm had been killed: one batch is cut off.
     const path = join(folder, 'found', 'results.jsonl');
