@@ -36,7 +36,7 @@ export interface Explanation {
   /** Whether it also fails in the same way when no fault does anything; absent when that was not tried. */
   readonly failsWithoutFaults?: boolean;
   readonly likelihood?: Likelihood;
-  /** Only of a simulation. `events` has those of its lines. */
+  /** Absent if the run has no trace. `events` has those of its lines. */
   readonly story?: Story;
   /** A set of faults with which it still fails; absent when none was looked for. */
   readonly neededFaults?: NeededFaults;

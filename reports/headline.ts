@@ -14,3 +14,10 @@ function violationHeadline({ invariant, statement, seen }: Violation): string {
   const [sentence = ''] = statement.split(/[:.]\s/);
   return `Violated: ${printable(sentence.replace(/\.$/, ''))}.`;
 }
+
+const VERBS = { lost: 'lacks', duplicated: 'repeats', unexpected: 'has' } as const;
+
+/** What was seen. The finding of a history knows no nodes, so this adds the one of its first value. */
+export function seenText({ seen, history, wrongValues: [wrong] = [] }: Violation): string {
+  return history === undefined || wrong?.node === undefined ? seen : `${wrong.node} ${VERBS[wrong.kind]} ${wrong.value} (${seen})`;
+}

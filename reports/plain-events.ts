@@ -7,7 +7,8 @@ import { fieldsOf, printable } from './text.js';
 
 const WORLD_EVENTS = describing(WORLD_SENTENCES);
 
-const ERROR_LENGTH_MAX = 200;
+const ERROR_LENGTH_MAX = 1_000;
+const ERROR_BEGINNING = 40;
 
 /** Text of a program for a report. */
 export const shownText = (text: string): string => printable(maskedInEvent(text));
@@ -33,7 +34,7 @@ const worldWords = ({ body, node }: TraceEvent): string | undefined =>
 
 /** What an event says, without its time and node. */
 export function plainWords(event: TraceEvent): string {
-  const { body, text, words, meaning, details } = event;
+  const { body, text, words, meaning } = event;
   if (text !== undefined) return shownText(`prints ${text.split('\n')[0] ?? ''}`);
   const sentence =
     words ??
@@ -42,10 +43,17 @@ export function plainWords(event: TraceEvent): string {
     meaning?.sentence ??
     worldWords(event) ??
     `${body.type} ${fieldsOf(body, ['type'])}`.trimEnd();
+  return shownText(withError(sentence, event));
+}
+
+/** Adds the text of the event's error, unless the sentence has it. A sentence may end with its beginning. */
+export function withError(sentence: string, { body, details }: TraceEvent): string {
   const error = details?.['error'];
-  if (typeof error !== 'string' || sentence.includes(error)) return shownText(sentence);
+  if (typeof error !== 'string' || sentence.includes(error)) return sentence;
   const short = error.length > ERROR_LENGTH_MAX ? `${error.slice(0, ERROR_LENGTH_MAX)}...` : error;
-  return shownText(body.type === 'crash' ? `throws ${short}` : `${sentence} (${short})`);
+  if (body.type === 'crash') return `throws ${short}`;
+  const begun = sentence.indexOf(error.slice(0, ERROR_BEGINNING));
+  return begun !== -1 && error.startsWith(sentence.slice(begun)) ? sentence.slice(0, begun) + short : `${sentence} (${short})`;
 }
 
 function messageWords({ body, observed: { messages, carrier } = {} }: TraceEvent): string | undefined {

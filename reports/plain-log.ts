@@ -3,12 +3,10 @@ import type { Run } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { explain } from './explain.js';
 import type { Explanation } from './explanation.js';
-import { headlineOf } from './headline.js';
-import { plainWords } from './plain-events.js';
-import { clockFor, hostName, storyText } from './story/story-text.js';
+import { headlineOf, seenText } from './headline.js';
+import { storyText } from './story/story-text.js';
 import { folded, printable } from './text.js';
 
-const TIME_WIDTH = 11;
 const WIDTH_MAX = 110;
 const LABEL_WIDTH = 11;
 
@@ -21,12 +19,9 @@ export function plainFailure(run: Run): readonly string[] {
   return [
     headlineOf(run),
     ...(violation.expected === violation.statement ? [] : details('expected', violation.expected)),
-    ...details('seen', violation.seen),
+    ...details('seen', seenText(violation)),
   ];
 }
-
-/** Lines of this package, which only its developers read. */
-const OWN_CODE = 'kelpie-dst/';
 
 export interface PlainLogOptions {
   readonly explanation?: Explanation;
@@ -40,20 +35,10 @@ export function plainLog(
   trace: readonly TraceEvent[],
   { explanation = explain(run, trace), verbose = false }: PlainLogOptions = {},
 ): readonly string[] {
-  if (explanation.story !== undefined) return storyText(explanation.story, verbose);
-  const shown = new Set(explanation.events);
-  const events = trace.filter(({ index }) => shown.has(index));
-  const [violation] = run.violations;
-  const marked = new Set([violation?.event, ...(violation?.witnesses ?? [])]);
-  const width = Math.max(0, ...events.map(({ node }) => hostName(node).length));
-  const timeOf = clockFor(events.at(-1)?.at ?? 0);
-  const lines = events.map((event) => {
-    const isShown = event.source !== undefined && (verbose || !event.source.startsWith(OWN_CODE));
-    const place = [...(isShown ? [event.source] : []), ...(verbose ? [`event ${event.index}`] : [])].join(', ');
-    const source = place === '' ? '' : `  (${place})`;
-    return `${marked.has(event.index) ? '>' : ' '}${timeOf(event.at).padStart(TIME_WIDTH)}  ${hostName(event.node).padEnd(width)}  ${plainWords(event)}${source}`;
-  });
-  return lines.length === 0 ? [] : ['', 'What led there:', ...lines];
+  const { story } = explanation;
+  if (story === undefined) return [];
+  const lines = story.lines.map((line) => (verbose ? { ...line, source: line.source ?? trace[line.index]?.source } : line));
+  return storyText({ ...story, lines }, verbose);
 }
 
 /** For a failure whose report takes seconds. */

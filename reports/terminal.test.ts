@@ -179,6 +179,14 @@ describe('the report', () => {
       headline: 'not used',
       events: [3, 5],
       related: [3, 5],
+      story: {
+        lines: [
+          { index: 3, at: 3_000, host: 'n1', words: 'takes bank:a with token 1' },
+          { index: 5, at: 5_000, host: 'n2', words: 'takes bank:a with token 2', mark: 'failure' },
+        ],
+        bars: [],
+        waiting: [],
+      },
       faultEffects: [{ id: 'network/loss', effect: 'events', verdict: 'violation', invariant: 'SingleActivation' }],
       failsWithoutFaults: true,
     } as const;
@@ -199,6 +207,8 @@ describe('the report', () => {
         '',
         'Find a smaller case that fails in the same way:',
         '  npx kelpie-dst shrink 42',
+        '',
+        'To pause a debugger there, add --debug --at 5 to the next command. --verbose numbers the other events.',
         '',
         'Run it again:',
         `  ${reproduce}`,
@@ -278,7 +288,7 @@ describe('the report', () => {
       briefReporter,
     );
     expect(named).toContain(
-      '\nnot converged\n  missing    n3 is no member\n\nWhat led there:\n      1.0 ms  world  fault network/loss begins',
+      '\nnot converged\n  missing    n3 is no member\n\nWhat led there:\n!     1.0 ms  world  fault network/loss begins',
     );
     expect(named).toContain('\n      3.0 ms  n1     takes bank:a');
     expect(text).toContain('Faults active at that time:\n  none\n');

@@ -5,7 +5,6 @@
 import { Chalk, type ChalkInstance } from 'chalk';
 import type { Case, FaultDraw, Run, SpecReport } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
-import { leadingTo } from './causes.js';
 import { crossCheckLines } from './cross-check.js';
 import { eventLog } from './event-log.js';
 import { explain } from './explain.js';
@@ -18,13 +17,11 @@ import { overviewLines } from './overview/overview-text.js';
 import { plainFailure, plainLog } from './plain-log.js';
 import type { RunReporter, RunReportInput, SpecState } from './reporter.js';
 import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, folded, grouped, printable } from './text.js';
-import type { FaultImpact } from './explanation.js';
+import type { Explanation, FaultImpact } from './explanation.js';
 
 const LABEL_WIDTH = 11;
 /** More counters would push the verdict off the screen. */
 const COUNTERS_MAX = 40;
-/** About one page. */
-const EVENTS_MAX = 40;
 /** Frames of a stack that say nothing about the program. */
 const OF_THE_SIMULATOR = /^\s*at .*(?:\(node:|[\\/]src[\\/](?:sim|simulation-api)[\\/])/;
 /** What had not converged at the end, beside the first that the summary names. */
@@ -126,7 +123,7 @@ function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: bool
     `${verdictLine(run, paint)}, ${clockTime(run.simMicros)} s simulated`,
     ...caveatLines(run, label),
     ...(verbose
-      ? [...statistics(input, paint), ...detailLines(run, trace, specState)]
+      ? [...statistics(input, paint), ...detailLines(run, trace, explanation, specState)]
       : [...checkedLines(input, label), '  --verbose also prints the case, the statistics and more events']),
     ...tlcLines(input, paint),
     ...faultEffectLines(input),
@@ -244,14 +241,17 @@ function verdictLine(run: Run, paint: ChalkInstance): string {
 }
 
 /** Every event that led to the failure, the faults of that moment, and the state of the spec. */
-function detailLines(run: Run, trace: readonly TraceEvent[], specState: SpecState | undefined): string[] {
+function detailLines(run: Run, trace: readonly TraceEvent[], { related }: Explanation, specState: SpecState | undefined): string[] {
   const upTo = run.violations[0]?.event ?? trace.at(-1)?.index;
   if (upTo === undefined) return [];
   const active = activeFaults(run.case.faults, trace, upTo);
   return [
     '',
     'The events that led to the failure:',
-    ...eventLog(leadingTo(trace, upTo, EVENTS_MAX), upTo),
+    ...eventLog(
+      related.flatMap((index) => trace[index] ?? []),
+      upTo,
+    ),
     '',
     'Faults active at that time:',
     ...(active.length === 0 ? ['  none'] : described(active).map((fault) => `  ${fault}`)),

@@ -3,7 +3,7 @@ import type { EventDescription, EventDescriptions, EventTrait, OperationStep } f
 import type { Micros, NodeId, TraceValue } from '../../src/core/ports.js';
 import { OTHER_HOST, type Run } from '../../src/core/run.js';
 import type { TraceEvent, WorldEvent } from '../../src/core/trace.js';
-import { hasFired } from '../context.js';
+import { hasFired } from '../fault-starts.js';
 import { hasTrait } from '../meanings.js';
 import { plainWords, shownText } from '../plain-events.js';
 import type { FaultEpisode, Happenings, Moment, Outcome } from './overview.js';

@@ -4,10 +4,13 @@ import type { FaultDraw, Run, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Explanation } from '../explanation.js';
 import { faultsSentence, turningSentence } from '../explanation-text.js';
+import { seenText } from '../headline.js';
+import { wordsOf } from '../story/happenings.js';
 import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, printable } from '../text.js';
 import type { FaultFacts, PageFacts, Rerun, Setting, TurningPoint } from './page-facts.js';
 import { spansOf } from './spans.js';
-import { type RecordedRun, wholeRunOf } from './whole-run.js';
+import { happeningsOf, type RecordedRun, wholeRunOf } from './whole-run.js';
+import { workloadHistoryOf } from './workload-history.js';
 
 export interface Failure extends RecordedRun {
   readonly explanation: Explanation;
@@ -39,7 +42,10 @@ export function factsOf(failure: Failure): PageFacts {
   const turningPoint = turningPointOf(explanation, trace);
   const faultsNeeded = faultsSentence(explanation);
   const faults = faultsOf(failure, endMicros);
+  const workload = workloadHistoryOf(run, trace, () => (failure.overview ?? happeningsOf(run, trace)).faults, explanation.events);
   return {
+    hosts: failingHosts(run, trace),
+    ...(workload && { workload }),
     kind: KINDS[run.verdict],
     headline: headlineOf(run, explanation),
     ...expectationOf(run),
@@ -77,11 +83,19 @@ export function factsOf(failure: Failure): PageFacts {
   };
 }
 
+function failingHosts({ violations: [violation], pending: [first = ''], verdict }: Run, trace: readonly TraceEvent[]): readonly NodeId[] {
+  if (verdict === 'pass') return [];
+  const words = wordsOf(violation === undefined ? first : seenText(violation));
+  return [...new Set(trace.map(({ node }) => node))].filter(
+    (host) => host !== '' && (words.has(host) || violation?.nodes.includes(host) === true),
+  );
+}
+
 /** What should have been, and what was. */
 function expectationOf({ violations: [violation], pending, reason = '' }: Run): Pick<PageFacts, 'expected' | 'seen'> {
   // The headline of a failed assertion is what was seen.
   if (violation?.invariant === 'assert') return {};
-  if (violation !== undefined) return { expected: printable(violation.expected), seen: printable(violation.seen) };
+  if (violation !== undefined) return { expected: printable(violation.expected), seen: printable(seenText(violation)) };
   // The reason says how long the run has waited, and then what for.
   const [waited = ''] = reason.split(': ');
   return pending.length === 0 ? {} : { expected: 'everything settles once the faults have ended', seen: printable(waited) };

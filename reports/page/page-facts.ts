@@ -5,6 +5,7 @@ import type { LikelihoodPoint } from '../explanation.js';
 import type { Story } from '../story/story.js';
 import type { Span } from './spans.js';
 import type { WholeRun } from './whole-run.js';
+import type { WorkloadHistory } from './workload-history.js';
 
 /** The moment at which the failure became likely. */
 export interface TurningPoint {
@@ -57,7 +58,10 @@ export interface PageFacts {
   readonly related: readonly number[];
   /** The actor that the failure is about. */
   readonly subject?: string;
-  /** Of a simulation. Its lines take the place of `events`. */
+  /** The hosts on which the failure shows, or that it names. Each has a lane, even without an event. */
+  readonly hosts: readonly string[];
+  readonly workload?: WorkloadHistory;
+  /** Its lines take the place of `events`. */
   readonly story?: Story;
   /** Of a run that has passed. The page opens on it. */
   readonly wholeRun?: WholeRun;

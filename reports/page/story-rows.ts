@@ -6,13 +6,15 @@ export interface Row extends PageEvent {
   readonly line?: StoryLine;
 }
 
+/** Whether the lines bring their own arrows. Otherwise, those follow from the causes of their events. */
+export const havePeers = (lines: readonly StoryLine[]): boolean => lines.some(({ peer }) => peer !== undefined);
+
 /** @param events absent for another run than that of the page. */
 export const rowsOf = (lines: readonly StoryLine[], events?: EventTable): readonly Row[] =>
   lines.map((line) => {
     const { index, at, host, words } = line;
-    const { type = '', incarnation = 0 } = events?.get(index) ?? {};
-    // The line has its own arrow, so it needs no cause.
-    return { index, at, host, words, type, incarnation, cause: -1, line };
+    const { type = '', incarnation = 0, cause = -1 } = events?.get(index) ?? {};
+    return { index, at, host, words, type, incarnation, cause: havePeers(lines) ? -1 : cause, line };
   });
 
 /** Callers stand left of the hosts that they call, so that no arrow crosses the text of its row. */

@@ -39,7 +39,7 @@ export function wholeRunOf({ run, trace, overview, tlc }: RecordedRun): WholeRun
   return { ...(overview ?? happeningsOf(run, trace)), ...(tlc && { tlc }), endMicros: run.simMicros, bars: barsOf(trace, run.simMicros) };
 }
 
-function happeningsOf(run: Run, trace: readonly TraceEvent[]): Happenings {
+export function happeningsOf(run: Run, trace: readonly TraceEvent[]): Happenings {
   const watch = new HappeningsWatch();
   for (const event of trace) watch.observe(event);
   return watch.happenings(run);

@@ -1,9 +1,11 @@
-/** A trace as the things that a user's system does: requests, statements, commands, files, output, and what faults do to hosts. */
+/** A trace as the things that a system does: requests, statements, commands, files, output, and what faults do to hosts. */
 import { isLockWait } from '../../src/core/observed.js';
-import type { Note } from '../../src/core/observed.js';
+import type { Closing, Note } from '../../src/core/observed.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { plainWords, shownText } from '../plain-events.js';
+import { subjectOf } from '../meanings.js';
+import { plainWords, shownText, withError } from '../plain-events.js';
+import { continuesOutput, type Output, outputOf } from './output.js';
 
 export type Kind =
   | 'request'
@@ -16,6 +18,8 @@ export type Kind =
   | 'output'
   /** A request or a connection has failed. */
   | 'error'
+  /** A program closes a connection without an error. */
+  | 'closing'
   /** A process throws, or exits with an error. */
   | 'crash'
   | 'fault'
@@ -34,6 +38,7 @@ export interface Happening {
   /** The event, or for a note the one before it. */
   readonly event: TraceEvent;
   readonly note?: Note;
+  readonly output?: Output;
   readonly source?: string | undefined;
   readonly peer?: NodeId | undefined;
   /** The request on whose behalf it happens. */
@@ -47,9 +52,9 @@ export interface Happening {
 }
 
 const NOTES_PER_EVENT_MAX = 1_024;
+const CLOSINGS_PER_EVENT_MAX = 64;
 const JSON_LENGTH_MAX = 120;
 const KINDS: Readonly<Record<string, Kind>> = {
-  log: 'output',
   crash: 'crash',
   kill: 'strike',
   pause: 'strike',
@@ -106,17 +111,24 @@ export class Happenings {
   constructor(trace: readonly TraceEvent[]) {
     this.trace = trace;
     for (const event of trace) {
-      const notes = (event.observed?.notes ?? []).slice(0, NOTES_PER_EVENT_MAX - 1);
+      const closings = (event.observed?.closings ?? []).slice(0, CLOSINGS_PER_EVENT_MAX);
+      const notes = (event.observed?.notes ?? []).slice(0, NOTES_PER_EVENT_MAX - closings.length - 1);
       // A key expires before the command that finds that out.
       const isEarlier = ({ kind, at }: Note): boolean => kind === 'expiry' && at <= event.at;
       for (const note of notes.filter(isEarlier)) this.#addNote(event, note, -1);
       this.#addEvent(event);
       for (const [nth, note] of notes.entries()) if (!isEarlier(note)) this.#addNote(event, note, nth + 1);
+      for (const [nth, closing] of closings.entries()) this.#addClosing(event, closing, notes.length + nth + 1);
     }
   }
 
   at(index: number | undefined): Happening | undefined {
     return index === undefined ? undefined : this.#byIndex.get(index);
+  }
+
+  /** Also of an event that is usually left out. */
+  of(event: TraceEvent): Happening {
+    return this.at(event.index) ?? this.#make(event, 'other');
   }
 
   /** What the server made of a client's `request` event, if it got that far. */
@@ -125,6 +137,12 @@ export class Happenings {
   }
 
   #add(event: TraceEvent, kind: Kind, more: Partial<Happening> = {}): Happening {
+    const happening = this.#make(event, kind, more);
+    this.all.push(happening);
+    return happening;
+  }
+
+  #make(event: TraceEvent, kind: Kind, more: Partial<Happening> = {}): Happening {
     const { index, at, node, observed } = event;
     const happening: Happening = {
       index,
@@ -139,7 +157,6 @@ export class Happenings {
       writes: observed?.writes ?? [],
       ...more,
     };
-    this.all.push(happening);
     this.#byIndex.set(happening.index, happening);
     return happening;
   }
@@ -160,12 +177,33 @@ export class Happenings {
     });
   }
 
+  #addClosing(event: TraceEvent, { at, node, peer, error, source }: Closing, nth: number): void {
+    const index = event.index + nth / NOTES_PER_EVENT_MAX;
+    const words = shownText(`closes its connection with ${peer}${error === undefined ? '' : `: ${error}`}`);
+    // It shares nothing with the event before it.
+    const own = { index, at, node, incarnation: 0, life: 0, cause: event.index, body: { type: 'closing', to: peer } };
+    this.#add(own, error === undefined ? 'closing' : 'error', { words, source });
+  }
+
+  #addOutput(event: TraceEvent): void {
+    const { trace } = this;
+    if (continuesOutput(event, trace[event.index - 1])) return;
+    const events = [event];
+    for (let next = trace[event.index + 1]; next !== undefined && continuesOutput(next, events.at(-1)); next = trace[next.index + 1])
+      events.push(next);
+    const output = outputOf(events);
+    if (output === undefined) return;
+    const happening = this.#add(event, 'output', { words: output.words, output });
+    for (const { index } of events) this.#byIndex.set(index, happening);
+  }
+
   #addEvent(event: TraceEvent): void {
     const { node, body, observed } = event;
     const key = `${node} ${textOf(event, 'request')}`;
     // No event ends a request that was upgraded to another protocol.
     if (body.type === 'request' && observed?.result?.startsWith('101') === true)
       this.#add(event, 'other', { words: `upgrades its connection to ${hostIn(event, 'to')}: ${requestText(event)}` });
+    else if (body.type === 'log') this.#addOutput(event);
     else if (observed?.messages !== undefined) this.#add(event, 'message');
     else if (body.type === 'request') this.unanswered.set(key, event);
     else if (body.type === 'answer' || body.type === 'request.failed') this.#settle(event, key);
@@ -183,7 +221,8 @@ export class Happenings {
     const kind = kindOf(event);
     if (event.body.type === 'kill' || event.body.type === 'crash' || event.body.type === 'exit')
       for (const [key, request] of this.unanswered) if (request.node === event.node) this.unanswered.delete(key);
-    if (kind === undefined) return;
+    // The rule for subjects asks for those of them that it needs.
+    if (kind === undefined || (kind === 'other' && subjectOf(event) !== undefined)) return;
     const disk = fieldOf(event, 'disk');
     if (typeof disk === 'string') this.#add(event, kind, { host: disk, words: plainWords(event).replace(`${disk} `, '') });
     else this.#add(event, kind, kind === 'lock-wait' ? { peer: hostIn(event, 'from') } : {});
@@ -215,7 +254,8 @@ export class Happenings {
     if (asked === undefined) return;
     const handled = this.handledOf(asked);
     if (event.body.type === 'request.failed') {
-      const words = `gets no response from ${hostIn(event, 'to')} to ${requestText(asked)}: ${shownText(textOf(event, 'code'))}`;
+      const why = withError(textOf(event, 'code'), event);
+      const words = `gets no response from ${hostIn(event, 'to')} to ${requestText(asked)}: ${shownText(why)}`;
       this.#add(event, 'error', { words, source: sourceOf(asked), within: handled ?? this.at(asked.within) });
     } else if (handled !== undefined && handled.event.observed?.headers === undefined) {
       handled.result = shownText(json(fieldOf(event, 'body')));
@@ -241,11 +281,26 @@ export const dataOf = ({ reads, writes }: Happening): readonly string[] => [...r
 export const shapeOf = ({ host, words, kind, result }: Happening): string =>
   `${host} ${words.replace(/ in transaction \d+/g, '')}${kind === 'request' ? ` -> ${result}` : ''}`;
 
-/** Equal for repetitions with other ids, counts and times. */
-export const patternOf = (happening: Happening): string => shapeOf(happening).replace(/[\w-]*\d[\w.-]*/g, '#');
+/** Equal for repetitions with other ids, counts and times, and with longer lists of them. */
+export const patternOf = (happening: Happening): string =>
+  shapeOf(happening)
+    .replace(/[\w-]*\d[\w.-]*/g, '#')
+    .replace(/#(?:, ?#)+/g, '#');
 
 /** One of each pattern, in the order of the run. */
 export function distinct(some: readonly Happening[], which: 'first' | 'last'): readonly Happening[] {
   const kept = new Map((which === 'last' ? some : some.toReversed()).map((one) => [patternOf(one), one]));
   return [...kept.values()].sort((a, b) => a.index - b.index);
 }
+
+/** The names that a message may contain. A name can have punctuation of its own, as `user:1` and `data.json` do. */
+export function wordsOf(message: string): ReadonlySet<string> {
+  const words = message.split(/[\s"'`,;()]+/).flatMap((word) => [word, ...word.split(/[=[\]{}<>]/)]);
+  return new Set(words.flatMap((word) => [word, word.replace(/[.:!?]{1,3}$/, '')]).filter(Boolean));
+}
+
+/** Clients of Redis expect NOSCRIPT, and try subcommands that a server may lack. */
+export const isTrouble = ({ kind, output, result }: Happening): boolean =>
+  kind === 'error' ||
+  output?.isTrouble === true ||
+  (kind === 'request' ? /^5\d\d\b/ : /^error(?! NOSCRIPT| ERR unknown subcommand)/).test(result ?? '');

@@ -1,30 +1,25 @@
-/** Weighs the happenings of a failing run by how they are connected with the failure. The heaviest become its story. */
-import type { Run } from '../../src/core/run.js';
+/**
+ * Weighs the happenings of a failing run by how they are connected with the failure. The faults that it needs and the crashes count for every
+ * run. The rest follows what the failure names: a value of a workload, the subjects of its events, or else the data that its check has read.
+ */
+import type { Micros } from '../../src/core/ports.js';
+import type { Run, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { dataOf, distinct, doerOf, fieldOf, type Happening, Happenings, patternOf, rootOf } from './happenings.js';
+import { type FaultStart, hasFired } from '../fault-starts.js';
+import { dataOf, distinct, doerOf, fieldOf, type Happening, Happenings, isTrouble, patternOf, rootOf, wordsOf } from './happenings.js';
 import { barsOf, type InFlight, inFlightAt, partsOf, type Transaction } from './in-flight.js';
+import { type Operation, operationsOf, workOf } from './operations.js';
 import { actorOf, type Race, racesOn } from './races.js';
 import { isStall, type Loops, loopsOf, lostSubscriptions } from './stall.js';
+import { Subjects } from './subjects.js';
+import { Trail } from './trail.js';
+import { weighTrail } from './trail-weights.js';
+import { LINES, WEIGHT, Weights } from './weights.js';
 
-const LINES = { min: 8, max: 24 };
-/** From `context` down, happenings only fill a story that is short. */
-const WEIGHT = {
-  failure: 100,
-  fault: 95,
-  crash: 92,
-  progress: 90,
-  race: 88,
-  inFlight: 84,
-  observation: 80,
-  aftermath: 76,
-  retry: 72,
-  error: 62,
-  write: 56,
-  context: 40,
-  recent: 10,
-} as const;
 const [STRIKES_MAX, DATA_MAX, PARTS_MAX, LATEST_MAX, CAUSES_MAX] = [4, 3, 6, 3, 400];
-const TROUBLE = /\b(?:error|fail|refus|timeout|timed out|unable|cannot|fatal|warn)/i;
+const RELATED_MAX = 40;
+/** A word with letters and digits. */
+const ID = /^(?=.*[a-z])(?=.*\d)[\w-]+$/i;
 /** A command that gives a key its TTL. */
 const EXPIRES = /\b(?:p?expire|p?setex|[EP]X)\b/i;
 /** Drivers ask these about the database itself. */
@@ -43,10 +38,16 @@ export interface Known {
   readonly needed?: readonly string[] | undefined;
   /** The first event that a run without them lacks. */
   readonly partsAt?: number | undefined;
+  /** The event at which the failure became likely. */
+  readonly turn?: number | undefined;
 }
 
-export const isTrouble = ({ kind, words, result }: Happening): boolean =>
-  kind === 'error' || (kind === 'output' && TROUBLE.test(words)) || (kind === 'request' ? /^5\d\d\b/ : /^error/).test(result ?? '');
+/** Whether the failure is a check of a simulation, or its end. Others come with subjects or witnesses, which say where to begin. */
+export const isOfTraffic = ({ case: run, violations: [violation] }: Run, trace: readonly TraceEvent[]): boolean =>
+  trace.length > 0 &&
+  'hosts' in run.workload &&
+  (violation === undefined || trace[violation.event]?.body.type === 'check.failed') &&
+  !trace.some(({ meaning }) => meaning?.subject !== undefined);
 
 export class Selection {
   readonly happenings: Happenings;
@@ -60,47 +61,76 @@ export class Selection {
   readonly races: readonly Race[];
   /** Only of a run that got stuck. */
   readonly loops: Loops | undefined;
+  /** Only of a workload that has lost or repeated a value. */
+  readonly trail: Trail | undefined;
+  /** The operations of a workload that contradict each other. */
+  readonly witnesses: readonly Operation[];
+  readonly weights = new Weights();
   readonly #all: readonly Happening[];
-  readonly #weights = new Map<Happening, number>();
 
   constructor(run: Run, trace: readonly TraceEvent[], known: Known = {}) {
     const happenings = new Happenings(trace);
     const [violation] = run.violations;
+    const hasSubjects = !isOfTraffic(run, trace);
+    const shown = trace[violation?.event ?? -1];
+    const crash = run.verdict === 'crash' ? happenings.all.findLast(({ kind }) => kind === 'crash') : undefined;
     this.happenings = happenings;
     this.bars = barsOf(happenings);
-    this.failure =
-      happenings.at(violation?.event) ?? (run.verdict === 'crash' ? happenings.all.findLast(({ kind }) => kind === 'crash') : undefined);
+    this.failure = shown === undefined ? crash : happenings.of(shown);
     this.#all = happenings.all.filter(({ index }) => index <= (this.failure?.index ?? Infinity));
-    this.loops = isStall(run) ? loopsOf(this.#all, run.simMicros) : undefined;
-    this.hits = this.#hits(known);
+    const operations = operationsOf(happenings);
+    this.loops = isStall(run) && !hasSubjects ? loopsOf(this.#all, run.simMicros, operations) : undefined;
+    const hits = this.#hits(run, known, hasSubjects);
+    const trail = this.#trail(violation, operations, hits[0]?.line.at ?? 0);
+    this.hits = trail === undefined ? hits : hits.map((hit) => interrupting(hit, trail.steps));
+    this.trail = trail;
+    this.witnesses = this.trail === undefined ? witnessesOf(violation, operations) : [...this.trail.updates, ...this.trail.reads];
+    const isGuessing = !hasSubjects && this.trail === undefined;
     const others = this.#all.filter((one) => one.kind === 'strike' && !this.hits.some(({ strike }) => strike === one));
-    this.needless = known.needed === undefined || this.hits.length === 0 ? [] : distinct(others, 'first').slice(-LATEST_MAX);
-    const observation = this.#observation();
-    this.data = this.#data(observation, violation?.seen ?? run.reason ?? '');
+    this.needless = known.needed === undefined || this.hits.length === 0 || !isGuessing ? [] : distinct(others, 'first').slice(-LATEST_MAX);
+    const observation = isGuessing ? this.#observation() : undefined;
+    const message = violation?.seen ?? run.reason ?? '';
+    this.data = isGuessing ? this.#data(observation, message) : [];
     this.races = this.loops === undefined ? this.data.flatMap((data) => racesOn(data, this.#all)) : [];
-    this.#weigh([this.failure], WEIGHT.failure);
-    this.#weigh([observation], WEIGHT.observation);
-    for (const hit of this.hits) this.#weighHit(hit);
+
+    const turn = trace[known.turn ?? -1];
+    this.#weigh([this.failure, turn && happenings.of(turn)], WEIGHT.failure);
+    for (const hit of this.hits) this.#weighFault(hit);
+    this.#weighCrashes(isGuessing);
+    for (const operation of this.witnesses) this.#weighOperation(operation);
+    if (hasSubjects) new Subjects(run, trace).weigh(this.weights, happenings);
+    else this.#weigh(this.#working().slice(-RELATED_MAX), WEIGHT.related);
+    if (this.trail !== undefined) weighTrail(this.trail, this.weights, this.#all, run.faults);
+    if (!isGuessing) return;
+    this.#weigh([observation], this.witnesses.length === 0 ? WEIGHT.observation : WEIGHT.context);
+    for (const hit of this.hits) this.#weighInterrupted(hit);
     this.#weigh(this.needless, WEIGHT.error);
-    this.#weighNamed(violation?.seen ?? '');
+    this.#weighNamed(message);
     this.#weighRaces();
     this.#weighData();
     this.#weighTrouble();
     if (this.mainRaces.length === 0) this.#weigh(this.#working().slice(-LINES.min), WEIGHT.recent);
   }
 
-  /** In the order of the run. A line comes with the request that it belongs to. */
+  /** In the order of the run. */
   chosen(): readonly Happening[] {
-    const chosen = new Set<Happening>();
-    for (const [one, weight] of [...this.#weights].sort(([a, x], [b, y]) => y - x || b.index - a.index)) {
-      if (chosen.size >= (weight > WEIGHT.context ? LINES.max : LINES.min)) break;
-      for (let part: Happening | undefined = one; part !== undefined; part = part.within) chosen.add(part);
-    }
-    return [...chosen].sort((a, b) => a.index - b.index);
+    return this.weights.chosen();
   }
 
   #weigh(some: readonly (Happening | undefined)[], weight: number): void {
-    for (const one of some) if (one !== undefined) this.#weights.set(one, Math.max(weight, this.#weights.get(one) ?? 0));
+    this.weights.weigh(some, weight);
+  }
+
+  /** Of several wrong values, the one that was written nearest to the first fault that matters. */
+  #trail(violation: Violation | undefined, operations: readonly Operation[], faultAt: Micros): Trail | undefined {
+    const trails = (violation?.wrongValues ?? []).map((wrong) => new Trail(wrong, operations, this.happenings, this.#all));
+    const distanceOf = ({ updates: [first] }: Trail): number => Math.abs((first?.call.at ?? 0) - faultAt);
+    return trails.sort((a, b) => distanceOf(a) - distanceOf(b))[0];
+  }
+
+  #weighOperation(operation: Operation): void {
+    this.#weigh([operation.result ?? operation.call], WEIGHT.progress);
+    this.#weigh(workOf(operation, this.happenings).slice(0, PARTS_MAX), WEIGHT.retry);
   }
 
   /** What programs do, without what they only repeat. */
@@ -110,7 +140,7 @@ export class Selection {
     );
   }
 
-  #hits({ needed, partsAt }: Known): readonly Hit[] {
+  #hits({ faults }: Run, { needed, partsAt }: Known, hasSubjects: boolean): readonly Hit[] {
     const { happenings } = this;
     const labelOf = (one: Happening | undefined): string | undefined =>
       one?.kind === 'fault' ? String(fieldOf(one.event, 'label')) : undefined;
@@ -121,7 +151,14 @@ export class Selection {
     });
     const hits: Hit[] = [];
     // A shrunk case has only faults that matter.
-    const areFew = this.#all.filter(({ kind }) => kind === 'fault').length <= 2;
+    const fired = this.#all.filter(({ kind, event }) => kind === 'fault' && hasFired(faults, event.body as FaultStart));
+    const areFew = fired.length <= STRIKES_MAX;
+    // Subjects lead to the kills and pauses of their own hosts.
+    if (hasSubjects)
+      return fired
+        .filter((one) => needed?.includes(labelOf(one) ?? '') ?? areFew)
+        .slice(-STRIKES_MAX)
+        .map((one) => hitOf(one, one));
     const struck = new Set<Happening | undefined>();
     for (const strike of this.#all.filter(({ kind }) => kind === 'strike')) {
       const cause = happenings.at(strike.event.cause);
@@ -132,7 +169,7 @@ export class Selection {
       if (needed !== undefined && (label === undefined ? needed.length === 0 && !isOwn : !needed.includes(label))) continue;
       hits.push(hitOf(label !== undefined && cause?.host === strike.host ? cause : strike, strike));
     }
-    for (const fault of this.#all.filter((one) => one.kind === 'fault' && !struck.has(one))) {
+    for (const fault of fired.filter((one) => !struck.has(one))) {
       if (!(needed?.includes(labelOf(fault) ?? '') ?? (fault.host !== '' || areFew))) continue;
       hits.push(hitOf(fault, fault, fault.host === '' && needed?.length === 1 ? Math.max(partsAt ?? 0, fault.index) : fault.index));
     }
@@ -179,12 +216,27 @@ export class Selection {
     this.#weigh(parts.filter(({ index }) => index > around).slice(0, LATEST_MAX), weight - 1);
   }
 
-  #weighHit({ line, strike, inFlight: { requests, transactions, unsynced } }: Hit): void {
-    this.#weigh([line], WEIGHT.fault);
+  /** What its host does until the next strike. */
+  #after(strike: Happening): readonly Happening[] {
     const later = this.#all.filter(({ index }) => index > strike.index);
     const ends = later.findIndex(({ kind, host }) => kind === 'strike' && host === strike.host);
-    const own = later.slice(0, ends === -1 ? undefined : ends).filter((one) => one.host === strike.host || doerOf(one) === strike.host);
-    this.#weigh(own.filter(({ kind }) => kind === 'aftermath').slice(0, 2), WEIGHT.aftermath);
+    return later.slice(0, ends === -1 ? undefined : ends).filter((one) => one.host === strike.host || doerOf(one) === strike.host);
+  }
+
+  #weighFault({ line, strike }: Hit): void {
+    if (this.trail === undefined) this.#weigh([line], WEIGHT.fault);
+    else this.weights.weighAlone([line], WEIGHT.fault);
+    this.#weigh(
+      this.#after(strike)
+        .filter(({ kind }) => kind === 'aftermath')
+        .slice(0, 2),
+      WEIGHT.aftermath,
+    );
+  }
+
+  #weighInterrupted({ strike, inFlight: { requests, transactions, unsynced } }: Hit): void {
+    const later = this.#all.filter(({ index }) => index > strike.index);
+    const own = this.#after(strike);
     this.#weigh(distinct(later.filter(isTrouble), 'first').slice(0, 2), WEIGHT.error + 1);
     for (const request of requests.slice(-LATEST_MAX)) {
       // A request that was only delayed says less than one that was cut short.
@@ -225,12 +277,27 @@ export class Selection {
     );
   }
 
-  /** The first writes of what the failure names, such as a lost value. */
+  /** What the failure names: the first writes of a value, the steps that contain an id such as `order-7`, and the last output of a host. */
   #weighNamed(message: string): void {
     const words = wordsOf(message);
-    const isNamed = ({ event: { meaning } }: Happening): boolean =>
+    const isWritten = ({ event: { meaning } }: Happening): boolean =>
       meaning?.traits.includes('changes-subject') === true && meaning.links.some((name) => words.has(name));
-    this.#weigh(this.#all.filter(isNamed).slice(0, LATEST_MAX), WEIGHT.progress);
+    this.#weigh(this.#all.filter(isWritten).slice(0, LATEST_MAX), WEIGHT.progress);
+    const hosts = new Set(this.happenings.trace.map(({ node }) => node));
+    const ids = [...words].filter((word) => ID.test(word) && !hosts.has(word));
+    const changes = this.#all.filter((one) => one.kind === 'output' || one.kind === 'message' || one.writes.length > 0);
+    for (const id of ids.length <= DATA_MAX ? ids : []) {
+      const steps = distinct(
+        changes.filter((one) => one.words.includes(id) && wordsOf(one.words).has(id)),
+        'first',
+      );
+      this.#weigh([...steps.slice(0, 2), ...steps.slice(-LATEST_MAX)], WEIGHT.write);
+    }
+    const printed = distinct(
+      changes.filter(({ kind, host }) => kind === 'output' && words.has(host)),
+      'last',
+    );
+    this.#weigh(printed.slice(-LATEST_MAX), WEIGHT.write);
   }
 
   /** The races of the story: the first often breaks something, and the last is nearest to the failure. */
@@ -250,13 +317,9 @@ export class Selection {
       const previous = before.findLast((one) => one.index < read.index && one.writes.includes(data) && !one.reads.includes(data));
       this.#weigh([read, other, write, theirs], weight);
       if (write.within !== undefined) this.#weighRequest(write.within, WEIGHT.write, write.index);
-      this.#weigh(
-        [previous, before.findLast((one) => one.index < read.index && one.writes.includes(data) && EXPIRES.test(one.words))].slice(
-          0,
-          other.note?.kind === 'expiry' ? 2 : 1,
-        ),
-        WEIGHT.error,
-      );
+      this.#weigh([previous], WEIGHT.error);
+      const setsTtl = (one: Happening): boolean => one.result !== 'nil' && dataOf(one).includes(data) && EXPIRES.test(one.words);
+      if (other.note?.kind === 'expiry') this.#weighExpired(before.findLast(setsTtl), write);
       const between = this.#all.filter(({ index }) => index > read.index && index < write.index);
       this.#weigh(between.filter((one) => one.kind === 'lock-wait').slice(0, 2), WEIGHT.error);
       // A write takes effect with its transaction.
@@ -266,6 +329,13 @@ export class Selection {
         WEIGHT.error,
       );
     }
+  }
+
+  /** The command that has set the TTL of an expired key. What both hosts print last shows what they believe. */
+  #weighExpired(last: Happening | undefined, write: Happening): void {
+    const printedBy = (one: Happening): Happening | undefined =>
+      this.#all.findLast(({ kind, host }) => kind === 'output' && host === doerOf(one));
+    this.#weigh([last, last && printedBy(last), printedBy(write)], WEIGHT.error);
   }
 
   /** A long history of the data is sampled: each kind of write when it first and last came. */
@@ -283,23 +353,26 @@ export class Selection {
     if (root !== undefined) this.#weighRequest(root, WEIGHT.inFlight);
   }
 
-  /** No error is left out, but each kind is shown once. */
-  #weighTrouble(): void {
-    this.#weigh(
-      distinct(
-        this.#all.filter(({ kind }) => kind === 'crash'),
-        'last',
-      ).slice(-LATEST_MAX),
-      WEIGHT.crash,
-    );
-    for (const crash of this.#all.filter(({ kind }) => kind === 'crash').slice(-1))
+  /** @param withSteps whether the last one comes with what its host did before. */
+  #weighCrashes(withSteps: boolean): void {
+    const crashes = this.#all.filter(({ kind, host }) => kind === 'crash' && host !== '');
+    this.#weigh(distinct(crashes, 'last').slice(-LATEST_MAX), WEIGHT.crash);
+    for (const crash of withSteps ? crashes.slice(-1) : [])
       this.#weigh(
         this.#all
           .filter((one) => one.index < crash.index && doerOf(one) === crash.host && one.kind !== 'crash' && one.kind !== 'aftermath')
           .slice(-LATEST_MAX),
         WEIGHT.aftermath,
       );
+  }
+
+  /** No error is left out, but each kind is shown once. What a program says itself, or does to a connection, comes before failed requests. */
+  #weighTrouble(): void {
     const trouble = distinct(this.#all.filter(isTrouble), 'last');
+    const isOwn = (one: Happening): boolean => one.kind === 'output' || one.event.body.type === 'closing';
+    this.#weigh(trouble.filter(isOwn).slice(-LATEST_MAX), WEIGHT.retry);
+    const closings = this.#all.filter(({ kind }) => kind === 'closing');
+    this.#weigh(distinct(closings, 'last').slice(-2), this.loops === undefined ? WEIGHT.recent : WEIGHT.error);
     this.#weigh(
       trouble.slice(-LATEST_MAX),
       this.loops !== undefined ? WEIGHT.progress : this.hits.length > 0 ? WEIGHT.context : WEIGHT.error,
@@ -322,8 +395,16 @@ export class Selection {
   }
 }
 
-/** The names that a message may contain. A name can have punctuation of its own, as `user:1` and `data.json` do. */
-export function wordsOf(message: string): ReadonlySet<string> {
-  const words = message.split(/[\s"'`,;()]+/).flatMap((word) => [word, ...word.split(/[=[\]{}<>]/)]);
-  return new Set(words.flatMap((word) => [word, word.replace(/[.:!?]{1,3}$/, '')]));
+/** The hit with only these of its requests. */
+const interrupting = (hit: Hit, steps: readonly Happening[]): Hit => ({
+  ...hit,
+  inFlight: { ...hit.inFlight, requests: hit.inFlight.requests.filter((request) => steps.includes(request)) },
+});
+
+/** The operations of the history's evidence: the one that fits nowhere, and the last ones before it. */
+function witnessesOf(violation: Violation | undefined, operations: readonly Operation[]): readonly Operation[] {
+  const { operations: drawn = [], stuck = drawn.length - 1 } = violation?.history ?? {};
+  const ordered = drawn.filter(({ place }) => place !== undefined).sort((a, b) => (a.place ?? 0) - (b.place ?? 0));
+  const positions = [...ordered.slice(-STRIKES_MAX), drawn[stuck]].map((one) => one?.begin);
+  return operations.filter(({ position }) => position !== undefined && positions.includes(position));
 }

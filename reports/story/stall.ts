@@ -4,8 +4,9 @@ import type { Micros } from '../../src/core/ports.js';
 import { type Run } from '../../src/core/run.js';
 import { roughly } from '../../src/core/trace.js';
 import { counted } from '../text.js';
-import { fieldOf, type Happening, type Happenings, hostIn, patternOf, requestText } from './happenings.js';
+import { fieldOf, type Happening, type Happenings, hostIn, isTrouble, patternOf, requestText } from './happenings.js';
 import type { Transaction } from './in-flight.js';
+import type { Operation } from './operations.js';
 import { WITHOUT_FAULTS } from '../../src/core/invariant.js';
 
 const WAITS_MAX = 8;
@@ -27,17 +28,22 @@ export interface Loops {
   readonly progress: readonly Happening[];
 }
 
-export function loopsOf(all: readonly Happening[], endMicros: Micros): Loops {
+/** @param operations those of a workload. Its clients repeat themselves in every run, and the last one makes the final reads. */
+export function loopsOf(all: readonly Happening[], endMicros: Micros, operations: readonly Operation[]): Loops {
+  const clients = new Set(operations.map(({ call }) => call.host));
+  const workedUntil = operations.findLast(({ call }) => call.host !== operations.at(-1)?.call.host)?.result?.at ?? 0;
+  const sinceMicros = Math.max(endMicros / 2, workedUntil);
   const counts = new Map<string, number>();
   const isWork = ({ kind, host }: Happening): boolean => kind !== 'fault' && kind !== 'other' && host !== 'test';
   const work = all.filter(isWork);
-  for (const one of work) if (one.at > endMicros / 2) counts.set(patternOf(one), (counts.get(patternOf(one)) ?? 0) + 1);
+  for (const one of work) if (one.at > sinceMicros) counts.set(patternOf(one), (counts.get(patternOf(one)) ?? 0) + 1);
   const patterns = new Set([...counts].filter(([, count]) => count >= LOOP_MIN).map(([pattern]) => pattern));
   const progress = work.filter((one) => !patterns.has(patternOf(one)));
   const latest = new Map<string, readonly [Happening, number]>();
   for (const one of work) {
     const pattern = patternOf(one);
-    if (patterns.has(pattern) && one.index > (progress.at(-1)?.index ?? -1))
+    const isRead = clients.has(one.peer ?? one.host) && !isTrouble(one);
+    if (patterns.has(pattern) && !isRead && one.index > (progress.at(-1)?.index ?? -1))
       latest.set(pattern, [one, (latest.get(pattern)?.[1] ?? 0) + 1]);
   }
   return { turns: new Map(latest.values()), patterns, progress };
@@ -134,11 +140,12 @@ export function waitingOf(happenings: Happenings, bars: readonly Transaction[], 
   }
   const repeated = [...loops.turns].sort(([, a], [, b]) => b - a).slice(0, REPEATED_MAX);
   const last = loops.progress.at(-1);
+  const idle = repeated.length > 0 ? 'only repetitions happen' : 'nothing happens';
   return [
     ...onConnections,
     ...waits.slice(0, WAITS_MAX).map(({ text, source }) => text + place(source)),
     ...(waits.length > WAITS_MAX ? [`and ${counted(waits.length - WAITS_MAX, 'more wait')}`] : []),
-    ...(last === undefined ? [] : [`${repeated.length === 0 ? 'nothing happens' : 'only repetitions happen'} ${since(last.at)}`]),
+    ...(repeated.length === 0 && (last === undefined || loops.patterns.size > 0) ? [] : [`${idle} ${since(last?.at ?? 0)}`]),
     ...repeated.map(([one, count]) => `  ${counted(count, 'time')}: ${one.host} ${one.words}${place(one.source)}`),
   ];
 }

@@ -3,7 +3,7 @@ import { printable } from '../text.js';
 import type { Story, StoryLine } from './story.js';
 
 const TIME_WIDTH = 11;
-const MARKS = { failure: '>', fault: '!', race: '*' } as const;
+const MARKS = { failure: '>', witness: '>', fault: '!', race: '*' } as const;
 
 /** Milliseconds for runs of less than a second. */
 export const clockFor = (lastMicros: number): ((micros: number) => string) =>
@@ -21,10 +21,11 @@ export function storyText({ lines, waiting, parting }: Story, isNumbered = false
   const width = Math.max(0, ...all.map(({ host }) => hostName(host).length));
   const timeOf = clockFor(lines.at(-1)?.at ?? 0);
   const rowsOf = (line: StoryLine): readonly string[] => {
-    const { mark, at, host, source, notes = [], index } = line;
+    const { mark, at, host, source, rest = [], notes = [], index } = line;
     const place = [...(source === undefined ? [] : [source]), ...(isNumbered ? [`event ${Math.round(index)}`] : [])].join(', ');
     return [
       `${mark === undefined ? ' ' : MARKS[mark]}${timeOf(at).padStart(TIME_WIDTH)}  ${hostName(host).padEnd(width)}  ${wordsOf(line)}${place === '' ? '' : `  (${place})`}`,
+      ...rest.map((text) => `${' '.repeat(TIME_WIDTH + width + 7)}${text}`),
       ...notes.map((note) => `${' '.repeat(TIME_WIDTH + width + 5)}- ${note}`),
     ];
   };

@@ -1,5 +1,5 @@
 /**
- * Contract of this directory: the story of a failure in a user's system, as plain data that the terminal and the page show alike. Its lines are
+ * Contract of this directory: the story of a failure, as plain data that the terminal and the page show alike. Its lines are
  * chosen by cause: the faults that the failure needs, what they interrupted, and what happened to the data concerned.
  */
 import type { Micros, NodeId } from '../../src/core/ports.js';
@@ -20,8 +20,11 @@ export interface StoryLine {
   readonly request?: number | undefined;
   /** Whether it is the first line of that request. */
   readonly opens?: boolean | undefined;
-  readonly mark?: 'failure' | 'fault' | 'race' | undefined;
-  /** What was in flight at a fault, and remarks on a race. */
+  /** A `witness` contradicts the failing event, or is an operation that shows the failure. */
+  readonly mark?: 'failure' | 'witness' | 'fault' | 'race' | undefined;
+  /** The further lines of a warning or an error that a program prints. */
+  readonly rest?: readonly string[] | undefined;
+  /** What was in flight at a fault, remarks on a race, and where a wrong value went. */
   readonly notes?: readonly string[] | undefined;
 }
 

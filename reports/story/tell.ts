@@ -2,9 +2,9 @@
 import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { counted } from '../text.js';
-import { dataOf, distinct, doerOf, type Happening, Happenings, patternOf, shapeOf } from './happenings.js';
+import { dataOf, distinct, doerOf, type Happening, Happenings, hostIn, isTrouble, patternOf, shapeOf } from './happenings.js';
 import { inFlightNotes } from './in-flight.js';
-import { isTrouble, Selection } from './selection.js';
+import { Selection } from './selection.js';
 import { waitingOf } from './stall.js';
 import type { Parting, Story, StoryLine } from './story.js';
 
@@ -23,25 +23,35 @@ export interface Reruns {
   /** Labels of the faults that the failure needs. */
   readonly needed?: readonly string[] | undefined;
   readonly passing?: PassingRun | undefined;
+  /** The event at which the failure became likely. */
+  readonly turn?: number | undefined;
 }
 
-/** A simulation whose failure no description of its own explains. Those with subjects or witnesses are told by `explain.ts`. */
-export const hasStory = ({ case: run, violations: [violation] }: Run, trace: readonly TraceEvent[]): boolean =>
-  trace.length > 0 &&
-  'hosts' in run.workload &&
-  (violation === undefined || trace[violation.event]?.body.type === 'check.failed') &&
-  !trace.some(({ meaning }) => meaning?.subject !== undefined);
+export interface Told {
+  readonly story: Story;
+  /** The indices of more events that led there. */
+  readonly related: readonly number[];
+}
 
 function lineOf(one: Happening, isInline: boolean): StoryLine {
-  const { index, at, host, kind, words, source, peer, result } = one;
+  const { index, at, host, kind, words, source, result, output } = one;
   const hasResult = kind === 'request' && isInline;
   const isOut = kind === 'response' && one.event.body.type === 'send';
-  const direction = peer === undefined ? undefined : isOut ? 'out' : hasResult || kind === 'access' ? 'both' : 'in';
-  return { index, at, host, source, peer, direction, words: hasResult ? `${words} -> ${result ?? 'no response'}` : words };
+  const peer = kind === 'message' ? hostIn(one.event, 'to') : one.peer;
+  const direction = peer === undefined ? undefined : isOut || kind === 'message' ? 'out' : hasResult || kind === 'access' ? 'both' : 'in';
+  const rest = output?.rest.length === 0 ? undefined : output?.rest;
+  return { index, at, host, source, peer, direction, rest, words: hasResult ? `${words} -> ${result ?? 'no response'}` : words };
 }
 
-function linesOf(selection: Selection): readonly StoryLine[] {
-  const { happenings, failure, hits } = selection;
+const mayRepeat = ({ kind, output, event }: Happening): boolean =>
+  kind === 'crash' || output?.isTrouble === true || event.body.type === 'closing';
+
+function linesOf(selection: Selection, run: Run): readonly StoryLine[] {
+  const { happenings, failure, hits, trail } = selection;
+  const witnesses = new Set([
+    ...(run.violations[0]?.witnesses ?? []),
+    ...selection.witnesses.map(({ call, result }) => (result ?? call).index),
+  ]);
   const chosen = selection.chosen();
   const isEcho = (one: Happening): boolean => one.kind === 'response' && one.within !== undefined;
   const parents = new Set(chosen.flatMap((one) => (isEcho(one) ? [] : (one.within ?? []))));
@@ -58,7 +68,7 @@ function linesOf(selection: Selection): readonly StoryLine[] {
     numbers.has(request) ? `request ${numbers.get(request)}` : `${request.request} from ${request.peer}`;
   const races = selection.mainRaces.filter(({ read, other, write }) => [read, other, write].every((one) => shown.includes(one)));
   const repeats = (one: Happening): number =>
-    happenings.all.filter((other) => other.kind === 'crash' && shapeOf(other) === shapeOf(one)).length;
+    happenings.all.filter((other) => other.kind === one.kind && shapeOf(other) === shapeOf(one)).length;
   return shown.map((one): StoryLine => {
     const hit = hits.find(({ line }) => line === one);
     const race = races.find(({ write }) => write === one);
@@ -68,14 +78,15 @@ function linesOf(selection: Selection): readonly StoryLine[] {
         ? []
         : [raceNote(race.data, race.read, race.other, one.within === undefined ? doerOf(one) : nameOf(one.within))]),
       ...(selection.needless.includes(one) ? ['the run also fails without this'] : []),
-      ...(one.kind === 'crash' && repeats(one) > 1 ? [`this happens ${counted(repeats(one), 'time')} in the run`] : []),
+      ...(one === failure ? (trail?.notes() ?? []) : []),
+      ...(mayRepeat(one) && repeats(one) > 1 ? [`this happens ${counted(repeats(one), 'time')} in the run`] : []),
     ];
     const isRace = races.some(({ read, other, write }) => [read, other, write].includes(one));
     return {
       ...lineOf(one, !isApart(one)),
       request: numbers.get(one) ?? (one.within === undefined ? undefined : numbers.get(one.within)),
       opens: numbers.has(one) || undefined,
-      mark: one === failure ? 'failure' : hit !== undefined ? 'fault' : isRace ? 'race' : undefined,
+      mark: one === failure ? 'failure' : witnesses.has(one.index) ? 'witness' : hit !== undefined ? 'fault' : isRace ? 'race' : undefined,
       notes: notes.length === 0 ? undefined : notes,
     };
   });
@@ -139,21 +150,23 @@ function partingOf(selection: Selection, { change, isRetimed }: PassingRun, pass
   return { change, isOnlyDifferences: loops !== undefined, failing: next(ours, theirs), passing: next(theirs, ours) };
 }
 
-export function tell(run: Run, trace: readonly TraceEvent[], { needed, passing }: Reruns = {}): Story {
-  const passes = passing === undefined ? undefined : new Happenings(passing.trace);
+export function tell(run: Run, trace: readonly TraceEvent[], { needed, passing, turn }: Reruns = {}): Told {
+  // In another run, a workload's numbers belong to other operations. The trail of a value has a comparison of its own.
+  const passes = passing === undefined || run.violations[0]?.wrongValues !== undefined ? undefined : new Happenings(passing.trace);
   const work = passes === undefined ? [] : new Happenings(trace).all.filter(isWork);
   const partsAt = work[commonLength(work, passes?.all.filter(isWork) ?? [], (one) => `${one.at} ${stepOf(one)}`)]?.index;
-  const selection = new Selection(run, trace, { needed, partsAt });
+  const selection = new Selection(run, trace, { needed, partsAt, turn });
   const { happenings, bars, loops } = selection;
   const parting = passing === undefined || passes === undefined ? undefined : partingOf(selection, passing, passes);
-  const lines = linesOf(selection);
+  const lines = linesOf(selection, run);
   const shown = new Set(lines.map(({ index }) => index));
-  return {
+  const story: Story = {
     lines,
     bars: bars
       .filter(({ statements }) => statements.some(({ index }) => shown.has(index)))
       .map(({ kind, host, from, to, title }) => ({ kind, host, from, to, title })),
-    waiting: loops === undefined ? [] : waitingOf(happenings, bars, loops, run),
+    waiting: loops === undefined ? (run.waiting ?? []) : waitingOf(happenings, bars, loops, run),
     ...(parting === undefined ? {} : { parting }),
   };
+  return { story, related: selection.weights.related() };
 }

@@ -57,6 +57,18 @@ async function close(page: Page): Promise<void> {
 
 const textOf = (page: Page, selector: string): Promise<string> => page.locator(selector).first().innerText();
 
+/** The texts of these elements that lie beside the visible part of the diagram, or that their own box cuts off. */
+const cutOff = (page: Page, selector: string): Promise<unknown> =>
+  page.evaluate(`{
+    const frame = document.querySelector('.scroller').getBoundingClientRect();
+    [...document.querySelectorAll('${selector}')]
+      .filter((one) => {
+        const { left, right } = one.getBoundingClientRect();
+        return left < frame.left || right > frame.right || one.scrollWidth > one.clientWidth + 1;
+      })
+      .map(({ textContent }) => textContent);
+  }`);
+
 describe.skipIf(!hasChromium)('the page of a failure', () => {
   let traceHash: string;
   beforeAll(() => {
@@ -148,6 +160,8 @@ describe.skipIf(!hasChromium)('the page of a pass', () => {
     const deaths = overview.moments.filter(({ kind }) => kind === 'death');
     expect([code, deaths.length > 0]).toEqual([0, true]);
     const page = await opened('pass.html');
+    await page.setViewportSize({ width: 1_400, height: 800 });
+    expect(await cutOff(page, '.lanes > div, .what')).toEqual([]);
     expect(await page.locator('.run-chart .name').count()).toBe(overview.hosts.length);
     expect(await page.locator('.run-chart .request').count()).toBe(overview.operations.total);
     expect(await page.locator('.run-chart .death').count()).toBe(deaths.length);
@@ -159,6 +173,55 @@ describe.skipIf(!hasChromium)('the page of a pass', () => {
     await page.locator('.run-chart .death').first().click();
     expect(await page.locator('.details h2').innerText()).toBe(`${deaths[0]?.host} ${deaths[0]?.words}`);
     expect(await page.evaluate('window.scrollY')).toBeGreaterThan(0);
+    await close(page);
+  });
+});
+
+describe.skipIf(!hasChromium)('the page of a workload', () => {
+  beforeAll(() => {
+    const source = (lost: number): string => `import { OperationFailed, workload } from '${built('runner/entries/index.js')}';
+      const nodes = ['replica-east', 'replica-west', 'replica-north', 'replica-south', 'forgetful-replica'];
+      const options = { guarantee: 'set', staleReads: true, operations: 30, withinMs: 2_000, faults: ['network/isolate'] };
+      export default workload('nothing is lost', options, (sim) => {
+        const values = [];
+        for (const node of nodes) sim.host(node, (host) => host.handle(() => null));
+        async function add(value, { host }) {
+          if (value === 4) throw new OperationFailed('rejected');
+          if (value === 5) throw new Error('no response');
+          await Promise.allSettled(nodes.slice(0, 4).map((node) => host.request(node, value, { timeoutMs: 500 })));
+          values.push(value);
+        }
+        return { nodes, add, read: async ({ node }) => values.filter((value) => value !== ${lost} || node !== 'forgetful-replica') };
+      });`;
+    for (const [name, lost, code] of [
+      ['lost', 2, 1],
+      ['kept', 0, 0],
+    ] as const) {
+      writeFileSync(join(folder, `${name}.mjs`), source(lost));
+      expect(kelpie('run', '--scenario', `./${name}.mjs`, '--seed', '1', '--html', `${name}.html`).code).toBe(code);
+    }
+  }, HOOK_MS_MAX);
+
+  test('opens with a lane for the failing node, and no label cut off at 1300 pixels', async () => {
+    const page = await opened('lost.html', { viewport: { width: 1_300, height: 800 } });
+    expect(await page.locator('.lanes bdi').allInnerTexts()).toEqual(expect.arrayContaining(['forgetful-replica', 'replica-east']));
+    expect(await cutOff(page, '.lanes > div, .what')).toEqual([]);
+    await close(page);
+  });
+
+  test.each(['lost', 'kept'])('has each operation on a timeline and by its latency, with the faults shaded: %s', async (name) => {
+    const page = await opened(`${name}.html`);
+    const count = (selector: string): Promise<number> => page.locator(`.history-chart ${selector}`).count();
+    expect(await count('.call.ok')).toBeGreaterThan(20);
+    expect(await count('.point')).toBe(await count('.call'));
+    expect([await count('.call.failed'), await count('.call.unknown')]).toEqual([1, 1]);
+    expect(await count('.shade')).toBeGreaterThan(0);
+    expect(await count('.call.marked')).toBe(name === 'lost' ? 2 : 0);
+    const heightOf = async (title: string) => Number(await page.locator('.point', { hasText: title }).first().getAttribute('cy'));
+    // A rejection takes no time.
+    expect(await heightOf('add 2 at')).toBeLessThan(await heightOf('add 4 at'));
+    await page.locator('.history-chart .call.failed').dispatchEvent('click');
+    expect(await textOf(page, '.row.picked')).toMatch(/add 4 at \S+: failed, rejected/);
     await close(page);
   });
 });

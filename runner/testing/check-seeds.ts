@@ -6,7 +6,7 @@ import type { Case, Run, Seed } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Explanation } from '../../reports/explanation.js';
-import { hasStory } from '../../reports/story/tell.js';
+import { isOfTraffic } from '../../reports/story/selection.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
 import { explainByReruns } from '../campaigns/explain/explain-by-reruns.js';
 import { Budgeted } from '../runs/reruns.js';
@@ -183,7 +183,7 @@ async function failureOf(
 }
 
 async function explained({ run, trace }: Simulated, scenario: Scenario): Promise<Pick<SeedFailure, 'run' | 'trace' | 'explanation'>> {
-  if (!hasStory(run, trace)) return { run, trace };
+  if (!isOfTraffic(run, trace)) return { run, trace };
   const runs = new Budgeted((variation, record, limit) =>
     rerunHere(run.case, { scenario, faults: allFaults, record: record === true, ...variation }, limit),
   );

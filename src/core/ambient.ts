@@ -55,7 +55,7 @@ export interface Ambient {
   /** Does synchronous work that may take long and is no hang, such as compiling. Watchdogs wait for it. */
   readonly unwatched?: <T>(work: () => T) => T;
   /** Takes what the program prints, one call of `console` at a time. Returns whether the real console prints it too. */
-  readonly print?: (text: string) => boolean;
+  readonly print?: (text: string, isError?: boolean) => boolean;
   /** `take` returns the output that waits for a line break. It is called when the process or the run has ended. */
   readonly buffersLine?: (take: () => string) => void;
   /** Serves what the simulator itself refuses, by the name of the rule. Returns `NOT_PROVIDED` for what it does not serve. */

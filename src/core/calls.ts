@@ -15,6 +15,8 @@ export interface CallTracker {
   writes(connection: string, isServer: boolean, bytes: Uint8Array): void;
   /** The running process has written these bytes, but they are held back. `writes` gets them later, in the same order. */
   delays(connection: string, isServer: boolean, bytes: Uint8Array): void;
+  /** The running process ends a TCP connection before its peer does. */
+  closes?(connection: string, isServer: boolean, peer: NodeId, error: unknown): void;
   /** A process begins an operation of its disk. */
   usesFile(node: NodeId, operation: string, path: string): void;
   /** A Redis host reads or changes a key, or finds that it expired this long ago. */

@@ -18,6 +18,16 @@ export interface Note extends Access {
   readonly within?: number | undefined;
 }
 
+/** A program ends a TCP connection that its peer has not ended. */
+export interface Closing {
+  readonly at: Micros;
+  readonly node: NodeId;
+  readonly peer: NodeId;
+  /** The error with which it has destroyed the socket. */
+  readonly error?: string | undefined;
+  readonly source?: string | undefined;
+}
+
 /** The user's code awaits a promise. */
 export interface Awaiting {
   readonly node: NodeId;
@@ -57,6 +67,8 @@ export interface Observed extends Access {
   readonly carrier?: 'tcp' | 'udp';
   /** What happened after this event and before the next one. */
   readonly notes?: readonly Note[];
+  /** Connections that were closed after this event and before the next one. */
+  readonly closings?: readonly Closing[];
   /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */
   readonly awaiting?: readonly Awaiting[];
 }

@@ -170,6 +170,20 @@ export interface Violation extends FormerViolationFields {
   readonly spec?: string;
   /** The operations that contradict each other, if the invariant is about the order of operations. */
   readonly history?: HistoryEvidence;
+  /** Of a workload: the first of the values that are lost, repeated or unexpected. */
+  readonly wrongValues?: readonly WrongValue[];
+}
+
+/** A value of a workload that a node lacks, has twice, or should not have. */
+export interface WrongValue {
+  readonly value: number;
+  readonly kind: 'lost' | 'duplicated' | 'unexpected';
+  /** The node whose read shows that. Absent if no single one does, as when no node of a queue delivers it. */
+  readonly node?: string;
+  /** The nodes whose final reads have a lost value. */
+  readonly holders: readonly string[];
+  /** The operations that wrote it and the reads that show it, by the `begin` that they have in the history. */
+  readonly operations: readonly number[];
 }
 
 /** Operations that have no valid order, for a drawing. */

@@ -38,6 +38,8 @@ export interface TcpHandler {
   failed(why: TcpFailure): void;
   /** False if nothing in the program would take a response. */
   hasReader?(): boolean;
+  /** The error with which the program has destroyed its socket, for reports. */
+  error?(): unknown;
 }
 
 /** As in tcp(7): the first probe follows `idleMicros` of silence, and the connection fails after `probes` without a response. */

@@ -5,6 +5,10 @@ export const isObject = (value: unknown): value is object => typeof value === 'o
 /** The message of an error, or any other thrown value as a string. */
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
+/** `fetch` keeps the reason in the cause. */
+export const messageWithCause = (error: unknown): string =>
+  `${messageOf(error)}${error instanceof Error && error.cause !== undefined ? ` (${messageOf(error.cause)})` : ''}`;
+
 /** 32 bits as eight digits. */
 export const hex = (word: number): string => (word >>> 0).toString(16).padStart(8, '0');
 

@@ -146,8 +146,8 @@ export async function runProgram(program: Program, running: RunningProcess): Pro
     env: { HOSTNAME: running.node, ...env },
     surroundings: usualSurroundings(),
     stdin: Input.of(running, stdin),
-    stdout: logOf(running),
-    stderr: logOf(running),
+    stdout: logOf(running, 'stdout'),
+    stderr: logOf(running, 'stderr'),
     files,
   });
   // A process can end while its top-level code still waits.

@@ -1,13 +1,15 @@
 /** What a simulation states about itself while it runs: assertions, invariants, liveness and coverage goals, as events of the trace. */
 import { type Invariant, violationAt } from '../core/invariant.js';
 import type { CoverageGoal } from '../core/scenario.js';
-import type { HistoryEvidence } from '../core/run.js';
+import type { Violation } from '../core/run.js';
 import type { TraceEvent } from '../core/trace.js';
 import type { CheckEvent } from './simulation-events.js';
 
+export type Evidence = Partial<Pick<Violation, 'history' | 'wrongValues' | 'statement' | 'expected'>>;
+
 /** Evidence of failed checks. It is no part of their events, because it would change the hash of the trace. */
-const evidenceOf = new WeakMap<object, HistoryEvidence>();
-export const keepEvidence = (event: CheckEvent, history: HistoryEvidence): void => void evidenceOf.set(event, history);
+const evidenceOf = new WeakMap<object, Evidence>();
+export const keepEvidence = (event: CheckEvent, evidence: Evidence): void => void evidenceOf.set(event, evidence);
 
 /** Turns a failed check into the violation of an invariant with the check's own name. */
 export const statedChecks: Invariant<CheckEvent> = {
@@ -25,12 +27,11 @@ export const statedChecks: Invariant<CheckEvent> = {
         const { body } = event;
         isUndecided ||= body.type === 'history.undecided';
         if (body.type !== 'check.failed') return undefined;
-        const history = evidenceOf.get(body);
         return {
           ...violationAt(event, body.expected, body.seen),
           invariant: body.check,
           statement: body.expected,
-          ...(history === undefined ? {} : { history }),
+          ...evidenceOf.get(body),
         };
       },
       finish: () => (isUndecided ? 'unknown' : undefined),

@@ -94,6 +94,11 @@ export class RecordedHistory implements OperationHistory {
     }
   }
 
+  /** The position that the next operation begins at. */
+  get nextPosition(): number {
+    return this.#length + 1;
+  }
+
   get invocations(): readonly Invocation[] {
     return this.#invocations;
   }

@@ -138,8 +138,8 @@ export function hostContext(
       const id = ++questions;
       const report = simulated?.work?.requests({ to, level: question.kind === 'request' ? 'request' : 'connection' });
       /** Probes are no requests of the program, and leave no trace. */
-      const emit = (event: HostEvent): void => {
-        if (question.kind === 'request') tracer.emit(event);
+      const emit = (event: HostEvent, error?: string): void => {
+        if (question.kind === 'request') tracer.emit(event, error);
       };
       const settle = (outcome: Answer | { readonly kind: 'timeout' }): void => {
         timer.cancel();
@@ -150,7 +150,7 @@ export function hostContext(
           resolve(outcome.body);
           return;
         }
-        emit({ type: 'request.failed', to, request: id, code: outcome.kind });
+        emit({ type: 'request.failed', to, request: id, code: outcome.kind }, 'message' in outcome ? outcome.message : undefined);
         const why = {
           timeout: `${to} did not answer ${node} within ${timeoutMs} ms`,
           refused: `${to} refused a request of ${node}: it does not handle requests (yet)`,

@@ -7,8 +7,8 @@ import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../checkers/transaction
 import { type HistoryOptions, NotReadyError } from './sim.js';
 import type { Micros, Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
-import type { Caveat, HistoryEvidence } from '../core/run.js';
-import { keepEvidence } from './checks.js';
+import type { Caveat } from '../core/run.js';
+import { type Evidence, keepEvidence } from './checks.js';
 import { type HistoryViolation, NAMESAKE, RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
@@ -84,6 +84,8 @@ function whenReady(check: () => unknown): unknown {
     return notReady(error);
   }
 }
+
+const historyOf = ({ evidence }: HistoryViolation): Evidence => (evidence === undefined ? {} : { history: evidence });
 
 export class Checks {
   readonly #platform: Platform;
@@ -197,9 +199,9 @@ export class Checks {
   }
 
   /** The result of a check that a workload has made itself. A violation throws, as a failed assertion does. */
-  judge(name: string, violation: HistoryViolation | undefined): void {
+  judge(name: string, violation: HistoryViolation | undefined, evidence?: Evidence): void {
     if (violation === undefined) return this.#stage.held?.(name, 1);
-    this.#fail(violation.check, violation.expected, violation.seen, violation.evidence);
+    this.#fail(violation.check, violation.expected, violation.seen, { ...historyOf(violation), ...evidence });
     throw new AssertionFailed(violation.seen);
   }
 
@@ -247,7 +249,7 @@ export class Checks {
       this.#stage.held?.(history.check, history.hasResult && whyUndecided === undefined && violation === undefined ? 1 : 0);
       if (violation === undefined || this.#failed) continue;
       if (violation === 'unknown') this.#emit({ type: 'history.undecided' });
-      else this.#fail(violation.check, violation.expected, violation.seen, violation.evidence);
+      else this.#fail(violation.check, violation.expected, violation.seen, historyOf(violation));
     }
     for (const name of this.#unchecked) {
       const text = `The invariant '${name}' was never checked: the simulation ended first, or its database was locked or not ready all the time.`;
@@ -283,11 +285,11 @@ export class Checks {
     throw new UsageError(message);
   }
 
-  #fail(check: string, expected: string, seen: string, history?: HistoryEvidence): void {
+  #fail(check: string, expected: string, seen: string, evidence?: Evidence): void {
     this.#failed = true;
     this.#stage.held?.(check, 0);
     const event: CheckEvent = { type: 'check.failed', check, expected, seen };
-    if (history !== undefined) keepEvidence(event, history);
+    if (evidence !== undefined) keepEvidence(event, evidence);
     this.#emit(event);
   }
 

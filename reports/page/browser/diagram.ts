@@ -1,7 +1,7 @@
 /** The space-time diagram: a lane for each host, time runs down, messages are arrows. Rows are text, and lines are drawn behind them. */
 import { arrowsBetween, causesOf } from '../causes-shown.js';
 import type { EventTable, PageEvent } from '../event-table.js';
-import { lanesOf, type Row } from '../story-rows.js';
+import { havePeers, lanesOf, type Row } from '../story-rows.js';
 import { storyShapes } from './story-shapes.js';
 import type { PageFacts } from '../page-facts.js';
 import type { Span, SpanKind } from '../spans.js';
@@ -19,8 +19,26 @@ const TAIL = 26;
 const LABEL_PADDING = 9;
 const CHAIN_MAX = 60;
 const OWNERS = 4;
+/** More lanes are only as wide as their names, so that all fit into the window. */
+const WIDE_LANES_MAX = 5;
 
 const STRIKES: ReadonlySet<string> = new Set(['kill', 'crash', 'pause', 'stop']);
+
+/** In pixels. A name wraps after a hyphen, and anywhere if it is very long. */
+const narrowWidthOf = (host: string): number =>
+  Math.min(
+    110,
+    Math.max(
+      40,
+      14 +
+        8 *
+          Math.max(
+            ...laneName(host)
+              .split(/(?<=-)/)
+              .map(({ length }) => length),
+          ),
+    ),
+  );
 
 export class Diagram {
   readonly root: HTMLElement;
@@ -37,12 +55,18 @@ export class Diagram {
     this.root = element('div', { class: 'diagram' });
   }
 
-  /** @param lanes by default, the hosts of the rows. */
+  /** @param lanes by default, the hosts of the rows and of the failure. */
   show(rows: readonly Row[], picked: number | undefined, lanes?: readonly string[]): void {
     const lines = rows.flatMap(({ line }) => line ?? []);
     this.rows = rows;
-    this.#lanes = lanes ?? (lines.length > 0 ? lanesOf(lines) : inOrder(rows.map(({ host }) => host)));
-    this.root.classList.toggle('story', lines.length > 0 && this.#lanes.length > 1);
+    const { hosts } = this.#facts;
+    this.#lanes =
+      lanes ?? (havePeers(lines) ? [...new Set([...lanesOf(lines), ...hosts])] : inOrder([...rows.map(({ host }) => host), ...hosts]));
+    const isNarrow = this.#lanes.length > (havePeers(lines) ? 1 : WIDE_LANES_MAX);
+    const widths = this.#lanes.slice(0, -1).map(narrowWidthOf);
+    this.root.classList.toggle('narrow', isNarrow);
+    this.root.style.setProperty('--narrow-lanes', widths.map((width) => `minmax(${width}px, 1fr)`).join(' '));
+    this.root.style.setProperty('--narrow-width', `${widths.reduce((sum, width) => sum + width, 0)}px`);
     const list = element('ol', { class: 'rows', 'aria-label': 'Events, the earliest first' });
     let before: PageEvent | undefined;
     for (const event of rows) {
@@ -87,7 +111,8 @@ export class Diagram {
     }
     this.#rowElements()
       .find((row) => row.classList.contains('picked'))
-      ?.scrollIntoView({ block: 'nearest' });
+      ?.querySelector('.what')
+      ?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
     this.draw();
   }
 
@@ -109,7 +134,12 @@ export class Diagram {
               { class: 'struck', title: `Active at the failure: ${faults.map(({ label }) => label).join(', ')}` },
               `${faults.length} ${faults.length === 1 ? 'fault' : 'faults'}`,
             );
-      return element('div', {}, element('bdi', {}, laneName(host)), element('small', {}, kindOf(host), struck));
+      return element(
+        'div',
+        {},
+        element('bdi', {}, laneName(host)),
+        element('small', {}, element('span', { class: 'kind' }, kindOf(host)), struck),
+      );
     });
     const chance = element('small', { title: 'How many runs fail that continue from here with new random choices' }, 'fails from here');
     return element(
@@ -125,13 +155,14 @@ export class Diagram {
     const { last, isShown, witnesses } = this.#facts;
     const fails = event.index === last && isShown;
     const lane = this.#lanes.indexOf(event.host);
-    const { request, opens, source, notes = [], mark } = event.line ?? {};
+    const { request, opens, source, rest = [], notes = [], mark } = event.line ?? {};
     const tag =
       request === undefined
         ? undefined
         : element('b', { class: `request request${request % OWNERS}` }, `${opens === true ? 'request ' : ''}${request}`);
     const label = element('button', { type: 'button', class: 'what' }, tag, element('bdi', {}, event.words));
     if (source !== undefined) label.append(' ', element('small', {}, source));
+    label.append(...rest.map((text) => element('span', { class: 'rest code' }, element('bdi', {}, text))));
     label.append(...notes.map((note) => element('span', { class: 'note' }, element('bdi', {}, note))));
     if (fails) label.append(element('em', {}, ' — here it shows'));
     label.setAttribute(
@@ -146,7 +177,7 @@ export class Diagram {
       chance.append(element('span', {}, `${percent} %`));
       chance.style.setProperty('--share', `${Math.round(percent * 0.45)}%`);
     }
-    const contradicts = !fails && (witnesses.includes(event.index) || mark === 'race');
+    const contradicts = !fails && (witnesses.includes(event.index) || mark === 'race' || mark === 'witness');
     const kind = contradicts ? ' witness' : STRIKES.has(event.type) || mark === 'fault' ? ' strike' : event.host === '' ? ' world' : '';
     const row = element(
       'li',

@@ -7,6 +7,7 @@ import { commandBar } from './command-bar.js';
 import { Details } from './details.js';
 import { Diagram } from './diagram.js';
 import { button, element } from './dom.js';
+import { HistoryChart } from './history-chart.js';
 import { historyDrawing } from './history-drawing.js';
 import { Log } from './log.js';
 import { PassOverview } from './pass-overview.js';
@@ -36,6 +37,7 @@ export class FailureView {
   readonly #beside: SideBySide | undefined;
   /** Of a run that has passed. */
   readonly #overview: PassOverview | undefined;
+  readonly #history: HistoryChart | undefined;
   #level = 0;
   #picked: number | undefined;
 
@@ -48,6 +50,9 @@ export class FailureView {
     this.#details = new Details(events, pick, facts.commands.again);
     this.#overview = facts.wholeRun && new PassOverview(page, facts.wholeRun, (index) => this.#enter(index));
     this.#log = new Log(events, this.#overview === undefined ? facts.last : -1, pick, () => this.#filtered());
+    const marked = facts.story?.lines.filter(({ mark }) => mark === 'witness').map(({ index }) => index) ?? [];
+    const history = facts.workload && new HistoryChart(facts.workload, marked, (index) => this.#enter(index));
+    this.#history = history;
     const parting = facts.story?.parting;
     this.#beside = parting && new SideBySide(page, parting, pick);
     this.#levels = [...LEVELS, ...(parting === undefined ? [] : [BESIDE])].map((name, level) =>
@@ -86,6 +91,7 @@ export class FailureView {
         this.#overview === undefined
           ? element('span', { class: 'levels', role: 'group', 'aria-label': 'How much is shown' }, ...this.#levels)
           : button({}, () => window.scrollTo(0, 0), '↑ Back to the whole run'),
+        history && button({}, () => history.root.scrollIntoView(), 'History'),
         legend,
       ),
       this.#scroller,
@@ -98,8 +104,10 @@ export class FailureView {
       { class: 'failure' },
       this.#overview?.root ?? summary(facts, pick),
       ...(facts.history === undefined ? [] : [historyDrawing(facts.history)]),
+      this.#overview && history?.root,
       element('main', {}, left, right),
       facts.commands.again === '' ? '' : commandBar(facts.commands),
+      this.#overview === undefined ? history?.root : undefined,
       new CasePanel(facts, onRun).root,
     );
   }
@@ -157,6 +165,7 @@ export class FailureView {
   /** Gives the diagram the height that the window has left. */
   fit(): void {
     this.#overview?.draw();
+    this.#history?.draw();
     // Below the overview of a pass, the diagram has a screen of its own.
     const above = this.#overview === undefined ? (this.root.querySelector('main')?.offsetTop ?? 0) : 0;
     // In a narrow window, the log stands between the diagram and the commands.
@@ -168,8 +177,9 @@ export class FailureView {
     this.#strip.draw(this.#diagram.rows);
   }
 
-  /** Goes from the overview to the events of a moment. */
+  /** Goes from the overview or the history to the events of a moment. */
   #enter(index: number): void {
+    if (!this.#diagram.rows.some((row) => row.index === index)) this.setLevel(LEVELS.length - 1);
     this.pick(index);
     this.#diagram.root.querySelector(`[data-index="${index}"] .what`)?.scrollIntoView({ block: 'center', inline: 'center' });
     this.root.querySelector('main')?.scrollIntoView();
@@ -211,6 +221,7 @@ export class FailureView {
 
   /** The failure is the last row, and a long diagram begins far above it. */
   #showFailure(): void {
-    if (this.#picked === undefined) this.#diagram.root.querySelector('.fails')?.scrollIntoView({ block: 'nearest' });
+    if (this.#picked === undefined)
+      this.#diagram.root.querySelector('.fails .what')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
   }
 }

@@ -7,7 +7,8 @@ import { counted, grouped } from '../../text.js';
 import type { OpenedPage } from '../page-source.js';
 import type { WholeRun } from '../whole-run.js';
 import { button, drawing, element } from './dom.js';
-import { type Period, RunChart, SYMBOLS } from './run-chart.js';
+import { RunChart, SYMBOLS } from './run-chart.js';
+import type { Period } from './time-axis.js';
 
 const SYMBOL_WORDS: Readonly<Record<keyof typeof SYMBOLS, string>> = {
   death: 'dies',

@@ -9,6 +9,7 @@ import type { Span } from '../spans.js';
 import type { WholeRun } from '../whole-run.js';
 import { drawing, element } from './dom.js';
 import { inOrder, kindOf } from './lanes.js';
+import { LETTER, type Period, ticksOf } from './time-axis.js';
 
 const LEFT = 200;
 const RIGHT = 14;
@@ -22,12 +23,8 @@ const NAME_LENGTH_MAX = 30;
 const LABEL_LENGTH_MIN = 9;
 /** A shorter drag is a click. */
 const DRAG_MIN = 6;
-/** About the width of a letter, to see whether a label fits. */
-const LETTER = 6.4;
 
 const PHASE_NAMES: Readonly<Record<string, string>> = { chaos: 'under faults', heal: 'recovery', verify: 'final checks' };
-
-export type Period = readonly [from: Micros, to: Micros];
 
 /** The symbols of moments, around the point 0 0. The legend draws them too. */
 export const SYMBOLS = {
@@ -144,14 +141,9 @@ export class RunChart {
   }
 
   #axis(bottom: number): readonly SVGElement[] {
-    const [from, to] = this.#period;
-    const power = 10 ** Math.max(0, Math.floor(Math.log10((to - from) / 8)));
-    const step = power * ([1, 2, 5].find((factor) => (to - from) / (power * factor) <= 15) ?? 10);
-    const first = Math.ceil(from / step);
-    const ticks = Array.from({ length: Math.floor(to / step) - first + 1 }, (_, at) => (first + at) * step);
     return [
       drawing('text', { x: 0, y: bottom + 15 }, 'simulated time'),
-      ...ticks.flatMap((micros) => [
+      ...ticksOf(this.#period).flatMap((micros) => [
         drawing('line', { class: 'rule', x1: this.#x(micros), x2: this.#x(micros), y1: PHASES, y2: bottom + 3 }),
         drawing('text', { x: this.#x(micros), y: bottom + 15, 'text-anchor': 'middle' }, `${micros / 1_000_000} s`),
       ]),

@@ -3,21 +3,20 @@ import { availableParallelism } from 'node:os';
 import { isServerError } from '../../../src/core/real-servers.js';
 import type { Case, Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
-import { faultStartsIn } from '../../../reports/context.js';
+import { type FaultStart, faultStartsIn } from '../../../reports/fault-starts.js';
 import { explain } from '../../../reports/explain.js';
-import type { Explanation, FaultImpact, NeededFaults } from '../../../reports/explanation.js';
+import type { Explanation, FaultImpact } from '../../../reports/explanation.js';
 import { CasePool, type CasePoolOptions } from '../../runs/case-pool.js';
 import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
 import { type FaultImpacts, faultImpacts } from '../shrink/fault-impacts.js';
 import { likelihoodOf } from '../likelihood/likelihood.js';
-import { hasStory } from '../../../reports/story/tell.js';
+import { isOfTraffic } from '../../../reports/story/selection.js';
 import { explainByReruns, explainFaults } from './explain-by-reruns.js';
 import { neededFaults, suspectsOf } from './needed-faults.js';
 import { Budgeted } from '../../runs/reruns.js';
 
-const NEEDED_SHOWN_MAX = 3;
 const WHEN_WORK = 240 * WORK_PER_SECOND;
 
 /** The budget of the flag `--when`. */
@@ -41,11 +40,10 @@ export async function explainRun(
   if (!completed || run.verdict === 'nondeterminism') return explain(run, trace);
   const rerun = pool.rerunner(run.case);
   const runs = new Budgeted(rerun);
-  const isTold = run.verdict !== 'pass' && hasStory(run, trace);
+  const isTold = run.verdict !== 'pass' && isOfTraffic(run, trace);
   const hasBudget = run.verdict !== 'pass' && 'hosts' in run.case.workload;
-  const explanation = isTold
-    ? await explainByReruns(outcome, runs)
-    : { ...explain(run, trace), ...(hasBudget && (await explainFaults(outcome, runs))) };
+  const told = isTold ? await explainByReruns(outcome, runs) : undefined;
+  const findings = hasBudget && !isTold ? await explainFaults(outcome, runs) : {};
   // One run for each kind of fault is too slow for large programs, unless the user asks for it.
   const impacts =
     hasBudget && wantsEffects !== true
@@ -59,9 +57,9 @@ export async function explainRun(
       ? undefined
       : await likelihoodOf(run, trace, verdictOf(run), rerun, { work: when, ...(signal === undefined ? {} : { signal }) });
   const turn = likelihood?.turningPoint?.event;
-  const faults = explanation.story === undefined ? startsOfNeeded(trace, needed, impacts.faultEffects) : [];
-  const shown = withEvents(explanation, [...faults, ...(turn === undefined ? [] : [turn])]);
-  return { ...shown, ...(likelihood && { likelihood }), ...impacts, ...(needed && { neededFaults: needed }) };
+  const labels = (needed ?? findings.neededFaults)?.labels ?? labelsOfNeeded(trace, impacts.faultEffects);
+  const shown = told === undefined ? explain(run, trace, { needed: labels, turn }) : withEvent(told, turn);
+  return { ...shown, ...findings, ...(likelihood && { likelihood }), ...impacts, ...(needed && { neededFaults: needed }) };
 }
 
 async function impactsWithin(run: Run, runs: Budgeted): Promise<FaultImpacts> {
@@ -104,25 +102,16 @@ export class Explainer {
   }
 }
 
-/** The events at which the faults begin that the failure needs. Of a fault that is known only by its kind, the latest episode. */
-function startsOfNeeded(
-  trace: readonly TraceEvent[],
-  needed: NeededFaults | undefined,
-  impacts: readonly FaultImpact[] = [],
-): readonly number[] {
-  const starts = faultStartsIn(trace);
-  const latestWith = (field: string, value: string): readonly number[] =>
-    starts
-      .filter(({ body }) => Reflect.get(body, field) === value)
-      .slice(-1)
-      .map(({ index }) => index);
-  const ofKinds = impacts.filter(({ effect }) => effect === 'verdict').flatMap(({ id }) => latestWith('fault', id));
-  return (needed?.labels.flatMap((label) => latestWith('label', label)) ?? ofKinds).slice(0, NEEDED_SHOWN_MAX);
+/** Of each kind of fault that the failure needs, the latest episode. */
+function labelsOfNeeded(trace: readonly TraceEvent[], impacts: readonly FaultImpact[] | undefined): readonly string[] | undefined {
+  const starts = faultStartsIn(trace).map(({ body }) => body as FaultStart);
+  return impacts
+    ?.filter(({ effect }) => effect === 'verdict')
+    .flatMap(({ id }) => starts.findLast(({ fault }) => fault === id)?.label ?? []);
 }
 
-function withEvents(explanation: Explanation, added: readonly number[]): Explanation {
-  const last = explanation.events.at(-1) ?? Number.POSITIVE_INFINITY;
-  const inOrder = (events: readonly number[]): readonly number[] =>
-    [...new Set([...events, ...added.filter((index) => index < last)])].sort((a, b) => a - b);
-  return added.length === 0 ? explanation : { ...explanation, events: inOrder(explanation.events), related: inOrder(explanation.related) };
+function withEvent(explanation: Explanation, added: number | undefined): Explanation {
+  if (added === undefined || added >= (explanation.events.at(-1) ?? Number.POSITIVE_INFINITY)) return explanation;
+  const inOrder = (events: readonly number[]): readonly number[] => [...new Set([...events, added])].sort((a, b) => a - b);
+  return { ...explanation, events: inOrder(explanation.events), related: inOrder(explanation.related) };
 }

@@ -251,6 +251,25 @@ test('a key that expires between two commands of a request', async () => {
   expect(trace.map(({ observed }) => observed?.request).join()).toMatch(/auth \*\*\*/i);
 });
 
+test('an expired key shows the script that has renewed it last', async () => {
+  const file = programs({
+    'app.js': `const redis = new (require('ioredis'))({ host: 'cache' });
+      (async () => {
+        await redis.set('lock', 'me', 'PX', 5000);
+        await redis.eval("redis.call('get', KEYS[1]) return redis.call('pexpire', KEYS[1], 50)", 1, 'lock');
+        await new Promise((resolve) => setTimeout(resolve, 60));
+        await redis.set('lock', 'other', 'NX');
+        process.exit(0);
+      })();`,
+  });
+  const { story } = await report(async (sim) => {
+    await sim.host('cache', redis()).listening();
+    await sim.host('app', file('app.js')).finished;
+    sim.assert(false, 'the lock has two holders');
+  });
+  expect(story).toMatch(/a script \(pexpire lock 50\).*\n.* the key lock expires/);
+});
+
 test('a power loss names the writes that were not synced, and not those that were', async () => {
   const file = programs({
     'app.js': `const fs = require('fs');

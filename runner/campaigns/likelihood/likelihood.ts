@@ -4,7 +4,7 @@
  * and adds others where the share rises most, until the step lies between two events that follow each other.
  */
 import type { LikelihoodPoint, Likelihood } from '../../../reports/explanation.js';
-import { mostTelling } from '../../../reports/explain.js';
+import { mostTelling } from '../../../reports/story/importance.js';
 import type { Micros } from '../../../src/core/ports.js';
 import type { Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';

@@ -12,6 +12,8 @@ import { cut, observe } from './observe.js';
 /** Bytes of a message that are kept. */
 const KEPT_MAX = 8_192;
 const BODY_MAX = 120;
+/** The body of a response with a status from 500 is the text of an error. */
+const ERROR_BODY_MAX = 1_000;
 
 interface Exchange {
   request: string;
@@ -23,7 +25,11 @@ interface Exchange {
   responded?: TraceEvent;
 }
 
-function parsed(bytes: string, direction: Direction): { readonly headers: Readonly<Record<string, string>>; readonly body: string } {
+function parsed(
+  bytes: string,
+  direction: Direction,
+  bodyMax = BODY_MAX,
+): { readonly headers: Readonly<Record<string, string>>; readonly body: string } {
   const message = startOfMessage(Buffer.from(bytes, 'latin1'), direction);
   const headers = Object.fromEntries([...(message?.headers ?? [])].map(([name, value]) => [name, isSecretName(name) ? MASK : value]));
   const text = message?.body.toString() ?? '';
@@ -31,7 +37,7 @@ function parsed(bytes: string, direction: Direction): { readonly headers: Readon
   if (text.slice(0, BODY_MAX).includes('\0') || text.slice(0, BODY_MAX).includes('\ufffd')) return { headers, body: '(binary)' };
   // The error page of express, without its stack.
   const shown = /<pre>(.*?)(?:<br>|<\/pre>)/.exec(text)?.[1] ?? text;
-  return { headers, body: cut(shown.replace(/\s+/g, ' ').trim(), BODY_MAX) };
+  return { headers, body: cut(shown.replace(/\s+/g, ' ').trim(), bodyMax) };
 }
 
 type Frames = Pick<Write, 'isServer' | 'bytes'> & { readonly event: TraceEvent };
@@ -108,6 +114,12 @@ export class HttpWire {
     } else if (last !== undefined && last.response === undefined && last.request.length < KEPT_MAX) last.request += text;
   }
 
+  /** Whether it carries HTTP, and its end is either routine or an event of the client's request. */
+  isRoutineEnd(connection: string, isServer: boolean): boolean {
+    const exchanges = this.#sockets.has(connection) ? [] : (this.#exchanges.get(connection) ?? []);
+    return exchanges.length > 0 && (!isServer || exchanges.every(({ response }) => response !== undefined));
+  }
+
   handles(event: TraceEvent, { connection }: Write): void {
     const exchange = this.#exchanges.get(connection)?.find(({ handled, responded }) => (handled ?? responded) === undefined);
     if (exchange !== undefined) exchange.handled = event;
@@ -130,7 +142,11 @@ export class HttpWire {
     for (const { request, response, asked, handled, responded } of [...this.#exchanges.values(), this.#overHttp2].flat()) {
       const { method = '', path = '' } = requestLineOf(request) ?? {};
       const sent = parsed(request, 'REQUEST');
-      const received = parsed(response ?? '', 'RESPONSE');
+      const received = parsed(
+        response ?? '',
+        'RESPONSE',
+        finalStatusOf(response ?? '')?.startsWith('5') === true ? ERROR_BODY_MAX : BODY_MAX,
+      );
       const texts = {
         request: `${method} ${path} ${sent.body}`.trim(),
         ...(response === undefined ? {} : { result: `${finalStatusOf(response)} ${received.body}`.trim() }),

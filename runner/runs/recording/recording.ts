@@ -9,6 +9,7 @@ import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { StepKind } from '../../../src/core/steps.js';
 import { DISK_VERBS, toEach, type TraceEvent } from '../../../src/core/trace.js';
+import { messageWithCause } from '../../../src/core/values.js';
 import { arrivingStream } from '../../../src/node/http/http2-arrival.js';
 import { running } from '../../../src/sim/guard/gate.js';
 import { keptBeside } from '../../../src/sim/trace/event-sources.js';
@@ -52,6 +53,8 @@ export class Recording implements CallTracker {
   /** Statements and commands by their line, each with the line that called it. */
   readonly #sentFrom = new Map<string, (readonly [event: TraceEvent, caller: string | undefined])[]>();
   readonly #packageCalls = new Map<TraceEvent, PackageCall>();
+  /** The connections that have carried data. */
+  readonly #used = new Set<string>();
   #last: TraceEvent | undefined;
   #command: { readonly event: TraceEvent; readonly uses: RedisCommand } | undefined;
   /** Those of the last event. */
@@ -86,6 +89,7 @@ export class Recording implements CallTracker {
   }
 
   writes(connection: string, isServer: boolean, bytes: Uint8Array): void {
+    this.#used.add(connection);
     this.origins.writes(connection, isServer, bytes);
   }
 
@@ -95,6 +99,22 @@ export class Recording implements CallTracker {
 
   sourceOfStep(kind: StepKind, cause: number): string | undefined {
     return this.origins.sourceOfStep(kind, cause);
+  }
+
+  closes(connection: string, isServer: boolean, peer: NodeId, error: unknown): void {
+    const node = running()?.node;
+    const last = this.#last;
+    // Pools drop connections that they have never used.
+    const isRoutine = (!isServer && !this.#used.has(connection)) || this.#http.isRoutineEnd(connection, isServer);
+    if (node === undefined || last === undefined || isRoutine || this.#noted++ >= NOTES_MAX) return;
+    const origin = this.origins.here();
+    const frame = this.origins.inPackage?.[0];
+    const source = frame === undefined ? origin?.line : lineOfFrame(frame);
+    // Without either, Node or a server of this package has closed it.
+    if (source === undefined && error === undefined) return;
+    const text =
+      error instanceof Error ? `${error.name}: ${messageWithCause(error)}` : error === undefined ? undefined : messageWithCause(error);
+    observe(last, { closings: [...(last.observed?.closings ?? []), { at: this.origins.now, node, peer, error: text, source }] });
   }
 
   usesFile(node: NodeId, operation: string, path: string): void {

@@ -6,7 +6,7 @@ import { cut } from './observe.js';
 const [WORD_MAX, COMMAND_MAX, REPLY_MAX] = [48, 110, 80];
 const INNER_MAX = 6;
 const SCRIPT = /^eval(?:sha)?(?:_ro)?$/i;
-/** Scripts often renew the TTL of all their keys, which says little. */
+/** Scripts often renew the TTL of all their keys, which is shown only if they write nothing else. */
 const RENEWAL = /^p?expire(?:at)?$/i;
 
 function shownCommand(words: readonly string[]): string {
@@ -24,6 +24,7 @@ export class RedisCommand {
   /** Of the inner command that is running. */
   #pendingWrites: string[] = [];
   readonly #innerWrites: string[] = [];
+  readonly #renewals: string[] = [];
 
   uses(key: string, isWrite: boolean): void {
     if (isWrite) this.#pendingWrites.push(`key ${key}`);
@@ -32,7 +33,8 @@ export class RedisCommand {
 
   ranInside(words: readonly string[]): void {
     const written = this.#pendingWrites.splice(0);
-    if (written.length === 0 || RENEWAL.test(words[0] ?? '')) return;
+    if (written.length === 0) return;
+    if (RENEWAL.test(words[0] ?? '')) return void this.#renewals.push(shownCommand(words));
     for (const name of written) this.#writes.add(name);
     this.#innerWrites.push(shownCommand(words));
   }
@@ -40,7 +42,7 @@ export class RedisCommand {
   /** @param reply empty for a command that waits, or that replies by messages of its own. */
   ended(words: readonly string[], reply: string): Observed {
     const writes = [...new Set([...this.#writes, ...this.#pendingWrites])];
-    const inner = this.#innerWrites;
+    const inner = this.#innerWrites.length > 0 ? this.#innerWrites : this.#renewals;
     const listed = [...inner.slice(0, INNER_MAX), ...(inner.length > INNER_MAX ? [`${inner.length - INNER_MAX} more`] : [])].join('; ');
     const command = SCRIPT.test(words[0] ?? '') ? 'a script' : shownCommand(words);
     return {

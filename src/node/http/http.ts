@@ -4,6 +4,7 @@ import http from 'node:http';
 import https from 'node:https';
 import type net from 'node:net';
 import type { ProgramEvent } from '../../core/ports.js';
+import { messageWithCause } from '../../core/values.js';
 import type { RunningProcess } from '../../core/environment.js';
 import { unguarded } from '../../sim/guard/gate.js';
 import { Attached } from '../../core/attached.js';
@@ -75,7 +76,7 @@ export class RequestLog {
       if (outcome === 'upgraded') return report?.('served');
       report?.('answer' in outcome && !SERVER_ERROR.test(outcome.answer) ? 'served' : 'failed');
       if ('answer' in outcome) this.#emit({ type: 'answer', from: to, request, body: outcome.answer });
-      else this.#emit({ type: 'request.failed', to, request, code: codeOf(outcome.failed) });
+      else this.#emit({ type: 'request.failed', to, request, code: codeOf(outcome.failed) }, messageWithCause(outcome.failed));
     };
   }
 
@@ -86,8 +87,8 @@ export class RequestLog {
   }
 
   /** The same events as those of `host.request`. */
-  #emit<Event extends ProgramEvent>(event: Event): void {
-    this.#process.platform.tracer.emit(event);
+  #emit<Event extends ProgramEvent>(event: Event, error?: string): void {
+    this.#process.platform.tracer.emit(event, error);
   }
 }
 

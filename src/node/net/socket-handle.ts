@@ -241,6 +241,10 @@ export class SocketHandle implements TcpHandler {
     return isRead(socket) || inside(socket)[keyOf('buffer')] instanceof Uint8Array;
   }
 
+  error(): unknown {
+    return this.#socket?.errored ?? undefined;
+  }
+
   #opened(status: number): void {
     const request = this.#connecting;
     this.#connecting = undefined;

@@ -17,7 +17,7 @@ const ofFunctions = new Attached<RunningProcess, Outputs>();
 
 /** In a test, host functions share their modules. A logger may then keep a stream beyond its process, so the sink is that of the writer. */
 function writersSink(name: 'stdout' | 'stderr', owner: RunningProcess): Sink {
-  const own = logOf(owner);
+  const own = logOf(owner, name);
   return {
     write(bytes) {
       if (!isSimulating()) return void process[name].write(bytes);

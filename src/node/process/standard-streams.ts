@@ -15,11 +15,11 @@ export interface Sink {
 export const NOWHERE: Sink = { write: () => undefined };
 
 /** Hands whole lines to the log of the host. */
-export function logOf({ ambient }: RunningProcess): Sink {
+export function logOf({ ambient }: RunningProcess, name: 'stdout' | 'stderr'): Sink {
   const decoder = new StringDecoder();
   let rest = '';
   const print = (line: string): void => {
-    if (ambient.print?.(line) === true) unguarded(() => globalThis.console.log(withoutSecrets(line)));
+    if (ambient.print?.(line, name === 'stderr') === true) unguarded(() => globalThis.console.log(withoutSecrets(line)));
   };
   const take = (): string => {
     const line = rest;

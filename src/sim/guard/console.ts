@@ -22,16 +22,16 @@ const using: Rule = {
   serve: ({ original, receiver, args, newTarget }) => unguarded(() => through(original, receiver, args, newTarget)),
 };
 
-const printing: Rule = {
+const printing = (key: string): Rule => ({
   ...using,
   serve(call) {
     const { ambient, args } = call;
     // Formatting calls `toString` and custom inspection of the program, so it is guarded, and the real console gets only the text.
     const text = textOf(args);
-    const isPrinted = ambient.print?.(text) ?? true;
+    const isPrinted = ambient.print?.(text, key === 'error' || key === 'warn') ?? true;
     return isPrinted ? using.serve({ ...call, args: args.length === 0 ? [] : [unguarded(() => withoutSecrets(text))] }) : undefined;
   },
-};
+});
 
 /** These format or keep state, for which the environment gives each process a console of its own. */
 export const FORMATTING = [
@@ -58,7 +58,7 @@ const formatting = (key: string): Rule => ({
   },
 });
 
-const ruleOf = (key: string): Rule => (PRINTING.has(key) ? printing : FORMATTING.some((one) => one === key) ? formatting(key) : using);
+const ruleOf = (key: string): Rule => (PRINTING.has(key) ? printing(key) : FORMATTING.some((one) => one === key) ? formatting(key) : using);
 
 export const consoleSection: Section = {
   name: 'console',

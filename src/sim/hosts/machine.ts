@@ -25,6 +25,8 @@ import { UsageError } from '../../core/usage-error.js';
 import { comparableOutput, type OutputHash } from '../../core/printed-output.js';
 import { outcomeOf } from '../services/service-verdicts.js';
 
+const ON_STDERR = (): { readonly stream: string } => ({ stream: 'stderr' });
+
 /** Time from power-on or exec to the first instruction of the program. */
 const BOOT_MICROS_MIN: Micros = 1_000;
 const BOOT_MICROS_MAX: Micros = 50_000;
@@ -270,12 +272,13 @@ export class Machine {
               return provide(api, call);
             },
           }),
-      print: (text) => {
+      print: (text, isError) => {
         output.add(this.node, text);
         if (logs === 'printed') return true;
         this.logs.push(text);
         // The number of frames in a stack depends on how the simulator was called, so a line that is only a frame is no event.
-        if (text === '' || comparableOutput(text) !== '') kernel.trace(process, { type: 'log' }, text);
+        if (text === '' || comparableOutput(text) !== '')
+          kernel.trace(process, { type: 'log' }, text, isError === true ? ON_STDERR : undefined);
         else kernel.traceFrame(process, text);
         return logs === 'kept and printed';
       },

@@ -35,6 +35,13 @@ export interface SessionContext {
   readonly invocations: () => readonly Invocation[];
 }
 
+/** Values that the final reads lack. */
+export interface Missing {
+  /** Undefined if no node has them. */
+  readonly node?: string;
+  readonly values: readonly number[];
+}
+
 /** One run. A `View` is the whole state as one node shows it. */
 export interface Session<View> {
   /** Creates the first data. Resolves to false if it must be repeated. */
@@ -48,6 +55,8 @@ export interface Session<View> {
   probe?(caller: Caller): Promise<unknown>;
   /** What the final reads still lack. They are repeated until it is nothing. */
   pending(views: ReadonlyMap<string, View>, isLast: boolean): string | undefined;
+  /** The values that `pending` complains of, for the report. */
+  missing?(views: ReadonlyMap<string, View>): Missing | undefined;
   /** After a pass: why a part of the guarantee could not have failed. */
   whyUndecided?(): Undecided | undefined;
   /** For a weak model: which findings fail the run, and the state that its history starts from. */
@@ -57,6 +66,8 @@ export interface Session<View> {
 export interface Guarantee<Name extends GuaranteeName, View = unknown> {
   /** What the final reads must show. */
   readonly statement: string;
+  /** What a value that is read twice violates. */
+  readonly againstRepetition?: string;
   /** The user's operations, each with its name in the model. Those with `null` are not recorded. */
   readonly functions: { readonly [Operation in keyof Required<WorkloadOperations[Name]>]: string | null };
   readonly optional?: readonly string[];
@@ -87,6 +98,11 @@ export const acknowledged = (invocations: readonly Invocation[], f: string): rea
 /** For a guarantee that only compares nodes with each other. */
 export const withoutSecondNode = (nodeCount: number): Undecided | undefined =>
   nodeCount > 1 ? undefined : { reason: 'there is only one node', remedy: "Return at least two in 'nodes'." };
+
+/** The first node that lacks some of the values. */
+export function firstMissing<View>(views: ReadonlyMap<string, View>, lacks: (view: View) => readonly number[]): Missing | undefined {
+  return [...views].map(([node, view]) => ({ node, values: lacks(view) })).find(({ values }) => values.length > 0);
+}
 
 /** The first complaint about a node. */
 export function aboutNodes<View>(

@@ -1,5 +1,5 @@
 /** Transactions that append to lists and read them. Weak levels allow a read to miss an append, so the final reads look for each. */
-import { aboutNodes, type Caller, checked, type Choice, type Guarantee, pick } from './guarantee.js';
+import { aboutNodes, type Caller, checked, type Choice, firstMissing, type Guarantee, pick } from './guarantee.js';
 import type { TransactionStep } from './workload-types.js';
 
 const KEYS = ['x', 'y', 'z'] as const;
@@ -54,6 +54,11 @@ export const listAppend: Guarantee<'list-append', readonly TransactionStep[]> = 
       }
       return results;
     }
+    function lostIn(reads: readonly TransactionStep[]): readonly TransactionStep[] {
+      const has = (key: string, value: number): boolean =>
+        reads.some((read) => read[0] === 'r' && read[1] === key && read[2]?.includes(value));
+      return committed.filter(([f, key, value]) => f === 'append' && !has(key, value));
+    }
     return {
       perform: (choice, caller) => run(stepsOf(singleSteps ? SINGLE_SHAPES : SHAPES, choice, next), caller),
       read: (caller) =>
@@ -63,11 +68,10 @@ export const listAppend: Guarantee<'list-append', readonly TransactionStep[]> = 
         ),
       pending: (views) =>
         aboutNodes(views, (reads) => {
-          const has = (key: string, value: number): boolean =>
-            reads.some((read) => read[0] === 'r' && read[1] === key && read[2]?.includes(value));
-          const lost = committed.find(([f, key, value]) => f === 'append' && !has(key, value));
+          const [lost] = lostIn(reads);
           return lost && `lacks ${String(lost[2])} in ${lost[1]}, whose transaction has committed`;
         }),
+      missing: (views) => firstMissing(views, (reads) => lostIn(reads).map(([, , value]) => Number(value))),
     };
   },
 };

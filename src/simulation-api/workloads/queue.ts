@@ -19,6 +19,10 @@ export const queue: Guarantee<'queue', true> = {
       hasAcknowledged ||= result !== undefined;
       return value;
     }
+    function lost(): readonly number[] {
+      const delivered = new Set(acknowledged(invocations(), 'dequeue').map(({ answer }) => answer?.value));
+      return acknowledged(invocations(), 'enqueue').flatMap(({ call }) => (delivered.has(call.value) ? [] : [Number(call.value)]));
+    }
     return {
       perform({ kind }, caller) {
         if (kind === 'dequeue') return take(caller);
@@ -35,11 +39,8 @@ export const queue: Guarantee<'queue', true> = {
         }
         return true;
       },
-      pending() {
-        const delivered = new Set(acknowledged(invocations(), 'dequeue').map(({ answer }) => answer?.value));
-        const lost = acknowledged(invocations(), 'enqueue').flatMap(({ call }) => (delivered.has(call.value) ? [] : [Number(call.value)]));
-        return lost.length === 0 ? undefined : `lost: no node delivers ${listed(lost)}`;
-      },
+      pending: () => (lost().length === 0 ? undefined : `lost: no node delivers ${listed(lost())}`),
+      missing: () => ({ values: lost() }),
       // A queue that never removes a value cannot lose one.
       whyUndecided: () => (hasAcknowledged ? undefined : { reason: 'acknowledge never succeeded', remedy: 'Find out why it fails.' }),
       weak: { forbids: ({ kind }) => kind === 'unexpected' || kind === 'aborted' },

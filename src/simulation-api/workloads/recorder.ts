@@ -1,6 +1,8 @@
 /** Runs the user's operations with a timeout, and records each as ok, failed or unknown. */
+import type { Invocation } from '../../checkers/histories/history.js';
+import { describeEvent } from '../../core/event-descriptions.js';
 import { UsageError } from '../../core/usage-error.js';
-import { messageOf } from '../../core/values.js';
+import { messageWithCause } from '../../core/values.js';
 import { isNamesake, type RecordedHistory } from '../history.js';
 import { isAssertion } from '../running-checks.js';
 import { type HostContext, isOperationFailed, type JsonValue, micros } from '../sim.js';
@@ -13,12 +15,6 @@ const ERROR_LENGTH_MAX = 200;
 
 /** No fault explains these, so they fail the run. A TypeError may come from a response that a fault has caused. */
 const isMistake = (error: unknown): boolean => error instanceof UsageError || error instanceof ReferenceError || isAssertion(error);
-
-/** `fetch` keeps the reason in the cause. */
-function errorText(error: unknown): string {
-  const cause = error instanceof Error && error.cause !== undefined ? ` (${messageOf(error.cause)})` : '';
-  return `${messageOf(error)}${cause}`.slice(0, ERROR_LENGTH_MAX);
-}
 
 export interface RecorderOptions {
   readonly nodes: readonly string[];
@@ -35,10 +31,16 @@ export class Recorder {
   lastProblem = '';
   hasMetNamesake = false;
   readonly #options: RecorderOptions;
+  /** By the position of an operation in the history. */
+  readonly #nodes = new Map<number, string>();
   #calls = 0;
 
   constructor(options: RecorderOptions) {
     this.#options = options;
+  }
+
+  nodeOf({ callAt }: Invocation): string | undefined {
+    return this.#nodes.get(callAt);
   }
 
   /** @param nodeNumber any integer from 0 */
@@ -61,18 +63,27 @@ export class Recorder {
   ): Promise<T | undefined> {
     const id = ++this.#calls;
     const text = input === null ? name : `${name} ${shownBody(input)}`;
-    const end = (outcome: WorkloadOutcome, result: string): void =>
-      host.tracer.emit({
-        type: 'workload.result',
-        id,
-        text,
-        to: node,
-        value: typeof input === 'number' ? input : 0,
-        outcome,
-        result,
-      } satisfies WorkloadEvent);
-    host.tracer.emit({ type: 'workload.call', id, name, text, to: node } satisfies WorkloadEvent);
+    const end = (outcome: WorkloadOutcome, result: string, error?: string): void =>
+      host.tracer.emit(
+        {
+          type: 'workload.result',
+          id,
+          text,
+          to: node,
+          value: typeof input === 'number' ? input : 0,
+          outcome,
+          result,
+        } satisfies WorkloadEvent,
+        error,
+      );
     const f = this.#options.functions[name] ?? null;
+    const call: WorkloadEvent = { type: 'workload.call', id, name, text, to: node };
+    const position = f === null ? undefined : this.history?.nextPosition;
+    if (position !== undefined) {
+      this.#nodes.set(position, node);
+      describeEvent(call, { operation: () => String(position) });
+    }
+    host.tracer.emit(call);
     const timed = (): Promise<T> => this.#timed(host, node, work);
     try {
       const value = await (f === null || this.history === undefined ? timed() : this.history.operation(host.name, f, input, timed));
@@ -81,9 +92,11 @@ export class Recorder {
       return value;
     } catch (error) {
       if (isMistake(error)) throw error;
-      this.lastProblem = `${text} at ${node}: ${errorText(error)}`;
+      const message = messageWithCause(error);
+      const short = message.slice(0, ERROR_LENGTH_MAX);
+      this.lastProblem = `${text} at ${node}: ${short}`;
       this.hasMetNamesake ||= isNamesake(error);
-      end(isOperationFailed(error) ? 'failed' : 'unknown', errorText(error));
+      end(isOperationFailed(error) ? 'failed' : 'unknown', short, message);
       return undefined;
     }
   }

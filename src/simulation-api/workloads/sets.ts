@@ -1,7 +1,17 @@
 /** The guarantees whose state is a growing set of numbers: elements, delivered messages, and effects. */
 import type { Invocation } from '../../checkers/histories/history.js';
 import { callsOf, type Finding } from '../../checkers/weak/weak-checker.js';
-import { aboutNodes, acknowledged, type Caller, checked, done, type Guarantee, withoutSecondNode } from './guarantee.js';
+import {
+  aboutNodes,
+  acknowledged,
+  type Caller,
+  checked,
+  done,
+  firstMissing,
+  type Guarantee,
+  type Missing,
+  withoutSecondNode,
+} from './guarantee.js';
 import type { WorkloadOperations } from './workload-types.js';
 
 type Members = readonly number[];
@@ -28,22 +38,24 @@ const reader = (system: Pick<WorkloadOperations['set'], 'read'>) => (caller: Cal
 
 const added = (invocations: readonly Invocation[]): Members => acknowledged(invocations, 'add').map(({ call }) => Number(call.value));
 
-const missing = (views: ReadonlyMap<string, Members>, due: Members, how: string): string | undefined =>
-  aboutNodes(views, (members) => {
-    const lost = [...new Set(due)].filter((value) => !members.includes(value));
-    return lost.length === 0 ? undefined : `lacks ${listed(lost)}, which ${lost.length === 1 ? 'was' : 'were'} ${how}`;
-  });
+const lacking = (views: ReadonlyMap<string, Members>, due: Members): Missing | undefined =>
+  firstMissing(views, (members) => [...new Set(due)].filter((value) => !members.includes(value)));
+
+const complaint = (missing: Missing | undefined, how: string): string | undefined =>
+  missing && `${missing.node} lacks ${listed(missing.values)}, which ${missing.values.length === 1 ? 'was' : 'were'} ${how}`;
 
 const isSurplus = ({ kind }: Finding): boolean => kind === 'unexpected' || kind === 'aborted' || kind === 'duplicated';
 
 export const set: Guarantee<'set', Members> = {
   statement: 'every node has every element that was acknowledged or read',
+  againstRepetition: 'no read has an element twice',
   functions: { add: 'add', read: 'read' },
   kinds: ['add', 'add', 'read'],
   model: 'set-full',
   options: ['staleReads'],
   start(system, { options, next, invocations }) {
     const read = reader(system);
+    const seen = (): Members => acknowledged(invocations(), 'read').flatMap(({ answer }) => answer?.value as Members);
     return {
       perform({ kind }, caller) {
         if (kind === 'read') return read(caller);
@@ -51,10 +63,9 @@ export const set: Guarantee<'set', Members> = {
         return caller.call('add', value, (client) => done(system.add(value, client)));
       },
       read,
-      pending(views) {
-        const seen = acknowledged(invocations(), 'read').flatMap(({ answer }) => answer?.value as Members);
-        return missing(views, added(invocations()), 'acknowledged') ?? missing(views, seen, 'read before');
-      },
+      pending: (views) =>
+        complaint(lacking(views, added(invocations())), 'acknowledged') ?? complaint(lacking(views, seen()), 'read before'),
+      missing: (views) => lacking(views, added(invocations())) ?? lacking(views, seen()),
       weak: { forbids: (finding) => isSurplus(finding) || (finding.kind === 'stale' && options.staleReads !== true) },
     };
   },
@@ -62,6 +73,7 @@ export const set: Guarantee<'set', Members> = {
 
 export const broadcast: Guarantee<'broadcast', Members> = {
   statement: 'messages reach every node',
+  againstRepetition: 'no node delivers a message twice',
   functions: { broadcast: 'add', read: 'read' },
   kinds: ['broadcast', 'broadcast', 'broadcast', 'read'],
   model: 'set-full',
@@ -86,7 +98,8 @@ export const broadcast: Guarantee<'broadcast', Members> = {
         probes.set(value, caller.node);
         await send(value, caller);
       },
-      pending: (views) => (options.bestEffort === true ? unheard(views) : missing(views, added(invocations()), 'acknowledged')),
+      pending: (views) => (options.bestEffort === true ? unheard(views) : complaint(lacking(views, added(invocations())), 'acknowledged')),
+      missing: (views) => (options.bestEffort === true ? undefined : lacking(views, added(invocations()))),
       whyUndecided: () => (options.bestEffort === true ? withoutSecondNode(nodeCount) : undefined),
       weak: { forbids: isSurplus },
     };
@@ -95,6 +108,7 @@ export const broadcast: Guarantee<'broadcast', Members> = {
 
 export const once: Guarantee<'once', Members> = {
   statement: 'every acknowledged request has had its effect',
+  againstRepetition: 'no request has its effect twice',
   functions: { request: 'add', read: 'read' },
   kinds: ['request'],
   model: 'set-full',
@@ -117,7 +131,8 @@ export const once: Guarantee<'once', Members> = {
         }
       },
       read,
-      pending: (views) => missing(views, added(invocations()), 'acknowledged'),
+      pending: (views) => complaint(lacking(views, added(invocations())), 'acknowledged'),
+      missing: (views) => lacking(views, added(invocations())),
       whyUndecided() {
         if (hasReadSet)
           return {

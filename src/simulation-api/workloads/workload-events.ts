@@ -4,7 +4,7 @@ import { plainRequests } from '../simulation-events.js';
 
 export type WorkloadOutcome = 'ok' | 'failed' | 'unknown';
 
-/** `text` is the name of the operation with its input, and `result` its value or its error. */
+/** A call that is part of the history has its position there as its `operation`. `text` is the name of the operation with its input, and `result` its value or its error. */
 export type WorkloadEvent =
   | { readonly type: 'workload.call'; readonly id: number; readonly name: string; readonly text: string; readonly to: string }
   | {
@@ -29,9 +29,7 @@ const call: EventDescription<Extract<WorkloadEvent, { type: 'workload.call' }>> 
 const result: EventDescription<Extract<WorkloadEvent, { type: 'workload.result' }>> = {
   sentence: ({ text, to, outcome, result: shown }) => `${text} at ${to}: ${outcome}${shown === '' ? '' : `, ${shown}`}`,
   importance: 57,
-  // A `subject` would replace the story of requests and faults with one of these events alone.
   links: ({ value }) => (value === 0 ? [] : [String(value)]),
-  traits: ['changes-subject'],
   operationStep: ({ id, outcome }) => ({ id: `workload ${id}`, outcome: OUTCOMES[outcome] }),
 };
 

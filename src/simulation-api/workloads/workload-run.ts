@@ -5,6 +5,8 @@
 import { checkWeak, isWeak } from '../../checkers/weak/check-weak.js';
 import { CONSISTENCY_DEFAULT } from '../../checkers/transactions/transaction.js';
 import { WITHOUT_FAULTS } from '../../core/invariant.js';
+import type { WrongValue } from '../../core/run.js';
+import type { Evidence } from '../checks.js';
 import { NAMESAKE, RecordedHistory, weakViolation } from '../history.js';
 import { undecidedCheck } from '../running-checks.js';
 import type { HostContext } from '../sim.js';
@@ -13,6 +15,7 @@ import { choiceOf, type PlannedOperation } from './generate.js';
 import type { Guarantee, Session } from './guarantee.js';
 import { Recorder } from './recorder.js';
 import type { GuaranteeName, WorkloadOptions, WorkloadSystem } from './workload-types.js';
+import { lostValues, type NodeOf, valuesOfFindings } from './wrong-values.js';
 
 const SETUP_CLIENT = 'setup-client';
 const FINAL_CLIENT = 'final-client';
@@ -36,6 +39,8 @@ const SUCCESS_ONE_IN = 4;
 
 export type Settings = WorkloadOptions & Required<Pick<WorkloadOptions, 'operationTimeoutMs' | 'withinMs' | 'settleMs'>>;
 
+const evidenceOf = (wrongValues: readonly WrongValue[]): Evidence => (wrongValues.length === 0 ? {} : { wrongValues });
+
 export class WorkloadRun<Name extends GuaranteeName> {
   readonly #running: Running;
   readonly #guarantee: Guarantee<Name>;
@@ -44,6 +49,9 @@ export class WorkloadRun<Name extends GuaranteeName> {
   readonly #recorder: Recorder;
   readonly #session: Session<unknown>;
   readonly #planned: readonly PlannedOperation[];
+  readonly #nodeOf: NodeOf = (invocation) => this.#recorder.nodeOf(invocation);
+  /** The latest final reads, while they lack something. */
+  #wrongViews: ReadonlyMap<string, unknown> | undefined;
 
   constructor(running: Running, guarantee: Guarantee<Name>, system: WorkloadSystem<Name>, settings: Settings) {
     this.#running = running;
@@ -123,6 +131,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
       // A read that fails in the last round must not hide what the rounds before have found.
       if (views === undefined) return `${lacking === undefined ? '' : `${lacking}; then `}${this.#recorder.lastProblem}`;
       lacking = this.#session.pending(views, isLast);
+      this.#wrongViews = lacking === undefined ? undefined : views;
       return lacking;
     });
   }
@@ -174,14 +183,22 @@ export class WorkloadRun<Name extends GuaranteeName> {
       if (isLate) {
         // A wrong history explains more than the wait that follows from it.
         this.#checkWeakHistory();
-        return checks.judge(check, { check, expected: `${check} within ${withinMs} ${WITHOUT_FAULTS}`, seen, evidence: undefined });
+        const expected = `${check} within ${withinMs} ${WITHOUT_FAULTS}`;
+        return checks.judge(check, { check, expected, seen, evidence: undefined }, evidenceOf(this.#lostValues()));
       }
       await host.sleep(Math.max(1, Math.min(pauseMs, endMs - sim.now())));
     }
   }
 
+  #lostValues(): readonly WrongValue[] {
+    const views = this.#wrongViews;
+    const missing = views && this.#session.missing?.(views);
+    if (views === undefined || missing === undefined) return [];
+    return lostValues(missing, views, this.#recorder.history?.invocations ?? [], this.#nodeOf);
+  }
+
   #checkWeakHistory(): void {
-    const { model } = this.#guarantee;
+    const { model, againstRepetition } = this.#guarantee;
     const { weak } = this.#session;
     const { history } = this.#recorder;
     if (model === undefined || weak === undefined || history === undefined) return;
@@ -190,6 +207,10 @@ export class WorkloadRun<Name extends GuaranteeName> {
     const { statement, violations, allowed } = checkWeak(model, input);
     const forbidden = [...violations, ...allowed].filter((finding) => weak.forbids(finding));
     const expected = forbidden[0]?.kind === 'stale' ? "a read has all that was known before it, unless 'staleReads' is set" : statement;
-    this.#running.checks.judge(model, weakViolation(model, { statement: expected, violations: forbidden }));
+    const rule = forbidden[0]?.kind === 'duplicated' ? againstRepetition : undefined;
+    this.#running.checks.judge(model, weakViolation(model, { statement: expected, violations: forbidden }), {
+      ...evidenceOf(valuesOfFindings(forbidden, this.#nodeOf)),
+      ...(rule === undefined ? {} : { statement: rule, expected: rule }),
+    });
   }
 }

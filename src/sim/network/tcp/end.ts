@@ -157,6 +157,7 @@ export class End implements TcpConnection, OutboxOwner, Probed {
 
   end(): void {
     if (this.#sending !== 'open') return;
+    this.#recordClosing();
     this.#sending = 'ending';
     this.#sendUnsent();
   }
@@ -352,8 +353,15 @@ export class End implements TcpConnection, OutboxOwner, Probed {
     return failure;
   }
 
+  #recordClosing(): void {
+    const { calls } = this.#tcp.host;
+    if (calls === undefined || !this.isOpen || !this.owner.alive || this.#hasPeerEnded || this.#sending !== 'open') return;
+    if (this.#isConnected) calls.closes?.(nameOf(this), this.isServer, this.remote.node, this.handler?.error?.());
+  }
+
   /** The program has no further part in it. */
   #leave(): void {
+    this.#recordClosing();
     this.#isClosed = true;
     this.#inbox.clear();
     this.#writes.length = 0;

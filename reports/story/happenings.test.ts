@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { wordsOf } from './selection.js';
+import { wordsOf } from './happenings.js';
 
 test.each([
   ['wrong rows in alpha: 1', 'alpha'],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { meaningOf } from '../src/core/event-descriptions.js';
-import type { TraceEvent } from '../src/core/trace.js';
-import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
+import { meaningOf } from '../../src/core/event-descriptions.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
 import { writesOf } from './writes.js';
 
 /** Each event is caused by the one before it. */

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { TraceEvent } from '../src/core/trace.js';
-import { lastOf, leadingTo } from './causes.js';
-import { meaningOf } from '../src/core/event-descriptions.js';
-import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Run } from '../../src/core/run.js';
+import { explain } from '../explain.js';
+import { meaningOf } from '../../src/core/event-descriptions.js';
+import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
 
 /** An event: its node, its type, the index of its cause, and further fields of its body. */
 type Line = readonly [node: string, type: string, cause: number, more?: Readonly<Record<string, string>>];
@@ -18,6 +19,12 @@ const traceOf = (...lines: readonly Line[]): TraceEvent[] =>
     meaning: meaningOf(kelpieEvents, { type, ...more }),
   }));
 const types = (events: readonly TraceEvent[]): string[] => events.map(({ body }) => body.type);
+const runOf = (more: object): Run => ({ case: { workload: {} }, faults: [], violations: [], pending: [], ...more }) as unknown as Run;
+const selected = (trace: readonly TraceEvent[], indices: readonly number[]) => indices.map((index) => trace[index] as TraceEvent);
+const failing = (event: number) => runOf({ violations: [{ event, nodes: [], statement: '', expected: '', seen: '' }] });
+const leadingTo = (trace: readonly TraceEvent[], event: number) => selected(trace, explain(failing(event), trace).related);
+const storyOf = (trace: readonly TraceEvent[], run: Run) => selected(trace, explain(run, trace).events);
+const lastOf = (trace: readonly TraceEvent[], pending: readonly string[]) => storyOf(trace, runOf({ verdict: 'liveness', pending }));
 const a = { actor: 'ledger:l1' };
 const b = { actor: 'ledger:l2' };
 
@@ -31,8 +38,8 @@ describe('the events that led to another one', () => {
       ['n2', 'claim.read', 1, b],
       ['n1', 'commit.done', 3, a],
     );
-    expect(types(leadingTo(trace, 5, 40))).toEqual(['op.invoke', 'commit.done']);
-    expect(leadingTo(trace, 5, 40)[0]?.node).toBe('c1');
+    expect(types(leadingTo(trace, 5))).toEqual(['op.invoke', 'commit.done']);
+    expect(leadingTo(trace, 5)[0]?.node).toBe('c1');
   });
 
   test('include what other nodes did to the same actor, with the causes of that', () => {
@@ -42,15 +49,15 @@ describe('the events that led to another one', () => {
       ['n3', 'claim.commit', -1, b],
       ['n1', 'claim.commit', -1, a],
     );
-    expect(leadingTo(trace, 3, 40).map(({ index }) => index)).toEqual([0, 1, 3]);
+    expect(leadingTo(trace, 3).map(({ index }) => index)).toEqual([0, 1, 3]);
   });
 
   test('include faults on the nodes involved', () => {
     const trace = traceOf(['n1', 'claim.commit', -1, a], ['n1', 'pause', -1], ['n9', 'kill', -1], ['n2', 'claim.commit', -1, a]);
-    expect(types(leadingTo(trace, 3, 40))).toEqual(['claim.commit', 'pause', 'claim.commit']);
+    expect(types(leadingTo(trace, 3))).toEqual(['claim.commit', 'pause', 'claim.commit']);
   });
 
-  test('include an old crash, its fault and what the node was doing, however many events follow', () => {
+  test('include an old crash and what the node was doing, however many events follow', () => {
     const calls = Array.from({ length: 100 }, (_, nth): Line => ['n1', 'invoke.start', 4 + nth, a]);
     const trace = traceOf(
       ['n1', 'boot', -1, { reason: 'start' }],
@@ -61,16 +68,18 @@ describe('the events that led to another one', () => {
       ...calls,
       ['n1', 'commit.done', 104, a],
     );
-    const led = leadingTo(trace, 105, 20);
-    expect(types(led).slice(0, 5)).toEqual(['fault', 'commit.start', 'kill', 'boot', 'invoke.start']);
-    expect(led).toHaveLength(20);
+    const led = leadingTo(trace, 105);
+    expect(types(led).slice(0, 4)).toEqual(['commit.start', 'kill', 'boot', 'invoke.start']);
+    expect(led.length).toBeLessThanOrEqual(60);
     expect(led.at(-1)?.index).toBe(105);
   });
 
-  test('include a few changes of a clock, not all of them', () => {
+  test('leave out the changes of a clock, unless the failure depends on clocks', () => {
     const changes = Array.from({ length: 30 }, (): Line => ['n1', 'clock', -1, { change: 'jump' }]);
     const trace = traceOf(['n1', 'pause', -1], ...changes, ['n1', 'claim.commit', -1, a]);
-    expect(types(leadingTo(trace, 31, 20))).toEqual(['pause', 'clock', 'clock', 'clock', 'claim.commit']);
+    expect(types(leadingTo(trace, 31))).toEqual(['pause', 'claim.commit']);
+    const timed = traceOf(['n1', 'pause', -1], ...changes, ['n1', 'lease.renew', -1, a]);
+    expect(types(leadingTo(timed, 31))).toEqual(['pause', 'clock', 'lease.renew']);
   });
 
   test('include events of the same family on the same node', () => {
@@ -80,23 +89,23 @@ describe('the events that led to another one', () => {
       ['n1', 'lease.renew', -1, b],
       ['n1', 'claim.release', -1, a],
     );
-    expect(leadingTo(trace, 3, 40).map(({ index }) => index)).toEqual([0, 3]);
+    expect(leadingTo(trace, 3).map(({ index }) => index)).toEqual([0, 3]);
   });
 
   test('prefer important events when there are too many', () => {
     const reads = Array.from({ length: 100 }, (): Line => ['n1', 'kv.read', -1, a]);
     const trace = traceOf(['n2', 'claim.commit', -1, a], ...reads, ['n1', 'commit.done', -1, a]);
-    const led = leadingTo(trace, 101, 40);
+    const led = leadingTo(trace, 101);
     expect(types(led)).toContain('claim.commit');
-    expect(led.length).toBeLessThanOrEqual(40);
+    expect(led.length).toBeLessThanOrEqual(60);
     expect(led.at(-1)?.index).toBe(101);
   });
 
   test('use the subject of the nearest cause when the event has none', () => {
     const trace = traceOf(['n2', 'claim.commit', -1, a], ['n1', 'claim.read', -1, a], ['', 'phase', 1]);
-    expect(types(leadingTo(trace, 2, 40))).toEqual(['claim.commit', 'claim.read', 'phase']);
-    expect(leadingTo(trace, 7, 40)).toEqual([]);
-    expect(types(leadingTo(traceOf(['', 'phase', -1]), 0, 40))).toEqual(['phase']);
+    expect(types(leadingTo(trace, 2))).toEqual(['claim.commit', 'claim.read', 'phase']);
+    expect(leadingTo(trace, 7)).toEqual([]);
+    expect(types(leadingTo(traceOf(['', 'phase', -1]), 0))).toEqual(['phase']);
   });
 });
 
@@ -113,23 +122,22 @@ describe('the last events of unfinished work', () => {
   );
 
   test('are those about the node that is named, and not those of its actors', () => {
-    expect(types(lastOf(trace, ['n3 is no member of the cluster: nobody lets it in'], 40))).toEqual([
+    expect(types(lastOf(trace, ['n3 is no member of the cluster: nobody lets it in']))).toEqual([
       'boot',
       'node.register',
       'member.join-fail',
     ]);
   });
 
-  test('are the latest of the actor that is named', () => {
-    const led = lastOf(trace, ['ledger:l1 is called by c1, c2 and no node holds it'], 40);
-    expect(led).toHaveLength(40);
-    expect(new Set(types(led))).toEqual(new Set(['invoke.start']));
+  test('are the latest of the actor that is named, without repetitions', () => {
+    const led = lastOf(trace, ['ledger:l1 is called by c1, c2 and no node holds it']);
+    expect(led.map(({ index }) => index)).toEqual([62]);
   });
 
   test('are those that a node emitted when none is about the node itself', () => {
     const [op, other] = [{ op: 'c2-7' }, { op: 'c2-8' }];
     const client = traceOf(['c2', 'boot', -1, { reason: 'start' }], ['c2', 'op.invoke', -1, op], ['c1', 'op.invoke', -1, other]);
-    expect(types(lastOf(client, ['transfer of c2 has had no answer since 3 s'], 40))).toEqual(['boot', 'op.invoke']);
+    expect(types(lastOf(client, ['transfer of c2 has had no answer since 3 s']))).toEqual(['boot', 'op.invoke']);
   });
 
   test('belong to the last operation without an answer when the sentences name nothing', () => {
@@ -141,10 +149,10 @@ describe('the last events of unfinished work', () => {
       ['observer', 'op.fail', -1, { op: 'observer-1' }],
       ['observer', 'op.invoke', -1, { op: 'observer-2', node: 'n1' }],
     );
-    expect(lastOf(reads, ['reading back has not completed'], 40).map(({ index }) => index)).toEqual([0, 1, 5]);
+    expect(lastOf(reads, ['reading back has not completed']).map(({ index }) => index)).toEqual([0, 1, 5]);
   });
 
-  test('are none when nothing is named and every operation has its answer', () => {
-    expect(lastOf(trace, ['somebody waits'], 40)).toEqual([]);
+  test('end with the last event when nothing is named and every operation has its answer', () => {
+    expect(lastOf(trace, ['somebody waits']).at(-1)).toBe(trace.at(-1));
   });
 });

@@ -2,9 +2,9 @@
  * Selects the writes that led to a wrong value. A write belongs to a piece of work, whose events share a link, such as the id of a request.
  * That work was begun or retried by other work, and so on back to a client.
  */
-import type { TraceEvent } from '../src/core/trace.js';
-import { hasTrait, linksOf, subjectOf } from './meanings.js';
-import { plainWords } from './plain-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { hasTrait, linksOf, subjectOf } from '../meanings.js';
+import { plainWords } from '../plain-events.js';
 
 /** The latest writes of all subjects together. */
 const WRITES_MAX = 4;

@@ -1,0 +1,266 @@
+/**
+ * The rule for events that their project describes. It starts from the events that contradict each other, or from the names in unfinished work,
+ * and follows their causes, their links and their subjects. An event's score is its importance, less its distance from them.
+ */
+import type { NodeId } from '../../src/core/ports.js';
+import type { Run } from '../../src/core/run.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { hasTrait, linksOf, subjectOf } from '../meanings.js';
+import { plainWords } from '../plain-events.js';
+import { fieldOf, type Happenings, wordsOf } from './happenings.js';
+import { IMPORTANCE, importanceOf, isAtStep, isPacket } from './importance.js';
+import { WEIGHT, type Weights } from './weights.js';
+import { writesOf } from './writes.js';
+
+/** Of the events with a telling score. */
+const CORE_MAX = 12;
+const CANDIDATES_MAX = 200;
+const STEPS_BACK_MAX = 60;
+const LATEST_MAX = 3;
+/** What an event loses by its relation to the failure. A cause loses one for each step, up to `cause`. */
+const DISTANCE = { link: 4, host: 6, cause: 12, subject: 12, earlier: 24 } as const;
+const ACTS_ON_HOST: ReadonlySet<string> = new Set(['kill', 'crash', 'boot', 'pause', 'resume', 'stop', 'clock']);
+
+/** These happen all the time. */
+const OF_DEVICES: ReadonlySet<string> = new Set(['database', 'disk', 'service', 'lose']);
+
+/** What led to such an event concerns earlier calls. */
+const isBeginning = (event: TraceEvent): boolean =>
+  event.body.type === 'boot' || event.body.type === 'phase' || hasTrait(event, 'begins-operation', 'begins-call');
+const isTelling = ({ meaning }: TraceEvent): boolean => (meaning?.importance ?? IMPORTANCE.telling) >= IMPORTANCE.telling;
+const familyOf = ({ body: { type } }: TraceEvent): string | undefined => /^[^.]+\./.exec(type)?.[0];
+
+/** The latest of the events that say the same. */
+const withoutRepetitions = (events: readonly TraceEvent[]): readonly TraceEvent[] =>
+  [...new Map(events.map((event) => [`${event.node} ${plainWords(event)}`, event])).values()].sort((a, b) => a.index - b.index);
+
+/** An operation and the call below it say the same. Operations say more only where the scenario has sentences of its own for them. */
+function echoesIn(events: readonly TraceEvent[]): ReadonlySet<TraceEvent> {
+  const isOperation = (event: TraceEvent): boolean => hasTrait(event, 'begins-operation', 'ends-operation');
+  const isCall = (event: TraceEvent): boolean => hasTrait(event, 'part-of-call');
+  const speaking = new Set(events.filter((event) => isOperation(event) && event.words !== undefined).map(({ node }) => node));
+  const callers = new Set(events.filter(isCall).map(({ node }) => node));
+  return new Set(events.filter((event) => callers.has(event.node) && (speaking.has(event.node) ? isCall(event) : isOperation(event))));
+}
+
+export class Subjects {
+  readonly #run: Run;
+  readonly #trace: readonly TraceEvent[];
+  readonly #scores = new Map<TraceEvent, number>();
+  /** Shown whatever their score is, the most important first. */
+  readonly #context: TraceEvent[] = [];
+  /** The event that showed the failure, and its witnesses. None if work is unfinished. */
+  #heads: readonly TraceEvent[] = [];
+  #subjects: ReadonlySet<string> = new Set();
+
+  constructor(run: Run, trace: readonly TraceEvent[]) {
+    const [violation] = run.violations;
+    this.#run = run;
+    this.#trace = trace;
+    if (violation === undefined && run.pending.length > 0) this.#followUnfinished();
+    if (this.#scores.size > 0) return;
+    const end = trace.findLast(({ body }) => body.type === 'crash') ?? trace.findLast((event) => !isPacket(event));
+    const last = violation === undefined ? end : trace[violation.event];
+    if (last !== undefined) this.#followContradiction(last);
+  }
+
+  weigh(weights: Weights, happenings: Happenings): void {
+    const weigh = (events: readonly TraceEvent[], weight: number): void =>
+      weights.weigh(
+        events.map((event) => happenings.of(event)),
+        weight,
+      );
+    const scoreOf = (event: TraceEvent): number => this.#scores.get(event) ?? 0;
+    const best = [...this.#scores.keys()].sort((a, b) => scoreOf(b) - scoreOf(a) || b.index - a.index).slice(0, CANDIDATES_MAX);
+    const echoes = echoesIn([...best, ...this.#context]);
+    const distinct = new Set(withoutRepetitions([...best.toReversed(), ...this.#heads]));
+    const candidates = best.filter((event) => distinct.has(event) && !echoes.has(event) && !this.#heads.includes(event));
+    const core = candidates.filter((event) => scoreOf(event) >= IMPORTANCE.telling).slice(0, Math.max(0, CORE_MAX - this.#heads.length));
+    weigh(this.#heads, WEIGHT.failure);
+    weigh(core, WEIGHT.observation);
+    for (const [nth, event] of this.#context.entries()) if (!echoes.has(event)) weigh([event], WEIGHT.error - nth / this.#context.length);
+    for (const event of best) weigh([event], WEIGHT.related + scoreOf(event) / 100);
+    for (const event of candidates) if (scoreOf(event) >= IMPORTANCE.filling) weigh([event], WEIGHT.recent + scoreOf(event) / 10);
+  }
+
+  #score(events: readonly TraceEvent[], scoreOf: (importance: number, nth: number) => number): void {
+    for (const [nth, event] of events.entries()) {
+      if (!isPacket(event)) this.#scores.set(event, Math.max(scoreOf(importanceOf(event), nth), this.#scores.get(event) ?? 0));
+    }
+  }
+
+  #isOwn(event: TraceEvent): boolean {
+    return this.#subjects.has(subjectOf(event) ?? '');
+  }
+
+  #isForeign(event: TraceEvent): boolean {
+    return this.#subjects.size > 0 && subjectOf(event) !== undefined && !this.#isOwn(event);
+  }
+
+  /** Back to the call or the start that began it, the nearest first. What a final check reads has no causes that explain anything. */
+  #causesOf(head: TraceEvent): readonly TraceEvent[] {
+    const causes: TraceEvent[] = [];
+    let event = hasTrait(head, 'reads-back') ? undefined : this.#trace[head.cause];
+    while (event !== undefined && causes.push(event) < STEPS_BACK_MAX) {
+      const before = this.#trace[event.cause];
+      event = isBeginning(event) && (before === undefined || !hasTrait(before, 'begins-operation')) ? undefined : before;
+    }
+    return causes;
+  }
+
+  /** The latest events of the subjects and hosts that it names, or else that the last operation without a response names. */
+  #followUnfinished(): void {
+    const trace = this.#trace.filter((event) => !isPacket(event));
+    const nameOf = (event: TraceEvent): string => subjectOf(event) ?? event.meaning?.operation ?? '';
+    const named = wordsOf(this.#run.pending[0] ?? '');
+    const ended = new Set(trace.filter((event) => hasTrait(event, 'ends-operation')).map(({ meaning }) => meaning?.operation));
+    const open = trace.findLast((event) => hasTrait(event, 'begins-operation') && !ended.has(event.meaning?.operation));
+    const isInTrace = trace.some((event) => named.has(event.node) || named.has(nameOf(event)));
+    const names = isInTrace ? named : wordsOf(JSON.stringify(open?.body) ?? '');
+    const onHosts = trace.filter(({ node }) => names.has(node));
+    const strikes = onHosts.filter(({ body }) => ACTS_ON_HOST.has(body.type) && body.type !== 'clock');
+    const ofHosts = onHosts.filter((event) => nameOf(event) === '' && linksOf(event).length === 0 && !OF_DEVICES.has(event.body.type));
+    const ofSubjects = trace.filter((event) => names.has(nameOf(event)) && !hasTrait(event, 'routine'));
+    const own = [...ofSubjects, ...(ofHosts.length > strikes.length ? ofHosts : onHosts)].sort((a, b) => a.index - b.index);
+    this.#score(own.slice(-CANDIDATES_MAX), (importance) => importance / 4);
+    this.#score([...strikes.slice(-LATEST_MAX), ...own.slice(-CORE_MAX)], (importance) => importance + IMPORTANCE.telling);
+    // After such an error a host does not work. It comes with what the world last did to that host.
+    const errors = trace.filter((event) => event.details?.['error'] !== undefined && importanceOf(event) >= IMPORTANCE.fatal);
+    for (const error of [...new Map(errors.map((event) => [event.node, event])).values()].slice(-2)) {
+      const before = trace.filter(
+        (event) => event.index < error.index && (event.body.type === 'disk' ? fieldOf(event, 'disk') : event.node) === error.node,
+      );
+      const lasts = ['kill', 'disk', 'boot'].flatMap((type) => before.findLast(({ body }) => body.type === type) ?? []);
+      this.#score([error, ...lasts], () => 2 * IMPORTANCE.fatal);
+    }
+  }
+
+  #followContradiction(last: TraceEvent): void {
+    const [violation] = this.#run.violations;
+    const before = this.#trace.filter((event) => event.index < last.index && !isPacket(event));
+    const witnesses = (violation?.witnesses ?? []).flatMap((index) => this.#trace[index] ?? []);
+    const heads = [last, ...(violation !== undefined && witnesses.length === 0 ? otherParty(before, last) : witnesses)];
+    const since = Math.min(...heads.map(({ index }) => index));
+    const causes = heads.map((head) => this.#causesOf(head));
+    const named = heads.flatMap((head) => subjectOf(head) ?? []);
+    this.#heads = heads;
+    this.#subjects = new Set(
+      named.length > 0
+        ? named
+        : causes
+            .flat()
+            .flatMap((event) => subjectOf(event) ?? [])
+            .slice(0, 1),
+    );
+
+    for (const chain of causes) {
+      for (const [steps, event] of chain.entries())
+        if (!this.#isForeign(event)) this.#score([event], (one) => one - (isBeginning(event) ? 0 : Math.min(steps, DISTANCE.cause)));
+    }
+    const links = new Set([...heads, ...this.#scores.keys()].flatMap(linksOf));
+    const linked = before.filter((event) => !this.#isForeign(event) && linksOf(event).some((link) => links.has(link)));
+    this.#score(linked, (importance) => importance - DISTANCE.link);
+    const hosts = new Set([...(violation?.nodes ?? []), ...heads.map(({ node }) => node)]);
+    if (this.#subjects.size > 0) this.#scoreSubjects(before, since);
+    else this.#scoreWithoutSubjects(before, last, hosts);
+    this.#scoreWorld(before, since, hosts);
+    this.#context.push(...this.#surroundings(before, last), ...this.#work(before, last, since));
+  }
+
+  /** What else happened to the subjects, and who owned them just before. */
+  #scoreSubjects(before: readonly TraceEvent[], since: number): void {
+    const own = before.filter((event) => this.#isOwn(event));
+    const earlier = own.filter(({ index }) => index < since);
+    this.#score(own.slice(earlier.length), (importance) => importance - DISTANCE.subject);
+    this.#score(earlier, (importance) => Math.min(importance - DISTANCE.earlier, IMPORTANCE.telling - 1));
+    const ownership = earlier.filter((event) => hasTrait(event, 'gains-subject', 'loses-subject', 'moves-subject'));
+    this.#score(ownership.slice(-1), () => IMPORTANCE.telling + 2);
+  }
+
+  /** What was decided about the hosts. In a system without links, also what happened last, and what the failure names, such as `order 4`. */
+  #scoreWithoutSubjects(before: readonly TraceEvent[], last: TraceEvent, hosts: ReadonlySet<NodeId>): void {
+    const decisions = before.filter((event) => hasTrait(event, 'about-host') && hosts.has(event.meaning?.host ?? event.node));
+    this.#score(decisions, (importance) => importance - DISTANCE.host);
+    if (this.#trace.some((event) => linksOf(event).length > 0)) return;
+    const latest = before.filter(({ node }) => last.body.type !== 'crash' || node === last.node).slice(-STEPS_BACK_MAX);
+    this.#score(latest.toReversed(), (importance, age) => importance - age / 2);
+    const { expected = '', seen = '' } = this.#run.violations[0] ?? {};
+    const fields = [...`${expected} ${seen}`.matchAll(/\b([a-z]\w*) (\d+)\b/gi)].map(
+      ([, name = '', value]) => `"${name.toLowerCase()}":${value}`,
+    );
+    const named = before.filter(({ body }) => fields.some((field) => JSON.stringify(body).includes(field)));
+    this.#score(named, (importance) => importance + DISTANCE.subject);
+  }
+
+  /** What the world did to the hosts between the two halves of the contradiction, and the last time before. */
+  #scoreWorld(before: readonly TraceEvent[], since: number, hosts: ReadonlySet<NodeId>): void {
+    const acts = before
+      .filter((event) => hosts.has(event.node) && importanceOf(event) >= IMPORTANCE.filling)
+      .filter((event) => isAtStep(event) || (ACTS_ON_HOST.has(event.body.type) && !isAtStep(this.#trace[event.cause])));
+    const earlier = acts.filter(({ index }) => index <= since);
+    this.#score(acts.slice(earlier.length), (importance) => importance);
+    const isAboutTime = this.#heads.some((head) => hasTrait(head, 'depends-on-clocks'));
+    for (const event of new Map(earlier.map((one) => [`${one.node} ${one.body.type}`, one])).values()) {
+      if (event.body.type !== 'clock') this.#score([event], () => IMPORTANCE.telling - 1);
+      else if (isAboutTime) this.#score([event], () => IMPORTANCE.unusual);
+    }
+  }
+
+  #surroundings(before: readonly TraceEvent[], last: TraceEvent): readonly TraceEvent[] {
+    // An invariant about something that has not happened in time names the event since which it has waited.
+    const instead = this.#trace.filter((event) => event.at > last.at && this.#isOwn(event) && isTelling(event));
+    const onHost = before.filter(({ node }) => node === last.node);
+    // If one host contradicts itself, its work on other subjects may take part, as `lock.take` does in `lock.refuse`.
+    const protocol = hasTrait(last, 'ends-operation', 'part-of-call', 'reads-back') ? undefined : familyOf(last);
+    const family = this.#heads.every(({ node }) => node === last.node) ? protocol : undefined;
+    // What a host finds after a restart depends on what it last did to its disk.
+    const killedAt = this.#subjects.size > 0 ? -1 : (onHost.findLast(({ body }) => body.type === 'kill')?.index ?? -1);
+    const witnessedAt = Math.max(-1, ...(this.#run.violations[0]?.witnesses ?? []));
+    return [
+      before.filter(({ body }) => body.type === 'skip'),
+      withoutRepetitions(instead),
+      // If unfinished work names nothing, what the last host does at the end is the only lead.
+      this.#run.violations.length === 0 && this.#run.pending.length > 0 ? onHost : [],
+      // The steps of a protocol, such as a migration, are events of one family on several hosts.
+      before.filter((event) => this.#isOwn(event) && event.node !== last.node && isTelling(event) && familyOf(event) === (protocol ?? '')),
+      onHost.filter((event) => family !== undefined && familyOf(event) === family && isTelling(event)),
+      onHost.filter(({ body, index }) => body.type === 'disk' && index > witnessedAt && index < killedAt),
+    ].flatMap((events) => events.slice(-LATEST_MAX));
+  }
+
+  /** For the owners of a subject, the first attempt of each other host with its result. For a value, the writes behind it. */
+  #work(before: readonly TraceEvent[], last: TraceEvent, since: number): readonly TraceEvent[] {
+    const own = before.filter((event) => this.#isOwn(event));
+    if (this.#heads.some((head) => hasTrait(head, 'gains-subject', 'loses-subject', 'moves-subject', 'about-host'))) {
+      const others = own
+        .filter((event) => event.index > since && isTelling(event) && !hasTrait(event, 'part-of-call'))
+        .filter((event) => this.#heads.every(({ node }) => node !== event.node));
+      return others.filter((event) => others.filter(({ node }) => node === event.node).indexOf(event) < 2).slice(0, LATEST_MAX + 1);
+    }
+    const [violation] = this.#run.violations;
+    const written = violation?.invariant === 'assert' ? checkedSubjects(before, last, violation.seen) : this.#subjects;
+    const steps = own.filter((event) => hasTrait(event, 'begins-work', 'part-of-write', 'retries'));
+    return [...writesOf(this.#trace.slice(0, last.index), written).flat(), ...steps.slice(-LATEST_MAX)];
+  }
+}
+
+/** Where no witness is known: the same step on the same subject by another process, or what the host did before of the same family. */
+function otherParty(before: readonly TraceEvent[], last: TraceEvent): readonly TraceEvent[] {
+  const subject = subjectOf(last);
+  const party = before.findLast((event) => {
+    const isSameType = event.body.type === last.body.type;
+    if (subject === undefined)
+      return !isSameType && event.node === last.node && familyOf(last) !== undefined && familyOf(event) === familyOf(last);
+    return isSameType && subjectOf(event) === subject && (event.node !== last.node || event.incarnation !== last.incarnation);
+  });
+  return party === undefined ? [] : [party];
+}
+
+/** Those that the message of a failed assertion names, or else those that its host has called last. */
+function checkedSubjects(before: readonly TraceEvent[], failed: TraceEvent, message: string): ReadonlySet<string> {
+  const words = wordsOf(message);
+  const named = before.flatMap((event) => subjectOf(event) ?? []).filter((subject) => words.has(subject));
+  const calls = before.filter((event) => event.node === failed.node && hasTrait(event, 'begins-call'));
+  const latestFirst = (named.length > 0 ? named : calls.flatMap((event) => subjectOf(event) ?? [])).toReversed();
+  return new Set([...new Set(latestFirst)].slice(0, LATEST_MAX));
+}
