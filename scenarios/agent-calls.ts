@@ -45,7 +45,10 @@ export const agentCalls: Scenario<KelpieParts> = agentScenario({
   },
   offers: ['network', 'disk', 'process', 'clock', 'schedule', 'database', 'service', 'cluster'],
   chaosMicros: [8 * SECOND, 15 * SECOND],
-  knobs: { idleMicros: { min: 100_000, max: 5 * SECOND, normal: SECOND } },
+  knobs: {
+    idleMicros: { min: 100_000, max: 5 * SECOND, normal: SECOND },
+    'agents.askMicros': { min: SECOND, max: 20 * SECOND, normal: 3 * SECOND },
+  },
   permanent: AGENTS,
   draw(random, chaosMicros) {
     const moments = drawBurstMoments(random.fork('moments'), random.fork('sizes').between(4, 8), chaosMicros);

@@ -44,7 +44,12 @@ export const agentLoop: Scenario<KelpieParts> = agentScenario({
   },
   offers: ['network', 'disk', 'process', 'clock', 'schedule', 'database', 'service', 'cluster'],
   chaosMicros: [8 * SECOND, 15 * SECOND],
-  knobs: { idleMicros: { min: 100_000, max: 5 * SECOND, normal: SECOND } },
+  knobs: {
+    idleMicros: { min: 100_000, max: 5 * SECOND, normal: SECOND },
+    'agents.journalKeptMicros': { min: 0, max: 60 * SECOND, normal: 10 * SECOND },
+    'agents.journalSegmentBytes': { min: 1_000, max: 1_500, normal: 1_000 },
+    'agents.journalBytesMax': { min: 1_500, max: 20_000, normal: 2_500 },
+  },
   permanent: AGENTS,
   draw(random, chaosMicros) {
     const moments = drawBurstMoments(random.fork('moments'), random.fork('sizes').between(5, 12), chaosMicros);

@@ -33,7 +33,7 @@ export const backpressure: Scenario<KelpieParts> = notebookScenario({
       if (own.chance(1, 2)) return { ...slot, kind: 'burst', book, times: own.between(3, 8), reads: own.pick([0, 4, 10]) };
       if (own.chance(1, 3)) return { ...slot, kind: 'repeat', book, times: own.between(2, 4) };
       return own.chance(1, 2)
-        ? { ...slot, kind: 'relay', path: chains.order(own.shuffle(['b1', 'b2', 'b3'])) }
+        ? { ...slot, kind: 'relay', path: chains.order(own.shuffle(['b1', 'b2', 'b3'])), fanOut: own.pick([0, 2, 4]) }
         : { ...slot, kind: 'read', book };
     });
     return { nodes: 3, clients, operations };

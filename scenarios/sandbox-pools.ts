@@ -21,7 +21,7 @@ const pooled = sandboxScenario({
   draw(random, chaosMicros) {
     const size = random.fork('sizes');
     const max = size.between(1, 3);
-    const pool = { max, ready: size.int(max) };
+    const pool = { max, ready: size.int(max), ...(random.fork('impatient').chance(1, 4) && { acquireMicros: 50_000 }) };
     const moments = drawBurstMoments(random.fork('moments'), size.between(8, 16), chaosMicros);
     const operations = drawOperations(random, 3, moments, (own, slot): SandboxOperation => {
       const box = pickHot(own, BOXES);

@@ -5,9 +5,10 @@ import type { Row } from '../tables/row.js';
 import { table } from '../tables/table.js';
 import { MEMBERSHIP_ALARMS } from './membership-alarms.js';
 import { REACTION_ROWS } from './reactions.js';
+import { oldCheckpointsGo, stopsReturnAll } from './returns.js';
 import { ALARM_EXERCISES, RUNTIME_ALARMS } from './runtime-alarms.js';
 
-export const ALARM_ROWS: readonly Row[] = [...MEMBERSHIP_ALARMS, ...RUNTIME_ALARMS, ...REACTION_ROWS];
+export const ALARM_ROWS: readonly Row[] = [...MEMBERSHIP_ALARMS, ...RUNTIME_ALARMS, ...REACTION_ROWS, stopsReturnAll, oldCheckpointsGo];
 
 export const alarmsMatchTroubles: Invariant<EventBody> = table({
   id: 'alarms-match-troubles',

@@ -164,10 +164,28 @@ const blame: Row = {
   },
 };
 
+const suspectedCalls = alarm('A call is rejected for the loss of a node only if one was killed, paused or cut off.', () => {
+  let hasLostNode = false;
+  const lose = (): undefined => void (hasLostNode = true);
+  return {
+    kill: lose,
+    crash: lose,
+    pause: lose,
+    'invoke.suspected': ({ actor }) =>
+      hasLostNode
+        ? undefined
+        : { does: `blames a call of ${actor} for a lost node`, troubles: STORE_DELAYS, chosen: ['lease/give-up'], isNormalIfSlow: true },
+  };
+});
+
 /** A node continues without its log or checkpoints, so one that refuses every entry only costs time. */
 const unusableJournals = alarm(
   'A node can use its log and its checkpoints unless its disk has failed, even after a crash.',
-  () => ({ 'journal.unusable': ({ what, code }) => ({ does: `cannot use its ${what}: ${code}`, troubles: ['disk'] }) }),
+  () => ({
+    'journal.unusable': ({ what, code }) =>
+      // The row of `agents.journalBytesMax` judges a full journal.
+      code === 'overloaded' ? undefined : { does: `cannot use its ${what}: ${code}`, troubles: ['disk'] },
+  }),
   JOURNALS,
 );
 
@@ -185,24 +203,65 @@ const damagedFiles: Row = {
   },
 };
 
-const takenSteps = alarm('A node takes a step of an agent from its driver only if that is in trouble.', () => {
-  /** Agents whose step may take longer than a takeover waits. */
-  const waiting = new Set<string>();
+/** What may keep a driver from returning the outcome of its step. */
+const LOST_OUTCOMES = ['lease/give-up', 'rpc/lose-answer', 'commit/late'];
+
+const takenSteps = alarm(
+  'A node takes a step of an agent from its driver only if that is in trouble, and not if it has stopped gracefully.',
+  () => {
+    /** Agents whose step may take longer than a takeover waits. */
+    const waiting = new Set<string>();
+    const nodes = new Set<NodeId>();
+    /** Drivers that have left, as marks name them. They have handed their steps over, unless the nodes of the agents were absent. */
+    const left = new Set<string>();
+    return {
+      'node.register': (_, { node }) => void nodes.add(node),
+      'node.leave': ({ nodeLife }, { node }) => void left.add(`${node}/${nodeLife}`),
+      'message.step': ({ actor, kind }) => void ((kind === 'ask' || kind === 'pause') && waiting.add(actor)),
+      'drive.takeover'({ actor, mark, unchangedMicros }) {
+        const [driver = '', life] = mark.split('/').slice(3);
+        const hasLeft = left.has(`${driver}/${life}`);
+        if (waiting.has(actor) && !hasLeft) return undefined;
+        return {
+          does: `takes over the work on ${actor}`,
+          withinMicros: 2 * unchangedMicros,
+          troubles: [...STORE_DELAYS, 'service', 'disk', 'sandbox'],
+          absent: hasLeft ? [...nodes].filter((node) => node !== driver) : [driver],
+          chosen: LOST_OUTCOMES,
+          isNormalIfSlow: true,
+        };
+      },
+    };
+  },
+);
+
+const interruptedTools = alarm('A message fails for an interrupted call of a tool only if a node was in trouble.', () => {
+  const nodes = new Set<NodeId>();
   return {
-    'message.step': ({ actor, kind }) => void ((kind === 'ask' || kind === 'pause') && waiting.add(actor)),
-    'drive.takeover': ({ actor, mark, unchangedMicros }) =>
-      waiting.has(actor)
-        ? undefined
-        : {
-            does: `takes over the work on ${actor}`,
-            withinMicros: 2 * unchangedMicros,
-            troubles: [...STORE_DELAYS, 'service', 'disk', 'sandbox'],
-            absent: mark.split('/').slice(3, 4),
-            chosen: ['lease/give-up', 'rpc/lose-answer', 'commit/late'],
+    'node.register': (_, { node }) => void nodes.add(node),
+    'message.end': ({ actor, message, code }) =>
+      code?.endsWith('-interrupted') === true
+        ? {
+            does: `fails message ${message} of ${actor} as interrupted`,
+            troubles: [...STORE_DELAYS, 'service', 'disk'],
+            absent: [...nodes],
+            chosen: LOST_OUTCOMES,
             isNormalIfSlow: true,
-          },
+          }
+        : undefined,
   };
 });
+
+const failedSandboxes = alarm(
+  'A node gives up a sandbox, or removes one as an orphan, only if its host or the node was in trouble.',
+  () => {
+    const causes = (does: string, { node }: TraceEvent): Causes => ({ does, troubles: ['sandbox', 'timers'], absent: [node] });
+    return {
+      'sandbox.timeout': ({ slot }, event) => causes(`stops waiting for sandbox ${slot}`, event),
+      'sandbox.sweep': ({ sandbox }, event) => causes(`removes ${sandbox} as an orphan`, event),
+    };
+  },
+);
 
 const lostSandboxes = alarm('A node cannot use the suspended files of a sandbox only if its disk or its sandboxes have failed.', () => ({
   'sandbox.refuse': ({ actor, reason }, { node }) => ({
@@ -222,9 +281,12 @@ export const RUNTIME_ALARMS: readonly Row[] = [
   abortedMoves,
   droppedMessages,
   blame,
+  suspectedCalls,
   unusableJournals,
   damagedFiles,
   takenSteps,
+  interruptedTools,
+  failedSandboxes,
   lostSandboxes,
 ];
 

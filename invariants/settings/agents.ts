@@ -1,9 +1,8 @@
-/** What the settings of agents and their journal promise. */
-import type { NodeId } from '../../src/core/ports.js';
+/** What the settings of agents promise. */
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { STORE_DELAYS } from '../alarms/alarm.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { count, deadline, overdue, type Rule, span } from '../tables/bounds.js';
-import type { Facts, Verdict } from '../tables/row.js';
 import { COUNTS, type Promises, TIMEOUTS, WAITS } from './promises.js';
 
 const idOf = (actor: string): string => actor.slice(actor.indexOf(':') + 1);
@@ -11,90 +10,7 @@ const idOf = (actor: string): string => actor.slice(actor.indexOf(':') + 1);
 type Step = { readonly actor: string; readonly incarnation: string; readonly message: number; readonly step: number };
 
 /** As the journal names it. */
-const keyOf = ({ actor, incarnation, message, step }: Step): string => `${idOf(actor)}/${incarnation}/${message}/${step}`;
-
-/** The servers of the storage scenarios have a log with a setting of their own. */
-const keptSettingOf = ({ settings }: Facts, event: TraceEvent): string =>
-  Number.isNaN(settings.of(event, 'walKeptMicros')) ? 'agents.journalKeptMicros' : 'walKeptMicros';
-
-const entriesStay: Rule = {
-  id: WAITS,
-  what: 'keeps an entry in its log',
-  unit: 'time',
-  start(facts) {
-    /** By the key of an entry, which names a step of an agent or a put of a storage scenario. */
-    const first = new Map<string, TraceEvent>();
-    const note = (key: string, event: TraceEvent): undefined => void (first.has(key) || first.set(key, event));
-    return {
-      on: {
-        'message.step': (step, event) => note(keyOf(step), event),
-        'op.invoke': ({ kind, op }, event) => (kind === 'put' ? note(op, event) : undefined),
-        'wal.cleanup': ({ keys }, event) =>
-          keys
-            .map((key) =>
-              facts.settings.atLeast(first.get(key), event, `keeps ${key} in its log`, { setting: keptSettingOf(facts, event) }),
-            )
-            .find((violation) => violation !== undefined),
-      },
-    };
-  },
-};
-
-const SEGMENT_FILE = /(\d+)\.wal$/;
-/** Those of a sweep of the agents, and of the clean-up after it. */
-const SWEEP_MESSAGES = 100;
-
-/** The files of one process's log. */
-interface Log {
-  /** The one that was synced last. */
-  newest: number;
-  /** The append that was the first of a later file, for each file with entries that is still there. */
-  readonly closedBy: Map<number, TraceEvent | undefined>;
-}
-
-/** Only whole files are removed, and never the newest. All entries of a file are older than the first one of the next. */
-const filesGo: Rule = {
-  what: 'keeps a file of its log after it has begun the next one',
-  unit: 'time',
-  start(facts) {
-    const logs = new Map<NodeId, Log>();
-    const logOf = ({ node }: TraceEvent): Log => getOrInsert(logs, node, () => ({ newest: 0, closedBy: new Map() }));
-    const judge = (begin: TraceEvent, now: TraceEvent): Verdict => {
-      const setting = keptSettingOf(facts, begin);
-      const of = (name: string): number => facts.settings.of(begin, name);
-      // A clean-up may meet an entry that is just ending, and leaves its file to the next one.
-      const micros = of(setting) + 3 * of(setting === 'walKeptMicros' ? 'walCleanupMicros' : 'agents.sweepMicros');
-      const unless = ['disk', 'timers', 'network', 'database'] as const;
-      return overdue(facts, { begin, now, what: this.what, setting, unless, messages: SWEEP_MESSAGES, micros });
-    };
-    return {
-      on: {
-        boot: (_, { node }) => void logs.delete(node),
-        'journal.unusable': (_, { node }) => void logs.delete(node),
-        disk({ operation, path }, event) {
-          const index = operation === 'sync' ? SEGMENT_FILE.exec(path)?.[1] : undefined;
-          if (index !== undefined) logOf(event).newest = Number(index);
-          return undefined;
-        },
-        'wal.append'(_, event) {
-          const { newest, closedBy } = logOf(event);
-          for (const [index, closing] of closedBy) if (index < newest) closedBy.set(index, closing ?? event);
-          closedBy.set(newest, undefined);
-          return undefined;
-        },
-        'wal.cleanup': ({ segment }, event) => void logOf(event).closedBy.delete(segment),
-      },
-      tick(now) {
-        for (const { closedBy } of logs.values()) {
-          const [oldest] = closedBy.values();
-          const violation = oldest && judge(oldest, now);
-          if (violation !== undefined) return violation;
-        }
-        return undefined;
-      },
-    };
-  },
-};
+export const stepKeyOf = ({ actor, incarnation, message, step }: Step): string => `${idOf(actor)}/${incarnation}/${message}/${step}`;
 
 /** A request to the model may be repeated, and is after these. */
 const WORTH_REPEATING = /^(?:refused|reset|timeout|status-(?:429|5\d\d))$/;
@@ -121,12 +37,65 @@ const modelCallsAreRepeated: Rule = {
   },
 };
 
-const NO_EVENT_OF_SWEEPS = { unchecked: 'A sweep that finds nothing has no event.' };
-const NO_SIZES = { unchecked: 'Events do not have the sizes of files.' };
+/** Those of a sweep of the agents, and of the clean-up after it. */
+export const SWEEP_MESSAGES = 100;
+
+const keysGo: Rule = {
+  what: 'keeps the keys of a deleted agent',
+  unit: 'time',
+  start(facts, setting) {
+    /** When each process has first found them. It deletes them in the sweep in which their time is over, so no later one finds them. */
+    const found = new Map<string, { readonly first: TraceEvent; readonly latest: TraceEvent }>();
+    return {
+      on: {
+        'sweep.retired'({ actor, incarnation }, latest) {
+          const key = localKey(latest, actor, incarnation);
+          const { first = latest, latest: now = latest } = found.get(key) ?? {};
+          found.set(key, { first, latest });
+          const waiting = { begin: first, now, what: keysGo.what, setting, unless: STORE_DELAYS, messages: SWEEP_MESSAGES };
+          // The node of the agent may be gone.
+          return facts.truth.changedMicros > first.at
+            ? undefined
+            : overdue(facts, { ...waiting, micros: facts.settings.of(first, setting) });
+        },
+      },
+    };
+  },
+};
+
+const sweepsGoOn = deadline({
+  what: 'pauses between two sweeps',
+  from: { 'sweep.page': (_, { node }) => node },
+  // A sweep calls the actors of deleted agents, and waits for those of a dead node.
+  until: { 'sweep.retired': (_, { node }) => node },
+  unless: [...STORE_DELAYS, 'disk'],
+  messages: SWEEP_MESSAGES,
+  micros: (setting) => setting('agents.sweepMicros'),
+});
+
+const openStepsFinish: Rule = {
+  what: 'waits for a service after a request to stop',
+  unit: 'time',
+  start({ settings, truth }, setting) {
+    const open = new Set<string>();
+    const stops = new Map<string, TraceEvent>();
+    return {
+      on: {
+        'peer.call': ({ key }, event) => void open.add(localKey(event, key)),
+        'peer.answer': ({ key }, event) => void open.delete(localKey(event, key)),
+        stop: (_, event) => void (stops.has(localKey(event)) || stops.set(localKey(event), event)),
+        'node.stop'(_, event) {
+          const isWaiting = truth.isStopping(event.node) && [...open].some((key) => key.startsWith(localKey(event)));
+          return isWaiting ? settings.atLeast(stops.get(localKey(event)), event, openStepsFinish.what, { setting }) : undefined;
+        },
+      },
+    };
+  },
+};
 
 export const AGENT_PROMISES = {
   'agents.keptMicros': {
-    atMost: { unchecked: 'Keys are deleted by a sweep, which pages through all deleted agents.' },
+    atMost: [keysGo],
     atLeast: [
       span({
         id: WAITS,
@@ -137,8 +106,25 @@ export const AGENT_PROMISES = {
       }),
     ],
   },
-  'agents.sweepMicros': { atMost: { checkedBy: 'settings-are-kept' }, atLeast: NO_EVENT_OF_SWEEPS },
-  'agents.sweepPage': { atMost: NO_EVENT_OF_SWEEPS, atLeast: NO_EVENT_OF_SWEEPS },
+  'agents.sweepMicros': {
+    atMost: [sweepsGoOn],
+    atLeast: [
+      span({
+        what: 'pauses between two sweeps',
+        from: { 'sweep.page': () => 'sweep' },
+        to: { 'sweep.page': () => 'sweep' },
+        bound: () => ({ times: 1 / 2 }),
+      }),
+    ],
+  },
+  'agents.sweepPage': {
+    atMost: [count(undefined, 'agents in a sweep', () => ({ 'sweep.page': ({ agents }) => agents }))],
+    atLeast: [
+      count(undefined, 'agents in a sweep that leaves others', () => ({
+        'sweep.page': ({ agents, isLast }) => (isLast ? undefined : agents),
+      })),
+    ],
+  },
   'agents.takeOverMicros': {
     atMost: { checkedBy: 'work-succeeds' },
     atLeast: [
@@ -146,7 +132,7 @@ export const AGENT_PROMISES = {
         id: WAITS,
         what: 'leaves a step to its driver',
         across: 'cluster',
-        from: { 'message.step': keyOf },
+        from: { 'message.step': stepKeyOf },
         to: { 'drive.takeover': ({ actor, mark }) => `${idOf(actor)}/${mark.split('/', 3).join('/')}` },
       }),
     ],
@@ -177,7 +163,14 @@ export const AGENT_PROMISES = {
   },
   'agents.askMicros': {
     atMost: { checkedBy: 'work-succeeds' },
-    atLeast: { unchecked: 'Only the model hears that the wait has ended.' },
+    atLeast: [
+      span({
+        what: 'waits for another agent',
+        across: 'cluster',
+        from: { 'message.step': stepKeyOf },
+        to: { 'ask.timeout': ({ key }) => key },
+      }),
+    ],
   },
   'agents.drainMicros': {
     atMost: [
@@ -189,9 +182,6 @@ export const AGENT_PROMISES = {
         bound: () => ({ plus: 5_000_000 }),
       }),
     ],
-    atLeast: { unchecked: 'A step that has failed is given back sooner.' },
+    atLeast: [openStepsFinish],
   },
-  'agents.journalKeptMicros': { atMost: [filesGo], atLeast: [entriesStay] },
-  'agents.journalSegmentBytes': { atMost: NO_SIZES, atLeast: NO_SIZES },
-  'agents.journalBytesMax': { atMost: NO_SIZES, atLeast: { checkedBy: 'untouched-journals-are-usable' } },
 } satisfies Promises;

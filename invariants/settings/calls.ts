@@ -60,6 +60,18 @@ function callsOfOneActor(): On<number | undefined> {
   };
 }
 
+/** With those of earlier activations, whose code may still run. */
+function callsAtRefusal(): On<number | undefined> {
+  const calling = new Map<string, number>();
+  const add = (event: TraceEvent, actor: string, change: number): undefined =>
+    void calling.set(localKey(event, actor), (calling.get(localKey(event, actor)) ?? 0) + change);
+  return {
+    'call.start': ({ actor }, event) => add(event, actor, 1),
+    'call.end': ({ actor }, event) => add(event, actor, -1),
+    'call.refuse': ({ actor }, event) => calling.get(localKey(event, actor)) ?? 0,
+  };
+}
+
 interface Use {
   calls: number;
   isActive: boolean;
@@ -146,7 +158,32 @@ const silentForwards: Rule = {
   },
 };
 
-const ENDS_AT_DEADLINE = 'The deadline of a call may end it sooner, and events do not have that.';
+const forwardsWait: Rule = {
+  what: 'waits for a silent node',
+  unit: 'time',
+  start({ settings, truth }, setting) {
+    /** Several copies of a request may be on their way, so this has the one that may be given up first. */
+    const earliest = new Map<string, { readonly event: TraceEvent; readonly value: Micros }>();
+    return {
+      on: {
+        forward({ request, to, leftMicros = Number.POSITIVE_INFINITY }, event) {
+          const value = Math.min(leftMicros, settings.of(event, setting));
+          const other = earliest.get(localKey(event, request, to));
+          if (other === undefined || event.at + value < other.event.at + other.value)
+            earliest.set(localKey(event, request, to), { event, value });
+          return undefined;
+        },
+        'forward.fail'({ request, to, why }, event) {
+          const first = earliest.get(localKey(event, request, to));
+          // A node that has restarted says so at once, and the sender reports that as a timeout. So does a sender that stops.
+          if (first === undefined || why !== 'timeout' || truth.lastChangeOf(to)?.incarnation !== 1 || truth.isStopping(event.node))
+            return undefined;
+          return settings.atLeast(first.event, event, forwardsWait.what, { setting, value: first.value });
+        },
+      },
+    };
+  },
+};
 
 export const CALL_PROMISES = {
   invocationMicros: {
@@ -173,7 +210,7 @@ export const CALL_PROMISES = {
     atMost: [count(COUNTS, 'open calls of one depth', () => ofOpenCalls('request.accept', ofDepth))],
     atLeast: [refusesOnlyWhenFull],
   },
-  forwardMicros: { atMost: [silentForwards], atLeast: { unchecked: ENDS_AT_DEADLINE } },
+  forwardMicros: { atMost: [silentForwards], atLeast: [forwardsWait] },
   hops: {
     atMost: [count(QUEUES, 'hops in a call', () => ({ forward: ({ hops }) => hops }))],
     atLeast: { checkedBy: 'errors-tell-the-truth' },
@@ -184,7 +221,7 @@ export const CALL_PROMISES = {
   },
   callsInFlight: {
     atMost: [count(QUEUES, 'open calls from one actor', callsOfOneActor)],
-    atLeast: { unchecked: 'A call that exceeds it has no event.' },
+    atLeast: [count(undefined, 'open calls from an actor when it refuses another', callsAtRefusal)],
   },
   drainMicros: {
     atMost: [

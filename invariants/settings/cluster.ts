@@ -1,7 +1,8 @@
 /** What the settings of leases, members, migrations and reminders promise. */
 import { violationAt } from '../../src/core/invariant.js';
-import type { Micros } from '../../src/core/ports.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { STORE_DELAYS } from '../alarms/alarm.js';
 import { CalendarTime } from '../bookkeeping/calendar-time.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { count, type Rule, span } from '../tables/bounds.js';
@@ -88,6 +89,24 @@ const suspectsWait: Rule = {
 function recordsOfOthers(): On<number | undefined> {
   const names = new Set<string>();
   return { 'node.settings': (_, { node }) => void names.add(node), 'node.forget': () => names.size - 1 };
+}
+
+/** Counts only what is certain: nodes that had left without actors before this one started, in a run without lost responses. */
+function recordsOfLeftNodes({ truth }: Facts): On<number | undefined> {
+  const left = new Map<NodeId, Micros>();
+  const newcomers = new Set<NodeId>();
+  let isCertain = true;
+  return {
+    boot: (_, { node }) => void left.delete(node),
+    kill: () => void (isCertain = false),
+    'node.leave': ({ recorded, unreleased }, { node, at }) => void (recorded === true && unreleased === 0 && left.set(node, at)),
+    'node.forget': ({ member }) => void left.delete(member),
+    'node.register': ({ earlier }, { node }) => void (earlier === null && newcomers.add(node)),
+    'member.join'(_, { node }) {
+      if (!newcomers.delete(node) || !isCertain || truth.untilMicros(STORE_DELAYS) >= 0) return undefined;
+      return [...left.values()].filter((at) => at < (truth.lastChangeOf(node)?.at ?? 0)).length;
+    },
+  };
 }
 
 /** The clock of the node may be fast, even beyond the fault budget. */
@@ -208,11 +227,20 @@ export const LEASE_PROMISES = {
     atLeast: [count(COUNTS, 'failed attempts when it gives up joining', () => ({ 'member.join-fail': ({ tries }) => tries }))],
   },
   goneNodesKept: {
-    atMost: { unchecked: 'Records are removed only when a node with a new name registers.' },
+    atMost: [count(undefined, 'records of nodes that have left, after it has joined under a new name', recordsOfLeftNodes)],
     atLeast: [count(COUNTS, 'records of other nodes when it removes one', recordsOfOthers)],
   },
   reminderPollMicros: { atMost: [remindersAreFound], atLeast: { unchecked: 'A search that finds nothing has no event.' } },
-  migrationCooldownMicros: { atMost: { unchecked: 'A rejected migration does not say why.' }, atLeast: [movesCoolDown] },
+  migrationCooldownMicros: {
+    atMost: [
+      span({
+        what: 'refuses to move an actor that has moved',
+        from: { 'migrate.start': ({ actor }) => actor, 'migrate.redirect': ({ actor }) => actor },
+        to: { 'migrate.defer': ({ actor }) => actor },
+      }),
+    ],
+    atLeast: [movesCoolDown],
+  },
   migrationStepMicros: {
     atMost: [
       span({

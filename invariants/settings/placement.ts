@@ -3,8 +3,9 @@ import { violationAt } from '../../src/core/invariant.js';
 import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { STORE_DELAYS } from '../alarms/alarm.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
-import { count, type Rule } from '../tables/bounds.js';
+import { count, type Rule, span } from '../tables/bounds.js';
 import type { On, Verdict } from '../tables/row.js';
 import { PERIODS, PLACEMENT, type Promises, WAITS } from './promises.js';
 
@@ -146,18 +147,115 @@ function ofChoices(
   };
 }
 
+const listsAreReused = span({
+  what: 'uses a list of nodes',
+  from: { 'node.list': () => 'list' },
+  to: { 'node.list': () => 'list' },
+  // A node reads the list at once if it has neither the type of an actor nor a node for it.
+  cancel: { 'probe.placed': ({ chosen }) => (chosen === null ? 'list' : undefined) },
+  isOnlyUndisturbed: true,
+});
+
+const goneNodesAreLeftOut: Rule = {
+  what: 'chooses no node that had left or failed before it read the list',
+  unit: 'other',
+  start({ truth }) {
+    /** The last two reads of each process. The newer one began after the older one had ended. */
+    const reads = new Map<string, readonly [older: TraceEvent | undefined, newer: TraceEvent]>();
+    /** The registration of each process. */
+    const lives = new Map<NodeId, number>();
+    const gone = new Map<NodeId, TraceEvent>();
+    /** It may register again before it says so. */
+    const returns = (_: unknown, { node }: TraceEvent): undefined => {
+      lives.delete(node);
+      gone.delete(node);
+    };
+    const judge = ({ actor, candidates }: Choice, event: TraceEvent): Verdict => {
+      const [older] = reads.get(localKey(event)) ?? [];
+      // A node keeps its list if it cannot read another.
+      if (older === undefined || truth.isSlow || Math.max(truth.untilMicros(STORE_DELAYS), truth.absentMicros(event.node)) >= older.at)
+        return undefined;
+      const node = candidates.find((one) => (gone.get(one.node)?.at ?? older.at) < older.at && truth.stateOf(one.node) === 'down')?.node;
+      if (node === undefined) return undefined;
+      const expected = `${event.node} does not consider ${node} for ${actor}, since that has left or failed`;
+      return violationAt(event, expected, 'it ignores placement: that node is a candidate', undefined, [gone.get(node)?.index]);
+    };
+    return {
+      on: {
+        boot: returns,
+        'member.deposed': returns,
+        'node.register': ({ nodeLife }, { node }) => void lives.set(node, nodeLife),
+        'node.leave': ({ recorded }, event) => void (recorded === true && gone.set(event.node, event)),
+        'member.state': ({ member, nodeLife, to }, event) =>
+          void (to === 'failed' && lives.get(member) === nodeLife && truth.stateOf(member) === 'down' && gone.set(member, event)),
+        'node.list': (_, event) => void reads.set(localKey(event), [reads.get(localKey(event))?.[1], event]),
+        'probe.placed': judge,
+      },
+    };
+  },
+};
+
+/** A node reads the view of the members at least this often. */
+const ROUNDS_TO_LEARN = 7;
+
+const silenceIsForgiven: Rule = {
+  what: 'leaves out a node that is in its list',
+  unit: 'time',
+  start({ members, settings, truth }, setting) {
+    const nodes = new Set<NodeId>();
+    /** Processes whose list has all nodes. */
+    const complete = new Set<string>();
+    /** By process and namespace: the other nodes that it has considered, and which therefore have the type. */
+    const considered = new Map<string, Set<NodeId>>();
+    /** By process and other node. A suspicion renews the silence in every round. */
+    const silences = new Map<string, TraceEvent>();
+    const suspicions = new Map<string, TraceEvent>();
+    const silent = (event: TraceEvent, node: NodeId): undefined => void silences.set(localKey(event, node), event);
+    const judge = (event: TraceEvent, node: NodeId): Verdict => {
+      const what = `places no actors on ${node}`;
+      const violation = settings.atMost(silences.get(localKey(event, node)), event, what, { setting });
+      const suspicion = suspicions.get(localKey(event, node));
+      if (violation === undefined || suspicion === undefined) return violation;
+      // The suspicion of a member that has come back ends without an event.
+      const joined = members.takesPartSince(node);
+      const troubledMicros = Math.max(truth.untilMicros(STORE_DELAYS), truth.absentMicros(event.node));
+      if (joined === undefined || joined.at < suspicion.at || troubledMicros >= joined.at || truth.isSlow) return undefined;
+      return settings.atMost(joined, event, what, { setting, plus: ROUNDS_TO_LEARN * settings.of(event, 'heartbeatMicros') }) && violation;
+    };
+    return {
+      on: {
+        'node.settings': (_, { node }) => void nodes.add(node),
+        'node.list': (list, event) => void (list.nodes === nodes.size ? complete.add(localKey(event)) : complete.delete(localKey(event))),
+        'node.avoid': ({ member }, event) => silent(event, member),
+        'forward.fail': ({ to }, event) => silent(event, to),
+        'heartbeat.suspect': ({ member }, event) => void suspicions.set(localKey(event, member), event),
+        'heartbeat.trust'({ member }, event) {
+          suspicions.delete(localKey(event, member));
+          return silent(event, member);
+        },
+        'probe.placed'({ actor, candidates }, event) {
+          const known = getOrInsert(considered, localKey(event, actor.slice(0, actor.indexOf(':'))), () => new Set<NodeId>());
+          for (const { node } of candidates) if (node !== event.node) known.add(node);
+          const leftOut = complete.has(localKey(event)) ? [...known].filter((node) => !candidates.some((one) => one.node === node)) : [];
+          return leftOut.flatMap((node) => judge(event, node) ?? [])[0];
+        },
+      },
+    };
+  },
+};
+
 export const PLACEMENT_PROMISES = {
   capacity: {
     atMost: [count(undefined, 'actors', () => ({ 'claim.commit': (claim) => claim.count }))],
     atLeast: [count(undefined, 'actors when it refuses one for its capacity', actorsWhenFull)],
   },
-  placement: { atMost: [choosesByStrategy], atLeast: [spreadsActors] },
+  placement: { atMost: [choosesByStrategy, goneNodesAreLeftOut], atLeast: [spreadsActors] },
   nodeListMicros: {
     atMost: [ofChoices({ id: PERIODS, what: 'uses a list of nodes' }, 'atMost', (latest, event) => latest.get(localKey(event, 'list')))],
-    atLeast: { unchecked: 'A node may read the list sooner, as it does when it is full.' },
+    atLeast: [listsAreReused],
   },
   suspectMicros: {
-    atMost: { unchecked: 'Each further silence extends it without an event.' },
+    atMost: [silenceIsForgiven],
     atLeast: [
       ofChoices({ id: WAITS, what: 'places no actors on a silent node' }, 'atLeast', (latest, event, to) =>
         latest.get(localKey(event, to)),

@@ -1,10 +1,12 @@
 /** What the settings of the pool of sandboxes promise. */
-import type { NodeId } from '../../src/core/ports.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { SandboxState } from '../../src/kelpie/events/kelpie-events.js';
+import { STORE_DELAYS } from '../alarms/alarm.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
-import { count, deadline, overdue, type Rule } from '../tables/bounds.js';
-import type { On } from '../tables/row.js';
+import { count, deadline, overdue, type Rule, span } from '../tables/bounds.js';
+import { ofFiles } from '../tables/file-sizes.js';
+import type { Facts, On, Verdict } from '../tables/row.js';
 import type { Promises } from './promises.js';
 
 interface Slot {
@@ -65,19 +67,107 @@ const keepsSomeReady: Rule = {
   },
 };
 
-const NO_EVENT_OF_WAITS = { unchecked: 'A wait for a sandbox has no event.' };
-const NO_EVENT_OF_REMOVAL = { unchecked: 'Suspended files that make room for others have no event.' };
+/** A slot is reserved without an event while its files are read, and it takes some steps to end the sandbox in it. */
+const MESSAGES_TO_FILL = 20;
+const HANDOVER_MICROS: Micros = 700_000;
+
+const idleSlotsAreUsed: Rule = {
+  what: 'lets an actor wait although a sandbox is idle or a slot is free',
+  unit: 'other',
+  start(facts, setting) {
+    const pools: Pools = new Map();
+    /** By node and actor: the later one of its wait's beginning and the last change of a slot. */
+    const waits = new Map<NodeId, Map<string, TraceEvent>>();
+    const of = ({ node }: TraceEvent): Map<string, TraceEvent> => getOrInsert(waits, node, () => new Map());
+    const restart = (_: readonly Slot[], event: TraceEvent): undefined => {
+      for (const actor of of(event).keys()) of(event).set(actor, event);
+    };
+    const judge = (begin: TraceEvent | undefined, now: TraceEvent): Verdict => {
+      const busy = [...(pools.get(now.node)?.values() ?? [])].filter(({ state }) => state !== 'stopped' && state !== 'paused');
+      if (begin === undefined || !(busy.length < facts.settings.of(now, setting))) return undefined;
+      const unless = [...STORE_DELAYS, 'sandbox'] as const;
+      return overdue(facts, { begin, now, what: this.what, setting, unless, messages: MESSAGES_TO_FILL, micros: HANDOVER_MICROS });
+    };
+    return {
+      on: {
+        ...followingSlots(pools, restart),
+        'sandbox.wait': ({ actor }, event) => void of(event).set(actor, event),
+        'sandbox.wait-end': ({ actor }, event) => judge(of(event).get(actor), event),
+      },
+    };
+  },
+};
+
+const slotsAreReturned: Rule = {
+  what: 'keeps a sandbox busy after the call of its actor has ended',
+  unit: 'other',
+  start(facts, setting, direction) {
+    const busy = new Set<string>();
+    return deadline({
+      what: this.what,
+      from: { 'invoke.end': ({ actor }, event) => (busy.has(localKey(event, actor)) ? localKey(event, actor) : undefined) },
+      until: {
+        'sandbox.change'({ actor, to }, event) {
+          const key = localKey(event, actor ?? '');
+          if (to === 'running' || to === 'failed') busy.add(key);
+          else busy.delete(key);
+          return key;
+        },
+      },
+      unless: ['timers'],
+      messages: 0,
+      micros: () => 0,
+    }).start(facts, setting, direction);
+  },
+};
+
+const SWEEP: On<string> = { 'sweep.sandboxes': (_, { node }) => node };
+
+/** Longer than it takes to write or remove a file, which counts all that time. */
+const WRITE_MICROS: Micros = 200_000;
+
+function suspendedWithDiscarded(facts: Facts): On<number | undefined> {
+  const usedMicros = new Map<NodeId, Micros>();
+  const use = ({ node, at }: TraceEvent): undefined => void usedMicros.set(node, at);
+  return ofFiles(facts, 'suspended', (files) => ({
+    'sandbox.change': ({ from, to }, event) => (from === 'paused' && to === 'destroying' ? use(event) : undefined),
+    'probe.removed': (_, event) => use(event),
+    'sandbox.discard': ({ bytes }, event) =>
+      event.at - (usedMicros.get(event.node) ?? 0) > WRITE_MICROS && facts.truth.untilMicros(['timers']) < 0
+        ? files.total(event) + bytes
+        : undefined,
+  }));
+}
 
 export const SANDBOX_PROMISES = {
   'sandboxPool.max': {
     atMost: [count(undefined, 'sandboxes', () => followingSlots(new Map(), inUse))],
-    atLeast: { checkedBy: 'work-succeeds' },
+    atLeast: [idleSlotsAreUsed, slotsAreReturned],
   },
   'sandboxPool.ready': {
     atMost: [count(undefined, 'sandboxes that wait for a user', () => followingSlots(new Map(), unassigned))],
     atLeast: [keepsSomeReady],
   },
-  'sandboxPool.acquireMicros': { atMost: NO_EVENT_OF_WAITS, atLeast: NO_EVENT_OF_WAITS },
+  'sandboxPool.acquireMicros': {
+    atMost: [
+      deadline({
+        what: 'lets an actor wait for a sandbox',
+        from: { 'sandbox.wait': ({ actor }, event) => localKey(event, actor) },
+        until: { 'sandbox.wait-end': ({ actor }, event) => localKey(event, actor) },
+        unless: ['timers', 'sandbox'],
+        messages: 0,
+        // It may just have begun to end an idle one.
+        micros: (setting) => setting('sandboxPool.acquireMicros') + HANDOVER_MICROS,
+      }),
+    ],
+    atLeast: [
+      span({
+        what: 'lets an actor wait for a sandbox',
+        from: { 'sandbox.wait': ({ actor }) => actor },
+        to: { 'sandbox.wait-end': ({ actor, outcome }) => (outcome === 'overloaded' ? actor : undefined) },
+      }),
+    ],
+  },
   'sandboxPool.stepMicros': {
     atMost: [
       deadline({
@@ -90,14 +180,38 @@ export const SANDBOX_PROMISES = {
         micros: (setting) => 2 * setting('sandboxPool.stepMicros'),
       }),
     ],
-    atLeast: { unchecked: 'A step that is given up does not say why.' },
+    atLeast: [
+      span({
+        what: 'waits for the host of a sandbox',
+        from: {
+          'sandbox.change': ({ slot, from, to, sandbox }) =>
+            to === 'creating' || from === 'creating' ? (sandbox ?? `${slot} ${to}`) : undefined,
+        },
+        to: { 'sandbox.timeout': ({ slot, sandbox }) => sandbox ?? `${slot} creating` },
+      }),
+    ],
   },
   'sandboxPool.sweepMicros': {
-    atMost: { checkedBy: 'no-sandbox-is-left' },
-    atLeast: { unchecked: 'A sweep that finds nothing has no event.' },
+    atMost: [
+      deadline({
+        what: 'pauses between two sweeps',
+        from: SWEEP,
+        until: {},
+        unless: ['timers', 'sandbox'],
+        messages: 0,
+        micros: (setting) => setting('sandboxPool.sweepMicros') + setting('sandboxPool.stepMicros'),
+      }),
+    ],
+    atLeast: [span({ what: 'pauses between two sweeps', from: SWEEP, to: SWEEP })],
   },
   'sandboxPool.suspendedBytesMax': {
-    atMost: [count(undefined, 'bytes in the files of one suspended sandbox', () => ({ 'sandbox.suspend': ({ bytes }) => bytes }))],
-    atLeast: NO_EVENT_OF_REMOVAL,
+    atMost: [
+      count(undefined, 'bytes in the files of suspended sandboxes', (facts) =>
+        ofFiles(facts, 'suspended', (files) => ({
+          'sandbox.suspend': ({ bytes }, event) => Math.max(bytes, event.incarnation === 1 ? files.total(event) : 0),
+        })),
+      ),
+    ],
+    atLeast: [count(undefined, 'bytes in suspended files, with those that it discards for lack of room', suspendedWithDiscarded)],
   },
 } satisfies Promises;

@@ -7,11 +7,19 @@ import { table } from '../tables/table.js';
 import { AGENT_PROMISES } from './agents.js';
 import { CALL_PROMISES } from './calls.js';
 import { LEASE_PROMISES } from './cluster.js';
+import { JOURNAL_PROMISES } from './journal.js';
 import { PLACEMENT_PROMISES } from './placement.js';
 import { COOL_DOWN, COUNTS, PERIODS, PLACEMENT, type Promises, QUEUES, rulesOf, TIMEOUTS, WAITS } from './promises.js';
 import { SANDBOX_PROMISES } from './sandboxes.js';
 
-export const PROMISES: Promises = { ...CALL_PROMISES, ...PLACEMENT_PROMISES, ...LEASE_PROMISES, ...AGENT_PROMISES, ...SANDBOX_PROMISES };
+export const PROMISES: Promises = {
+  ...CALL_PROMISES,
+  ...PLACEMENT_PROMISES,
+  ...LEASE_PROMISES,
+  ...AGENT_PROMISES,
+  ...JOURNAL_PROMISES,
+  ...SANDBOX_PROMISES,
+};
 
 export const DIRECTIONS: readonly Direction[] = ['atMost', 'atLeast'];
 

@@ -18,6 +18,7 @@ import { ClusterConvergence } from './cluster-convergence.js';
 import { all, hasFormOf, isExactly, isSorted } from '../workloads/answer-checks.js';
 import { type HistoryEntry, History, combineOutcomes, type Outcome, LONG_DEADLINE_MICROS } from '../workloads/history.js';
 import { KELPIE_MEANS } from './kelpie-means.js';
+import { HeldResources } from './held-resources.js';
 import { DRIFT_PARTS_PER_MILLION_MAX, kelpieTopicOf, performOnSchedule, SKEW_MICROS_MAX } from './kelpie-system.js';
 import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
 import { type BaseOperation, drawBurstMoments, drawOperations, numbered } from '../workloads/draw-operations.js';
@@ -229,7 +230,10 @@ export function storageScenario(
       clockDriftPpmMax: DRIFT_PARTS_PER_MILLION_MAX,
       chaosMicros,
     }),
-    serve: (platform, stage) => serveStorage(platform, storage(platform, { ...stage, workload: stage.workload as StorageWorkload })),
+    serve(unwatched, stage) {
+      const { platform } = new HeldResources(unwatched);
+      return serveStorage(platform, storage(platform, { ...stage, workload: stage.workload as StorageWorkload }));
+    },
     client(platform, _, operations) {
       const client = new StorageClient(platform, order);
       return performOnSchedule(platform, operations as readonly StorageOperation[], (operation) => client.perform(operation));

@@ -98,8 +98,15 @@ const operations: Readonly<Record<string, (ctx: Context, payload: never, clock: 
     throw new Error(`${ctx.actor.key} did not expect ${op}`);
   },
 
-  /** The last notebook of the path writes first. When a call is refused, no notebook before it in the path has written. */
-  async relay(ctx, { op, reads, path: [next, ...path] }: Relay) {
+  /**
+   * The last notebook of the path writes first. When a call is refused, no notebook before it in the path has written. `fanOut` reads come
+   * before that, all at once, and may exceed `callsInFlight`.
+   */
+  async relay(ctx, { op, reads, fanOut = 0, path: [next, ...path] }: Relay & { readonly fanOut?: number }) {
+    if (fanOut > 0)
+      await Promise.allSettled(
+        Array.from({ length: fanOut }, () => ctx.call(notebook('blank'), 'read', null, { timeoutMicros: RELAY_MICROS })),
+      );
     if (next !== undefined) await ctx.call(notebook(next), 'relay', { op, reads, path }, { timeoutMicros: RELAY_MICROS });
     await write(ctx, { op, reads });
     return null;

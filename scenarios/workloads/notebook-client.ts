@@ -35,7 +35,7 @@ export type NotebookOperation = BaseOperation &
     | ({ readonly kind: 'consult'; readonly book: string } & Consult)
     | { readonly kind: 'read'; readonly book: string }
     /** A chain of calls. `path` has the ids of the notebooks. */
-    | { readonly kind: 'relay'; readonly path: readonly string[] }
+    | { readonly kind: 'relay'; readonly path: readonly string[]; readonly fanOut?: number }
     | { readonly kind: 'migrate'; readonly book: string; readonly to: string }
   );
 
@@ -141,6 +141,7 @@ export class NotebookClient implements WorkloadClient<NotebookOperation> {
         return;
       case 'relay': {
         const [first = '', ...path] = operation.path;
+        const { fanOut } = operation;
         // The last notebook on the path writes first.
         const writes = [...new Set(operation.path)].map((id) => notebook(id).key).reverse();
         const refusals = [
@@ -148,7 +149,12 @@ export class NotebookClient implements WorkloadClient<NotebookOperation> {
           ...(path.length > this.#callDepth ? ['too-large'] : []),
         ];
         await history.record({ op, kind: 'relay', args: { path: operation.path }, writes, refusals, answer: isExactly(null) }, async () => {
-          const outcome = await client.invoke(notebook(first), 'relay', { op, reads: 0, path }, { deadlineMicros });
+          const outcome = await client.invoke(
+            notebook(first),
+            'relay',
+            { op, reads: 0, path, ...(fanOut !== undefined && { fanOut }) },
+            { deadlineMicros },
+          );
           // `reentrant`: the chain reached a notebook that is waiting in it, before any notebook wrote. After other errors some may have
           // written.
           return outcome.kind === 'error' && outcome.error.code !== 'reentrant' ? { ...outcome, kind: 'unknown' } : outcome;

@@ -9,7 +9,7 @@ import { OUTCOME_KEPT_MICROS, WAL_KEPT_MICROS } from '../settings/limits.js';
 export interface AgentOptions {
   /** Shortest time for which idempotency keys are kept. */
   readonly keptMicros: Micros;
-  /** Interval of the sweep, which looks for messages that no node works on and for idempotency keys to delete. */
+  /** Longest pause between two sweeps, which look for messages that no node works on and for idempotency keys to delete. The shortest is half of it. */
   readonly sweepMicros: Micros;
   /** Agents that one sweep looks at. */
   readonly sweepPage: number;
@@ -27,7 +27,7 @@ export interface AgentOptions {
   readonly journalKeptMicros: Micros;
   /** Size at which the journal begins a new file. Only whole files are removed. */
   readonly journalSegmentBytes: number;
-  /** Largest size of the journal. Steps beyond it are not journaled. */
+  /** Size of the journal from which further steps are not journaled. The steps that it has may still add to it. */
   readonly journalBytesMax: number;
 }
 

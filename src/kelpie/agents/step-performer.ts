@@ -117,6 +117,7 @@ export class StepPerformer {
       return { kind: 'result', content: `error: ${error.code}: ${error.message}` };
     }
     if (this.#drain.hasBegun()) throw stopping();
+    access.runtime.emitter.emit({ type: 'ask.timeout', actor: agentRef(agent).key, key: keyOf(agent, step) });
     return { kind: 'result', content: `error: timeout: agent ${todo.agent} has not answered in time` };
   }
 

@@ -144,6 +144,12 @@ export type AgentEvent =
       readonly attempt: number;
       readonly outcome: string;
     }
+  /** An agent no longer waits for the response of another one. `key` names its step. */
+  | { readonly type: 'ask.timeout'; readonly actor: ActorName; readonly key: string }
+  /** The sweep has read a page of the agents with messages. `isLast`: the next page is the first again. */
+  | { readonly type: 'sweep.page'; readonly agents: number; readonly isLast: boolean }
+  /** The sweep finds a deleted agent whose idempotency keys are still there. */
+  | { readonly type: 'sweep.retired'; readonly actor: ActorName; readonly incarnation: string }
   /** The journal of this node or its checkpoint is unusable. Steps continue without it. */
   | { readonly type: 'journal.unusable'; readonly what: 'journal' | 'checkpoint'; readonly code: string }
   /** This node takes over the work on an agent, because its driver has made no progress for `unchangedMicros`. */
@@ -164,6 +170,9 @@ export const AGENT_SENTENCES: Sentences<AgentEvent> = {
   'message.end': ({ actor, message, status, code }) => `message ${message} for ${actor} is ${status}${code === null ? '' : `: ${code}`}`,
   'peer.call': ({ service, operation, attempt }) => `calls service ${service}: ${operation}${attempt > 1 ? `, attempt ${attempt}` : ''}`,
   'peer.answer': ({ service, outcome }) => `service ${service} responds: ${outcome}`,
+  'ask.timeout': ({ actor }) => `stops waiting for the agent that ${actor} has asked`,
+  'sweep.page': ({ agents }) => `looks for abandoned messages at ${agents} agents`,
+  'sweep.retired': ({ actor }) => `finds the idempotency keys of the deleted ${actor}`,
   'journal.unusable': ({ what, code }) => `cannot use its ${what}: ${code}`,
   'drive.takeover': ({ actor, unchangedMicros }) =>
     `takes over the work on ${actor}, which made no progress for ${roughly(unchangedMicros)}`,

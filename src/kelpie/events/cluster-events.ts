@@ -204,6 +204,8 @@ export type MigrationEvent =
       readonly step: 'prepare' | 'stop' | 'transfer' | 'move';
       readonly code: string;
     }
+  /** The actor may not move yet, since it has just moved. */
+  | { readonly type: 'migrate.defer'; readonly actor: ActorName }
   /** Emitted by the source when it sends waiting callers to the target. */
   | { readonly type: 'migrate.redirect'; readonly actor: ActorName; readonly migration: string; readonly to: NodeId };
 
@@ -253,5 +255,6 @@ export const MIGRATION_SENTENCES: Sentences<MigrationEvent> = {
   'migrate.move': ({ actor, to, newToken }) => `makes ${to} the owner of ${actor}, with token ${newToken}`,
   'migrate.start': ({ actor }) => `gets a request to start ${actor}, which moves here`,
   'migrate.abort': ({ actor, step, code }) => `gives up moving ${actor} in step ${step}: ${code}`,
+  'migrate.defer': ({ actor }) => `does not move ${actor}, which has just moved`,
   'migrate.redirect': ({ actor, to }) => `sends the callers of ${actor} to ${to}`,
 };

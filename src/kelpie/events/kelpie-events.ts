@@ -125,6 +125,8 @@ export type RequestEvent =
       readonly hops: number;
       /** Whether the target should claim the actor. Otherwise it is expected to own it. */
       readonly place: boolean;
+      /** Until the deadline of the call. */
+      readonly leftMicros?: Micros;
     }
   | {
       readonly type: 'forward.fail';
@@ -143,6 +145,8 @@ export type RequestEvent =
       readonly inFlight: number;
     }
   | { readonly type: 'call.end'; readonly actor: ActorName; readonly request: string; readonly target: ActorName; readonly outcome: string }
+  /** The actor has too many calls open for another. */
+  | { readonly type: 'call.refuse'; readonly actor: ActorName; readonly target: ActorName }
   | { readonly type: 'call.reject'; readonly actor: ActorName; readonly target: ActorName; readonly chain: readonly ActorName[] };
 
 const REQUEST_SENTENCES: Sentences<RequestEvent> = {
@@ -154,6 +158,7 @@ const REQUEST_SENTENCES: Sentences<RequestEvent> = {
   'forward.fail': ({ actor, to, why }) => `could not forward the call for ${actor} to ${to}: ${why}`,
   'call.start': ({ actor, target }) => `${actor} calls ${target}`,
   'call.end': ({ actor, target, outcome }) => `${actor} gets the response of ${target}: ${outcome}`,
+  'call.refuse': ({ actor, target }) => `${actor} may not call ${target}: it has too many calls open`,
   'call.reject': ({ actor, target }) => `${actor} may not call ${target}, which waits for it`,
 };
 

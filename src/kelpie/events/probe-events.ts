@@ -19,6 +19,11 @@ export type ProbeEvent =
       readonly candidates: readonly { readonly node: NodeId; readonly count: number; readonly capacity: number }[];
       readonly chosen: NodeId | null;
     }
+  /** A file has this size, after a sync or when the node has asked. `bytesBefore` is its size before the writes since the last sync. */
+  | { readonly type: 'probe.file'; readonly path: string; readonly bytes: number; readonly bytesBefore: number }
+  | { readonly type: 'probe.removed'; readonly path: string }
+  /** The node has stopped, and has these files open. */
+  | { readonly type: 'probe.stopped'; readonly files: readonly string[]; readonly timers: number }
   | { readonly type: 'probe.swept'; readonly nodeLife: number };
 
 export const PROBE_SENTENCES: Sentences<ProbeEvent> = {
@@ -26,5 +31,8 @@ export const PROBE_SENTENCES: Sentences<ProbeEvent> = {
   'probe.renewing': ({ actor }) => `begins to renew its lease of ${actor}`,
   'probe.renewed': ({ actor, outcome }) => `ends the renewal of its lease of ${actor}: ${outcome}`,
   'probe.placed': ({ actor, chosen, strategy }) => `chooses ${chosen ?? 'no node'} for ${actor}, by ${strategy}`,
+  'probe.file': ({ path, bytes }) => `has ${bytes} bytes in ${path}`,
+  'probe.removed': ({ path }) => `has removed ${path}`,
+  'probe.stopped': ({ files, timers }) => `has stopped, with ${files.length} open files and ${timers} timers`,
   'probe.swept': () => 'has removed the placements of its earlier incarnations',
 };

@@ -26,6 +26,8 @@ const READ_MICROS_MAX = 500_000;
 const ownerOf = (actor: string): string => bytesToHex(hash(utf8(actor))).slice(0, 32);
 
 interface SnapshotFile {
+  /** Unknown for a file of an earlier process. */
+  readonly actor?: string;
   readonly path: string;
   readonly length: number;
   readonly sha256: string;
@@ -49,17 +51,28 @@ export class SuspendedSandboxes {
     this.#bytesMax = suspendedBytesMax;
   }
 
+  /** Those whose files this process has written and still keeps. */
+  get actors(): readonly string[] {
+    return [...this.#byOwner.values()].flatMap(({ actor }) => actor ?? []);
+  }
+
+  /** Those of files that are being removed. */
+  get leavingBytes(): number {
+    return [...this.#byOwner.values()].reduce((rest, { length }) => rest - length, this.#bytes);
+  }
+
   /** Writes the snapshot in the background, if there is room for it. */
   keep(actor: string, { header, bytes }: Snapshot): void {
     const owner = ownerOf(actor);
     this.#forget(owner, this.#byOwner.get(owner));
-    const { node, incarnation } = this.#runtime;
+    const { node, incarnation, emitter } = this.#runtime;
     const content = concatBytes(utf8(`${JSON.stringify({ ...header, kind: 'suspend', node })}\n`), bytes);
-    if (this.#bytes + content.length > this.#bytesMax) return;
+    if (this.#bytes + content.length > this.#bytesMax) return emitter.emit({ type: 'sandbox.discard', actor, bytes: content.length });
     this.#bytes += content.length;
     this.#files += 1;
     const path = `${DIRECTORY}/${owner}.${header.sha256}.${incarnation}.${this.#files}`;
-    this.#byOwner.set(owner, { path, length: content.length, sha256: header.sha256, written: succeeds(this.#write(actor, path, content)) });
+    const written = succeeds(this.#write(actor, path, content));
+    this.#byOwner.set(owner, { actor, path, length: content.length, sha256: header.sha256, written });
   }
 
   /** Returns the files of the actor with this digest, and removes them from the disk. Undefined if the disk does not have them whole. */

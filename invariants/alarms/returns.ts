@@ -1,0 +1,103 @@
+/** What a node must have given back when it has stopped. `memory-returns` judges the nodes that still run at the end. */
+import { violationAt } from '../../src/core/invariant.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { getOrInsert } from '../bookkeeping/event-keys.js';
+import type { Row, Verdict } from '../tables/row.js';
+import { STORE_DELAYS } from './alarm.js';
+
+/** By what a process holds, as words: the event with which it has taken that. */
+type Holdings = Map<string, TraceEvent>;
+
+export const stopsReturnAll: Row = {
+  statement:
+    'A node that has stopped holds no lease, step of an agent, sandbox, open file or timer, unless a trouble or code that hangs is in the way.',
+  start({ truth, settings }) {
+    const byNode = new Map<NodeId, Holdings>();
+    const stops = new Map<NodeId, Micros>();
+    const of = ({ node }: TraceEvent): Holdings => getOrInsert(byNode, node, () => new Map());
+    const lease = (actor: string): string => `the lease of ${actor}`;
+    const takes = ({ actor }: { readonly actor: string }, event: TraceEvent): undefined => void of(event).set(lease(actor), event);
+    const gives = ({ actor }: { readonly actor: string }, event: TraceEvent): undefined => void of(event).delete(lease(actor));
+    const step = (actor: string): string => `a step of ${actor}`;
+    const hasTried = (actor: string, event: TraceEvent): undefined => void of(event).delete(step(actor));
+    return {
+      on: {
+        boot: (_, { node }) => void byNode.delete(node),
+        stop: (_, { node, at }) => void stops.set(node, at),
+        'claim.commit': takes,
+        'claim.release': gives,
+        'claim.release-void': gives,
+        'lease.lost': gives,
+        'lease.expire-local': gives,
+        'migrate.move': gives,
+        // Its hook may hang. A claim is released only after the code of its actor.
+        'deactivate.start': gives,
+        'deactivate.done': takes,
+        'activate.drop': (drop, event) => (drop.codeRuns === true || drop.reason === 'lease-lost' ? gives(drop, event) : undefined),
+        'peer.call': ({ actor }, event) => void (truth.isStopping(event.node) || of(event).set(step(actor), event)),
+        'invoke.start'({ actor, operation }) {
+          if (operation === 'advance' || operation === 'release') for (const held of byNode.values()) held.delete(step(actor));
+          return undefined;
+        },
+        // The node of the agent may be gone.
+        'request.answer': ({ actor, outcome }, event) => (outcome === 'ok' ? undefined : hasTried(actor, event)),
+        'request.refuse': ({ actor }, event) => hasTried(actor, event),
+        'sandbox.change'({ slot, to }, event) {
+          if (to === 'stopped') of(event).delete(`sandbox ${slot}`);
+          else of(event).set(`sandbox ${slot}`, event);
+          return undefined;
+        },
+        'probe.stopped'({ files, timers }, event) {
+          const troubledMicros = truth.untilMicros([...STORE_DELAYS, 'disk', 'sandbox']);
+          const stopMicros = stops.get(event.node) ?? 0;
+          // A trouble is an excuse only for a node that has waited for it.
+          const hasGivenUp = !(event.at - stopMicros < settings.of(event, 'storeMicros') / 2);
+          if (hasGivenUp && (truth.isSlow || troubledMicros >= stopMicros)) return undefined;
+          const held = [...of(event).keys(), ...files.map((path) => `${path} open`), ...(timers > 0 ? [`${timers} timers`] : [])];
+          if (held.length === 0) return undefined;
+          const witnesses = [...of(event).values()].map(({ index }) => index);
+          return violationAt(event, `${event.node} holds nothing after its stop`, `it still has ${held.join(', ')}`, undefined, witnesses);
+        },
+      },
+    };
+  },
+};
+
+const CHECKPOINT_FILE = /\d+\.checkpoint$/;
+/** Unless a scenario draws another number. */
+const CHECKPOINTS_KEPT = 3;
+
+export const oldCheckpointsGo: Row = {
+  statement: 'A node keeps as many of its newest checkpoints as it should, and no more, unless its disk has failed.',
+  start({ truth, knobs }) {
+    const keep = knobs['keep'] ?? CHECKPOINTS_KEPT;
+    /** The checkpoints that each process has saved and not removed. */
+    const saved = new Map<NodeId, Map<number, TraceEvent>>();
+    /** Only the probe shows removals. */
+    const watched = new Set<NodeId>();
+    const of = ({ node }: TraceEvent): Map<number, TraceEvent> => getOrInsert(saved, node, () => new Map());
+    const wrong = (event: TraceEvent, seen: string): Verdict =>
+      truth.untilMicros(['disk']) >= 0
+        ? undefined
+        : violationAt(event, `${event.node} keeps its newest ${keep} checkpoints`, seen, undefined, [[...of(event).values()][0]?.index]);
+    return {
+      on: {
+        boot: (_, { node }) => void saved.delete(node),
+        'probe.file': (_, { node }) => void watched.add(node),
+        'checkpoint.save'({ sequence }, event) {
+          if (!watched.has(event.node)) return undefined;
+          const before = of(event).size;
+          of(event).set(sequence, event);
+          return before > keep ? wrong(event, `it has ${before} before it saves another`) : undefined;
+        },
+        'probe.removed'({ path }, event) {
+          const sequence = Number.parseInt(CHECKPOINT_FILE.exec(path)?.[0] ?? '', 10);
+          if (!of(event).delete(sequence)) return undefined;
+          const newer = [...of(event).keys()].filter((other) => other > sequence).length;
+          return newer < keep ? wrong(event, `it removes checkpoint ${sequence}, and has ${newer} newer ones`) : undefined;
+        },
+      },
+    };
+  },
+};
