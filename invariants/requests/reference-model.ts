@@ -18,6 +18,9 @@ type Change = Asking<'create' | 'update' | 'delete' | 'send'>;
 /** The outcome of a request that has failed on its way, where the model cannot see how. */
 export const UNSEEN_FAILURE = 'unreachable';
 
+/** After these, even a tool that is not repeatable is called again. */
+const WITHOUT_EFFECT: readonly string[] = ['refused', 'status-429'];
+
 const NOT_FOUND: Answer = { refused: 'not-found' };
 const stampOf = ({ id, incarnation, version }: Agent): Answer => ({ result: { id, incarnation, version } });
 
@@ -60,6 +63,8 @@ export class ReferenceModel {
   /** The first request of a step may be so late that the step has been given up. These are the agents that may have been at it. */
   readonly #passed = new Map<string, Set<Agent>>();
   readonly #responses = new Map<string, PeerResponse[]>();
+  /** Steps of tools that are not repeatable, whose latest request may have had its effect. */
+  readonly #spent = new Set<string>();
   readonly #seesFailures: boolean;
 
   /** @param seesFailures false if the services report the traffic of agents, since they do not know which requests have failed. */
@@ -90,9 +95,14 @@ export class ReferenceModel {
     const what = `the request of ${id} to the service ${request.service}`;
     // A node may repeat a step long after another has finished it.
     const first = this.#requests.get(step);
+    if (this.#spent.has(step)) {
+      return { expected: `${id} calls the tool of step ${step} once, since it is not repeatable`, seen: 'it calls the tool again' };
+    }
+    const futures = first === undefined ? this.#futuresOf(id) : [];
+    const tools = [...(this.#passed.get(step) ?? [])].map(({ work }) => work?.tool);
+    if (tools.length > 0 && tools.every((tool) => tool?.isRepeatable === false)) this.#spent.add(step);
     if (first !== undefined) return mismatchOf(`${what}, like the first one of its step,`, first, request);
     this.#requests.set(step, request);
-    const futures = this.#futuresOf(id);
     const waiting = futures.filter((agent) => stepOf(agent) === step);
     if (waiting.length > 0) return this.#narrow(id, waiting, (agent) => mismatchOf(what, requestOf(agent), request));
     const late = [...(this.#passed.get(step) ?? [])].map((agent) => mismatchOf(what, requestOf(agent), request));
@@ -105,6 +115,7 @@ export class ReferenceModel {
   }
 
   responds(response: PeerResponse): void {
+    if (WITHOUT_EFFECT.includes(response.outcome)) this.#spent.delete(response.step);
     const known = getOrInsert(this.#responses, response.step, () => []);
     if (!known.some((one) => canonical(one) === canonical(response))) known.push(response);
   }
@@ -131,6 +142,7 @@ export class ReferenceModel {
     const { target, key } = request;
     if (request.action === 'get' || request.action === 'read') return NOT_FOUND;
     if (request.action === 'list') return this.#page(request);
+    if (request.action === 'load') return { result: { openRequests: 0 } };
     const first = this.#keys.get(`${target} ${key}`);
     if (first !== undefined) return first.request === canonical(request) ? first.answer : { refused: 'idempotency-mismatch' };
     const answer = this.#apply(request, seen);
@@ -173,6 +185,8 @@ export class ReferenceModel {
     const [agent] = agents;
     if (agent === undefined) return NOT_FOUND;
     if (request.action === 'delete') {
+      // Its steps may still reach their services.
+      this.#futuresOf(target);
       this.#agents.delete(target);
       return stampOf(agent);
     }
@@ -186,6 +200,7 @@ export class ReferenceModel {
       return { result: { incarnation: agent.incarnation, message: agent.messages.length + 1 } };
     }
     const [profile, refused] = named(PROFILES, request.profile);
+    if (request.action === 'create' && profile.name === undefined) return { refused: 'invalid-argument' };
     if (refused !== undefined) return { refused };
     this.#agents.set(
       target,

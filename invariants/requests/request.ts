@@ -29,12 +29,15 @@ export type Request = { readonly target: string; readonly key: string } & (
   | { readonly action: 'run'; readonly command: string }
   | { readonly action: 'suspend' | 'erase' }
   | { readonly action: 'add'; readonly amount: number }
+  /** Waits until no node has an open HTTP request. */
+  | { readonly action: 'load' }
 );
 
 /** The final answer, after as many attempts as that took. */
 export type Answer = { readonly result: TraceValue } | { readonly refused: string };
 
-const TOO_LONG = 'x'.repeat(16_385);
+/** By one byte, and not if its characters are counted. */
+const TOO_LONG = `${'é'.repeat(8_192)}x`;
 /** Stands for a text that is too long. */
 export const LONG_TEXT = '(too long)';
 export const textOf = (text: string): string => (text === LONG_TEXT ? TOO_LONG : text);
@@ -48,7 +51,7 @@ const PROGRAMS: readonly Tool[] = [
 ];
 const block = (label: string, text: string | null): NonNullable<Profile['blocks']>[number] => ({ label, text });
 
-/** No two are equal. Each has a name, so that it can also create an agent. A wrong one has something right before its mistake. */
+/** No two are equal. One without a name cannot create an agent. A wrong one has something right before its mistake. */
 export const PROFILES: Readonly<Record<string, readonly [profile: Profile, refusal?: string]>> = {
   plain: [{ name: 'Plain' }],
   served: [{ name: 'Served', system: 'Use your tools.', tools: SERVED, blocks: [block('persona', 'careful'), block('human', 'Zoë')] }],
@@ -56,7 +59,12 @@ export const PROFILES: Readonly<Record<string, readonly [profile: Profile, refus
   'fewer-tools': [{ name: 'Few', system: '', tools: [ADD] }],
   'other-blocks': [{ name: '名', blocks: [block('plan', 'line 1\nline 2'), block('persona', ''), block('plan', 'later')] }],
   'fewer-blocks': [{ name: '', system: 'Forget.', blocks: [block('persona', null), block('absent', null)] }],
-  'long-name': [{ name: 'x'.repeat(257), system: 'Never stored.' }, 'too-large'],
+  'one-block': [{ blocks: [block('a/b %ü?', ' ')] }],
+  'other-persona': [{ blocks: [block('persona', 'bold')] }],
+  'no-persona': [{ blocks: [block('persona', null)] }],
+  'no-tools': [{ tools: [] }],
+  'longest-name': [{ name: 'é'.repeat(128) }],
+  'long-name': [{ name: `${'é'.repeat(128)}x`, system: 'Never stored.' }, 'too-large'],
   'twin-tools': [{ name: 'Twins', tools: [ECHO, ECHO] }, 'invalid-argument'],
   'wrong-schema': [{ name: 'Schema', tools: [{ name: 'echo', parameters: { type: 'string' } }] }, 'invalid-argument'],
   'empty-label': [{ name: 'Label', blocks: [block('human', 'never stored'), block('', 'text')] }, 'invalid-argument'],
@@ -69,6 +77,7 @@ export type Command = {
   readonly input?: string;
   readonly timeoutMicros?: number;
   readonly outputBytesMax?: number;
+  readonly portable?: boolean;
 };
 
 export const COMMANDS: Readonly<Record<string, Command>> = {
@@ -78,6 +87,9 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   show: { program: 'append' },
   // It has changed its file when it fails.
   'append-too-much': { program: 'append', input: 'lost', outputBytesMax: 3 },
+  'append-portable': { program: 'append', input: 'p', portable: true, timeoutMicros: 60_000_000, outputBytesMax: 200_000 },
+  'append-up-to-2': { program: 'append', args: ['short'], input: 'ü', outputBytesMax: 2 },
+  'show-other': { program: 'append', args: ['other'] },
   arguments: { program: 'arguments', args: ['a b', '', '"'] },
   fail: { program: 'fail' },
   grow: { program: 'grow' },
@@ -85,6 +97,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   spin: { program: 'spin', timeoutMicros: 200_000 },
   unknown: { program: 'unknown' },
   'wrong-timeout': { program: 'append', input: 'lost', timeoutMicros: 0 },
+  'long-timeout': { program: 'append', input: 'lost', timeoutMicros: 60_000_001 },
+  'long-output': { program: 'append', input: 'lost', outputBytesMax: 200_001 },
 };
 
 /** Throws RangeError for an unknown name. */

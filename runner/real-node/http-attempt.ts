@@ -1,114 +1,201 @@
 /** Makes generated requests through the HTTP API of the nodes, mostly at the same node as the last one, so that they meet there. */
 import { UNSEEN_FAILURE } from '../../invariants/requests/reference-model.js';
-import { type Answer, type Fields, isFields, named, PROFILES, type Request, textOf } from '../../invariants/requests/request.js';
+import { type Answer, type Fields, isFields, type Request } from '../../invariants/requests/request.js';
 import type { Attempt } from '../../scenarios/requests/request-client.js';
-import type { Random } from '../../src/core/ports.js';
+import type { Random, TraceValue } from '../../src/core/ports.js';
+import { canonical } from '../../src/core/trace.js';
+import { blockPath, type Call, callOf, get, mistakeOf, STREAM } from './http-calls.js';
+import { Breach, eventsIn, finalCodeOf, objectIn } from './http-contract.js';
 
 export interface HttpFronts {
   readonly origins: readonly string[];
   readonly token: string;
 }
 
-type Call = readonly [method: string, path: string, body?: unknown, headers?: Readonly<Record<string, string>>];
+interface Received extends Pick<Response, 'ok' | 'status' | 'headers'> {
+  readonly text: string;
+  /** False for a stream that has broken, or that the client has left. */
+  readonly isComplete: boolean;
+}
+
+type Read = Extract<Request, { readonly action: 'read' }>;
 
 /** A node may be down or cut off for longer. */
 const ATTEMPT_MS = 15_000;
-/** Each final refusal has its status. */
-const STATUSES: Readonly<Record<string, readonly number[]>> = {
-  'invalid-argument': [400],
-  'too-large': [413],
-  'not-found': [404],
-  'already-exists': [409],
-  'idempotency-mismatch': [422],
-};
 const ON_THE_WAY = /-(?:timeout|reset|refused|truncated|unavailable|unknown-host)$/;
+/** Attempts are 2 s apart. A node waits up to 90 s for the rest of a request whose connection is lost. */
+const LOOKS_AT_LOAD = 55;
 
-function callOf(request: Request): Call {
-  const agent = `/v1/agents/${request.target}`;
-  const keyed = { 'idempotency-key': request.key };
-  switch (request.action) {
-    case 'create':
-      return ['POST', '/v1/agents', { id: request.target, ...named(PROFILES, request.profile)[0] }, keyed];
-    case 'update':
-      return ['PATCH', agent, named(PROFILES, request.profile)[0], keyed];
-    case 'delete':
-      return ['DELETE', agent, undefined, keyed];
-    case 'get':
-      return ['GET', agent];
-    case 'send':
-      return ['POST', `${agent}/messages`, { text: textOf(request.text) }, { ...keyed, prefer: 'respond-async' }];
-    case 'read': {
-      const path = `${agent}/messages/${request.message}?incarnation=${request.incarnation}`;
-      const isStreamed = request.turnsAfter > 0 || request.message % 2 === 1;
-      return [
-        'GET',
-        path,
-        undefined,
-        isStreamed ? { accept: 'text/event-stream', 'last-event-id': `${request.turnsAfter}`, prefer: 'wait=10' } : {},
-      ];
-    }
-    case 'list':
-      return ['GET', `/v1/agents?limit=${request.limit}${request.after === null ? '' : `&after=${request.after}`}`];
-    case 'add':
-      return ['POST', `/v1/actors/counter/${request.target}/add`, request.amount, keyed];
-    default:
-      throw new RangeError(`these nodes have no sandboxes, so they cannot ${request.action}`);
-  }
-}
+/** The attempt has no final answer. */
+class Unanswered extends Error {}
 
-/** The last event of a stream, with the turns before it. Undefined if the stream has ended before the message. */
-function endOfStream(text: string): Fields | undefined {
-  const events = [...text.matchAll(/^event: (.*)\ndata: (.*)$/gm)].map(([, type, data = '']) => ({
-    type,
-    data: JSON.parse(data) as Fields,
-  }));
-  const last = events.at(-1);
-  if (last?.type !== 'done' && last?.type !== 'failed') return undefined;
-  return { ...last.data, turns: events.filter(({ type }) => type === 'turn').map(({ data }) => data) };
-}
+const isStream = ({ headers }: Pick<Response, 'headers'>): boolean => headers.get('content-type') === STREAM;
+const messageOf = ({ incarnation = null, message = null }: Fields): Fields => ({ incarnation, message });
+const endOf = ({ status = null, answer = null, error = null, iterations = null }: Fields): Fields => ({
+  status,
+  answer,
+  error,
+  iterations,
+});
 
 /** In the form in which `AgentService` answers. */
-function answerOf({ action }: Request, body: Fields): Answer | undefined {
-  if (action === 'add') return { result: body['result'] ?? null };
-  if (action === 'send') return { result: { incarnation: body['incarnation'] ?? null, message: body['message'] ?? null } };
-  if (action !== 'read') return { result: body };
-  const { incarnation: _, error = null, ...rest } = body;
-  if (rest['status'] === 'accepted') return undefined;
+function readAnswerOf(view: Fields): Answer {
+  const { incarnation: _, error = null, ...rest } = view;
   const code = isFields(error) && typeof error['code'] === 'string' ? error['code'].replace(ON_THE_WAY, `-${UNSEEN_FAILURE}`) : undefined;
   return { result: { ...rest, error: code === undefined ? error : { code } } };
 }
 
-function refusalOf(status: number, { code, retriable, unsure }: Fields): Answer | undefined {
-  if (retriable === true || unsure === true) return undefined;
-  return {
-    refused: typeof code === 'string' && STATUSES[code]?.includes(status) === true ? code : `${JSON.stringify(code)} with status ${status}`,
-  };
-}
+class HttpClient {
+  readonly #fronts: HttpFronts;
+  readonly #random: Random;
+  #turn: number;
+  #looksAtLoad = 0;
+  /** By message: how it has ended, if its sender has waited for that. */
+  readonly #ends = new Map<string, Fields>();
+  /** By read: the turns of its streams so far. */
+  readonly #turns = new Map<Request, readonly Fields[]>();
 
-export function httpAttempt({ origins, token }: HttpFronts, random: Random): Attempt {
-  let turn = random.int(origins.length);
-  return async (request) => {
-    if (random.chance(1, 4)) turn++;
-    const [method, path, body, more = {}] = callOf(request);
-    const sent = body === undefined ? {} : { body: JSON.stringify(body) };
-    const headers = { authorization: `Bearer ${token}`, ...(body === undefined ? {} : { 'content-type': 'application/json' }), ...more };
-    let response: Response;
-    let text: string;
+  constructor(fronts: HttpFronts, random: Random) {
+    this.#fronts = fronts;
+    this.#random = random;
+    this.#turn = random.int(fronts.origins.length);
+  }
+
+  /** Throws Breach and Unanswered. */
+  async attempt(request: Request): Promise<Answer> {
+    const random = this.#random;
+    if (random.chance(1, 4)) this.#turn++;
+    const call = callOf(request, random);
+    if (random.chance(1, 5)) await this.#makeMistake(call);
+    if (request.action === 'load') return this.#load(call);
+    const received = await this.#send(request.action === 'read' ? this.#streamedAtTimes(request, call) : call);
+    if (!received.ok) return { refused: this.#codeOf(received) };
+    if (request.action === 'send') return this.#sent(received);
+    if (request.action === 'read') return this.#read(request, received);
+    const body = objectIn(received.text);
+    if (request.action === 'create' && (received.status !== 201 || received.headers.get('location') !== `/v1/agents/${request.target}`)) {
+      throw new Breach(`status ${received.status} and Location ${received.headers.get('location')} for a new agent`);
+    }
+    if (request.action === 'get') return { result: { ...body, blocks: await this.#blocks(request.target, body['blocks'] ?? null) } };
+    return { result: request.action === 'add' ? (body['result'] ?? null) : body };
+  }
+
+  async #send({ method, path, body, headers }: Call, turn = this.#turn): Promise<Received> {
+    const { origins, token } = this.#fronts;
+    const sent = { method, headers: { authorization: `Bearer ${token}`, ...headers }, ...(body !== undefined && { body }) };
     try {
-      response = await fetch(`${origins[turn % origins.length]}${path}`, {
-        method,
-        headers,
-        signal: AbortSignal.timeout(ATTEMPT_MS),
-        ...sent,
-      });
-      text = await response.text();
+      const response = await fetch(`${origins[turn % origins.length]}${path}`, { ...sent, signal: AbortSignal.timeout(ATTEMPT_MS) });
+      const content = isStream(response) ? await this.#follow(response) : { text: await response.text(), isComplete: true };
+      return { ok: response.ok, status: response.status, headers: response.headers, ...content };
     } catch {
       // The node is down, or its answer was lost.
-      turn++;
-      return undefined;
+      this.#turn++;
+      throw new Unanswered();
     }
-    if (!response.ok) return refusalOf(response.status, JSON.parse(text) as Fields);
-    const fields = response.headers.get('content-type') === 'text/event-stream' ? endOfStream(text) : (JSON.parse(text) as Fields);
-    return fields && answerOf(request, fields);
-  };
+  }
+
+  /** Reads a stream, and sometimes leaves it early. */
+  async #follow({ body }: Response): Promise<Pick<Received, 'text' | 'isComplete'>> {
+    const decoder = new TextDecoder();
+    let text = '';
+    try {
+      for await (const chunk of body ?? []) {
+        text += decoder.decode(chunk as Uint8Array, { stream: true });
+        if (this.#random.chance(1, 4)) return { text, isComplete: false };
+      }
+      return { text, isComplete: true };
+    } catch {
+      return { text, isComplete: false };
+    }
+  }
+
+  #codeOf(received: Received): string {
+    const code = finalCodeOf(received, received.text);
+    if (code === undefined) throw new Unanswered();
+    return code;
+  }
+
+  async #makeMistake(right: Call): Promise<void> {
+    const { what, code, call } = mistakeOf(right, this.#random);
+    const received = await this.#send(call);
+    if (received.ok || this.#codeOf(received) !== code) throw new Breach(`status ${received.status} for ${what}`);
+  }
+
+  #sent(received: Received): Answer {
+    const { status, headers, text, isComplete } = received;
+    const { accepted, end } = isStream(received) ? eventsIn(text, isComplete) : { accepted: objectIn(text), end: objectIn(text) };
+    if (accepted === undefined) throw new Unanswered();
+    const isOpen = end?.['status'] === 'accepted';
+    if (status !== (isOpen ? 202 : 200)) throw new Breach(`status ${status} with ${text}`);
+    if (
+      isOpen &&
+      headers
+        .get('location')
+        ?.split('?')[0]
+        ?.endsWith(`/messages/${JSON.stringify(accepted['message'])}`) !== true
+    ) {
+      throw new Breach(`Location ${headers.get('location')} with ${text}`);
+    }
+    if (end !== undefined && !isOpen) this.#ends.set(canonical(messageOf(accepted)), endOf(end));
+    return { result: messageOf(accepted) };
+  }
+
+  /** A stream continues after the turns that the earlier ones have brought. */
+  #streamedAtTimes(request: Read, call: Call): Call {
+    if (request.turnsAfter === 0 && request.message % 2 === 0) return call;
+    const last = this.#turns.get(request)?.at(-1)?.['turn'] ?? request.turnsAfter;
+    return get(call.path, { accept: STREAM, 'last-event-id': JSON.stringify(last), prefer: `wait=${this.#random.pick([1, 10])}` });
+  }
+
+  #read(request: Read, received: Received): Answer {
+    const view = isStream(received) ? this.#streamed(request, received) : objectIn(received.text);
+    if (view['status'] === 'accepted') throw new Unanswered();
+    const told = this.#ends.get(canonical(messageOf(request)));
+    if (told !== undefined && canonical(told) !== canonical(endOf(view))) throw new Breach(`${canonical(told)} for the sender alone`);
+    return readAnswerOf(view);
+  }
+
+  #streamed(request: Read, { text, isComplete }: Received): Fields {
+    const { turns: added, end } = eventsIn(text, isComplete);
+    const turns = [...(this.#turns.get(request) ?? []), ...added];
+    this.#turns.set(request, turns);
+    if (end === undefined) throw new Unanswered();
+    return { ...end, turns };
+  }
+
+  /** The same blocks from one of the routes that have them. Nothing changes an agent while its client reads it. */
+  async #blocks(agent: string, blocks: TraceValue): Promise<TraceValue> {
+    const fieldsAt = async (path: string): Promise<Fields> => {
+      const received = await this.#send(get(path));
+      if (!received.ok) throw new Breach(`${this.#codeOf(received)} for ${path}`);
+      return objectIn(received.text);
+    };
+    if (!Array.isArray(blocks) || this.#random.chance(1, 3)) return blocks;
+    if (this.#random.chance(1, 2)) return (await fieldsAt(`/v1/agents/${agent}/blocks`))['blocks'] ?? null;
+    return Promise.all((blocks as readonly { readonly label: string }[]).map(({ label }) => fieldsAt(blockPath(agent, label))));
+  }
+
+  /** The requests that the first busy node has open, besides the one for its metrics. */
+  async #load(call: Call): Promise<Answer> {
+    let open = 0;
+    for (const turn of this.#fronts.origins.keys()) {
+      const received = await this.#send(call, turn);
+      if (!received.ok) return { refused: this.#codeOf(received) };
+      const gauge = /^kelpie_http_requests_open\S* (\S+)$/m.exec(received.text)?.[1];
+      if (gauge === undefined) throw new Breach('metrics without kelpie_http_requests_open');
+      open ||= Number(gauge) - 1;
+    }
+    if (open !== 0 && ++this.#looksAtLoad < LOOKS_AT_LOAD) throw new Unanswered();
+    return { result: { openRequests: open } };
+  }
+}
+
+export function httpAttempt(fronts: HttpFronts, random: Random): Attempt {
+  const client = new HttpClient(fronts, random);
+  return (request) =>
+    client.attempt(request).catch((error: unknown) => {
+      if (error instanceof Breach) return { refused: error.message };
+      if (error instanceof Unanswered) return undefined;
+      throw error;
+    });
 }

@@ -40,6 +40,8 @@ function send(client: KelpieClient, agents: AgentService, request: Request): Pro
       return client.invoke(sandboxRef(target), request.action === 'erase' ? 'delete' : 'suspend', null, once);
     case 'add':
       return client.invoke(actorRef('counter', target), 'add', request.amount, once);
+    case 'load':
+      throw new RangeError('these nodes have no HTTP API, so they have no open requests');
   }
 }
 
@@ -52,13 +54,15 @@ export function clientAttempt({ client, history, platform }: ClientContext): Att
       op: history.nextName(),
       kind: request.action,
       args,
-      refusals: [...FINAL_CODES, 'in-progress'],
+      // A call that two nodes have died of is rejected for a while, and `alarms-match-troubles` judges that.
+      refusals: [...FINAL_CODES, 'in-progress', 'actor-error'],
       answer: () => undefined,
     };
     await history.record(entry, async (): Promise<Outcome<null>> => {
       const outcome = await send(client, agents, request);
       if (outcome.kind !== 'ok') {
-        if (FINAL_CODES.includes(outcome.error.code)) answer = { refused: outcome.error.code };
+        const { code, unsure } = outcome.error;
+        if (FINAL_CODES.includes(code) || (code === 'actor-error' && !unsure)) answer = { refused: code };
         return outcome;
       }
       const result = outcome.result as TraceValue; // the runtime answers with JSON

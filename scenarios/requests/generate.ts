@@ -22,25 +22,25 @@ export const OTHERS = ['one', 'two'];
 export const CLIENTS = 2;
 const CLIENT_OF: Readonly<Record<string, number>> = { [KEPT]: 1, one: 1, two: 1, [RENEWED]: 2, [ABSENT]: 2 };
 
-/** `waits`: the client reads the end of its messages before its next message. It always does before other requests. */
+/** `waits`: the client reads the end of its messages before its next message or deletion. It always does before other requests. */
 export type RequestOperation = Operation & { readonly kind: Request['action']; readonly request: Request; readonly waits: boolean };
 
-const LABELS = ['persona', 'plan', 'new', ''];
-const WORDS = ['Red fox', 'red HEN', 'blue fox', ''];
-const KEYS = ['a', 'b', ''];
+const LABELS = ['persona', 'persona', 'plan', 'Plan', 'new', ''];
+const WORDS = ['Red fox', 'red HEN', 'blue fox', 'Öl $& "fox"', ''];
+export const KEYS = ['a', 'a/b', 'a', 'A', ''];
 
 const USES: Readonly<Record<string, (random: Random) => object>> = {
   memory_set: (random) => ({ label: random.pick(LABELS), text: random.pick([...WORDS, 7]) }),
   memory_append: (random) => ({ label: random.pick(LABELS), text: random.pick(WORDS) }),
   archival_insert: (random) => ({ text: random.pick(WORDS) }),
-  archival_search: (random) => ({ query: random.pick(['FOX', 'fox red', 'wolf', '', null]) }),
+  archival_search: (random) => ({ query: random.pick(['FOX', 'fox red', 'öl', 'r.d', 'wolf', '', null]) }),
   working_set: (random) => ({
     key: random.pick(KEYS),
     ...random.pick([{}, { ttlMicros: 0 }, { ttlMicros: 1e15 }]),
-    value: random.pick([5, 'text', [{}]]),
+    value: random.pick([5, 0, false, '', 'text', [{}]]),
   }),
   working_get: (random) => ({ key: random.pick(KEYS) }),
-  working_count: (random) => ({ by: random.pick([1, -3, 0.5]), key: random.pick(KEYS) }),
+  working_count: (random) => ({ by: random.pick([1, -1, 0, -3, 0.5]), key: random.pick(KEYS) }),
   http_put: (random) => ({ key: random.pick(['a', 4]), value: random.int(9) }),
   http_get: (random) => ({ key: random.pick(KEYS) }),
   http_delete: (random) => ({ key: random.pick(KEYS) }),
@@ -54,6 +54,17 @@ const USES: Readonly<Record<string, (random: Random) => object>> = {
   crash: () => ({}),
 };
 
+/** Tools that show each other's effects. Many passages exceed what a search returns. */
+const FAMILIES: readonly (readonly string[])[] = [
+  ['memory_set', 'memory_append'],
+  ['archival_insert', 'archival_insert', 'archival_insert', 'archival_search'],
+  ['working_set', 'working_get', 'working_count'],
+  ['http_put', 'http_get', 'http_delete'],
+  ['echo', 'add', 'count', 'fail'],
+  ['note', 'note', 'crash'],
+  ['pause_heartbeats', 'ask_agent'],
+];
+
 /** The simulated model calls the tools that a message names. Five are more than a message may have. */
 function drawText(random: Random, tools: readonly string[], nth: number): string {
   if (random.chance(1, 20)) return LONG_TEXT;
@@ -61,7 +72,7 @@ function drawText(random: Random, tools: readonly string[], nth: number): string
   return [`message ${nth}`, ...uses.map((name) => `use ${name} ${JSON.stringify(USES[name]?.(random))}`)].join('\n');
 }
 
-/** What one seed draws from. A few tools meet each other more often than all do. */
+/** What one seed draws from. A few tools meet each other more often than all do. Each has `count`, which must not be repeated. */
 interface Swarm {
   readonly tools: readonly string[];
   readonly profiles: readonly string[];
@@ -76,14 +87,16 @@ function drawRequest(random: Random, { tools, profiles, others }: Swarm, target:
     return { ...to, action: 'run', command: random.pick(random.chance(1, 2) ? ['append', 'show'] : Object.keys(COMMANDS)) };
   }
   const own =
-    target === RENEWED ? (['create', 'create', 'delete', 'list'] as const) : (['send', target === KEPT ? 'create' : 'delete'] as const);
-  const action = random.pick(['send', 'send', 'send', 'update', 'update', 'get', ...own] as const);
+    target === RENEWED
+      ? (['create', 'create', 'delete', 'delete', 'list'] as const)
+      : (['send', target === KEPT ? 'create' : 'delete'] as const);
+  const action = random.pick(['send', 'send', 'send', 'send', 'update', 'update', 'get', ...own] as const);
   switch (action) {
     case 'send':
       return { ...to, action, text: drawText(random, tools, nth) };
     case 'create':
     case 'update':
-      return { ...to, action, profile: random.pick(profiles) };
+      return { ...to, action, profile: random.chance(1, 4) ? firstProfileOf({ others }) : random.pick(profiles) };
     case 'list':
       return { ...to, action, after: random.pick([null, null, KEPT, 'l']), limit: random.pick([0, 1, 1, 100]) };
     default:
@@ -93,11 +106,20 @@ function drawRequest(random: Random, { tools, profiles, others }: Swarm, target:
 
 export const firstProfileOf = ({ others }: Pick<Surface, 'others'>): string => (others === 'sandboxes' ? 'sandboxed' : 'served');
 
+/** The agent is deleted at work, and its successor gets a message at once. */
+function drawSuccessor(random: Random, { tools }: Swarm, atMicros: Micros, nth: number): RequestOperation[] {
+  const requests: readonly Request[] = [
+    { target: RENEWED, key: `d${nth}`, action: 'delete' },
+    { target: RENEWED, key: `s${nth}`, action: 'send', text: drawText(random, tools, nth) },
+  ];
+  return requests.map((request) => ({ kind: request.action, client: CLIENT_OF[RENEWED] ?? 1, atMicros, request, waits: false }));
+}
+
 /** Requests of one moment go to different targets and have the same key. */
 export function drawRequests(random: Random, chaosMicros: Micros, { others, requests }: Surface): RequestOperation[] {
   const choices = random.fork('swarm');
   const swarm: Swarm = {
-    tools: Array.from({ length: choices.between(3, 12) }, () => choices.pick(Object.keys(USES))),
+    tools: ['count', ...Array.from({ length: choices.between(1, 3) }, () => choices.pick(FAMILIES)).flat()],
     profiles: Object.keys(PROFILES).filter((name) => others === 'sandboxes' || name !== 'sandboxed'),
     others,
   };
@@ -111,6 +133,7 @@ export function drawRequests(random: Random, chaosMicros: Micros, { others, requ
       const isRepeated = used !== undefined && (OTHERS.includes(target) || own.chance(1, 2));
       const request = isRepeated ? used : drawRequest(own, swarm, target, used?.key ?? `k${nth}`, nth);
       drawn.push({ kind: request.action, client: CLIENT_OF[target] ?? 1, atMicros, request, waits: own.chance(1, 2) });
+      if (target === RENEWED && request.action === 'send' && own.chance(1, 2)) drawn.push(...drawSuccessor(own, swarm, atMicros, nth));
     }
   }
   return drawn;

@@ -3,7 +3,7 @@ import type { RequestEventBody } from '../../invariants/requests/request-events.
 import { type Answer, isFields, type Request } from '../../invariants/requests/request.js';
 import type { Clock, Micros, Tracer } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
-import { firstProfileOf, KEPT, OTHERS, RENEWED, type RequestOperation, type Surface } from './generate.js';
+import { firstProfileOf, KEPT, KEYS, OTHERS, RENEWED, type RequestOperation, type Surface } from './generate.js';
 
 /** Makes one attempt. Undefined if its answer is not final, also while a message has not ended. */
 export type Attempt = (request: Request) => Promise<Answer | undefined>;
@@ -33,10 +33,11 @@ class Lane {
 
   async perform({ request, waits }: Pick<RequestOperation, 'request' | 'waits'>): Promise<void> {
     const { action, key } = request;
+    // An agent may be deleted at work, and its successor must get nothing of that work.
     // A message under a used key is refused as long as the first one is open.
-    if (waits || action !== 'send' || this.#keys.has(key)) await this.settle();
+    if (waits || (action !== 'send' && action !== 'delete') || this.#keys.has(key)) await this.settle();
     const isNew = !this.#keys.has(key) && action !== 'get' && action !== 'list';
-    if (this.#target === RENEWED && isNew && (action === 'create') === this.#exists) return this.#instead(request);
+    if (this.#target === RENEWED && isNew && (action === 'create') === this.#exists) return this.#instead(request, waits);
     const answer = await this.ask(request);
     if (!isNew || !('result' in answer)) return;
     this.#keys.add(key);
@@ -70,11 +71,11 @@ class Lane {
   }
 
   /** Turns the agent that comes and goes into one that accepts the request. */
-  async #instead(request: Request): Promise<void> {
+  async #instead(request: Request, waits: boolean): Promise<void> {
     const to = { target: this.#target, key: `${request.key}-${this.#keys.size}` };
     const first: Request = this.#exists ? { ...to, action: 'delete' } : { ...to, action: 'create', profile: firstProfileOf(this.#context) };
-    await this.perform({ request: first, waits: true });
-    if (this.#keys.has(to.key)) await this.perform({ request, waits: true });
+    await this.perform({ request: first, waits });
+    if (this.#keys.has(to.key)) await this.perform({ request, waits });
   }
 }
 
@@ -99,10 +100,10 @@ export async function performRequests(context: RequestContext, operations: reado
   await Promise.all([...new Set(operations.map(({ request }) => request.target))].map(serve));
 }
 
-/** Reads everything back. A last message shows the conversation and the memory. */
-export function verifyRequests(context: RequestContext): Promise<void> {
+/** Reads everything back. A last message shows the conversation and the memory. Nodes with counters are those with an HTTP API. */
+export async function verifyRequests(context: RequestContext): Promise<void> {
   const key = 'last';
-  const text = 'use archival_search {"query":""}\nuse working_get {"key":"a"}';
+  const text = ['use archival_search {"query":""}', ...KEYS.slice(0, 2).map((one) => `use working_get {"key":"${one}"}`)].join('\n');
   const requests: readonly Request[] = [
     { action: 'send', target: KEPT, key, text },
     { action: 'get', target: KEPT, key },
@@ -113,8 +114,9 @@ export function verifyRequests(context: RequestContext): Promise<void> {
         context.others === 'counters' ? { action: 'add', target, key, amount: 0 } : { action: 'run', target, key, command: 'show' },
     ),
   ];
-  return performRequests(
+  await performRequests(
     context,
     requests.map((request) => ({ kind: request.action, client: 0, atMicros: 0, request, waits: true })),
   );
+  if (context.others === 'counters') await new Lane(context, 'cluster').ask({ action: 'load', target: 'cluster', key: '' });
 }
