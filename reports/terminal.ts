@@ -189,7 +189,11 @@ function statistics(input: RunReportInput, paint: ChalkInstance): string[] {
 /** How to go on: the file with all events, a smaller case, and this one again. */
 function endLines({ run, traceFile, shrink, reproduce, explanation }: RunReportInput): string[] {
   const lines = explanation?.story?.lines ?? [];
-  const stop = lines.findLast(({ mark }) => mark === 'race') ?? lines.findLast(({ mark }) => mark === 'fault') ?? lines.at(-1);
+  const stop =
+    lines.findLast(({ mark }) => mark === 'race') ??
+    lines.find(({ mark }) => mark === 'witness') ??
+    lines.findLast(({ mark }) => mark === 'fault') ??
+    lines.at(-1);
   return [
     ...(traceFile === undefined ? [] : ['', `All events are in ${traceFile}`]),
     ...(shrink === undefined || run.verdict === 'pass' ? [] : ['', 'Find a smaller case that fails in the same way:', `  ${shrink}`]),

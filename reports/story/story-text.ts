@@ -6,10 +6,10 @@ const TIME_WIDTH = 11;
 const MARKS = { failure: '>', witness: '>', fault: '!', race: '*' } as const;
 
 /** Milliseconds for runs of less than a second. */
-export const clockFor = (lastMicros: number): ((micros: number) => string) =>
+const clockFor = (lastMicros: number): ((micros: number) => string) =>
   lastMicros < 1_000_000 ? (micros) => `${(micros / 1_000).toFixed(1)} ms` : (micros) => `${(micros / 1_000_000).toFixed(4)} s`;
 
-export const hostName = (host: string): string => (host === '' ? 'world' : host);
+const hostName = (host: string): string => (host === '' ? 'world' : host);
 
 /** The words of a line, with the request that it belongs to. */
 const wordsOf = ({ words, request, opens }: StoryLine): string =>
