@@ -107,6 +107,6 @@ export function causeLines({ causes, count, runs, accepted }: ListedGroup): read
   return [
     `${share}; needs a late or lost message, through one of these:`,
     ...causes.map((cause) => `- ${effectsText(cause)}: ${counted(cause.count, 'seed')}, such as ${cause.smallest.seed}`),
-    `id: ${first.id}, or with ${others.map(({ needs }) => `@${needs?.join('+')}`).join(', ')}`,
+    `ids: ${first.id}, and the same with ${others.map(({ needs }) => `@${needs?.join('+')}`).join(', ')}`,
   ];
 }

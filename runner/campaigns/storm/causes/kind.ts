@@ -49,7 +49,7 @@ function kindFrom(check: string, message: string, hosts: readonly string[], plac
   // All assertions are one check, so only their whole messages tell them apart.
   const form = check === 'assert' || check === 'crash' ? wordsOf(withoutValues(line), hosts) : formOf(line, hosts);
   const digest = createHash('sha256').update(JSON.stringify([check, form, place.replaceAll('\\', '/')]));
-  return `${slug(check).split('-').slice(0, WORDS_MAX).join('-')}-${digest.digest('hex').slice(0, DIGITS)}`;
+  return `${slug(masked(check)).split('-').slice(0, WORDS_MAX).join('-')}-${digest.digest('hex').slice(0, DIGITS)}`;
 }
 
 function formOf(line: string, hosts: readonly string[]): readonly string[] {
