@@ -33,7 +33,7 @@ function drawChain(random: Random): readonly string[] {
   }
 }
 
-export const agentCalls: Scenario<KelpieParts> = agentScenario({
+const scenario = agentScenario({
   id: 'agent-calls',
   summary: 'Agents call each other in chains and cycles, while some are busy, missing or on a dead node',
   sometimes: {
@@ -60,3 +60,6 @@ export const agentCalls: Scenario<KelpieParts> = agentScenario({
     return { nodes: 3, clients: 3, operations };
   },
 });
+
+// A step that waits for another agent is long, so a stop usually has one to hand over.
+export const agentCalls: Scenario<KelpieParts> = { ...scenario, mainFaults: { 'crash/graceful-stop': 2 } };

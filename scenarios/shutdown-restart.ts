@@ -13,7 +13,7 @@ import { SECOND } from '../src/core/time.js';
 
 const BOOKS = ['notebook:b1', 'notebook:b2', 'diary:d1'];
 
-export const shutdownRestart: Scenario<KelpieParts> = notebookScenario({
+const scenario = notebookScenario({
   id: 'shutdown-restart',
   summary: 'Nodes stop gracefully and restart under load, with more calls than they can finish',
   sometimes: {
@@ -38,3 +38,5 @@ export const shutdownRestart: Scenario<KelpieParts> = notebookScenario({
     return { nodes: 3, clients: 3, operations };
   },
 });
+
+export const shutdownRestart: Scenario<KelpieParts> = { ...scenario, mainFaults: { 'crash/graceful-stop': 2 } };

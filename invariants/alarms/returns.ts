@@ -15,16 +15,20 @@ export const stopsReturnAll: Row = {
   start({ truth, settings }) {
     const byNode = new Map<NodeId, Holdings>();
     const stops = new Map<NodeId, Micros>();
+    const paused = new Set<NodeId>();
     const of = ({ node }: TraceEvent): Holdings => getOrInsert(byNode, node, () => new Map());
     const lease = (actor: string): string => `the lease of ${actor}`;
     const takes = ({ actor }: { readonly actor: string }, event: TraceEvent): undefined => void of(event).set(lease(actor), event);
     const gives = ({ actor }: { readonly actor: string }, event: TraceEvent): undefined => void of(event).delete(lease(actor));
     const step = (actor: string): string => `a step of ${actor}`;
+    const begins = (actor: string, event: TraceEvent): undefined =>
+      void (truth.isStopping(event.node) || of(event).set(step(actor), event));
     const hasTried = (actor: string, event: TraceEvent): undefined => void of(event).delete(step(actor));
     return {
       on: {
         boot: (_, { node }) => void byNode.delete(node),
         stop: (_, { node, at }) => void stops.set(node, at),
+        pause: (_, { node }) => void paused.add(node),
         'claim.commit': takes,
         'claim.release': gives,
         'claim.release-void': gives,
@@ -35,7 +39,8 @@ export const stopsReturnAll: Row = {
         'deactivate.start': gives,
         'deactivate.done': takes,
         'activate.drop': (drop, event) => (drop.codeRuns === true || drop.reason === 'lease-lost' ? gives(drop, event) : undefined),
-        'peer.call': ({ actor }, event) => void (truth.isStopping(event.node) || of(event).set(step(actor), event)),
+        'peer.call': ({ actor }, event) => begins(actor, event),
+        'wal.append': ({ key, operation }, event) => (operation === 'step' ? begins(`agents:${key.split('/')[0]}`, event) : undefined),
         'invoke.start'({ actor, operation }) {
           if (operation === 'advance' || operation === 'release') for (const held of byNode.values()) held.delete(step(actor));
           return undefined;
@@ -54,7 +59,11 @@ export const stopsReturnAll: Row = {
           // A trouble is an excuse only for a node that has waited for it.
           const hasGivenUp = !(event.at - stopMicros < settings.of(event, 'storeMicros') / 2);
           if (hasGivenUp && (truth.isSlow || troubledMicros >= stopMicros)) return undefined;
-          const held = [...of(event).keys(), ...files.map((path) => `${path} open`), ...(timers > 0 ? [`${timers} timers`] : [])];
+          // A stop does not wait for what a stalled disk or host has in progress.
+          const isStalled = truth.untilMicros(['disk', 'sandbox', 'timers']) >= 0 || paused.has(event.node);
+          const hasTimers = timers > 0 && truth.chosenMicros('heartbeat/late-answer') < 0;
+          const ofPlatform = [...files.map((path) => `${path} open`), ...(hasTimers ? [`${timers} timers`] : [])];
+          const held = [...of(event).keys(), ...(isStalled ? [] : ofPlatform)];
           if (held.length === 0) return undefined;
           const witnesses = [...of(event).values()].map(({ index }) => index);
           return violationAt(event, `${event.node} holds nothing after its stop`, `it still has ${held.join(', ')}`, undefined, witnesses);

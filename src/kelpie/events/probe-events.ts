@@ -22,7 +22,7 @@ export type ProbeEvent =
   /** A file has this size, after a sync or when the node has asked. `bytesBefore` is its size before the writes since the last sync. */
   | { readonly type: 'probe.file'; readonly path: string; readonly bytes: number; readonly bytesBefore: number }
   | { readonly type: 'probe.removed'; readonly path: string }
-  /** The node has stopped, and has these files open. */
+  /** The node has stopped, and has had these files open for some time. */
   | { readonly type: 'probe.stopped'; readonly files: readonly string[]; readonly timers: number }
   | { readonly type: 'probe.swept'; readonly nodeLife: number };
 
