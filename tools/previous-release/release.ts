@@ -18,7 +18,6 @@ const PLAIN_REPORT = 'It is the interface of 0.4.0 again, and every field can st
 
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
 export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
-  'Ambient.print': 'It has a further parameter, which is optional.',
   checkRaces: 'It returns `RacesReport`, which now has every field that `WholeRacesReport` had.',
   Config: 'It names the new option `failsOnCrash`.',
   'Config.strict': STRICT,
