@@ -19,19 +19,16 @@ const modelCallsAreRepeated: Rule = {
   what: 'attempts for a call of the model that keeps failing',
   unit: 'count',
   start(facts, setting, direction) {
-    /** The latest attempt of each process for each agent, if it is worth repeating. */
-    const failed = new Map<string, { readonly key: string; readonly attempt: number }>();
+    /** By message. Two nodes may work on one step, and either may end it. */
+    const highest = new Map<string, number>();
     const attempts = count(undefined, this.what, () => ({
-      'peer.answer'({ actor, service, key, attempt, outcome }) {
-        if (service === 'model' && WORTH_REPEATING.test(outcome)) failed.set(actor, { key, attempt });
-        else failed.delete(actor);
+      'peer.answer'({ service, key, attempt }) {
+        const message = key.slice(0, key.lastIndexOf('/'));
+        if (service === 'model') highest.set(message, Math.max(attempt, highest.get(message) ?? 0));
         return undefined;
       },
-      'message.end'({ actor, incarnation, message, code }) {
-        const last = failed.get(actor);
-        const isOfThis = last?.key.startsWith(`${idOf(actor)}/${incarnation}/${message}/`) === true;
-        return isOfThis && WORTH_REPEATING.test(code?.replace(/^model-/, '') ?? '') ? last.attempt : undefined;
-      },
+      'message.end': ({ actor, incarnation, message, code }) =>
+        WORTH_REPEATING.test(code?.replace(/^model-/, '') ?? '') ? highest.get(`${idOf(actor)}/${incarnation}/${message}`) : undefined,
     }));
     return attempts.start(facts, setting, direction);
   },
