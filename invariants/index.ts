@@ -13,7 +13,6 @@ import { agentLinearizability } from './responses/agent-linearizability.js';
 import { actorsFollowTheModel } from './programs/actors-follow-the-model.js';
 import { callsTakeTheirTime } from './programs/calls-take-their-time.js';
 import { answersFitRequests } from './responses/answers-fit-requests.js';
-import { answersUnderLease } from './safety/answers-under-lease.js';
 import { atomicCommit } from './fdb-transaction/atomic-commit.js';
 import { atomicVisibility } from './wal/atomic-visibility.js';
 import { auditsMatchRequests } from './responses/audits-match-requests.js';
@@ -125,7 +124,6 @@ const all: readonly Invariant[] = [
   actorLinearizability,
   agentLinearizability,
   answersFitRequests,
-  answersUnderLease,
   atomicCommit,
   atomicVisibility,
   auditsMatchRequests,

@@ -7,7 +7,7 @@ import { CalendarTime } from '../bookkeeping/calendar-time.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { count, type Rule, span } from '../tables/bounds.js';
 import type { Facts, On } from '../tables/row.js';
-import { COOL_DOWN, COUNTS, PERIODS, type Promises, TIMEOUTS, WAITS } from './promises.js';
+import { COOL_DOWN, COUNTS, PERIODS, type Promises, TIMEOUTS, UNDER_LEASE, WAITS } from './promises.js';
 
 interface Term {
   readonly event: TraceEvent;
@@ -42,6 +42,22 @@ const failedMembersKeepLeases: Rule = {
       },
     };
   },
+};
+
+/** A response with a commit needs no such rule, because commits are fenced. */
+const answersUnderLease: Rule = {
+  id: UNDER_LEASE,
+  what: 'responds from the memory of an actor only until its lease ends',
+  unit: 'other',
+  start: () => ({
+    on: {
+      'invoke.end'({ outcome, leftMicros, request, actor, token }, event) {
+        if (outcome !== 'ok' || leftMicros === undefined || leftMicros > 0) return undefined;
+        const expected = `${event.node} responds to ${request} from the memory of ${actor} only while its lease (token ${token}) is valid`;
+        return violationAt(event, expected, `it responds ${Math.abs(leftMicros)} us after the lease expired`);
+      },
+    },
+  }),
 };
 
 /** Grace period and skew both shorten the time for which a holder serves, and by no more than their values. */
@@ -199,7 +215,7 @@ const MARGINS = { checkedBy: 'lease-margins-are-kept' };
 const missedAtSuspicion = (): On<number> => ({ 'heartbeat.suspect': ({ missed }) => missed });
 
 export const LEASE_PROMISES = {
-  leaseMicros: { atMost: { checkedBy: 'leases-are-taken-over' }, atLeast: [failedMembersKeepLeases] },
+  leaseMicros: { atMost: [answersUnderLease], atLeast: [failedMembersKeepLeases] },
   leaseRenewMicros: {
     atMost: { checkedBy: 'renewals-are-on-time' },
     atLeast: [

@@ -27,3 +27,4 @@ export const QUEUES = 'bounded-queues';
 export const PERIODS = 'periods-are-kept';
 export const COOL_DOWN = 'moves-cool-down';
 export const PLACEMENT = 'placement-follows-its-strategy';
+export const UNDER_LEASE = 'answers-under-lease';

@@ -9,7 +9,7 @@ import { CALL_PROMISES } from './calls.js';
 import { LEASE_PROMISES } from './cluster.js';
 import { JOURNAL_PROMISES } from './journal.js';
 import { PLACEMENT_PROMISES } from './placement.js';
-import { COOL_DOWN, COUNTS, PERIODS, PLACEMENT, type Promises, QUEUES, rulesOf, TIMEOUTS, WAITS } from './promises.js';
+import { COOL_DOWN, COUNTS, PERIODS, PLACEMENT, type Promises, QUEUES, rulesOf, TIMEOUTS, UNDER_LEASE, WAITS } from './promises.js';
 import { SANDBOX_PROMISES } from './sandboxes.js';
 
 export const PROMISES: Promises = {
@@ -51,6 +51,7 @@ export const settingsAreKept: Invariant<EventBody> = table({
     [PLACEMENT]: { 'claim.read': () => true },
   },
   names: {
+    [UNDER_LEASE]: 'A node responds from memory only while its lease on the actor is valid.',
     [TIMEOUTS]: 'A node obeys its timeouts: for calls, forwards, transactions, moves, services and idle actors.',
     [WAITS]:
       'A node waits as long as its settings say before it forgets a request, fails a member, frees its actors, abandons a call or takes over a step.',
