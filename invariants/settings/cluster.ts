@@ -274,8 +274,8 @@ export const LEASE_PROMISES = {
         what: 'waits for the target of a move',
         from: { 'migrate.prepare': ({ migration }) => migration },
         to: { 'migrate.abort': ({ migration, step, code }) => (step === 'transfer' && code === 'timeout' ? migration : undefined) },
-        // A target that has restarted says so at once, and the source reports that as a timeout.
-        bound: ({ truth }, prepared) => (truth.changedMicros < prepared.at ? {} : undefined),
+        // A target that has restarted says so at once, and the source reports that as a timeout. So does a source that ends its stop.
+        bound: ({ truth }, prepared) => (truth.changedMicros < prepared.at && !truth.isStopping(prepared.node) ? {} : undefined),
       }),
     ],
   },
