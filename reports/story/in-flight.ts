@@ -61,6 +61,8 @@ export interface InFlight {
 const isBelow = (one: Happening, request: Happening): boolean =>
   one.within !== undefined && (one.within === request || isBelow(one.within, request));
 
+const isDiskCrash = ({ note, event }: Happening): boolean => note === undefined && fieldOf(event, 'operation') === 'crash';
+
 /** Everything that happens on behalf of a request, also on other hosts. */
 export const partsOf = (request: Happening, all: readonly Happening[]): readonly Happening[] => all.filter((one) => isBelow(one, request));
 
@@ -85,9 +87,12 @@ export function inFlightAt(index: number, host: NodeId | undefined, happenings: 
     // A rename is durable with its directory, which it names last.
     if (one.note?.kind === 'sync') unsynced = unsynced.filter(({ writes }) => !one.writes.includes(writes.at(-1) ?? ''));
     if (one.note?.kind === 'unsynced') unsynced.push(one);
-    if (one.note === undefined && fieldOf(one.event, 'operation') === 'crash') unsynced = [];
+    if (isDiskCrash(one)) unsynced = [];
   }
-  return { requests, transactions, unsynced };
+  // After a pause, or the kill of a mere process, the writes are still there, and naming them would blame the wrong line.
+  const crash = happenings.all.find((one) => one.index >= index && one.host === host && isDiskCrash(one));
+  const mayBeLost = crash !== undefined && fieldOf(crash.event, 'outcome') !== 'keep';
+  return { requests, transactions, unsynced: mayBeLost ? unsynced : [] };
 }
 
 /** One sentence for each thing in flight. @param nameOf such as `request 2`. */

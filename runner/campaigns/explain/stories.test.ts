@@ -26,7 +26,7 @@ import { Budgeted } from '../../runs/reruns.js';
 type Placed = readonly (readonly [host: string, operation: string, action: StepAction])[];
 
 /** Runs the program with faults before the first steps that contain these words. Paths in the text are cut to their file names. */
-async function report(program: SimulationProgram, placed: Placed = [], work = Infinity) {
+async function report(program: SimulationProgram, placed: Placed = [], work = Infinity, timed: readonly FaultDraw[] = []) {
   const scenario = simulation('story', program);
   await prepareHere(scenario);
   const plain = plainCase(scenario);
@@ -36,7 +36,7 @@ async function report(program: SimulationProgram, placed: Placed = [], work = In
     workload: draw(0, scenario, { faults }).workload,
     limits: { ...plain.limits, simMicros: 1e9 },
   };
-  const drawn: FaultDraw[] = [];
+  const drawn: FaultDraw[] = [...timed];
   for (const [host, operation, action] of placed) {
     const steps: Step[] = [];
     await simulate({ ...base, faults: drawn }, { scenario, faults, onStep: (step) => steps.push(step) });
@@ -291,6 +291,26 @@ test('a power loss names the writes that were not synced, and not those that wer
   );
   expect(story).toMatch(/loses power .*\n - not synced: writes to app\/state \(app\.js:4\)\n.* app loses unsynced data\n/);
   expect(logsText(trace)).toMatch(/\d\.\d{6} s {2}app {2}nothing\n.* -- is killed: power loss.*\n.* -- starts again\n.* app {2}nothing\n$/);
+});
+
+test('a kill that loses no data does not name unsynced writes', async () => {
+  const file = programs({
+    'app.js': `require('fs').appendFileSync('starts', '.');
+      console.log(require('fs').readFileSync('starts', 'utf8'));
+      setInterval(() => undefined, 100);`,
+  });
+  const { story } = await report(
+    async (sim) => {
+      const app = sim.host('app', file('app.js'));
+      await sim.sleep(1_000);
+      sim.assert(!app.logs.includes('..'), 'it has started twice');
+    },
+    [],
+    Infinity,
+    [{ id: 'crash/kill-process', label: 'kill', params: { nodes: ['app'], startMicros: 300_000, durationMicros: 1_000 } }],
+  );
+  expect(story).toContain('is killed');
+  expect(story).not.toContain('not synced');
 });
 
 test('the logs show the stack of a printed error, which is no part of the stored trace', async () => {
