@@ -1,8 +1,21 @@
 /** Reports a storm as one JSON document. */
+import { listedGroups } from './failure-groups.js';
 import type { StormReporter } from './reporter.js';
 import { jsonDocument } from './json-document.js';
 
 export const stormJson: StormReporter = {
   id: 'storm-json',
-  report: (storm) => jsonDocument(storm),
+  report(storm) {
+    const groups = listedGroups(storm).map(({ kind: { scenario }, message, count, seeds, smallest, reproduce, accepted, causes }) => ({
+      scenario,
+      message,
+      count,
+      seeds,
+      smallest,
+      reproduce,
+      accepted,
+      causes: causes.map(({ id, needs }) => ({ id, needs })),
+    }));
+    return jsonDocument({ ...storm, groups });
+  },
 };

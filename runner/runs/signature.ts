@@ -1,6 +1,6 @@
 /** Identifies the cause of a failure: the violated invariant and what was seen, without the parts that differ from seed to seed. */
 import { masked } from '../../reports/credentials.js';
-import type { Run } from '../../src/core/run.js';
+import type { Run, Violation } from '../../src/core/run.js';
 import { userLine } from './source-lines.js';
 
 /** Precedes the line of the user's code that threw. Signatures of saved cases may lack it. */
@@ -32,8 +32,16 @@ export function messageOf({ verdict, violations: [first], reason = '' }: Failure
   const where = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
   return (
     `${first?.invariant ?? verdict}${line === '' ? '' : `: ${line}`}`.slice(0, LENGTH_MAX) +
-    (where === undefined ? '' : `${THROWN_AT}${where}`)
+    (where === undefined ? '' : `${THROWN_AT}${where}`) +
+    (first === undefined ? '' : expectation(first))
   );
+}
+
+/** What was seen, as "it has 4", may say nothing by itself. The finding of a history does, and a check's name says what it states. */
+function expectation({ expected, statement, history }: Violation): string {
+  if (expected === statement || history !== undefined) return '';
+  const [line = ''] = masked(expected).split('\n');
+  return `; expected: ${line.slice(0, LENGTH_MAX)}`;
 }
 
 function signature(what: string, details: string): string {

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { faults } from '../../../../faults/index.js';
 import { causeLines, listedGroups } from '../../../../reports/failure-groups.js';
 import { junit } from '../../../../reports/junit.js';
+import { stormJson } from '../../../../reports/storm-json.js';
 import type { Case, Run } from '../../../../src/core/run.js';
 import { catalogue as planted } from '../../../fixtures/planted-catalogue.js';
 import { verdictOf } from '../../../runs/case-verdict.js';
@@ -16,8 +17,8 @@ const catalogue = { ...planted, faults };
 const plan: Plan = { scenarios: ['planted'], profile: 'swarm', bug: null, from: 0, seeds: 1, shard: { index: 1, of: 1 } };
 const [KILL, PROCESS, SPLIT, SLOW, SKEW] = ['crash/kill', 'crash/kill-process', 'network/partition', 'network/delay', 'clock/skew'];
 
-/** `has` takes the id of a fault, or a side effect of crashes. */
-type Rule = (has: (name: string) => boolean) => boolean;
+/** `has` takes the id of a fault, or a side effect of crashes. A string is the name of the failing check. */
+type Rule = (has: (name: string) => boolean) => boolean | string;
 type Seed = readonly [faults: readonly string[], fails: Rule];
 
 const restart: Rule = (has) => has(KILL) || has(PROCESS);
@@ -29,9 +30,11 @@ function runOf(seed: number, [ids, fails]: Seed, disabled: readonly string[] = [
   return {
     seed,
     scenario: 'planted',
-    case: { seed, workload: {}, faults: ids.map((id) => ({ id, label: id, params: {} })) },
+    case: { seed, workload: { hosts: ['east', 'west'] }, faults: ids.map((id) => ({ id, label: id, params: {} })) },
     verdict: isFailing ? 'violation' : 'pass',
-    violations: isFailing ? [{ invariant: 'kept', seen: `${seed} is lost`, nodes: [] }] : [],
+    violations: isFailing
+      ? [{ invariant: isFailing === true ? 'kept' : isFailing, statement: '', expected: '', seen: `${seed} is lost`, nodes: [] }]
+      : [],
     faults: ids.map((id) => ({ id, fired: 1 })),
     events: 100 + seed,
     traceHash: 'hash',
@@ -66,6 +69,7 @@ async function storm(seeds: readonly Seed[], accepts: readonly string[] = [], re
 
 test.each<[string, Seed, string]>([
   ['no fault', [[KILL, SPLIT], () => true], ''],
+  ['no fault if its check then fails for another host', [[SPLIT], (has) => `${has(SPLIT) ? 'east' : 'west'} keeps it`], ''],
   ['one of several faults', [[KILL, SPLIT, SKEW], split], 'partition'],
   ['a crash without its side effects', [[KILL], restart], 'kill'],
   ['a side effect of a crash', [[KILL], unsynced], 'kill+unsynced-loss'],
@@ -96,6 +100,12 @@ test('lists mild groups first, and the outages of a kind as one', async () => {
     '16 % of the seeds; needs a killed process and the loss of unsynced data (as in crash/kill)',
   ]);
   expect(listedGroups(report)[2]?.smallest.seed).toBe(2);
+  expect(JSON.parse(stormJson.report(report)).groups).toMatchObject([
+    { count: 1, seeds: [5], causes: [{ needs: [] }] },
+    { count: 2, seeds: [3, 4], causes: [{ needs: ['delay'] }, { needs: ['partition'] }] },
+    { count: 2, seeds: [1, 2], causes: [{ needs: ['kill'], id: expect.stringMatching(/@kill$/) }] },
+    { count: 1, seeds: [0], causes: [{ needs: ['kill', 'unsynced-loss'] }] },
+  ]);
 });
 
 const many = Array.from({ length: 150 }, (): Seed => [[SPLIT], split]);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Run } from '../../../../src/core/run.js';
-import { signatureOf } from '../../../runs/signature.js';
+import { messageOf, signatureOf } from '../../../runs/signature.js';
 import { kindOf, kindOfSignature } from './kind.js';
 
 const hosts = ['east', 'west', 'a'];
@@ -28,6 +28,24 @@ test.each([
   [failing("no properties (reading 'id')", 'assert'), failing("no properties (reading 'name')", 'assert')],
 ])('another check or form is another kind, %#', (one, other) => {
   expect(kindOf(one)).not.toBe(kindOf(other));
+});
+
+test('a check that is stated for each host is one kind, also in a stored signature', () => {
+  const run = failing('it did not happen', 'east has every member');
+  expect(kindOf(run)).toMatch(/^has-every-member-/);
+  expect(kindOf(failing('it did not happen', 'west has every member'))).toBe(kindOf(run));
+  expect(kindOf(failing('it did not happen', 'east has a leader'))).not.toBe(kindOf(run));
+  expect(kindOfSignature(signatureOf(run), 'east has every member', hosts)).toBe(kindOf(run));
+});
+
+test('the title of a group has what was expected, unless the check states just that', () => {
+  const titleOf = (expected: string): string =>
+    messageOf({
+      verdict: 'violation',
+      violations: [{ invariant: 'model', statement: 'it fits', expected, seen: 'it has 4' }],
+    } as unknown as Run);
+  expect(titleOf('the response has 3 at count')).toBe('model: it has 4; expected: the response has 3 at count');
+  expect(titleOf('it fits')).toBe('model: it has 4');
 });
 
 test('a stored signature gives the same kind, whose name stays as users have accepted it', () => {

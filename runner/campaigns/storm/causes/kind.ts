@@ -12,6 +12,7 @@ const WORDS_MAX = 5;
 const DIGITS = 8;
 const LINE_LENGTH_MAX = 1_000;
 
+const WORD = /[\p{L}\d_]+(?:[.-][\p{L}\d_]+)*/gu;
 /** Checkers of histories name what is wrong, and then list operations. */
 const HISTORY_FINDING = new RegExp(`^(?:${FINDING_KINDS.join('|')})(?=: )|is impossible(?= after | at the beginning)`);
 /** The name of a property in an error of V8 is part of the code, and no value. */
@@ -35,13 +36,20 @@ export function kindOf({
 }: Pick<Run, 'verdict' | 'violations' | 'reason' | 'case'>): string {
   const place = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
   const message = masked(first?.seen ?? reason, () => '0');
-  return kindFrom(first?.invariant ?? verdict, message, [...hostsOf(run), ...(first?.nodes ?? [])], place);
+  const hosts = hostsOf(run);
+  const check = first === undefined ? verdict : withoutHosts(first.invariant, hosts);
+  return kindFrom(check, message, [...hosts, ...(first?.nodes ?? [])], place);
 }
+
+/** A simulation may state one check for each host, under a name such as "east has every member". */
+export const withoutHosts = (check: string, hosts: readonly string[]): string =>
+  hosts.includes(check) ? check : check.replace(WORD, (word) => (hosts.includes(word) ? '#' : word));
 
 /** For a result that has no kind, as those of versions before 0.6.0. */
 export function kindOfSignature(signature: string, check: string, hosts: readonly string[]): string {
   const [, message = '', place] = new RegExp(`^(.*?)(?:${THROWN_AT}(\\S+:\\d+))?$`, 's').exec(signature) ?? [];
-  return kindFrom(check, message.startsWith(check) ? message.slice(check.length).replace(/^: /, '') : message, hosts, place);
+  const seen = message.startsWith(check) ? message.slice(check.length).replace(/^: /, '') : message;
+  return kindFrom(withoutHosts(check, hosts), seen, hosts, place);
 }
 
 function kindFrom(check: string, message: string, hosts: readonly string[], place = ''): string {
@@ -64,7 +72,7 @@ function withoutValues(line: string): string {
 }
 
 function wordsOf(text: string, hosts: readonly string[]): readonly string[] {
-  const words = text.match(/[\p{L}\d_]+(?:[.-][\p{L}\d_]+)*/gu) ?? [];
+  const words = text.match(WORD) ?? [];
   return words
     .filter((word) => !/\d/.test(word) && !hosts.includes(word) && !NOT_FORM.test(word))
     .map((word) => (Object.hasOwn(SINGULARS, word) ? `${SINGULARS[word]}` : word).replace(/ies$/, 'y').replace(/e?s$|e$/, ''));
