@@ -79,8 +79,11 @@ export { mysql, type MysqlMethods, type MysqlOptions } from '../../src/servers/m
 export { postgres, type PostgresMethods, type PostgresOptions } from '../../src/servers/postgres/server.js';
 export type { RedisMethods, RedisValue } from '../../src/servers/redis/handle.js';
 export { redis, type RedisOptions } from '../../src/servers/redis/server.js';
+export { callExport } from '../../src/node/exported-calls.js';
 export { simulation, workload } from '../../src/node/simulation.js';
 export type {
+  CallableSetUp,
+  CallableSystem,
   GuaranteeName,
   TransactionStep,
   WorkloadClient,

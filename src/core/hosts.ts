@@ -22,6 +22,11 @@ export interface HostOptions {
    * restarted separately; a power loss kills both.
    */
   readonly machine?: NodeId;
+  /**
+   * For an entry module: once its top-level code has finished, other hosts can call the functions that it exports, through `callExport`. A workload
+   * calls its operations there. Like a server that listens, this keeps the process running.
+   */
+  readonly callable?: boolean;
 }
 
 /** One host. The disk and clock of its machine outlive its processes. */

@@ -1,9 +1,11 @@
 /** Runs an entry module as `node file` would: with modules, globals and a `process` of its own, until it ends. So do the children that it starts. */
+import type http from 'node:http';
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
 import { Attached } from '../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../core/environment.js';
+import type { HostOptions } from '../core/hosts.js';
 import { noteSecrets } from '../core/secrets/known-secrets.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Session } from '../sim/disk/session.js';
@@ -12,6 +14,7 @@ import { clusterModule } from './children/cluster.js';
 import { preloadsIn } from './children/command-line.js';
 import type { ChildModules, Family, Script } from './children/family.js';
 import { workerThreadsModule } from './children/worker-threads.js';
+import { serveExports } from './exported-calls.js';
 import { mount, usualSurroundings } from './fs/files.js';
 import type { Agents } from './http/http.js';
 import { isAllowedAddon, loadAddon, withoutPlatform } from './loader/addons.js';
@@ -32,7 +35,7 @@ import { betterSqlite } from './sqlite/better-sqlite3.js';
 /** What all processes of a host have in common. */
 export interface Program {
   readonly entry: EntryFile;
-  readonly options: ProgramOptions;
+  readonly options: ProgramOptions & Pick<HostOptions, 'callable'>;
   /** Called once for each process and thread. */
   readonly agentsOf: (running: RunningProcess) => Agents;
 }
@@ -103,7 +106,13 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
 }
 
 /** Resolves when the top-level code has run. */
-async function run(program: Program, own: OwnProcess, { main, preloads }: Script, modules: ChildModules): Promise<Loader> {
+async function run(
+  program: Program,
+  own: OwnProcess,
+  { main, preloads }: Script,
+  modules: ChildModules,
+  isCallable = false,
+): Promise<Loader> {
   let isSettled = false;
   own.begin(() => isSettled);
   const loader = loaderOf(program, own, modules);
@@ -113,6 +122,7 @@ async function run(program: Program, own: OwnProcess, { main, preloads }: Script
       await loader.import(loader.find(specifier, directory, manner));
     if ('source' in main) await loader.evaluate(main.source, posix.join(directory, main.name));
     else await loader.main(main.path === program.entry.path ? main.path : loader.find(main.path, directory));
+    if (isCallable) serveExports(own.running, loader.provided('node:http') as typeof http, await loader.import(program.entry.path));
   } catch (error) {
     if (!own.takes(error)) throw error;
   }
@@ -138,7 +148,7 @@ function mountProject(running: RunningProcess, { project }: EntryFile): void {
 /** Resolves to the exit code. */
 export async function runProgram(program: Program, running: RunningProcess): Promise<number> {
   const { path } = program.entry;
-  const { env = {}, args = [], stdin, files } = program.options;
+  const { env = {}, args = [], stdin, files, callable } = program.options;
   for (const argument of args) noteSecrets('', argument);
   mountProject(running, program.entry);
   const own = new OwnProcess(running, {
@@ -151,7 +161,7 @@ export async function runProgram(program: Program, running: RunningProcess): Pro
     files,
   });
   // A process can end while its top-level code still waits.
-  const loader = await Promise.race([run(program, own, { main: { path }, preloads: [] }, () => ({})), own.finished]);
+  const loader = await Promise.race([run(program, own, { main: { path }, preloads: [] }, () => ({}), callable), own.finished]);
   for (const name of typeof loader === 'number' ? [] : loader.unknownReplacements()) {
     running.caveat({
       id: `modules/${name}`,

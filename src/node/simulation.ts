@@ -2,8 +2,9 @@
 import type { SimulationOptions, SimulationProgram } from '../simulation-api/sim.js';
 import { type Simulation, simulation as withoutNode } from '../simulation-api/simulation.js';
 import { workload as workloadWithoutNode } from '../simulation-api/workloads/workload.js';
-import type { GuaranteeName, WorkloadOptions, WorkloadSetUp } from '../simulation-api/workloads/workload-types.js';
+import type { CallableSetUp, GuaranteeName, WorkloadOptions, WorkloadSetUp } from '../simulation-api/workloads/workload-types.js';
 import { nodeEnvironment } from './environment.js';
+import { callExport } from './exported-calls.js';
 import { fileOfCaller } from './loader/entry-file.js';
 import { checkNode } from './probes.js';
 import { noteDeclared } from './variants.js';
@@ -40,9 +41,12 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
  *   };
  * });
  */
-export function workload<Name extends GuaranteeName>(name: string, options: WorkloadOptions<Name>, setUp: WorkloadSetUp<Name>): Simulation {
+export function workload<Name extends GuaranteeName>(name: string, options: WorkloadOptions<Name>, setUp: WorkloadSetUp<Name>): Simulation;
+/** The same for nodes with the option `callable`, whose modules export the operations. */
+export function workload<Name extends GuaranteeName>(name: string, options: WorkloadOptions<Name>, setUp: CallableSetUp<Name>): Simulation;
+export function workload<Name extends GuaranteeName>(name: string, options: WorkloadOptions<Name>, setUp: CallableSetUp<Name>): Simulation {
   checkNode();
-  return onNode(workloadWithoutNode(name, options, setUp), fileOfCaller(workload));
+  return onNode(workloadWithoutNode(name, options, setUp, callExport), fileOfCaller(workload));
 }
 
 function onNode(made: Simulation, declaredIn: string | undefined): Simulation {

@@ -15,7 +15,7 @@ export const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = {
   addons: true,
   ports: true,
 };
-const HOST_OPTIONS: OptionNames<Options> = { restart: true, outside: true, machine: true, ...PROGRAM_OPTIONS };
+const HOST_OPTIONS: OptionNames<Options> = { restart: true, outside: true, machine: true, callable: true, ...PROGRAM_OPTIONS };
 const RESTART_POLICIES: readonly RestartPolicy[] = ['never', 'on-failure', 'always'];
 
 const areTexts = (value: unknown): value is object =>
@@ -25,6 +25,7 @@ const isForwarding = ([port, to]: readonly [string, string]): boolean => /^[1-9]
 
 export const SHAPES: Readonly<Record<string, { readonly example: string; fits(value: unknown): boolean }>> = {
   modules: { example: "{ stripe: './fake-stripe.ts' }", fits: (value) => areTexts(value) && !Array.isArray(value) },
+  callable: { example: 'true', fits: (value) => typeof value === 'boolean' },
   stdin: { example: "'a line\\n'", fits: (value) => typeof value === 'string' || value instanceof Uint8Array },
   addons: { example: "['sharp']", fits: (value) => areTexts(value) && Array.isArray(value) },
   ports: { example: "{ 5432: 'db', 8081: 'bank:80' }", fits: (value) => areTexts(value) && Object.entries(value).every(isForwarding) },
@@ -39,7 +40,7 @@ interface StartingHost {
 
 /** Undefined if the option can act. */
 function whyUnused({ name, runsFunction, started }: StartingHost, option: string, value: unknown): string | undefined {
-  if (runsFunction && Object.hasOwn(PROGRAM_OPTIONS, option)) {
+  if (runsFunction && (option === 'callable' || Object.hasOwn(PROGRAM_OPTIONS, option))) {
     return `host '${name}' runs a function, so the option '${option}' has no effect; remove it, or start a file, as in sim.host('${name}', './server.js', options)`;
   }
   const expected = (what: string): string => `host '${name}': ${option} must ${what}, not ${JSON.stringify(value)}, so it has no effect`;

@@ -13,14 +13,14 @@ export function hostStarter(
   hosts: Hosts,
   environment: Environment | undefined,
   callers?: Callers,
-  onStart?: (name: string, options: HostOptions) => void,
+  onStart?: (name: string, options: HostOptions, handle: HostHandle<unknown>) => void,
 ): Sim['host'] {
   const started: string[] = [];
   const start = <T>(name: string, run: HostStart<T>, options: HostOptions | undefined): HostHandle<T> => {
     const handle = hosts.start(name, run, options);
     started.push(name);
     callers?.share(handle);
-    onStart?.(name, options ?? {});
+    onStart?.(name, options ?? {}, handle);
     return handle;
   };
   function host<Methods extends object>(name: string, server: ServerProgram<Methods>, options?: HostOptions): HostHandle<void> & Methods;

@@ -1,5 +1,6 @@
 /** `simulation()`: a scenario whose one client is the user's function, which starts the hosts itself. */
 import { Attached } from '../core/attached.js';
+import type { HostHandle, HostOptions } from '../core/hosts.js';
 import type { Scenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
 import type { Operation, Workload } from '../core/run.js';
@@ -50,11 +51,17 @@ interface SimulationWorkload extends Workload {
   readonly values: Readonly<Record<string, ValuePath>>;
 }
 
+interface StartedHost {
+  readonly handle: HostHandle<unknown>;
+  readonly options: HostOptions;
+}
+
 /** One run, as a driver sees it. */
 export interface Running {
   readonly sim: Sim;
   readonly checks: Checks;
   readonly stage: Stage<unknown>;
+  readonly started: ReadonlyMap<NodeId, StartedHost>;
 }
 
 /** Continues where the user's function returns, with generated operations and its own phases. */
@@ -64,6 +71,8 @@ interface Driver {
   /** Lengths of the chaos phase to draw from. */
   readonly chaosMicros: readonly Micros[];
   draw(random: Random, chaosMicros: Micros): readonly Operation[];
+  /** The operations of the run that finds the hosts, and of `explore`. */
+  sample(random: Random, chaosMicros: Micros): readonly Operation[];
   run(running: Running, returned: unknown): Promise<void>;
 }
 
@@ -122,18 +131,20 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     values: {},
   });
 
-  const sample = (): readonly Operation[] => driver?.draw(randomOf(0), Math.min(...driver.chaosMicros)) ?? [];
+  const sample = (): readonly Operation[] => driver?.sample(randomOf(0), Math.min(...driver.chaosMicros)) ?? [];
 
   async function runTestFunction(platform: Platform, stage: Stage<SimulationParts>): Promise<void> {
     const running = new Checks(platform, stage, scenario.environment);
     checks.set(stage, running);
     const callers = new Callers(platform, runTestFunction.name);
-    const host = hostStarter(stage.hosts, scenario.environment, callers, (node, { restart }) => {
-      if (restart === 'always') repeating.add(node);
+    const started = new Map<NodeId, StartedHost>();
+    const host = hostStarter(stage.hosts, scenario.environment, callers, (node, given, handle) => {
+      if (given.restart === 'always') repeating.add(node);
+      started.set(node, { handle, options: given });
     });
     const sim = simOf(platform, stage, running, callers, host);
     const returned: unknown = await stage.parts.program(sim);
-    if (driver !== undefined) await driver.run({ sim, checks: running, stage }, returned);
+    if (driver !== undefined) await driver.run({ sim, checks: running, stage, started }, returned);
     running.ended();
   }
 

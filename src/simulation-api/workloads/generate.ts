@@ -4,7 +4,7 @@ import type { Operation } from '../../core/run.js';
 import type { Choice } from './guarantee.js';
 
 /** A multiple of the usual numbers of nodes, keys and sizes, so that a remainder favours none. */
-const NUMBERS = 1_680;
+export const NUMBERS = 1_680;
 /** How far apart the operations of a burst begin. */
 const SPREADS_MICROS: readonly Micros[] = [0, 1_000, 20_000];
 
@@ -41,4 +41,11 @@ export function generate(
     }
   }
   return planned.sort((a, b) => a.atMicros - b.atMicros);
+}
+
+/** Puts a time without operations between two of them. */
+export function withIdleTime(random: Random, planned: readonly PlannedOperation[], idleMicros: Micros): readonly PlannedOperation[] {
+  if (idleMicros === 0 || planned.length < 2) return planned;
+  const first = random.between(1, planned.length - 1);
+  return planned.map((operation, at) => (at < first ? operation : { ...operation, atMicros: operation.atMicros + idleMicros }));
 }

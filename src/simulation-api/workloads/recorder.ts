@@ -20,6 +20,8 @@ export interface RecorderOptions {
   readonly nodes: readonly string[];
   readonly timeoutMs: number;
   readonly functions: Readonly<Record<string, string | null>>;
+  /** Called when an operation begins. The result is called when it ends. */
+  readonly watch: (name: string, node: string) => ((isOk: boolean) => void) | undefined;
 }
 
 export class Recorder {
@@ -43,14 +45,13 @@ export class Recorder {
     return this.#nodes.get(callAt);
   }
 
-  /** @param nodeNumber any integer from 0 */
-  caller(host: HostContext, nodeNumber: number): Caller {
-    const { nodes } = this.#options;
+  /** @param nodeNumber any integer from 0, which chooses one of `nodes` */
+  caller(host: HostContext, nodeNumber: number, nodes = this.#options.nodes): Caller {
     const node = nodes[nodeNumber % nodes.length] ?? '';
     return {
       node,
       call: (name, input, work) => this.#call(host, node, name, input, work),
-      atNextNode: () => this.caller(host, nodeNumber + 1),
+      atNextNode: () => this.caller(host, nodeNumber + 1, nodes),
     };
   }
 
@@ -84,10 +85,12 @@ export class Recorder {
       describeEvent(call, { operation: () => String(position) });
     }
     host.tracer.emit(call);
+    const ended = this.#options.watch(name, node);
     const timed = (): Promise<T> => this.#timed(host, node, work);
     try {
       const value = await (f === null || this.history === undefined ? timed() : this.history.operation(host.name, f, input, timed));
       this.successes.set(name, (this.successes.get(name) ?? 0) + 1);
+      ended?.(true);
       end('ok', value === null ? '' : shownBody(value));
       return value;
     } catch (error) {
@@ -96,6 +99,7 @@ export class Recorder {
       const short = message.slice(0, ERROR_LENGTH_MAX);
       this.lastProblem = `${text} at ${node}: ${short}`;
       this.hasMetNamesake ||= isNamesake(error);
+      ended?.(false);
       end(isOperationFailed(error) ? 'failed' : 'unknown', short, message);
       return undefined;
     }

@@ -4,16 +4,22 @@
  */
 import { checkWeak, isWeak } from '../../checkers/weak/check-weak.js';
 import { CONSISTENCY_DEFAULT } from '../../checkers/transactions/transaction.js';
+import type { HostHandle } from '../../core/hosts.js';
 import { WITHOUT_FAULTS } from '../../core/invariant.js';
+import type { Random } from '../../core/ports.js';
 import type { WrongValue } from '../../core/run.js';
 import type { Evidence } from '../checks.js';
 import { NAMESAKE, RecordedHistory, weakViolation } from '../history.js';
 import { undecidedCheck } from '../running-checks.js';
 import type { HostContext } from '../sim.js';
 import type { Running } from '../simulation.js';
-import { choiceOf, type PlannedOperation } from './generate.js';
+import { Absences, isAbsence } from './absences.js';
+import { choiceOf, NUMBERS, type PlannedOperation } from './generate.js';
 import type { Guarantee, Session } from './guarantee.js';
+import type { Operations } from './operations.js';
 import { Recorder } from './recorder.js';
+import type { Roles } from './roles.js';
+import { caveatsOfNodes } from './working-nodes.js';
 import type { GuaranteeName, WorkloadOptions, WorkloadSystem } from './workload-types.js';
 import { lostValues, type NodeOf, valuesOfFindings } from './wrong-values.js';
 
@@ -36,6 +42,10 @@ const LINGER_MS_MAX = 30_000;
 const LINGER_STEP_MS = 250;
 /** One in so many of the generated updates must succeed, or further ones are made after healing. */
 const SUCCESS_ONE_IN = 4;
+/** How long a system may take to get ready without its late nodes. Then they start too. */
+const WITHOUT_LATE_MS_MAX = 15_000;
+/** One in so many operations after the start of a node goes to that node. The others are updates elsewhere. */
+const AT_STARTED_ONE_IN = 4;
 
 export type Settings = WorkloadOptions & Required<Pick<WorkloadOptions, 'operationTimeoutMs' | 'withinMs' | 'settleMs'>>;
 
@@ -45,21 +55,34 @@ export class WorkloadRun<Name extends GuaranteeName> {
   readonly #running: Running;
   readonly #guarantee: Guarantee<Name>;
   readonly #system: WorkloadSystem<Name>;
+  readonly #complete: Operations<Name>['complete'];
+  readonly #roles: Roles;
+  readonly #absences: Absences;
   readonly #settings: Settings;
   readonly #recorder: Recorder;
   readonly #session: Session<unknown>;
   readonly #planned: readonly PlannedOperation[];
   readonly #nodeOf: NodeOf = (invocation) => this.#recorder.nodeOf(invocation);
+  /** For each node that got an update without faults, whether one has succeeded. */
+  readonly #calmUpdates = new Map<string, boolean>();
   /** The latest final reads, while they lack something. */
   #wrongViews: ReadonlyMap<string, unknown> | undefined;
 
-  constructor(running: Running, guarantee: Guarantee<Name>, system: WorkloadSystem<Name>, settings: Settings) {
+  constructor(running: Running, guarantee: Guarantee<Name>, { system, complete }: Operations<Name>, roles: Roles, settings: Settings) {
     this.#running = running;
     this.#guarantee = guarantee;
     this.#system = system;
+    this.#complete = complete;
+    this.#roles = roles;
+    this.#absences = new Absences(system.nodes, roles);
     this.#settings = settings;
     this.#planned = running.stage.workload.operations as readonly PlannedOperation[];
-    this.#recorder = new Recorder({ nodes: system.nodes, timeoutMs: settings.operationTimeoutMs, functions: guarantee.functions });
+    this.#recorder = new Recorder({
+      nodes: system.nodes,
+      timeoutMs: settings.operationTimeoutMs,
+      functions: guarantee.functions,
+      watch: (name, node) => this.#watch(name, node),
+    });
     let values = 0;
     this.#session = guarantee.start(system, {
       options: settings,
@@ -71,9 +94,11 @@ export class WorkloadRun<Name extends GuaranteeName> {
 
   async run(): Promise<void> {
     const { sim, stage } = this.#running;
+    if (this.#planned.some(isAbsence)) await this.#absences.holdBack(this.#planned);
     await sim.host(SETUP_CLIENT, (host) => this.#awaitNodes(host)).finished;
     this.#recorder.history = this.#newHistory();
     this.#recorder.successes.clear();
+    this.#calmUpdates.clear();
     await stage.phases?.beginChaos();
     await this.#work();
     for (let waited = 0; waited < LINGER_MS_MAX && stage.quietSinceMicros() === undefined; waited += LINGER_STEP_MS)
@@ -82,11 +107,15 @@ export class WorkloadRun<Name extends GuaranteeName> {
     await sim.host(FINAL_CLIENT, async (host) => {
       await this.#finalReads(host, false);
       await this.#moreOperations(host);
+      if (this.#settings.everyNode === true) await this.#updateAtEachNode(host);
+      for (const worker of this.#roles.workers) await this.#workAlone(host, worker);
       await host.sleep(this.#settings.settleMs);
       await this.#finalReads(host, true);
     }).finished;
     if (this.#recorder.hasMetNamesake) stage.caveat(NAMESAKE);
     this.#checkWeakHistory();
+    if (this.#settings.everyNode === undefined)
+      for (const caveat of caveatsOfNodes(this.#roles.writable, this.#calmUpdates)) stage.caveat(caveat);
     const whyUndecided = this.#session.whyUndecided?.();
     if (whyUndecided !== undefined) stage.caveat(undecidedCheck(this.#settings.guarantee, whyUndecided));
   }
@@ -100,13 +129,33 @@ export class WorkloadRun<Name extends GuaranteeName> {
     return this.#running.checks.history(model, model === 'list-append' ? { consistency } : {});
   }
 
-  #awaitNodes(host: HostContext): Promise<void> {
+  #watch(name: string, node: string): ((isOk: boolean) => void) | undefined {
+    if (name !== this.#guarantee.kinds[0] || this.#running.stage.quietSinceMicros() === undefined) return undefined;
+    return (isOk) => void this.#calmUpdates.set(node, isOk || this.#calmUpdates.get(node) === true);
+  }
+
+  /** The nodes that can take this kind of operation now. */
+  #nodesFor(kind: string): readonly string[] {
+    return this.#absences.present(kind === 'read' ? this.#system.nodes : this.#roles.writable);
+  }
+
+  async #awaitNodes(host: HostContext): Promise<void> {
+    const { sim } = this.#running;
+    let isComplete = this.#complete === undefined;
     let isOpen = false;
-    return this.#until(host, 'every node is ready', async (attempt) => {
-      isOpen ||= (await this.#session.open?.(this.#recorder.caller(host, attempt))) ?? true;
-      const views = isOpen ? await this.#views(host) : undefined;
+    const unready = async (attempt: number): Promise<string | undefined> => {
+      const caller = this.#recorder.caller(host, attempt, this.#nodesFor('open'));
+      isComplete ||= (await this.#complete?.(caller)) === true;
+      isOpen ||= isComplete && ((await this.#session.open?.(caller)) ?? true);
+      const views = isOpen ? await this.#views(host, this.#nodesFor('read')) : undefined;
       return views === undefined ? this.#recorder.lastProblem : this.#session.unready?.(views);
-    });
+    };
+    const endMs = sim.now() + Math.min(WITHOUT_LATE_MS_MAX, this.#settings.withinMs);
+    for (let attempt = 0; this.#absences.isAnyAbsent && (await unready(attempt)) !== undefined; attempt++) {
+      if (sim.now() >= endMs) this.#absences.admitAll();
+      else await host.sleep(PAUSE_MS_FIRST * (attempt + 1));
+    }
+    return this.#until(host, 'every node is ready', unready);
   }
 
   async #work(): Promise<void> {
@@ -116,11 +165,24 @@ export class WorkloadRun<Name extends GuaranteeName> {
       sim.host(clientName(client), async (host) => {
         for (const operation of this.#planned.filter((one) => one.client === client)) {
           await host.sleep(Math.max(0, begunMs + operation.atMicros / 1_000 - sim.now()));
-          await this.#session.perform(operation, this.#recorder.caller(host, operation.node));
+          if (isAbsence(operation)) {
+            const random = host.random.fork(`amid writes/${operation.key}/${operation.size}`);
+            await this.#absences.perform(operation, host, (started) => this.#amidWrites(host, random, started));
+          } else await this.#session.perform(operation, this.#recorder.caller(host, operation.node, this.#nodesFor(operation.kind)));
         }
       }),
     );
     for (const client of clients) await client.finished;
+  }
+
+  #amidWrites(host: HostContext, random: Random, started: string | undefined): Promise<unknown> {
+    const { kinds } = this.#guarantee;
+    const isAtStarted = random.chance(1, AT_STARTED_ONE_IN);
+    const kind = isAtStarted ? random.pick(kinds) : kinds[0];
+    const nodes = this.#nodesFor(kind);
+    const fitting = nodes.filter((node) => (node === started) === isAtStarted);
+    const caller = this.#recorder.caller(host, random.int(NUMBERS), fitting.length > 0 ? fitting : nodes);
+    return this.#session.perform(choiceOf(random, kind), caller);
   }
 
   #finalReads(host: HostContext, isLast: boolean): Promise<void> {
@@ -149,7 +211,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
     return this.#until(host, 'enough operations succeed', async () => {
       for (let kind = due(), failures = 0; kind !== undefined; kind = due()) {
         const before = count(kind);
-        await this.#session.perform(choiceOf(random, kind), this.#recorder.caller(host, node));
+        await this.#session.perform(choiceOf(random, kind), this.#recorder.caller(host, node, this.#nodesFor(kind)));
         if (count(kind) > before) continue;
         node++;
         if (++failures === this.#system.nodes.length) return `${kind} has succeeded ${before} times; ${this.#recorder.lastProblem}`;
@@ -158,13 +220,58 @@ export class WorkloadRun<Name extends GuaranteeName> {
     });
   }
 
+  /** Resolves to whether it has succeeded. Only while no other client runs. */
+  async #update(host: HostContext, random: Random, node: string): Promise<boolean> {
+    const [update] = this.#guarantee.kinds;
+    const before = this.#recorder.successes.get(update);
+    await this.#session.perform(choiceOf(random, update), this.#recorder.caller(host, 0, [node]));
+    return this.#recorder.successes.get(update) !== before;
+  }
+
+  #updateAtEachNode(host: HostContext): Promise<void> {
+    const random = host.random.fork('every node');
+    const due = new Set(this.#roles.writable);
+    return this.#until(host, 'every node takes an update', async () => {
+      let complaint: string | undefined;
+      for (const node of due) {
+        if (await this.#update(host, random, node)) due.delete(node);
+        else complaint ??= `no ${this.#guarantee.kinds[0]} succeeds at ${node}; ${this.#recorder.lastProblem}`;
+      }
+      return complaint;
+    });
+  }
+
+  /** Healthy workers would otherwise do the work of a dead one. */
+  async #workAlone(host: HostContext, worker: HostHandle<unknown>): Promise<void> {
+    const { nodes } = this.#system;
+    const { workers, writable } = this.#roles;
+    const others = workers.filter((other) => other !== worker);
+    const isRunning = (node: string): boolean => !others.some(({ name }) => name === node);
+    const entries = writable.filter(isRunning);
+    await this.#finalReads(host, false);
+    const random = host.random.fork(`alone/${worker.name}`);
+    let updates = 0;
+    await this.#until(host, 'every worker makes progress alone', async (attempt) => {
+      // In each attempt, since one may have restarted.
+      for (const other of others) other.pause();
+      if (await this.#update(host, random, entries[attempt % entries.length] ?? '')) updates++;
+      const views = updates === 0 ? undefined : await this.#views(host, nodes.filter(isRunning));
+      const lacking = views === undefined ? this.#recorder.lastProblem : this.#session.pending(views, false);
+      // A paused worker may have been handed some of the work, so any of it counts.
+      const undone = (views && this.#session.missing?.(views)?.values.length) ?? updates;
+      if (lacking === undefined || undone < updates) return undefined;
+      return `${worker.name} makes no progress while the other workers are paused: ${lacking}`;
+    });
+    for (const other of others) other.resume();
+  }
+
   /** Undefined if a node does not respond. */
-  async #views(host: HostContext): Promise<ReadonlyMap<string, unknown> | undefined> {
+  async #views(host: HostContext, nodes = this.#system.nodes): Promise<ReadonlyMap<string, unknown> | undefined> {
     const views = new Map<string, unknown>();
-    for (const [at, node] of this.#system.nodes.entries()) {
+    for (const [at, node] of nodes.entries()) {
       let view: unknown;
       for (let left = READ_ATTEMPTS; left > 0 && view === undefined; left--)
-        view = await this.#session.read(this.#recorder.caller(host, at));
+        view = await this.#session.read(this.#recorder.caller(host, at, nodes));
       if (view === undefined) return undefined;
       views.set(node, view);
     }

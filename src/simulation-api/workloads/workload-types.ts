@@ -83,6 +83,12 @@ export type WorkloadSystem<Name extends GuaranteeName> = { readonly nodes: reado
 /** Starts the hosts, without faults. */
 export type WorkloadSetUp<Name extends GuaranteeName> = (sim: Sim) => Promise<WorkloadSystem<Name>> | WorkloadSystem<Name>;
 
+/** Starts the nodes with the option `callable`. Each operation that it leaves out is the export of that name, which gets no client. */
+export type CallableSetUp<Name extends GuaranteeName> = (sim: Sim) => Promise<CallableSystem<Name>> | CallableSystem<Name>;
+
+/** The names of the nodes, and the operations that their modules do not export. */
+export type CallableSystem<Name extends GuaranteeName> = { readonly nodes: readonly string[] } & Partial<WorkloadOperations[Name]>;
+
 /** Unlike in a simulation, `faults` is `swarm` by default, and `timeoutMs` leaves time for all waits of the workload. */
 export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> extends SimulationOptions {
   readonly guarantee: Name;
@@ -100,6 +106,21 @@ export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> ext
   readonly settleMs?: number;
   /** Lets a host with the option `restart` die of an uncaught error. By default that fails the run. */
   readonly mayCrash?: boolean;
+  /**
+   * After healing, an update must succeed at each node. Set it to false if only some node must take updates, such as a leader. The guarantees of
+   * 0.5.0 only give a caveat when it is left out; for the others it is true by default.
+   */
+  readonly everyNode?: boolean;
+  /** Nodes that get only reads. */
+  readonly readOnlyNodes?: readonly string[];
+  /** Hosts of which each must do new work alone after healing, while the others are paused. `true` means the nodes. Not for a quorum. */
+  readonly workers?: boolean | readonly string[];
+  /** Hosts that some seeds start only during the work, amid writes. `true` means the nodes. */
+  readonly lateJoins?: boolean | readonly string[];
+  /** Hosts that some seeds shut down gracefully, and start again amid writes. They lose their memory. `true` means the nodes. */
+  readonly restarts?: boolean | readonly string[];
+  /** Some seeds send no operation for up to this time, so that the system's timers and expiries run out; 0 by default. */
+  readonly idleMs?: number;
   /** For `list-append`; `strict-serializable` by default. */
   readonly consistency?: ConsistencyModel;
   /** For `list-append` on a system without transactions, such as a log: `transact` gets one step at a time. */

@@ -185,7 +185,7 @@ test.each<[GuaranteeName, string, Partial<WorkloadOptions>, object]>([
     { request: async (id: number) => distinctIds.add(id), read: async () => [...distinctIds] },
   ],
 ])('a %s passes with the caveat: %s', async (guarantee, reason, options, changes) => {
-  const scenario = workload('w', { faults: 'none', ...options, guarantee }, () => {
+  const scenario = workload('w', { faults: 'none', everyNode: false, ...options, guarantee }, () => {
     distinctIds.clear();
     return { nodes, ...STORES[guarantee](''), ...changes };
   });

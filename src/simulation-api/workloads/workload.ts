@@ -4,20 +4,22 @@ import { nearest } from '../../core/nearest.js';
 import { checkShape, unknownOptions } from '../../core/options.js';
 import { UsageError } from '../../core/usage-error.js';
 import { checkNumber, SIMULATION_OPTIONS } from '../settings.js';
-import { micros } from '../sim.js';
 import { type Simulation, simulationOf } from '../simulation.js';
+import { ABSENCE_BOUNDS } from './absences.js';
 import { bank } from './bank.js';
 import { convergence } from './convergence.js';
 import { counter } from './counter.js';
-import { generate } from './generate.js';
 import type { Guarantee } from './guarantee.js';
 import { listAppend } from './list-append.js';
+import { type CallExport, operationsOf } from './operations.js';
+import { planOf } from './plan.js';
 import { queue } from './queue.js';
 import { register } from './register.js';
+import { checkRoles, rolesOf } from './roles.js';
 import { broadcast, once, set } from './sets.js';
 import { workloadEvents } from './workload-events.js';
 import { clientNames, type Settings, WorkloadRun } from './workload-run.js';
-import type { GuaranteeName, WorkloadOptions, WorkloadSetUp, WorkloadSystem } from './workload-types.js';
+import type { CallableSetUp, GuaranteeName, WorkloadOptions } from './workload-types.js';
 
 const GUARANTEES: { readonly [Name in GuaranteeName]: Guarantee<Name> } = {
   register,
@@ -31,6 +33,19 @@ const GUARANTEES: { readonly [Name in GuaranteeName]: Guarantee<Name> } = {
   once,
 };
 
+/** Tests of these guarantees are older than `everyNode`, and keep their verdicts unless they set it. */
+const BEFORE_EVERY_NODE: readonly GuaranteeName[] = [
+  'register',
+  'list-append',
+  'bank',
+  'counter',
+  'set',
+  'queue',
+  'broadcast',
+  'convergence',
+  'once',
+];
+
 const COMMON_OPTIONS = {
   guarantee: true,
   clients: true,
@@ -40,14 +55,21 @@ const COMMON_OPTIONS = {
   withinMs: true,
   settleMs: true,
   mayCrash: true,
+  everyNode: true,
+  readOnlyNodes: true,
+  workers: true,
+  lateJoins: true,
+  restarts: true,
+  idleMs: true,
   ...SIMULATION_OPTIONS,
 } as const;
 
-const DURATIONS_MS: readonly number[] = [2_000, 4_000, 8_000, 16_000];
 const CLIENTS_MAX = 100;
 const OPERATIONS_MAX = 10_000;
 /** After healing come two rounds of final reads and the operations between them. */
 const WAITS = 3;
+/** Assumed for the default timeout with `workers: true`, since only a run shows the nodes. */
+const USUAL_WORKERS_MAX = 10;
 
 function guaranteeOf<Name extends GuaranteeName>(owner: string, name: Name): Guarantee<Name> {
   if (Object.hasOwn(GUARANTEES, name)) return GUARANTEES[name];
@@ -64,8 +86,9 @@ function checkValues(owner: string, options: WorkloadOptions): void {
   checkNumber(owner, 'operations', options.operations, `an integer from 1 to ${OPERATIONS_MAX}`, upTo(OPERATIONS_MAX));
   for (const name of ['durationMs', 'operationTimeoutMs', 'withinMs'] as const)
     checkNumber(owner, name, options[name], 'at least 1', (ms) => ms >= 1);
-  checkNumber(owner, 'settleMs', options.settleMs, 'a number from 0', (ms) => ms >= 0);
-  for (const name of ['mayCrash', 'singleSteps', 'staleReads', 'bestEffort'] as const) {
+  for (const name of ['settleMs', 'idleMs'] as const) checkNumber(owner, name, options[name], 'a number from 0', (ms) => ms >= 0);
+  checkRoles(owner, options);
+  for (const name of ['mayCrash', 'everyNode', 'singleSteps', 'staleReads', 'bestEffort'] as const) {
     if (typeof (options[name] ?? false) !== 'boolean')
       throw new UsageError(`${owner}: ${name} must be true or false, not ${JSON.stringify(options[name])}`);
   }
@@ -73,23 +96,23 @@ function checkValues(owner: string, options: WorkloadOptions): void {
     throw new UsageError(`${owner} knows no consistency model '${options.consistency}'; choose one of ${CONSISTENCY_MODELS.join(', ')}`);
 }
 
-function systemOf<Name extends GuaranteeName>(
-  owner: string,
-  { functions, optional = [] }: Guarantee<Name>,
-  given: unknown,
-): WorkloadSystem<Name> {
-  const fields = Object(given) as Readonly<Record<string, unknown>>;
-  const needed = Object.keys(functions).filter((name) => !optional.includes(name) || name in fields);
-  const { nodes } = fields;
-  const hasNodes = Array.isArray(nodes) && nodes.length > 0 && nodes.every((node) => typeof node === 'string');
-  const lacking = hasNodes ? needed.find((name) => typeof fields[name] !== 'function') : 'nodes';
-  if (lacking === undefined) return given as WorkloadSystem<Name>;
-  throw new UsageError(
-    `${owner}: its function must return { nodes: ['n1', ...], ${needed.join(', ')} }, and '${lacking}' is missing or of another type`,
-  );
+const isOn = (hosts: WorkloadOptions['restarts']): boolean => hosts === true || (Array.isArray(hosts) && hosts.length > 0);
+
+/** Enough for the workload's own checks to fail first, since they say more than a timeout. */
+function timeoutOf(settings: Settings, operations: number): number {
+  const { durationMs = 0, withinMs, settleMs, operationTimeoutMs, everyNode, workers, lateJoins, restarts } = settings;
+  const workerCount = workers === true ? USUAL_WORKERS_MAX : (workers || []).length;
+  const waits = WAITS + 1 + Number(everyNode === true) + 2 * workerCount + Number(isOn(lateJoins));
+  const absencesMs = [lateJoins, restarts].filter(isOn).length * (ABSENCE_BOUNDS.ms + ABSENCE_BOUNDS.operations * operationTimeoutMs);
+  return durationMs + waits * withinMs + settleMs + operations * operationTimeoutMs + absencesMs;
 }
 
-export function workload<Name extends GuaranteeName>(name: string, options: WorkloadOptions<Name>, setUp: WorkloadSetUp<Name>): Simulation {
+export function workload<Name extends GuaranteeName>(
+  name: string,
+  options: WorkloadOptions<Name>,
+  setUp: CallableSetUp<Name>,
+  callExport?: CallExport,
+): Simulation {
   const owner = `workload '${name}'`;
   checkShape(owner, options, COMMON_OPTIONS);
   const guarantee = guaranteeOf(owner, options.guarantee);
@@ -106,9 +129,10 @@ export function workload<Name extends GuaranteeName>(name: string, options: Work
     settleMs = 2_000,
     faults = 'swarm',
   } = options;
-  const settings: Settings = { ...options, operationTimeoutMs, withinMs, settleMs };
-  // Enough for the workload's own checks to fail first, since they say more than a timeout.
-  const { timeoutMs = (durationMs ?? 0) + (WAITS + 1) * withinMs + settleMs + operations * operationTimeoutMs } = options;
+  const byDefault = BEFORE_EVERY_NODE.includes(options.guarantee) ? {} : { everyNode: options.everyNode ?? true };
+  const settings: Settings = { ...options, ...byDefault, operationTimeoutMs, withinMs, settleMs };
+  const { timeoutMs = timeoutOf(settings, operations) } = options;
+  const absent = { lateJoins: isOn(options.lateJoins), restarts: isOn(options.restarts) };
   const made = simulationOf({
     owner,
     name,
@@ -118,9 +142,11 @@ export function workload<Name extends GuaranteeName>(name: string, options: Work
     driver: {
       clients,
       clientHosts: clientNames(clients),
-      chaosMicros: (durationMs === undefined ? DURATIONS_MS : [durationMs]).map(micros),
-      draw: (random, durationMicros) => generate(random, guarantee.kinds, { clients, operations, durationMicros }),
-      run: (running, given) => new WorkloadRun(running, guarantee, systemOf(owner, guarantee, given), settings).run(),
+      ...planOf({ kinds: guarantee.kinds, clients, operations, durationMs, idleMs: options.idleMs ?? 0, ...absent }),
+      run(running, given) {
+        const offered = operationsOf(owner, guarantee, given, running, callExport);
+        return new WorkloadRun(running, guarantee, offered, rolesOf(owner, settings, offered.system.nodes, running), settings).run();
+      },
     },
   });
   return Object.assign(made, { events: workloadEvents, failsOnCrash: options.failsOnCrash ?? options.mayCrash !== true });

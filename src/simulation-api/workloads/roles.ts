@@ -1,0 +1,52 @@
+/** The nodes and hosts that the options of a workload name. Only a run shows which exist. */
+import type { HostHandle } from '../../core/hosts.js';
+import { UsageError } from '../../core/usage-error.js';
+import type { Running } from '../simulation.js';
+import type { WorkloadOptions } from './workload-types.js';
+
+const HOST_OPTIONS = ['workers', 'lateJoins', 'restarts'] as const;
+
+export interface Roles extends Readonly<Record<(typeof HOST_OPTIONS)[number], readonly HostHandle<unknown>[]>> {
+  /** The nodes that take updates. */
+  readonly writable: readonly string[];
+}
+
+const areNames = (value: unknown): boolean => Array.isArray(value) && value.every((name) => typeof name === 'string');
+
+/** Throws UsageError for a value of the wrong type. */
+export function checkRoles(owner: string, options: WorkloadOptions): void {
+  for (const name of [...HOST_OPTIONS, 'readOnlyNodes'] as const) {
+    const value = options[name] ?? [];
+    const takesBoolean = name !== 'readOnlyNodes';
+    if (areNames(value) || (takesBoolean && typeof value === 'boolean')) continue;
+    throw new UsageError(
+      `${owner}: ${name} must be ${takesBoolean ? 'true, false or ' : ''}an array of names, not ${JSON.stringify(value)}`,
+    );
+  }
+}
+
+/** Throws UsageError for a name that the run does not have. */
+export function rolesOf(owner: string, options: WorkloadOptions, nodes: readonly string[], { started }: Running): Roles {
+  const readOnly = options.readOnlyNodes ?? [];
+  const unknown = readOnly.find((node) => !nodes.includes(node));
+  if (unknown !== undefined) throw new UsageError(`${owner}: readOnlyNodes names '${unknown}', and the nodes are ${nodes.join(', ')}`);
+  const writable = nodes.filter((node) => !readOnly.includes(node));
+  if (writable.length === 0) throw new UsageError(`${owner}: readOnlyNodes names every node; leave out one that takes updates`);
+  const hostsOf = (option: (typeof HOST_OPTIONS)[number]): readonly HostHandle<unknown>[] => {
+    const given = options[option] ?? false;
+    return [...new Set(given === true ? nodes : given || [])].map((name) => {
+      const host = started.get(name);
+      if (host !== undefined) return host.handle;
+      throw new UsageError(
+        `${owner}: ${option} needs a host '${name}'; list some of those that were started: ${[...started.keys()].join(', ')}`,
+      );
+    });
+  };
+  const workers = hostsOf('workers');
+  const idle = workers.find((worker) => writable.every((node) => workers.some((other) => other !== worker && other.name === node)));
+  if (idle !== undefined)
+    throw new UsageError(
+      `${owner}: no node can take an update while only the worker '${idle.name}' runs; add a node that is no worker, or take it out of 'workers'`,
+    );
+  return { writable, workers, lateJoins: hostsOf('lateJoins'), restarts: hostsOf('restarts') };
+}
