@@ -58,9 +58,12 @@ export class RecordedHistory implements OperationHistory {
   readonly #model: HistoryModelName;
   readonly #consistency: ConsistencyModel;
   readonly #invocations: Open[] = [];
+  readonly #now: (() => number) | undefined;
   #length = 0;
 
-  constructor(model: HistoryModelName, consistency: ConsistencyModel) {
+  /** @param now gives each entry the field `timeMs` */
+  constructor(model: HistoryModelName, consistency: ConsistencyModel, now?: () => number) {
+    this.#now = now;
     this.#model = model;
     this.#consistency = consistency;
   }
@@ -73,7 +76,7 @@ export class RecordedHistory implements OperationHistory {
       f,
       // The program may change an array or object afterwards.
       value: copyOf(shown),
-      fields: {},
+      fields: this.#now === undefined ? {} : { timeMs: this.#now() },
     });
     const call = event('invoke', value);
     const invocation: Open = { call, answer: undefined, callAt: call.line, answerAt: undefined };

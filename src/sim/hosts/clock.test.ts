@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { NodeClock, WALL_EPOCH_MICROS } from './clock.js';
+import { NodeClock, spreadOf, WALL_EPOCH_MICROS } from './clock.js';
 
 const change = fc.record({
   after: fc.nat(10_000_000),
@@ -73,4 +73,16 @@ describe('clocks of a machine', () => {
     expect(clock.wallMicros(1_000)).toBe(WALL_EPOCH_MICROS + 500);
     expect(clock.monotonicMicros(1_000)).toBe(1_000);
   });
+});
+
+it('the spread of clocks remembers errors that were corrected', () => {
+  const [jumping, frozen] = [new NodeClock(0), new NodeClock(5)];
+  expect(spreadOf([jumping, frozen], 1_000)).toBe(0);
+  jumping.jumpWall(1_000, 300);
+  jumping.jumpWall(1_000, -300);
+  frozen.setWallFrozen(2_000, true);
+  expect(spreadOf([jumping, frozen], 2_040)).toBe(340);
+  frozen.setWallFrozen(2_050, false);
+  frozen.jumpWall(2_050, 50);
+  expect(spreadOf([jumping, frozen], 9_000)).toBe(350);
 });

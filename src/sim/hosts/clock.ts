@@ -17,6 +17,9 @@ export class NodeClock {
   #wallThen: Micros;
   #driftPpm = 0;
   #wallFrozen = false;
+  /** The extremes of the wall clock's error until `#since`. */
+  #aheadMax: Micros = 0;
+  #behindMax: Micros = 0;
 
   /** @param monotonicStart Start value of the monotonic clock. Like uptime, it differs between machines. */
   constructor(monotonicStart: Micros) {
@@ -40,6 +43,12 @@ export class NodeClock {
   /** True time until the monotonic clock has advanced by `micros`, rounded up. */
   trueMicrosFor(micros: Micros): Micros {
     return this.#driftPpm === 0 ? micros : Math.ceil((micros * MILLION) / (MILLION + this.#driftPpm));
+  }
+
+  /** The most that the wall clock has been ahead of true time so far, and behind it. The error is linear since the last change. */
+  errorBounds(now: Micros): { readonly ahead: Micros; readonly behind: Micros } {
+    const errors = [this.#wallThen - WALL_EPOCH_MICROS - this.#since, this.wallMicros(now) - WALL_EPOCH_MICROS - now];
+    return { ahead: Math.max(this.#aheadMax, ...errors), behind: Math.max(this.#behindMax, -Math.min(...errors)) };
   }
 
   /** Moves the wall clock. The monotonic clock is not affected. */
@@ -66,10 +75,17 @@ export class NodeClock {
   }
 
   #rebase(now: Micros): void {
+    ({ ahead: this.#aheadMax, behind: this.#behindMax } = this.errorBounds(now));
     const running = this.runningMicros(now);
     const wall = this.wallMicros(now);
     this.#since = now;
     this.#runningThen = running;
     this.#wallThen = wall;
   }
+}
+
+/** The most by which a duration can be wrong that begins on one of these clocks and ends on any. */
+export function spreadOf(clocks: readonly NodeClock[], now: Micros): Micros {
+  const bounds = clocks.map((clock) => clock.errorBounds(now));
+  return Math.max(0, ...bounds.map(({ ahead }) => ahead)) + Math.max(0, ...bounds.map(({ behind }) => behind));
 }

@@ -8,6 +8,7 @@ import { Audit } from '../audit/audit.js';
 import { SimCalendar } from './calendar.js';
 import { SimCluster } from '../database/cluster.js';
 import { correctCauses } from '../trace/causes.js';
+import { spreadOf } from '../hosts/clock.js';
 import { failingOnError, Failures } from '../hosts/failures.js';
 import { checkBudget, checkInput, ignoredParts } from './check-input.js';
 import { FaultPlan, type SharedWorld } from '../injection/fault-plan.js';
@@ -167,6 +168,11 @@ export class Simulation<Parts> {
       }),
       callbacks: () => this.#kernel.eventsRun - this.#phases.looks,
       quietSinceMicros: () => this.#plan.quietSinceMicros,
+      clockSpreadMicros: () =>
+        spreadOf(
+          Array.from(this.#machines.values(), ({ clock }) => clock),
+          this.#kernel.now(),
+        ),
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
       held: (name, times) => this.#invariants.held(name, times),
     };

@@ -1,6 +1,7 @@
 /** Contract of this directory: a guarantee turns generated operations into calls of the user's system, and says what its nodes must show. */
 import type { HistoryModelName } from '../../checkers/histories/history-models.js';
 import type { Invocation, Undecided } from '../../checkers/histories/history.js';
+import type { Breach, TimedHistory } from '../../checkers/timed/timed-history.js';
 import type { Finding } from '../../checkers/weak/weak-checker.js';
 import { UsageError } from '../../core/usage-error.js';
 import { shownBody } from '../simulation-events.js';
@@ -23,6 +24,8 @@ export interface Caller {
   call<T extends JsonValue>(name: string, input: JsonValue, work: (client: WorkloadClient) => Promise<T>): Promise<T | undefined>;
   /** The same client at the next node. */
   atNextNode(): Caller;
+  /** The same client at this node, even if it is absent. */
+  at(node: string): Caller;
 }
 
 export interface SessionContext {
@@ -33,6 +36,10 @@ export interface SessionContext {
   readonly next: () => number;
   /** What has been recorded so far. */
   readonly invocations: () => readonly Invocation[];
+  /** The same with nodes and times, for a session that has `judge`. */
+  readonly history: () => TimedHistory;
+  /** True time in milliseconds. */
+  readonly now: () => number;
 }
 
 /** Values that the final reads lack. */
@@ -59,6 +66,8 @@ export interface Session<View> {
   missing?(views: ReadonlyMap<string, View>): Missing | undefined;
   /** After a pass: why a part of the guarantee could not have failed. */
   whyUndecided?(): Undecided | undefined;
+  /** Checks the history instead of its model, for a guarantee that needs nodes or times. */
+  judge?(): Breach | undefined;
   /** For a weak model: which findings fail the run, and the state that its history starts from. */
   readonly weak?: { forbids(finding: Finding): boolean; readonly initial?: JsonValue };
 }
@@ -76,6 +85,10 @@ export interface Guarantee<Name extends GuaranteeName, View = unknown> {
   /** Undefined if no history is checked. */
   readonly model?: HistoryModelName;
   readonly options?: readonly (keyof WorkloadOptions)[];
+  /** Throws UsageError for a wrong value of its own options. */
+  checkOptions?(owner: string, options: WorkloadOptions): void;
+  /** How long a correct system may wait for its own leases or windows to end. It is added to `withinMs`. */
+  expiryMs?(options: WorkloadOptions): number;
   start(system: WorkloadOperations[Name], context: SessionContext): Session<View>;
 }
 

@@ -51,5 +51,5 @@ export function operationsOf<Name extends GuaranteeName>(
     for (const name of open) if (names?.includes(name) === true) add(name);
     return names !== undefined;
   }
-  return { system: system as WorkloadSystem<Name>, complete };
+  return { system: system as unknown as WorkloadSystem<Name>, complete };
 }

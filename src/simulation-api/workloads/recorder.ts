@@ -52,6 +52,7 @@ export class Recorder {
       node,
       call: (name, input, work) => this.#call(host, node, name, input, work),
       atNextNode: () => this.caller(host, nodeNumber + 1, nodes),
+      at: (other) => this.caller(host, 0, [other]),
     };
   }
 

@@ -25,7 +25,7 @@ const REPEAT_ONE_IN = 4;
 export const listed = (values: Members): string =>
   `${values.slice(0, LISTED_MAX).join(', ')}${values.length > LISTED_MAX ? ` and ${values.length - LISTED_MAX} more` : ''}`;
 
-const reader = (system: Pick<WorkloadOperations['set'], 'read'>) => (caller: Caller) =>
+export const reader = (system: Pick<WorkloadOperations['set'], 'read'>) => (caller: Caller) =>
   caller.call('read', null, async (client): Promise<Members> => {
     const result = checked(
       'read',

@@ -14,6 +14,7 @@ import { undecidedCheck } from '../running-checks.js';
 import type { HostContext } from '../sim.js';
 import type { Running } from '../simulation.js';
 import { Absences, isAbsence } from './absences.js';
+import { breachViolation } from './breach.js';
 import { choiceOf, NUMBERS, type PlannedOperation } from './generate.js';
 import type { Guarantee, Session } from './guarantee.js';
 import type { Operations } from './operations.js';
@@ -89,6 +90,12 @@ export class WorkloadRun<Name extends GuaranteeName> {
       nodeCount: new Set(system.nodes).size,
       next: () => ++values,
       invocations: () => this.#recorder.history?.invocations ?? [],
+      history: () => ({
+        invocations: this.#recorder.history?.invocations ?? [],
+        clockErrorMs: (running.stage.clockSpreadMicros?.() ?? 0) / 1_000,
+        nodeOf: this.#nodeOf,
+      }),
+      now: () => running.sim.now(),
     });
   }
 
@@ -124,6 +131,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
   #newHistory(): RecordedHistory | undefined {
     const { model } = this.#guarantee;
     if (model === undefined) return undefined;
+    if (this.#session.judge !== undefined) return new RecordedHistory(model, CONSISTENCY_DEFAULT, () => this.#running.sim.now());
     if (this.#session.weak !== undefined) return new RecordedHistory(model, CONSISTENCY_DEFAULT);
     const { consistency = CONSISTENCY_DEFAULT } = this.#settings;
     return this.#running.checks.history(model, model === 'list-append' ? { consistency } : {});
@@ -305,6 +313,8 @@ export class WorkloadRun<Name extends GuaranteeName> {
   }
 
   #checkWeakHistory(): void {
+    if (this.#session.judge !== undefined)
+      return this.#running.checks.judge(this.#settings.guarantee, ...breachViolation(this.#session.judge(), this.#nodeOf));
     const { model, againstRepetition } = this.#guarantee;
     const { weak } = this.#session;
     const { history } = this.#recorder;

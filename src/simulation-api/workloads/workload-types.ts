@@ -73,6 +73,32 @@ export interface WorkloadOperations {
     /** The id of each effect that has happened, with any repetitions. */
     read(client: WorkloadClient): Promise<Iterable<number>>;
   };
+  /** A lock, a semaphore or an election. Each `acquire` has a new `holder`, whose other operations go to the same node. */
+  readonly lock: {
+    /** Resolves to false if the lock is taken. Otherwise to true, or to a fencing token. */
+    acquire(holder: number, client: WorkloadClient): Promise<boolean | number>;
+    /** It may be repeated, and also comes for a holder that has lost the lock or never got it. */
+    release(holder: number, client: WorkloadClient): Promise<unknown>;
+    /** Starts the lease again. Resolves to whether the holder has had the lock all the time. */
+    renew?(holder: number, client: WorkloadClient): Promise<boolean>;
+    /** For a lease that renews itself: whether the holder still believes that it has the lock. */
+    holds?(holder: number, client: WorkloadClient): Promise<boolean>;
+  };
+  /** A queue that hands each acknowledged job to a handler at some node. */
+  readonly jobs: {
+    enqueue(value: number, client: WorkloadClient): Promise<unknown>;
+    /** The value of each job that a handler at this node has completed, even before a restart, with any repetitions. */
+    read(client: WorkloadClient): Promise<Iterable<number>>;
+  };
+  /** All nodes together admit `limit` requests for each key and window. */
+  readonly 'rate-limit': {
+    /** Resolves to whether the request is admitted. */
+    take(key: string, client: WorkloadClient): Promise<boolean>;
+  };
+  /** No id is generated twice. */
+  readonly 'unique-ids': {
+    generate(client: WorkloadClient): Promise<string | number>;
+  };
 }
 
 export type GuaranteeName = keyof WorkloadOperations;
@@ -129,4 +155,16 @@ export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> ext
   readonly staleReads?: boolean;
   /** For `broadcast`: messages may be lost, but after healing a new one of each node must reach all others. */
   readonly bestEffort?: boolean;
+  /** For `lock`: how many may hold it together; 1 by default. */
+  readonly permits?: number;
+  /** For `lock`: how long a holder may count on it after calling `acquire` or `renew`. By default, until its release. */
+  readonly leaseMs?: number;
+  /** For `jobs`: no job may be completed twice. */
+  readonly exactlyOnce?: boolean;
+  /** Required for `rate-limit`: the requests that a window admits, from 1 to 100. */
+  readonly limit?: number;
+  /** Required for `rate-limit`: the length of a window. */
+  readonly windowMs?: number;
+  /** For `rate-limit`: where windows begin. The default, `fixed`, allows any beginning, and also fits a token bucket. */
+  readonly window?: 'fixed' | 'from-first-request' | 'sliding';
 }

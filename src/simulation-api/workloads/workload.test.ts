@@ -5,7 +5,7 @@ import type { Run } from '../../core/run.js';
 import { OperationFailed } from '../sim.js';
 import { type Simulation, simulation } from '../simulation.js';
 import { workload } from './workload.js';
-import type { GuaranteeName, TransactionStep, WorkloadClient, WorkloadOperations, WorkloadOptions } from './workload-types.js';
+import type { TransactionStep, WorkloadClient, WorkloadOperations, WorkloadOptions } from './workload-types.js';
 
 const SEEDS = 6;
 const nodes = ['a', 'b'];
@@ -33,6 +33,9 @@ async function unreliably<T>({ host }: WorkloadClient, effect: () => Promise<T> 
   const result = await effect();
   return fate === 2 ? new Promise(() => {}) : result;
 }
+
+/** The other guarantees have systems with hosts of their own, in coordination.test.ts. */
+type GuaranteeName = Exclude<keyof WorkloadOperations, 'lock' | 'jobs' | 'rate-limit' | 'unique-ids'>;
 
 const STORES: { readonly [Name in GuaranteeName]: (bug: string) => WorkloadOperations[Name] } = {
   register(bug) {

@@ -10,13 +10,17 @@ import { bank } from './bank.js';
 import { convergence } from './convergence.js';
 import { counter } from './counter.js';
 import type { Guarantee } from './guarantee.js';
+import { jobs } from './jobs.js';
 import { listAppend } from './list-append.js';
+import { lock } from './lock.js';
 import { type CallExport, operationsOf } from './operations.js';
 import { planOf } from './plan.js';
 import { queue } from './queue.js';
+import { rateLimit } from './rate-limit.js';
 import { register } from './register.js';
 import { checkRoles, rolesOf } from './roles.js';
 import { broadcast, once, set } from './sets.js';
+import { uniqueIds } from './unique-ids.js';
 import { workloadEvents } from './workload-events.js';
 import { clientNames, type Settings, WorkloadRun } from './workload-run.js';
 import type { CallableSetUp, GuaranteeName, WorkloadOptions } from './workload-types.js';
@@ -31,6 +35,10 @@ const GUARANTEES: { readonly [Name in GuaranteeName]: Guarantee<Name> } = {
   broadcast,
   convergence,
   once,
+  lock,
+  jobs,
+  'rate-limit': rateLimit,
+  'unique-ids': uniqueIds,
 };
 
 /** Tests of these guarantees are older than `everyNode`, and keep their verdicts unless they set it. */
@@ -88,7 +96,7 @@ function checkValues(owner: string, options: WorkloadOptions): void {
     checkNumber(owner, name, options[name], 'at least 1', (ms) => ms >= 1);
   for (const name of ['settleMs', 'idleMs'] as const) checkNumber(owner, name, options[name], 'a number from 0', (ms) => ms >= 0);
   checkRoles(owner, options);
-  for (const name of ['mayCrash', 'everyNode', 'singleSteps', 'staleReads', 'bestEffort'] as const) {
+  for (const name of ['mayCrash', 'everyNode', 'singleSteps', 'staleReads', 'bestEffort', 'exactlyOnce'] as const) {
     if (typeof (options[name] ?? false) !== 'boolean')
       throw new UsageError(`${owner}: ${name} must be true or false, not ${JSON.stringify(options[name])}`);
   }
@@ -120,15 +128,9 @@ export function workload<Name extends GuaranteeName>(
   const ownOptions = Object.fromEntries((guarantee.options ?? []).map((option) => [option, true] as const));
   const ignored = unknownOptions(owner, options, { ...COMMON_OPTIONS, ...ownOptions });
   checkValues(owner, options);
-  const {
-    clients = 3,
-    operations = 40,
-    durationMs,
-    operationTimeoutMs = 5_000,
-    withinMs = 60_000,
-    settleMs = 2_000,
-    faults = 'swarm',
-  } = options;
+  guarantee.checkOptions?.(owner, options);
+  const withinMs = (options.withinMs ?? 60_000) + (guarantee.expiryMs?.(options) ?? 0);
+  const { clients = 3, operations = 40, durationMs, operationTimeoutMs = 5_000, settleMs = 2_000, faults = 'swarm' } = options;
   const byDefault = BEFORE_EVERY_NODE.includes(options.guarantee) ? {} : { everyNode: options.everyNode ?? true };
   const settings: Settings = { ...options, ...byDefault, operationTimeoutMs, withinMs, settleMs };
   const { timeoutMs = timeoutOf(settings, operations) } = options;

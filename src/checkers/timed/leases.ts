@@ -1,0 +1,124 @@
+/**
+ * A lock or semaphore: the model `mutex` with holders, leases and permits. The value of `acquire`, `renew` and `release` is the holder.
+ * `acquire` returns false, true or a fencing token, and `renew` whether the holder has had the lock all the time.
+ */
+import type { Invocation } from '../histories/history.js';
+import { byValue, callsOf, hasSucceeded, type Succeeded } from '../weak/weak-checker.js';
+import { type Breach, certainMs, type TimedHistory, timeOf } from './timed-history.js';
+
+export interface LockTerms {
+  readonly permits: number;
+  /** Infinity if only a release ends it. */
+  readonly leaseMs: number;
+}
+
+/** The time in which a holder may count on the lock. It is empty if the lease has ended before the response came. */
+export interface Tenure {
+  readonly holder: number;
+  readonly grant: Succeeded;
+  /** The grant or the last renewal. */
+  readonly confirmation: Succeeded;
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** The position of its first release. */
+  readonly releasedAt: number;
+}
+
+/** In the order of the grants. A lease may begin as early as its request is sent. */
+export function tenuresOf(history: TimedHistory, { leaseMs }: LockTerms): readonly Tenure[] {
+  const tenures = [...byValue(history.invocations, ({ call }) => call.value).values()].flatMap((own): Tenure[] => {
+    const granted = (f: string): readonly Succeeded[] =>
+      callsOf(own, f)
+        .filter(hasSucceeded)
+        .filter(({ answer }) => answer.value !== false);
+    const [grant] = granted('acquire');
+    if (grant === undefined) return [];
+    const [release] = callsOf(own, 'release');
+    const confirmation = granted('renew').at(-1) ?? grant;
+    const expiryMs = timeOf(confirmation.call) + certainMs(leaseMs, history);
+    return [
+      {
+        holder: Number(grant.call.value),
+        grant,
+        confirmation,
+        fromMs: timeOf(grant.answer),
+        untilMs: Math.min(expiryMs, release === undefined ? Number.POSITIVE_INFINITY : timeOf(release.call)),
+        releasedAt: release?.callAt ?? Number.POSITIVE_INFINITY,
+      },
+    ];
+  });
+  return tenures.sort((a, b) => a.grant.answerAt - b.grant.answerAt);
+}
+
+/** Positions decide between entries of the same time. */
+const holdersAt = (tenures: readonly Tenure[], position: number, ms: number): readonly Tenure[] =>
+  tenures.filter(({ grant, untilMs, releasedAt }) => grant.answerAt <= position && position < releasedAt && ms <= untilMs);
+
+/** Those that count on the lock during the whole request. The newcomer has had a permit in that time, even if its response came too late. */
+const holdersDuring = (tenures: readonly Tenure[], { callAt, answer, answerAt }: Succeeded): readonly Tenure[] =>
+  holdersAt(tenures, answerAt, timeOf(answer)).filter(({ grant }) => grant.answerAt < callAt);
+
+/** The most holders that certainly had the lock together with this one, which is the last. */
+function companyOf(tenures: readonly Tenure[], tenure: Tenure): readonly Tenure[] {
+  const atGrant = holdersAt(tenures, tenure.grant.answerAt, tenure.fromMs);
+  return atGrant.includes(tenure) ? atGrant : [...holdersDuring(tenures, tenure.grant), tenure];
+}
+
+const nameOf = (history: TimedHistory, { holder, grant }: Tenure): string => `holder ${holder} at ${history.nodeOf(grant)}`;
+
+function tooManyHolders(history: TimedHistory, tenures: readonly Tenure[], { permits, leaseMs }: LockTerms): Breach | undefined {
+  for (const tenure of tenures) {
+    const others = companyOf(tenures, tenure).slice(0, -1);
+    if (others.length < permits) continue;
+    const names = others.map((other) => nameOf(history, other)).join(', ');
+    const hint = Number.isFinite(leaseMs) ? '' : "; if the lock can end without a release, set 'leaseMs'";
+    return {
+      rule: 'the lock has no more holders than permits',
+      finding: {
+        kind: 'out-of-bounds',
+        value: tenure.holder,
+        text: `${nameOf(history, tenure)} got the lock while it was taken; ${names} could still count on it${hint}`,
+        invocations: [...new Set<Invocation>(others.flatMap(({ grant, confirmation }) => [grant, confirmation])), tenure.grant],
+      },
+    };
+  }
+  return undefined;
+}
+
+/** Tokens protect data from a holder whose lease has ended, so no lease and no clock excuses them. */
+function wrongToken(history: TimedHistory, tenures: readonly Tenure[]): Breach | undefined {
+  const tokenOf = ({ grant }: Tenure): number => Number(grant.answer.value);
+  const fenced = tenures.filter(({ grant }) => typeof grant.answer.value === 'number');
+  for (const [at, later] of fenced.entries()) {
+    const earlier = fenced
+      .slice(0, at)
+      .findLast((one) => tokenOf(one) === tokenOf(later) || (one.grant.answerAt < later.grant.callAt && tokenOf(one) > tokenOf(later)));
+    if (earlier === undefined) continue;
+    const [late, early] = [later, earlier].map((one) => `${nameOf(history, one)} got the token ${tokenOf(one)}`);
+    return {
+      rule: 'fencing tokens increase',
+      finding: { kind: 'out-of-bounds', value: later.holder, text: `${late} after ${early}`, invocations: [earlier.grant, later.grant] },
+    };
+  }
+  return undefined;
+}
+
+export function checkLeases(history: TimedHistory, terms: LockTerms): Breach | undefined {
+  const tenures = tenuresOf(history, terms);
+  return tooManyHolders(history, tenures, terms) ?? wrongToken(history, tenures);
+}
+
+/** The grant which proves that this holder has lost the lock: since its own grant, others have had all permits. */
+export function successorOf(tenures: readonly Tenure[], holder: number, { permits }: LockTerms): Tenure | undefined {
+  const own = tenures.find((tenure) => tenure.holder === holder);
+  const others = tenures.filter((tenure) => tenure !== own);
+  return own && others.find((other) => other.grant.callAt > own.grant.answerAt && companyOf(others, other).length >= permits);
+}
+
+/** Whether a lock that grants every request would have failed. */
+export function wasContended(history: TimedHistory, terms: LockTerms): boolean {
+  const tenures = tenuresOf(history, terms);
+  return callsOf(history.invocations, 'acquire').some(
+    ({ call, callAt }) => holdersAt(tenures, callAt, timeOf(call)).length >= terms.permits,
+  );
+}
