@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { draw, simulate } from '../../../runner/entries/library.js';
 import type { Run } from '../../core/run.js';
 import { scaled } from '../../fixtures/effort.js';
-import type { HostContext, Sim } from '../sim.js';
+import type { HostContext, JsonValue, Sim } from '../sim.js';
 import { workload } from './workload.js';
 import type { WorkloadClient, WorkloadOperations, WorkloadOptions } from './workload-types.js';
 
@@ -12,10 +12,10 @@ const LEASE_MS = 1_500;
 const WINDOW_MS = 2_000;
 const LIMIT = 3;
 
-type Handlers = Record<string, (input: any) => any>;
+type Handlers = Record<string, (input: never) => unknown>;
 const wallMs = ({ clock }: HostContext): number => Math.floor(clock.wallMicros() / 1_000);
-const send = (host: HostContext, to: string, name: string, input: unknown = null): Promise<any> =>
-  host.request(to, [name, input] as never, { timeoutMs: 1_000 });
+const send = <T = never>(host: HostContext, to: string, name: string, input: unknown = null): Promise<T> =>
+  host.request(to, [name, input] as never, { timeoutMs: 1_000 }) as Promise<T>;
 const operation =
   (name: string) =>
   (input: unknown, { host, node }: WorkloadClient) =>
@@ -25,7 +25,10 @@ function serve(sim: Sim, names: readonly string[], handlersOf: (host: HostContex
   for (const name of names) {
     const program = (host: HostContext): void => {
       const handlers = handlersOf(host);
-      host.handle(async ([f, input]: any) => (await handlers[f]?.(input)) ?? null);
+      host.handle(async (request) => {
+        const [f, input] = request as [string, never];
+        return ((await handlers[f]?.(input)) ?? null) as JsonValue;
+      });
     };
     sim.host(name, program, { restart: 'always' });
   }
@@ -84,11 +87,14 @@ function renewing(host: HostContext): Handlers {
   }
   return {
     async acquire(holder) {
-      const grant = await send(host, 'server', 'acquire', holder);
+      const grant = await send<number | boolean>(host, 'server', 'acquire', holder);
       if (grant !== false && held.add(holder)) void keep(holder);
       return grant;
     },
-    release: (holder) => (held.delete(holder), send(host, 'server', 'release', holder)),
+    release(holder) {
+      held.delete(holder);
+      return send(host, 'server', 'release', holder);
+    },
     holds: (holder) => held.has(holder),
   };
 }
@@ -103,7 +109,7 @@ function jobs(sim: Sim, bug: string, { exactlyOnce }: Partial<WorkloadOptions>):
       if (value !== null) visibleAt.set(value, bug === 'claims never expire' ? Infinity : wallMs(host) + LEASE_MS);
       return value;
     },
-    complete([node, value]) {
+    complete([node, value]: [string, number]) {
       if (exactlyOnce !== true || bug === 'completes twice' || completed.every(([, other]) => other !== value))
         completed.push([node, value]);
       visibleAt.set(value, Infinity);
@@ -111,7 +117,7 @@ function jobs(sim: Sim, bug: string, { exactlyOnce }: Partial<WorkloadOptions>):
   }));
   async function work(host: HostContext): Promise<void> {
     while (bug !== 'dead worker' || host.name === 'a') {
-      const value = await send(host, 'server', 'claim').catch(() => null);
+      const value = await send<number | null>(host, 'server', 'claim').catch(() => null);
       await host.sleep(value === null ? 500 : 50);
       if (value !== null) await send(host, 'server', 'complete', [host.name, value]).catch(() => {});
     }
@@ -167,7 +173,7 @@ type SystemName = keyof typeof SYSTEMS;
 
 async function firstFailure(name: SystemName, bug: string, seeds: number, more: Partial<WorkloadOptions> = {}): Promise<Run | undefined> {
   const [system, options] = SYSTEMS[name];
-  const scenario = workload(name, { ...options, ...more } as WorkloadOptions, (sim) => ({ nodes, ...system(sim, bug, options) }));
+  const scenario = workload(name, { ...options, ...more }, (sim) => ({ nodes, ...system(sim, bug, options) }));
   await scenario.prepare?.();
   for (let seed = 0; seed < seeds; seed++) {
     const { run } = await simulate(draw(seed, scenario), { scenario });
@@ -238,4 +244,4 @@ test.each<[WorkloadOptions, string]>([
   [{ guarantee: 'rate-limit', limit: 5 }, 'needs the options limit and windowMs'],
   [{ guarantee: 'rate-limit', limit: 101, windowMs: 1 }, 'limit must be an integer from 1 to 100'],
   [{ guarantee: 'rate-limit', limit: 1, windowMs: 1, window: 'bucket' as never }, 'window must be one of fixed,'],
-])('refuses %j', (options, message) => expect(() => workload('w', options, () => ({ nodes }) as never)).toThrow(message));
+])('refuses %j', (options, message) => expect(() => workload('w', options, () => ({ nodes }))).toThrow(message));

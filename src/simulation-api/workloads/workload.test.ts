@@ -238,7 +238,7 @@ test('wrong use is named', async () => {
   expect(() => onStore('set', '', { clients: 0 })).toThrow('clients must be an integer from 1');
   await expect(outcomeOf(onStore('set', 'strings'))).rejects.toThrow(/'read' must resolve to numbers, not \["/);
   await expect(outcomeOf(onStore('convergence', 'map'))).rejects.toThrow('without a Map');
-  await expect(outcomeOf(workload('w', { guarantee: 'set' }, () => ({ nodes }) as never))).rejects.toThrow("'add' is missing");
+  await expect(outcomeOf(workload('w', { guarantee: 'set' }, () => ({ nodes })))).rejects.toThrow("'add' is missing");
   const [run] = await runsOf(onStore('set', '', { bestEffort: true }), 1);
   expect(run?.caveats?.[0]?.text).toContain("has no option 'bestEffort'");
 });
