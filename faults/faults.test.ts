@@ -3,10 +3,11 @@ import { existsSync, readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import type { NodeId, TraceValue } from '../src/core/ports.js';
-import { type Budget, type CrashBehaviour, DATABASE_ADDRESS, type Seam, type Seams, type World } from '../src/core/seams.js';
+import { type Budget, type CrashBehaviour, DATABASE_ADDRESS, type World } from '../src/core/seams.js';
 import { scaled } from '../src/fixtures/effort.js';
 import { randomOf } from '../src/sim/random.js';
 import { FAMILIES, type Fault, type FaultParams } from '../src/core/fault.js';
+import { events } from './fixtures/seam-events.js';
 import { faults } from './index.js';
 
 const SEEDS = 30;
@@ -72,72 +73,6 @@ describe('the catalogue', () => {
     expect(faults.filter((fault) => fault.core)).toHaveLength(40);
   });
 });
-
-/** One event of every kind at each seam, between two addresses. */
-const events: { readonly [S in Seam]: (node: NodeId, peer: NodeId) => Seams[S][0][] } = {
-  packet: (from, to) =>
-    (['send', 'arrive'] as const).flatMap((phase) =>
-      (['datagram', 'stream'] as const).flatMap((carrier) =>
-        ['invoke', 'reply', 'heartbeat', undefined].map((topic) => ({
-          seam: 'packet',
-          phase,
-          from,
-          to,
-          bytes: 100,
-          carrier,
-          message: 1,
-          latencyMicros: 500,
-          topic,
-        })),
-      ),
-    ),
-  disk: (node) =>
-    (['open', 'read', 'write', 'truncate', 'sync', 'rename', 'remove', 'make-directory', 'list', 'sync-directory'] as const).map(
-      (operation) => ({
-        seam: 'disk',
-        node,
-        operation,
-        path: 'wal/1',
-        offset: 4096,
-        length: operation === 'read' || operation === 'write' ? 512 : 0,
-      }),
-    ),
-  database: (node) =>
-    (['read-version', 'read', 'commit', 'watch'] as const).flatMap((operation) =>
-      [false, true].map((readOnly) => ({
-        seam: 'database',
-        node,
-        operation,
-        readOnly,
-        ...(operation === 'commit' && !readOnly ? { commit: 1 } : {}),
-      })),
-    ),
-  service: (node) => ['model', 'tools', 'http'].map((service) => ({ seam: 'service', node, service, operation: 'call' })),
-  connection: (from, to) => (['lookup', 'send', 'respond'] as const).map((operation) => ({ seam: 'connection', operation, from, to })),
-  sql: (node) => (['connect', 'statement', 'commit'] as const).map((operation) => ({ seam: 'sql', node, operation })),
-  sandbox: (node) =>
-    (
-      [
-        'host',
-        'create',
-        'receive',
-        'boot',
-        'unpack',
-        'start',
-        'compile',
-        'instantiate',
-        'run',
-        'pause',
-        'resume',
-        'pack',
-        'send',
-        'destroy',
-      ] as const
-    ).flatMap((operation) => [false, true].map((isWasm) => ({ seam: 'sandbox', node, operation, sandboxes: 2, isWasm }))),
-  timer: (node) => [{ seam: 'timer', node, micros: 1_000_000 }],
-  step: (node) => ['message', 'timer', 'boot'].flatMap((what, i) => [{ seam: 'step', node, step: (i + 1) * 16_384, what }]),
-  schedule: (node, peer) => [{ seam: 'schedule', nodes: [peer, node, ''] }],
-};
 
 /** How many faults it places at new steps of these hosts. */
 function choices(fault: Fault, params: FaultParams, hosts: readonly NodeId[]): number {

@@ -79,17 +79,19 @@ export class Rotation {
     return count <= 2 * (this.#hits + 1);
   }
 
-  #cutOff({ host, atMicros }: Step): CompanionFault {
+  #cutOff({ host, atMicros }: Step): CompanionFault | undefined {
+    this.#next = undefined;
+    if (this.#context.allows?.('partition', host) === false) return undefined;
     const { longestMicros } = this.#limits;
     const electionMicros = Math.max(ELECTION_MICROS_MIN, ...this.#context.timeouts().filter((micros) => micros < longestMicros));
     const durationMicros = Math.min(longestMicros, this.#random.between(3 * electionMicros, 5 * electionMicros));
     this.#out = { host, untilMicros: atMicros + durationMicros, hasRestarted: false };
-    this.#next = undefined;
     this.#hits++;
     return { ...faultOfAction(host, { action: 'isolate', durationMicros }), untilNext: true };
   }
 
   #losePower(host: NodeId, oneIn: number): CompanionFault | undefined {
+    if (this.#context.allows?.('kill', host) === false) return undefined;
     if (!this.#losesPower || !this.#random.chance(1, oneIn) || !this.#context.mayFall(host)) return undefined;
     this.#hits++;
     return faultOfAction(host, { action: 'power-loss', durationMicros: AT_ONCE_MICROS });

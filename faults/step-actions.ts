@@ -4,6 +4,7 @@
  * if the run does not reach the step in the chaos phase. Up to that step, the run is the same as without the fault.
  */
 import type { CompanionFault } from '../src/core/fault.js';
+import type { FaultEffect } from '../src/core/fault-effects.js';
 import type { Micros, NodeId } from '../src/core/ports.js';
 import type { FaultDraw } from '../src/core/run.js';
 import type { CrashBehaviour } from '../src/core/seams.js';
@@ -12,6 +13,14 @@ import type { StepAddress } from '../src/core/steps.js';
 /** `kill` closes the connections of the process. After `power-loss`, peers notice nothing. */
 export const STEP_ACTIONS = ['kill', 'power-loss', 'pause', 'isolate'] as const;
 export type StepAction = (typeof STEP_ACTIONS)[number];
+
+/** What an action cannot happen without. */
+export const EFFECT_OF_ACTION: Readonly<Record<StepAction, FaultEffect>> = {
+  kill: 'kill',
+  'power-loss': 'kill',
+  pause: 'pause',
+  isolate: 'partition',
+};
 
 /** The duration of a crash after which the server restarts at once. */
 export const AT_ONCE_MICROS: Micros = 1_000;

@@ -95,7 +95,15 @@ function effectsText({ needs, faults: [typical] }: FailureCause): string {
   return typical === undefined || words.includes(typical) ? list : `${list} (as in ${typical})`;
 }
 
-/** What a group needs and its share of the seeds, and then its ids. */
+/** The option that leaves out the most severe need of each cause, and so keeps the most faults. Empty if they need no fault. */
+function optionLines(causes: readonly FailureCause[]): readonly string[] {
+  const needs = [...new Set(causes.flatMap((cause) => cause.needs?.slice(-1) ?? []))];
+  if (needs.length === 0) return [];
+  const option = needs.every(isFaultEffect) ? 'withoutEffects' : 'withoutFaults';
+  return [`if the system need not survive that, set ${option}: [${needs.map((need) => `'${need}'`).join(', ')}]`];
+}
+
+/** What a group needs and its share of the seeds, its ids, and how to leave it out. */
 export function causeLines({ causes, count, runs, accepted }: ListedGroup): readonly string[] {
   const [first, ...others] = causes;
   if (first === undefined) return [];
@@ -103,10 +111,11 @@ export function causeLines({ causes, count, runs, accepted }: ListedGroup): read
   const share = `${percent === 0 ? 'under 1' : percent} % of the seeds`;
   if (first.id === null) return [`${share}; not examined`];
   if (others.length === 0)
-    return [`${share}; needs ${effectsText(first)}`, `id: ${first.id}`, ...(accepted === undefined ? [] : [`accepted: ${accepted}`])];
+    return [`${share}; needs ${effectsText(first)}`, `id: ${first.id}`, ...(accepted === undefined ? optionLines(causes) : [`accepted: ${accepted}`])];
   return [
     `${share}; needs a late or lost message, through one of these:`,
     ...causes.map((cause) => `- ${effectsText(cause)}: ${counted(cause.count, 'seed')}, such as ${cause.smallest.seed}`),
     `ids: ${first.id}, and the same with ${others.map(({ needs }) => `@${needs?.join('+')}`).join(', ')}`,
+    ...optionLines(causes),
   ];
 }

@@ -3,6 +3,7 @@
  * calls must go elsewhere or be retried.
  */
 import { striking } from '../../src/core/fault.js';
+import { SHUTDOWN } from '../../src/core/fault-effects.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 
@@ -10,7 +11,7 @@ export const callRejected = striking({
   id: 'cluster/call-rejected',
   summary: 'Nodes have room for one actor and refuse to host others',
   needs: ['process', 'cluster'],
-  effects: ['shutdown', 'other-settings'],
+  effects: [...SHUTDOWN, 'other-settings'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax) }, LONG_EPISODE),

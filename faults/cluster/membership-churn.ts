@@ -1,13 +1,14 @@
 /** Servers leave gracefully and join again, one after the other, until the episode ends. */
 import type { NodeId } from '../../src/core/ports.js';
 import { striking } from '../../src/core/fault.js';
+import { SHUTDOWN } from '../../src/core/fault-effects.js';
 import { LONG_EPISODE, setting, parameters, servers } from '../parameters.js';
 
 export const membershipChurn = striking({
   id: 'cluster/membership-churn',
   summary: 'Servers leave and join again, one after the other',
   needs: ['process', 'cluster'],
-  effects: ['shutdown'],
+  effects: SHUTDOWN,
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(), awayMicros: setting(10_000, 3_000_000), restMicros: setting(10_000, 3_000_000) }, LONG_EPISODE),

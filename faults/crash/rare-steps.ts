@@ -10,7 +10,7 @@ import type { Budget, CrashBehaviour } from '../../src/core/seams.js';
 import { STEP_KINDS, type Step, type StepContext, type StepCounts, type StepKind } from '../../src/core/steps.js';
 import { type Field, nodeNames, parameters, setting } from '../parameters.js';
 import { Rotation } from '../rotation.js';
-import { AT_ONCE_MICROS, faultOfAction, STEP_ACTIONS, type StepAction } from '../step-actions.js';
+import { AT_ONCE_MICROS, EFFECT_OF_ACTION, faultOfAction, STEP_ACTIONS, type StepAction } from '../step-actions.js';
 
 const SECOND: Micros = 1_000_000;
 
@@ -228,7 +228,7 @@ class Chooser {
     const random = this.#random;
     const boosted = this.#followUps-- > 0 ? Math.max(ONE_IN_MIN, Math.floor(oneIn / followUp)) : oneIn;
     const action = this.#actionAt(step, random.int(WEIGHT_UNIT * boosted * this.#rarity(step)));
-    if (action === undefined) return undefined;
+    if (action === undefined || this.#context.allows?.(EFFECT_OF_ACTION[action], host) === false) return undefined;
     if (action === 'isolate' ? (this.#isolatedUntil.get(host) ?? 0) > atMicros : !this.#context.mayFall(host)) return undefined;
     const restartsAtOnce = (action === 'kill' || action === 'power-loss') && random.chance(3, 4);
     const durationMicros = restartsAtOnce ? AT_ONCE_MICROS : outageMicros(random, this.#context.timeouts(), longestMicros);

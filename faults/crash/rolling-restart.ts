@@ -1,12 +1,13 @@
 /** A deployment: one server after the other gets SIGTERM and starts again. The next one follows when it is up. */
 import { striking } from '../../src/core/fault.js';
+import { SHUTDOWN } from '../../src/core/fault-effects.js';
 import { LONG_EPISODE, parameters, servers, setting } from '../parameters.js';
 
 export const rollingRestart = striking({
   id: 'crash/rolling-restart',
   summary: 'Servers get SIGTERM and restart, one after the other',
   needs: ['process', 'simulation'],
-  effects: ['shutdown'],
+  effects: SHUTDOWN,
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(), stepMicros: setting(20_000, 1_000_000) }, LONG_EPISODE),

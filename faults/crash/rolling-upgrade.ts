@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../src/core/ports.js';
 import { striking } from '../../src/core/fault.js';
+import { SHUTDOWN } from '../../src/core/fault-effects.js';
 import { LONG_EPISODE, setting, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 
@@ -11,7 +12,7 @@ export const rollingUpgrade = striking({
   id: 'crash/rolling-upgrade',
   summary: 'Two versions run at once while an upgrade is rolled out and back',
   needs: ['process', 'cluster'],
-  effects: ['shutdown', 'other-settings'],
+  effects: [...SHUTDOWN, 'other-settings'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(), stepMicros: setting(100_000, 3_000_000) }, LONG_EPISODE),

@@ -3,6 +3,7 @@
  * read again every time.
  */
 import { striking } from '../../src/core/fault.js';
+import { SHUTDOWN } from '../../src/core/fault-effects.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 
@@ -12,7 +13,7 @@ export const cacheEviction = striking({
   id: 'resource/cache-eviction',
   summary: 'Nodes keep almost nothing in memory',
   needs: ['process', 'resource'],
-  effects: ['shutdown', 'other-settings'],
+  effects: [...SHUTDOWN, 'other-settings'],
   variant: VARIANT,
   core: false,
   allowed: (budget) => budget.downMax > 0,

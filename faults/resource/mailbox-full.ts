@@ -2,6 +2,7 @@
  * Nodes restart with room for one pending call in each actor's mailbox (variant `tiny-mailbox`), so that two concurrent calls overflow it.
  */
 import { striking } from '../../src/core/fault.js';
+import { SHUTDOWN } from '../../src/core/fault-effects.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 
@@ -11,7 +12,7 @@ export const mailboxFull = striking({
   id: 'resource/mailbox-full',
   summary: 'Mailboxes of actors have room for one call',
   needs: ['process', 'resource'],
-  effects: ['shutdown', 'other-settings'],
+  effects: [...SHUTDOWN, 'other-settings'],
   variant: VARIANT,
   core: false,
   allowed: (budget) => budget.downMax > 0,

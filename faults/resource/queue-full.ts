@@ -1,5 +1,6 @@
 /** Nodes restart with a very short queue for the calls of all their actors (variant `tiny-queue`), so that one slow actor fills it. */
 import { striking } from '../../src/core/fault.js';
+import { SHUTDOWN } from '../../src/core/fault-effects.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 
@@ -9,7 +10,7 @@ export const queueFull = striking({
   id: 'resource/queue-full',
   summary: 'The call queue of a node is very short',
   needs: ['process', 'resource'],
-  effects: ['shutdown', 'other-settings'],
+  effects: [...SHUTDOWN, 'other-settings'],
   variant: VARIANT,
   core: false,
   allowed: (budget) => budget.downMax > 0,

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { maskedData } from '../../reports/credentials.js';
 import { printable } from '../../reports/text.js';
 import { PROFILES, type Run, USES, VERDICTS } from '../../src/core/run.js';
+import { FAULT_EFFECTS } from '../../src/core/fault-effects.js';
 import { FORMER_INVARIANT_IDS } from '../../src/core/former-fields.js';
 import { withoutReferences } from '../../src/core/secrets/references.js';
 import { canonical, type TraceEvent } from '../../src/core/trace.js';
@@ -34,6 +35,8 @@ const STRATEGY = z.discriminatedUnion('kind', [
 
 const OPERATION = z.object({ client: COUNT, atMicros: MICROS, kind: z.string() }).catchall(z.json());
 
+const EFFECTS_BY_HOST = z.record(z.string(), z.array(z.enum(FAULT_EFFECTS)));
+
 export const CASE_SCHEMA = z.strictObject({
   version: z.literal(1),
   seed: SEED_SCHEMA,
@@ -60,6 +63,7 @@ export const CASE_SCHEMA = z.strictObject({
       untilNext: z.literal(true).optional(),
     }),
   ),
+  effectLimits: z.strictObject({ only: EFFECTS_BY_HOST, without: EFFECTS_BY_HOST }).optional(),
   network: z
     .strictObject({
       latencyMicrosMin: MICROS,

@@ -1,10 +1,11 @@
 /** Which seeds of a simulation place their faults at steps instead of at times, and how long their chaos phase is. */
 import { drawRareSteps, rareSteps } from '../../faults/crash/rare-steps.js';
-import { actionOfFault, faultOfAction, STEP_ACTIONS } from '../../faults/step-actions.js';
+import { actionOfFault, EFFECT_OF_ACTION, faultOfAction, STEP_ACTIONS } from '../../faults/step-actions.js';
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Case, FaultDraw, Profile } from '../../src/core/run.js';
 import type { Budget } from '../../src/core/seams.js';
 import type { DrawableScenario, DrawOptions } from './case.js';
+import { effectLimitsIn, withServersFor } from './draw-effects.js';
 
 /** What a fault costs a workload besides its own length, while clients wait for their timeouts. */
 const RECOVERY_MICROS: Micros = 10_000_000;
@@ -38,8 +39,10 @@ export function withStepFaults(
   const actions = isNamed ? undefined : only?.flatMap((one) => actionOfFault(one) ?? []);
   const isWanted = actions === undefined ? profile === 'swarm' || profile === 'beyond-budget' : actions.length > 0;
   if (!isNamed && !(isWanted && budget.steps?.all !== 0 && random.fork('in').chance(SEEDS_OF_TEN, 10))) return unchanged();
-  const allowed = actions ?? (scenario.withoutFaults === undefined ? undefined : keptActions(faults));
-  if (allowed?.length === 0) return unchanged();
+  const limits = effectLimitsIn(scenario);
+  const wanted = actions ?? (scenario.withoutFaults === undefined ? STEP_ACTIONS : keptActions(faults));
+  const allowed = wanted.filter((action) => withServersFor([EFFECT_OF_ACTION[action]], budget, limits).nodes.length > 0);
+  if (allowed.length === 0) return unchanged();
   const params = drawRareSteps(random.fork(id), budget, allowed);
   // Outages outlast timeouts however short the workload is. The phase still ends with the workload.
   const chaosMicros =

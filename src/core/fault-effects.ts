@@ -45,8 +45,15 @@ export const EFFECT_WORDS: Readonly<Record<FaultEffect, string>> = {
   'disk-damage': 'damage to stored data',
 };
 
-/** A crash can happen without these, and is then a mere `kill`. A run leaves one out if it is named in `disabled`. */
-export const CRASH_SIDE_EFFECTS: readonly FaultEffect[] = ['vanish', 'unsynced-loss'];
+/** A fault can happen without these: a crash is then a mere `kill`, and a slow shutdown is not cut short. See `disabled` of a run. */
+export const SIDE_EFFECTS: readonly FaultEffect[] = ['kill', 'vanish', 'unsynced-loss'];
+
+/** The effects of a fault without its side effects. `kill` is a side effect only of a shutdown. */
+export function mainEffects<Effect extends string>(effects: readonly Effect[]): readonly Effect[] {
+  const isSide = (effect: string): boolean =>
+    effect === 'kill' ? effects.some((one) => one === 'shutdown') : SIDE_EFFECTS.some((side) => side === effect);
+  return effects.every(isSide) ? effects : effects.filter((effect) => !isSide(effect));
+}
 
 /** Each makes a request or a message late or lost, and harms nothing else. A bug that one of them shows usually shows with the others. */
 export const OUTAGES: readonly FaultEffect[] = ['delay', 'message-loss', 'connection-error', 'service-error', 'partition', 'pause'];
@@ -54,6 +61,8 @@ export const OUTAGES: readonly FaultEffect[] = ['delay', 'message-loss', 'connec
 /** Of a machine whose kernel dies with its process, and whose peers are told. */
 export const CRASH: readonly FaultEffect[] = ['kill', 'unsynced-loss'];
 export const POWER_LOSS: readonly FaultEffect[] = ['kill', 'vanish', 'unsynced-loss'];
+/** A process that does not stop in time crashes. */
+export const SHUTDOWN: readonly FaultEffect[] = ['shutdown', ...CRASH];
 
 export const isFaultEffect = (name: string): name is FaultEffect => Object.hasOwn(EFFECT_WORDS, name);
 

@@ -80,7 +80,7 @@ export interface Fault<Params extends FaultParams = FaultParams> {
 }
 
 /** The part of a fault that runs a case. */
-export type RunnableFault = Omit<Pick<Fault, 'id' | 'seam' | 'target' | 'judge' | 'strike' | 'held' | 'chooseSteps'>, 'id'> & {
+export type RunnableFault = Omit<Pick<Fault, 'id' | 'effects' | 'seam' | 'target' | 'judge' | 'strike' | 'held' | 'chooseSteps'>, 'id'> & {
   readonly id: string;
   check?: Fault['check'];
 };

@@ -1,4 +1,5 @@
 /** A run takes a `Case` and returns a `Run`. Both are plain data that can be stored, sent, shrunk and judged again. */
+import type { EffectLimits } from './effect-limits.js';
 import type { FormerSpecReportFields, FormerViolationFields } from './former-fields.js';
 import type { Micros, NodeId, TraceValue } from './ports.js';
 import type { StepAddress } from './steps.js';
@@ -100,6 +101,8 @@ export interface Case {
   /** Times are rounded up to multiples of this, so that the strategy has more simultaneous events to order. */
   readonly quantumMicros: Micros;
   readonly faults: readonly FaultDraw[];
+  /** The effects that the faults may have on each host. All when absent. */
+  readonly effectLimits?: EffectLimits;
   readonly network: NetworkShape;
   /** The sizes and operations that the scenario drew. */
   readonly workload: Workload;

@@ -9,6 +9,7 @@
  * numbers, times or ids. So it is equal on every machine and in every command, and survives edits that leave these two operations alone.
  * Searches tell steps with the same label apart by their `site` in the user's code.
  */
+import type { FaultEffect } from './fault-effects.js';
 import type { Micros, NodeId } from './ports.js';
 
 /** `statement` is any step that a server declares. */
@@ -62,6 +63,8 @@ export interface StepCounts {
 
 /** What a fault that chooses steps knows about the run so far. */
 export interface StepContext {
+  /** Whether `onlyEffects` and `withoutEffects` allow the effect on this host. */
+  allows?(effect: FaultEffect, host: NodeId): boolean;
   /** Whether the host is a running server, and the budget permits one more to go down. */
   mayFall(host: NodeId): boolean;
   /** The timeouts, intervals and TTLs that programs have set: the longest of each power of two, shortest first. */

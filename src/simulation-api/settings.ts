@@ -1,4 +1,5 @@
 /** The options of a simulation: their checks, and their effect on any scenario. */
+import { effectLimitsOf } from '../core/effect-limits.js';
 import { nearest } from '../core/nearest.js';
 import type { OptionNames } from '../core/options.js';
 import { type NetworkShape, PROFILES } from '../core/run.js';
@@ -12,6 +13,8 @@ import { type Ignored, ignoredField, ignoredIn, keepIgnored } from '../core/igno
 export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   faults: true,
   withoutFaults: true,
+  onlyEffects: true,
+  withoutEffects: true,
   timeoutMs: true,
   latencyMs: true,
   lossPercent: true,
@@ -108,11 +111,17 @@ export function withSettings<S extends Scenario>(owner: string, scenario: S, set
   const options = withNumbers(settings);
   checkValues(owner, options);
   const { faults, withoutFaults, describeMessage, timeoutMs, crashesMax, invariants, specs, strict, failsOnCrash } = options;
+  const { onlyEffects, withoutEffects } = options;
+  // Limits on no faults would pass without testing anything.
+  const impliesFaults = effectLimitsOf(owner, options) !== undefined && scenario.faults === 'none';
   const changed: Partial<Scenario> = {
     network: { ...scenario.network, ...networkOf(options) },
     ...(strict === undefined ? {} : { strict }),
     ...(failsOnCrash === undefined ? {} : { failsOnCrash }),
+    ...(impliesFaults ? { faults: 'swarm' } : {}),
     ...(faults === undefined ? {} : { faults }),
+    ...(onlyEffects === undefined ? {} : { onlyEffects }),
+    ...(withoutEffects === undefined ? {} : { withoutEffects }),
     ...(describeMessage === undefined ? {} : { describeMessage }),
     ...(withoutFaults === undefined ? {} : { withoutFaults }),
     ...(invariants === undefined ? {} : { invariants: withInvariants(owner, scenario.invariants, invariants) }),

@@ -1,4 +1,5 @@
 /** The contract of a simulation: what a user's function is handed. */
+import type { HostEffects } from '../core/effect-limits.js';
 import type { Arbitrary } from 'fast-check';
 import type { HistoryModelName } from '../checkers/histories/history-models.js';
 import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
@@ -137,6 +138,16 @@ export interface SimulationOptions {
   readonly faults?: 'none' | 'calm' | 'swarm' | readonly string[];
   /** Faults that the system does not claim to survive, by id or as a family such as `clock/*`. Seeds get them only if `faults` or a flag names them. */
   readonly withoutFaults?: readonly string[];
+  /**
+   * The only effects that faults may have, such as `['delay', 'partition']`, or such lists by host. A host without a list gets all.
+   * With it, `faults` is `swarm` by default.
+   */
+  readonly onlyEffects?: HostEffects;
+  /**
+   * Effects that the system does not claim to survive, such as `['unsynced-loss']`, or by host, as in `{ cache: ['kill', 'shutdown'] }`.
+   * Faults keep their other effects where they can. With it, `faults` is `swarm` by default.
+   */
+  readonly withoutEffects?: HostEffects;
   /** Simulated time that the function may take after the last fault; 60,000 ms when left out. */
   readonly timeoutMs?: number;
   /** How long every message takes; by default random for each pair of hosts. */

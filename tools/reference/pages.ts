@@ -92,7 +92,7 @@ function faultsPage(): string {
     '',
     '## Effects',
     '',
-    'Each fault declares all that it may do to a system. A storm says in these words [what a group of failures needs](failure-groups.md). They are listed from mild to severe.',
+    'Each fault declares all that it may do to a system. A storm says in these words [what a group of failures needs](failure-groups.md), and a test [what its system survives](faults-and-invariants.md#say-what-the-system-survives). A shutdown ends in a kill only if it takes more than 60 s. The effects are listed from mild to severe.',
     '',
     '| Effect | Description |',
     '| --- | --- |',

@@ -1,6 +1,7 @@
 /** Which crash points a run has, and which faults each of them gets. */
-import { faultBefore, type StepAction, type StepFault } from '../../../faults/step-actions.js';
-import type { Micros } from '../../../src/core/ports.js';
+import { EFFECT_OF_ACTION, faultBefore, type StepAction, type StepFault } from '../../../faults/step-actions.js';
+import { allowsEffect } from '../../../src/core/effect-limits.js';
+import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { Case } from '../../../src/core/run.js';
 import type { CrashBehaviour } from '../../../src/core/seams.js';
 import type { StepAddress } from '../../../src/core/steps.js';
@@ -70,6 +71,12 @@ export interface Placement {
   readonly point: StepAddress;
   readonly fault: StepFault;
 }
+
+/** Whether the effects that the case allows on the host include that of the action. */
+export const allowsAction = ({ effectLimits }: Case, action: StepAction, host: NodeId): boolean =>
+  allowsEffect(effectLimits, EFFECT_OF_ACTION[action], [host]);
+
+export const isAllowed = ({ run, point, fault }: Placement): boolean => allowsAction(run, fault.action, point.host);
 
 export function caseOf({ run, point, fault }: Placement): Case {
   return {

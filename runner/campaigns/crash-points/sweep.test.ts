@@ -221,6 +221,12 @@ test('does not claim a complete search of a simulation that outlasts its timeout
   expect((await swept(slow, { actions: ['kill'] }, { timeoutMs: 80_000 })).cutShort).toBeUndefined();
 });
 
+test('tries only the actions whose effects are allowed', async () => {
+  const { cases, cutShort } = await swept(echo(1), {}, { withoutEffects: ['kill', 'partition'] });
+  expect(new Set(cases.flatMap((run) => run.faults.map(({ id }) => id)))).toEqual(new Set(['schedule/freeze']));
+  expect(cutShort).toBeUndefined();
+});
+
 test('reports what it had tried when it is interrupted', async () => {
   const stop = new AbortController();
   const onRun: SweepOptions['onRun'] = (report) => report().runs === 5 && stop.abort();

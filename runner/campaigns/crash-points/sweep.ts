@@ -6,7 +6,7 @@ import { randomOf } from '../../../src/sim/random.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import type { Observed, Sweep, SweepEnd, SweepOptions, SweepReport } from './crash-points.js';
 import { Pairs } from './pairs.js';
-import { AT_ONCE_MICROS, caseOf, crashPointsOf, faultsOf, otherDiskOutcomes, outagesOf, type Placement } from './single-faults.js';
+import { allowsAction, AT_ONCE_MICROS, caseOf, crashPointsOf, faultsOf, isAllowed, otherDiskOutcomes, outagesOf, type Placement } from './single-faults.js';
 
 /** Workers wait for each other after so many, because the results say which disk outcomes to try. */
 const POINTS_AT_ONCE = 8;
@@ -50,11 +50,11 @@ class Sweeper {
 
   /** Like the other stages, resolves to whether the sweep goes on. */
   async #withoutFaults(): Promise<boolean> {
-    const { run, occurrencesMax } = this.#sweep;
+    const { run, actions, occurrencesMax } = this.#sweep;
     const plain = await this.#observe(run, true);
     if (!this.#add(run, plain)) return this.#end('fails-without-faults');
     this.#plain = plain;
-    this.#points = crashPointsOf(plain.steps, occurrencesMax);
+    this.#points = crashPointsOf(plain.steps, occurrencesMax).filter(({ host }) => actions.some((action) => allowsAction(run, action, host)));
     this.#outages = outagesOf(plain.timeouts);
     return this.#points.length > 0 || this.#end('no-crash-points');
   }
@@ -65,7 +65,7 @@ class Sweeper {
     this.#pairs = new Pairs(this.#plain?.steps ?? [], faults);
     for (let from = 0; from < this.#points.length; from += POINTS_AT_ONCE) {
       const points = this.#points.slice(from, from + POINTS_AT_ONCE);
-      const placements = points.flatMap((point) => faults.map((fault) => ({ run, point, fault })));
+      const placements = points.flatMap((point) => faults.map((fault) => ({ run, point, fault }))).filter(isAllowed);
       const goesOn = await this.#tryWithDisks(placements, pairsMax > 0, (placement, { fault, steps }) => {
         if (fault === 'refused') this.#overBudget.add(placement.point);
         else this.#pairs.add(placement, steps);
@@ -84,7 +84,7 @@ class Sweeper {
       while (placements.length < Math.min(left, PAIRS_AT_ONCE)) {
         const next = all.next();
         if (next.done === true) break;
-        placements.push(next.value);
+        if (isAllowed(next.value)) placements.push(next.value);
       }
       const goesOn = await this.#tryWithDisks(placements, false, (placement, { fault }) => {
         if (fault === 'applied' && placement.fault.disk === undefined) this.#pairs.markTried(placement);

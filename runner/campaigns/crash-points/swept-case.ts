@@ -2,6 +2,7 @@
 import type { Seed } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { limitsOf, workloadOf } from '../../cases/draw.js';
+import { effectLimitsIn } from '../../cases/draw-effects.js';
 import { PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import type { Sweep } from './crash-points.js';
 
@@ -9,6 +10,7 @@ import type { Sweep } from './crash-points.js';
 export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sweep, 'run' | 'servers' | 'downMax'> {
   const { workload, chaosMicros } = scenario.small?.() ?? workloadOf(seed, scenario);
   const { nodes: servers, downMax } = scenario.budget(workload, chaosMicros);
+  const effectLimits = effectLimitsIn(scenario);
   return {
     servers,
     downMax,
@@ -21,6 +23,7 @@ export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sw
       strategy: { kind: 'fifo' },
       quantumMicros: PLAIN_QUANTUM_MICROS,
       faults: [],
+      ...(effectLimits === undefined ? {} : { effectLimits }),
       network: plainNetworkOf(scenario),
       workload,
       knobs: Object.fromEntries(Object.entries(scenario.knobs ?? {}).map(([name, { normal }]) => [name, normal])),

@@ -13,6 +13,7 @@ const FIRST_PID = 101;
 interface Tenant {
   readonly node: NodeId;
   readonly process: Process | undefined;
+  keepsUnsynced: boolean;
   restart(): boolean;
 }
 

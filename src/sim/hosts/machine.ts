@@ -11,6 +11,7 @@ import type { Ambient } from '../guard/guard.js';
 import type { HostNames } from '../network/host-names.js';
 import type { NodeClock } from './clock.js';
 import type { SimDisk } from '../disk/disk.js';
+import type { Overrun } from '../injection/shared-world.js';
 import { EventLoop } from '../kernel/event-loop.js';
 import { Hardware } from './hardware.js';
 import { ProcessTimers } from './process-timers.js';
@@ -97,6 +98,8 @@ export class Machine {
   /** The scenario has stopped or crashed it, so no supervisor or fault starts it again. */
   isHalted = false;
   #restartWhenDown = false;
+  /** A process that has not stopped in time, and may not be killed. */
+  #overdue: Process | undefined;
 
   constructor(options: MachineOptions) {
     this.#options = options;
@@ -202,7 +205,7 @@ export class Machine {
   }
 
   /** Asks the process to stop. Returns false if it is down or was asked before. */
-  stop(boundMicros = STOP_BOUND_MICROS): boolean {
+  stop(boundMicros = STOP_BOUND_MICROS, overrun: Overrun = 'crash'): boolean {
     const process = this.process;
     if (process === undefined || process.stopping) return false;
     const { kernel, crashed } = this.#options;
@@ -217,8 +220,25 @@ export class Machine {
         (error: unknown) => crashed(process, error),
       );
     });
-    kernel.after(boundMicros, undefined, 'stop bound', () => kernel.kill(process, 'did not stop within its bound'));
+    kernel.after(boundMicros, undefined, 'stop bound', () => this.#overran(process, overrun));
     return true;
+  }
+
+  /** Whether its process was asked to stop, and will have ended by its time limit. */
+  get isStopping(): boolean {
+    return this.process?.stopping === true && this.process !== this.#overdue;
+  }
+
+  #overran(process: Process, overrun: Overrun): void {
+    if (overrun === 'kill' && process.alive) this.keepsUnsynced = true;
+    if (overrun !== 'wait') this.#options.kernel.kill(process, 'did not stop within its bound');
+    else if (process.alive) {
+      this.#overdue = process;
+      this.#options.caveat({
+        id: `not-killed/${this.node}`,
+        text: `'${this.node}' did not exit within ${STOP_BOUND_MICROS / 1_000_000} s of SIGTERM, and kept running because the effect 'kill' is left out. Let it exit, or leave out 'shutdown' too.`,
+      });
+    }
   }
 
   /** Called by the kernel when a process has died. */
@@ -231,6 +251,7 @@ export class Machine {
     this.#release(process.family(), this.keepsUnsynced || others.length > 0 ? 'process' : how);
     for (const { host, main } of hasPower ? [] : others.filter((other) => other.main.alive)) {
       powerless.push(host);
+      host.keepsUnsynced ||= this.keepsUnsynced;
       this.#options.kernel.kill(main, `its machine lost power with ${this.node}`);
     }
     this.keepsUnsynced = false;

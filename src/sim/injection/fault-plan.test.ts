@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { ProgramEvent } from '../../core/ports.js';
 import type { FaultDraw } from '../../core/run.js';
 import type { RunnableFault } from '../../core/fault.js';
-import { FaultPlan, type SharedWorld } from './fault-plan.js';
+import { FaultPlan } from './fault-plan.js';
+import type { SharedWorld } from './shared-world.js';
 import { Kernel } from '../kernel/kernel.js';
 import { randomOf } from '../random.js';
 import type { Held, PacketEvent } from '../../core/seams.js';
@@ -40,6 +41,7 @@ const WORLD: SharedWorld = {
   database: { stallCommits: () => true },
   mayFall: (node) => node === 'n1',
   keepUnsynced: () => {},
+  hostsWith: (node) => [node],
   targetOf: (machine) => machine,
 };
 

@@ -4,29 +4,19 @@
  * A fault with `before` begins at its step. Until then it schedules and emits nothing, and neither does a fault that chooses steps. So a run
  * is the same whether its faults at steps are chosen while it runs or written in its case.
  */
+import type { EffectLimits } from '../../core/effect-limits.js';
 import type { RunnableFault, StepChooser } from '../../core/fault.js';
 import type { Micros, NodeId, Random, TraceValue } from '../../core/ports.js';
 import type { Dormancy, FaultDraw, FaultReport } from '../../core/run.js';
-import { describeStep, type Step } from '../../core/steps.js';
+import { describeStep, type Step, type StepContext } from '../../core/steps.js';
 import type { Incarnation } from '../kernel/host.js';
 import type { Kernel } from '../kernel/kernel.js';
 import { keepBeside } from '../trace/event-sources.js';
+import { EffectFilter } from './effect-filter.js';
+import type { SharedWorld } from './shared-world.js';
 import { Steps } from './steps.js';
 import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, ServiceEvent, World } from '../../core/seams.js';
 import { WakeUps, withHost } from './wake-ups.js';
-
-/** The world that strikes can change, without the parts that differ between faults. */
-export type SharedWorld = Omit<World, 'random' | 'after' | 'note'> & {
-  /** Whether the budget permits this server to go down now. */
-  readonly mayFall: (node: NodeId) => boolean;
-  /** The server's disk keeps its unsynced data when its process dies next. */
-  readonly keepUnsynced: (node: NodeId) => void;
-  /**
-   * The host whose faults act on the clock and traffic of a machine: one that is `named`, or else its first server. The machine has the name of
-   * its first host.
-   */
-  readonly targetOf: (machine: NodeId, named?: unknown) => NodeId;
-};
 
 /** Time from death to the next start, by a supervisor that backs off. */
 const RESTART_MICROS_MIN: Micros = 50_000;
@@ -71,6 +61,8 @@ export class FaultPlan implements Judge {
   readonly #active = new Map<Seam, Instance[]>();
   #lastHolder: Instance | undefined;
   #world: SharedWorld | undefined;
+  /** Undefined while faults may have all their effects. */
+  #filter: EffectFilter | undefined;
   readonly #disabled: ReadonlySet<string>;
   readonly #startOf: (draw: FaultDraw) => Micros;
   #ended = false;
@@ -86,7 +78,7 @@ export class FaultPlan implements Judge {
   /**
    * Throws RangeError for a drawn fault that the registry does not have.
    * @param disabled Labels or ids of faults that begin and heal as drawn but do nothing. All other events are as if these faults were absent.
-   * It may also name `CRASH_SIDE_EFFECTS`, which the crashes of all faults then lack.
+   * It may also name `SIDE_EFFECTS`, which all faults then lack.
    * @param startOf When a fault begins, called at the start of the chaos phase.
    */
   constructor(
@@ -165,8 +157,9 @@ export class FaultPlan implements Judge {
   }
 
   /** Schedules every episode, counted from now. */
-  begin(world: SharedWorld, clients: readonly NodeId[] = []): void {
+  begin(world: SharedWorld, clients: readonly NodeId[] = [], limits?: EffectLimits): void {
     this.#world = world;
+    if (limits !== undefined || this.#disabled.size > 0) this.#filter = new EffectFilter(world, limits, this.#disabled);
     this.#begunAt = this.#kernel.now();
     for (const instance of this.#instances) {
       const { dormant, before, params, label } = instance.draw;
@@ -175,7 +168,11 @@ export class FaultPlan implements Judge {
         continue;
       }
       if (instance.fault.chooseSteps !== undefined) {
-        const context = { mayFall: world.mayFall, timeouts: () => this.#kernel.steps?.timeouts() ?? [] };
+        const context: StepContext = {
+          mayFall: world.mayFall,
+          allows: (effect, host) => this.#filter?.allows(effect, [host]) ?? true,
+          timeouts: () => this.#kernel.steps?.timeouts() ?? [],
+        };
         if (!this.#disabled.has(label))
           this.#choosers.push({ instance, choose: instance.fault.chooseSteps(params, instance.random, context) });
         continue;
@@ -269,22 +266,20 @@ export class FaultPlan implements Judge {
     const onlyNamed = event.seam === 'service' && (event as ServiceEvent).isUnmarked === true;
     for (const instance of instances) {
       if (onlyNamed && instance.draw.dormant?.unmarked !== true) continue;
-      const verdict = instance.fault.judge?.(this.#aimed(event, instance), instance.params, instance.random, now - instance.startedAt);
+      const { fault, params, random, startedAt } = instance;
+      const wanted = fault.judge?.(this.#aimed(event, instance), params, random, now - startedAt);
+      const verdict = wanted === undefined || this.#filter === undefined ? wanted : this.#filter.verdict(event, wanted, fault.effects);
       if (verdict !== undefined && this.#mayAnswer(event, verdict)) {
         instance.fired++;
         this.#lastHolder = instance;
         if (verdict.kind === 'crash' && 'node' in event) {
-          this.#spareDisk(event.node);
+          if (this.#filter?.mayLoseUnsynced(event.node) === false) this.#world?.keepUnsynced(event.node);
           this.#superviseRestart(instance, event.node);
         }
         return verdict; // the fault answers at the seam it names
       }
     }
     return undefined;
-  }
-
-  #spareDisk(node: NodeId): void {
-    if (this.#disabled.has('unsynced-loss')) this.#world?.keepUnsynced(node);
   }
 
   /** Traffic goes between machines, and faults name servers. */
@@ -383,7 +378,8 @@ export class FaultPlan implements Judge {
       instances.sort((a, b) => this.#instances.indexOf(a) - this.#instances.indexOf(b));
       this.#active.set(fault.seam, instances);
     }
-    if (fault.strike !== undefined) instance.healStrike = fault.strike(this.#worldFor(instance, shared), instance.params) ?? undefined;
+    if (fault.strike === undefined) return;
+    instance.healStrike = fault.strike(this.#worldFor(instance, this.#filter?.world() ?? shared), instance.params) ?? undefined;
   }
 
   #heal(instance: Instance): void {
@@ -415,10 +411,7 @@ export class FaultPlan implements Judge {
       now: () => shared.now(),
       role: (name) => shared.role(name),
       isUp: (node) => shared.isUp(node),
-      kill: (node, reason, lost) => {
-        if (shared.isUp(node)) this.#spareDisk(node);
-        return fired(shared.kill(node, reason, lost === 'power' && this.#disabled.has('vanish') ? 'process' : lost));
-      },
+      kill: (node, reason, lost) => fired(shared.kill(node, reason, lost)),
       stop: (node) => fired(shared.stop(node)),
       restart: (node) => shared.restart(node),
       pause: (node) => fired(shared.pause(node)),

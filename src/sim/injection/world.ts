@@ -4,7 +4,7 @@
  */
 import type { Micros, NodeId } from '../../core/ports.js';
 import type { SimCluster } from '../database/cluster.js';
-import type { SharedWorld } from './fault-plan.js';
+import type { SharedWorld } from './shared-world.js';
 import type { Hardware } from '../hosts/hardware.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { Machine } from '../hosts/machine.js';
@@ -66,23 +66,24 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
     nodes: budget.nodes,
     role: options.role,
     targetOf,
+    hostsWith: (node) => server(node)?.hardware.hosts.map((host) => host.node) ?? [node],
     isUp: (node) => server(node)?.isUp === true,
     mayFall: (node) => mayFell(server(node)),
     keepUnsynced: (node) => {
       const machine = server(node);
       if (machine !== undefined) machine.keepsUnsynced = true;
     },
-    kill: (node, reason, lost = 'process') => {
+    kill: (node, reason, lost = 'process', keepsUnsynced = false) => {
       const machine = server(node);
       if (!mayFell(machine) || machine.process === undefined) return false;
       if (lost === 'power') machine.hardware.hasPower = false;
-      machine.keepsUnsynced ||= lost === 'memory';
+      machine.keepsUnsynced ||= keepsUnsynced || lost === 'memory';
       kernel.kill(machine.process, reason);
       return true;
     },
-    stop: (node) => {
+    stop: (node, overrun) => {
       const machine = server(node);
-      return mayFell(machine) && machine.stop();
+      return mayFell(machine) && machine.stop(undefined, overrun);
     },
     restart: (node) => server(node)?.restart() ?? false,
     pause: (node) => {

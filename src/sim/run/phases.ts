@@ -5,7 +5,8 @@ import type { PhaseControl, RunnableScenario, Stage } from '../../core/scenario.
 import type { Budget } from '../../core/seams.js';
 import type { HostControl } from '../hosts/hosts.js';
 import type { Machine } from '../hosts/machine.js';
-import type { FaultPlan, SharedWorld } from '../injection/fault-plan.js';
+import type { FaultPlan } from '../injection/fault-plan.js';
+import type { SharedWorld } from '../injection/shared-world.js';
 import { resume } from '../injection/world.js';
 import type { Ending, Kernel } from '../kernel/kernel.js';
 import type { SimCalendar } from './calendar.js';
@@ -76,7 +77,7 @@ export class Phases<Parts> {
 
   chaos(): void {
     this.#enter('chaos');
-    this.#parts.plan.begin(this.#parts.world(), this.#parts.budget.clients);
+    this.#parts.plan.begin(this.#parts.world(), this.#parts.budget.clients, this.#parts.run.effectLimits);
     const { clients, operations } = this.#parts.run.workload;
     for (let client = 1; client <= clients && this.#scenario.leadsPhases !== true; client++) {
       const own = operations.filter((operation) => operation.client === client);
@@ -149,7 +150,7 @@ export class Phases<Parts> {
   #pendingNow(): string[] {
     const clients = [...this.#busyClients].map((node) => `client ${node} has not completed its operations`);
     // A process that does not stop by itself is killed at its time limit. The run must last until then, even if nothing else is pending.
-    const stopping = this.#parts.servers.filter(({ process }) => process?.stopping === true);
+    const stopping = this.#parts.servers.filter(({ isStopping }) => isStopping);
     const stops = stopping.map(({ node }) => `${node} was asked to stop and has not ended`);
     return [...clients, ...stops, ...(this.#parts.convergence?.pending() ?? [])];
   }

@@ -11,7 +11,9 @@ import { correctCauses } from '../trace/causes.js';
 import { spreadOf } from '../hosts/clock.js';
 import { failingOnError, Failures } from '../hosts/failures.js';
 import { checkBudget, checkInput, ignoredParts } from './check-input.js';
-import { FaultPlan, type SharedWorld } from '../injection/fault-plan.js';
+import { unknownHostCaveats } from '../injection/effect-filter.js';
+import { FaultPlan } from '../injection/fault-plan.js';
+import type { SharedWorld } from '../injection/shared-world.js';
 import { startOf } from '../injection/fault-start.js';
 import { Goals } from '../trace/goals.js';
 import { Guard } from '../guard/guard.js';
@@ -388,9 +390,16 @@ export class Simulation<Parts> {
     this.#verdict ??= { verdict, reason };
   }
 
+  /** Those of this run and of the run without faults, and the simulated services. */
+  #knownHosts(): readonly NodeId[] {
+    const { nodes, clients = [], clientHosts = [] } = this.#budget;
+    return [...new Set([...this.#machines.keys(), ...nodes, ...clients, ...clientHosts, ...Object.keys(this.#scenario.peers ?? {})])];
+  }
+
   #result(ending: Ending): Run {
     const pending = this.#phases.finish(ending);
     this.#invariants.catchUp();
+    for (const caveat of unknownHostCaveats(this.#case.effectLimits, this.#knownHosts())) this.#stage.caveat(caveat);
     if (!this.#isEndedByViolation()) this.#invariants.finish(this.#withinBudget && this.#phases.current === 'end');
     return resultOf({
       run: this.#plan.changesCase ? { ...this.#case, faults: this.#plan.awake() } : this.#case,

@@ -99,6 +99,12 @@ test('lists mild groups first, and the outages of a kind as one', async () => {
     '33 % of the seeds; needs a killed process (as in crash/kill-process)',
     '16 % of the seeds; needs a killed process and the loss of unsynced data (as in crash/kill)',
   ]);
+  expect(listedGroups(report).map((group) => /set (.*)/.exec(causeLines(group).join('\n'))?.[1])).toEqual([
+    undefined,
+    "withoutEffects: ['delay', 'partition']",
+    "withoutEffects: ['kill']",
+    "withoutEffects: ['unsynced-loss']",
+  ]);
   expect(listedGroups(report)[2]?.smallest.seed).toBe(2);
   expect(JSON.parse(stormJson.report(report)).groups).toMatchObject([
     { count: 1, seeds: [5], causes: [{ needs: [] }] },

@@ -1,4 +1,5 @@
 /** The failures of a storm, and their groups. Nothing depends on the order in which they arrive. */
+import { mainEffects } from '../../../../src/core/fault-effects.js';
 import {
   byUrgency,
   type FailureCause,
@@ -154,9 +155,16 @@ export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): R
   return groups;
 }
 
+/** Few shutdowns end in a kill, so that counts only for failures that need both. */
+function effectsBeside(needs: Needs, id: string, faults: Catalogue['faults']): readonly string[] {
+  const effects = effectsOf(id, faults);
+  const isOverrun = needs.includes('shutdown') && needs.includes('kill');
+  return effects.includes('shutdown') && !isOverrun ? mainEffects(effects) : effects;
+}
+
 /** The report of such a failure can show no other cause. */
 const hasOnly = ({ fired }: Failure, needs: Needs, { faults }: Catalogue): boolean =>
-  fired.every((id) => effectsOf(id, faults).every((effect) => effect === 'delay' || needs.includes(effect)));
+  fired.every((id) => effectsBeside(needs, id, faults).every((effect) => effect === 'delay' || needs.includes(effect)));
 
 /** The faults that fired and have a needed effect. First come those with the fewest other effects, then the most frequent. */
 function faultsBehind(failures: readonly Failure[], needs: Needs, { faults }: Catalogue): readonly string[] {
@@ -166,7 +174,7 @@ function faultsBehind(failures: readonly Failure[], needs: Needs, { faults }: Ca
       (id) => id,
     ),
   ].map(([id, { length: runs }]) => {
-    const effects = effectsOf(id, faults);
+    const effects = effectsBeside(needs, id, faults);
     const needed = effects.filter((effect) => needs.includes(effect)).length;
     return { id, runs, needed, others: effects.length - needed };
   });

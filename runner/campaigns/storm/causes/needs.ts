@@ -2,8 +2,9 @@
  * Finds the effects of faults that a failure needs. It takes them away one by one, the most severe first, and keeps those without which
  * the failure is gone. A crash stays while its side effects go, so a bug of every restart is not blamed on the loss of unsynced data.
  */
+import { allowsAnywhere } from '../../../../src/core/effect-limits.js';
 import type { Fault } from '../../../../src/core/fault.js';
-import { CRASH_SIDE_EFFECTS, mildestFirst } from '../../../../src/core/fault-effects.js';
+import { isFaultEffect, mainEffects, mildestFirst, SIDE_EFFECTS } from '../../../../src/core/fault-effects.js';
 import type { FaultDraw, Run } from '../../../../src/core/run.js';
 import { type CaseVerdict, failsAlike, verdictOf } from '../../../runs/case-verdict.js';
 import type { Rerunner } from '../../../runs/reruns.js';
@@ -75,11 +76,7 @@ interface Episode {
   readonly hasFired: boolean;
 }
 
-const isSideEffect = (effect: string, { effects }: Episode): boolean =>
-  effects.includes('kill') && CRASH_SIDE_EFFECTS.some((side) => side === effect);
-
-const isAllowed = (episode: Episode, allowed: Needs): boolean =>
-  episode.effects.every((effect) => allowed.includes(effect) || isSideEffect(effect, episode));
+const isAllowed = ({ effects }: Episode, allowed: Needs): boolean => mainEffects(effects).every((effect) => allowed.includes(effect));
 
 /** Runs the case with only some effects, and each set of them once. */
 class Trials {
@@ -98,7 +95,7 @@ class Trials {
     this.#rerunsMax = rerunsMax;
     this.#episodes = run.case.faults.map(({ id, label, params }) => ({
       label,
-      effects: effectsOf(id, faults, params),
+      effects: effectsOf(id, faults, params).filter((effect) => !isFaultEffect(effect) || allowsAnywhere(run.case.effectLimits, effect)),
       hasFired: run.faults.some((report) => report.id === id && report.fired > 0 && report.idleEpisodes?.includes(label) !== true),
     }));
     this.effects = mildestFirst(this.#episodes.flatMap(({ effects, hasFired }) => (hasFired ? effects : [])));
@@ -124,7 +121,7 @@ class Trials {
     this.reruns++;
     const disabled = [
       ...this.#episodes.filter((episode) => !isAllowed(episode, acting)).map(({ label }) => label),
-      ...CRASH_SIDE_EFFECTS.filter((effect) => !acting.includes(effect)),
+      ...SIDE_EFFECTS.filter((effect) => !acting.includes(effect)),
     ];
     const { verdict, limited } = await this.#rerun({ disabled }, false, { work: workMaxOf(this.#run), busyMs: Number.POSITIVE_INFINITY });
     if (limited !== undefined || verdict.traceHash === '') return undefined;

@@ -1,0 +1,193 @@
+/** `onlyEffects` and `withoutEffects`, as the programs of a simulation see them. */
+import { once } from 'node:events';
+import { appendFileSync, existsSync, fsyncSync, openSync } from 'node:fs';
+import net from 'node:net';
+import { describe, expect, it } from 'vitest';
+import { faults } from '../../faults/index.js';
+import { allowsEffect, effectLimitsOf } from '../../src/core/effect-limits.js';
+import { type Case, draw, type SimulationOptions, type SimulationProgram, simulate, simulation } from '../entries/index.js';
+import { prepareHere } from '../testing/run-here.js';
+import { CASE_SCHEMA } from './case-file.js';
+
+interface Seen {
+  readonly node: string;
+  readonly type: string;
+  readonly [field: string]: unknown;
+}
+
+/** The runs of the first seeds, with all their events. */
+async function runsOf(options: SimulationOptions, program: SimulationProgram, seeds: number, edit = (run: Case) => run) {
+  const scenario = simulation('effects', options, program);
+  await prepareHere(scenario);
+  const runs = [];
+  const seen: Seen[] = [];
+  for (let seed = 0; seed < seeds; seed++) {
+    const { run, trace } = await simulate(edit(draw(seed, scenario)), { scenario, faults, record: true });
+    runs.push(run);
+    seen.push(...trace.map(({ node, body }) => ({ ...body, node })));
+  }
+  const hostsWith = (...types: string[]) => [...new Set(seen.filter(({ type }) => types.includes(type)).map(({ node }) => node))].sort();
+  return { runs, seen, hostsWith };
+}
+
+/** Makes the case one episode of this fault on the host `a`. */
+const only =
+  (id: string, params: object = {}) =>
+  (run: Case): Case => ({
+    ...run,
+    chaosMicros: 100_000_000,
+    limits: { ...run.limits, simMicros: 1_000_000_000 },
+    faults: [{ id, label: `${id}#1`, params: { startMicros: 500_000, durationMicros: 500_000, nodes: ['a'], ...params } }],
+  });
+
+const pinged: SimulationProgram = async (sim) => {
+  for (const name of ['a', 'b']) {
+    sim.host(name, (host) => {
+      host.handle(() => void appendFileSync('/log', 'x'));
+    });
+  }
+  await sim.host('client', async (host) => {
+    for (let ping = 0; ping < 12; ping++) {
+      await host.request(ping % 2 === 0 ? 'a' : 'b', ping, { timeoutMs: 200 }).catch(() => null);
+      await host.sleep(50);
+    }
+  }).finished;
+};
+
+describe('in a swarm', () => {
+  it('spares one host, and still kills the other', async () => {
+    const { hostsWith, runs } = await runsOf({ withoutEffects: { a: ['kill', 'shutdown', 'clock'] } }, pinged, 40);
+    expect(hostsWith('kill', 'stop')).toEqual(['b']);
+    expect(hostsWith('clock')).toContain('b');
+    expect(hostsWith('clock')).not.toContain('a');
+    expect(hostsWith('pause')).toEqual(['a', 'b']);
+    expect(runs.some((run) => run.case.faults.some(({ before }) => before !== undefined))).toBe(true);
+    expect(CASE_SCHEMA.parse(JSON.parse(JSON.stringify(runs[0]?.case))).effectLimits?.without).toEqual({ a: ['kill', 'shutdown', 'clock'] });
+  });
+
+  it('has only the included effects', async () => {
+    const { hostsWith } = await runsOf({ onlyEffects: { '*': ['delay'], b: ['pause'] } }, pinged, 20);
+    expect(hostsWith('kill', 'stop', 'clock', 'lose')).toEqual([]);
+    expect(hostsWith('pause')).toEqual(['b']);
+  });
+});
+
+describe('the milder rest of a fault', () => {
+  /** What each start of `a` has found, and whether the client was told of its end. */
+  async function afterPowerLoss(options: SimulationOptions, hasNeighbour = false) {
+    let found: boolean[] = [];
+    let wasTold = false;
+    const program: SimulationProgram = async (sim) => {
+      found = [];
+      wasTold = false;
+      await sim
+        .host('a', () => {
+          found.push(existsSync('/log'));
+          appendFileSync('/log', 'x');
+          net.createServer((socket) => socket.on('error', () => {})).listen(80);
+        })
+        .listening();
+      if (hasNeighbour) sim.host('b', () => void net.createServer().listen(81), { machine: 'a' });
+      sim.host('client', async () => {
+        await once(net.connect(80, 'a').resume(), 'close').catch(() => null);
+        wasTold = true;
+      });
+      await sim.sleep(2_000);
+    };
+    const { hostsWith } = await runsOf({ latencyMs: 1, ...options }, program, 1, only('crash/power-loss', { disk: 'lose' }));
+    return { found, wasTold, killed: hostsWith('kill') };
+  }
+
+  it.each([
+    [[], [false, false], false],
+    [['unsynced-loss'], [false, true], false],
+    [['vanish'], [false, false], true],
+    [['kill'], [false], false],
+  ] as const)('a power loss without %j', async (withoutEffects, found, wasTold) => {
+    expect(await afterPowerLoss({ withoutEffects })).toMatchObject({ found, wasTold });
+  });
+
+  it('keeps the power of a machine with a spared host, and the data of a shared disk', async () => {
+    expect(await afterPowerLoss({ withoutEffects: { b: ['kill'] } }, true)).toMatchObject({ killed: ['a'] });
+    expect(await afterPowerLoss({ withoutEffects: { b: ['unsynced-loss'] } }, true)).toMatchObject({
+      killed: ['a', 'b'],
+      found: [false, true],
+    });
+  });
+
+  it.each([
+    [[], true],
+    [['unsynced-loss'], false],
+  ] as const)('a failed fsync without %j', async (withoutEffects, forgets) => {
+    const codes = new Set<unknown>();
+    const program: SimulationProgram = async (sim) => {
+      sim.host('a', () => {
+        net.createServer().listen(80);
+        const file = openSync('/log', 'a');
+        setInterval(() => {
+          appendFileSync(file, 'x');
+          try {
+            fsyncSync(file);
+          } catch (error) {
+            codes.add((error as NodeJS.ErrnoException).code);
+          }
+        }, 200);
+      });
+      await sim.sleep(2_000);
+    };
+    const { seen } = await runsOf({ withoutEffects }, program, 1, only('disk/fsync-fail', { rate: { numerator: 1, denominator: 1 } }));
+    expect([...codes]).toEqual(['EIO']);
+    expect(JSON.stringify(seen).includes('forgotten')).toBe(forgets);
+  });
+
+  it.each([
+    [[], [false, expect.any(Boolean)], []],
+    [['unsynced-loss'], [false, true], []],
+    [['kill'], [false], ['not-killed/a']],
+  ] as const)('a shutdown that overruns without %j', async (withoutEffects, expected, caveats) => {
+    let found: boolean[] = [];
+    const program: SimulationProgram = async (sim) => {
+      found = [];
+      sim.host('a', (host) => {
+        found.push(existsSync('/log'));
+        appendFileSync('/log', 'x');
+        host.lifecycle.onStop(() => new Promise(() => {}));
+        net.createServer().listen(80);
+      });
+      await sim.sleep(62_000);
+    };
+    const { runs } = await runsOf({ withoutEffects, timeoutMs: 100_000 }, program, 1, only('crash/graceful-stop', { aim: 'nodes' }));
+    expect(runs[0]?.verdict).toBe('pass');
+    expect(found).toEqual(expected);
+    expect((runs[0]?.caveats ?? []).map(({ id }) => id).filter((id) => id.startsWith('not-killed'))).toEqual(caveats);
+  });
+});
+
+it('lets a named end of a message decide before the list for every host', () => {
+  const limits = effectLimitsOf('test', { onlyEffects: { '*': [], a: ['partition'], c: [] }, withoutEffects: { d: ['partition'] } });
+  expect(['ab', 'ac', 'ad', 'be'].map((ends) => allowsEffect(limits, 'partition', ends.split('')))).toEqual([true, false, false, false]);
+});
+
+describe('bad input', () => {
+  it.each([
+    [{ withoutEffects: ['kil'] }, /withoutEffects has 'kil', which is no effect; did you mean 'kill'/],
+    [{ withoutEffects: ['crash/*'] }, /belong in faults or withoutFaults/],
+    [{ onlyEffects: 'kill' }, /onlyEffects must be an array/],
+    [{ withoutEffects: { a: 'kill' } }, /withoutEffects must be an array/],
+    [{ onlyEffects: ['vanish'] }, /'vanish', which never happens alone; add 'kill'/],
+  ])('refuses %j', (options, message) => {
+    expect(() => simulation('bad', options as SimulationOptions, pinged)).toThrow(message);
+  });
+
+  it('refuses a named fault of which nothing is left', async () => {
+    await expect(runsOf({ faults: ['crash/kill'], withoutEffects: ['kill'] }, pinged, 1)).rejects.toThrow(
+      /'crash\/kill' needs the effect 'kill', which the withoutEffects of 'effects' leaves out/,
+    );
+  });
+
+  it('has a caveat for a host that does not exist', async () => {
+    const { runs } = await runsOf({ withoutEffects: { a: ['kill'], clint: ['kill'] } }, pinged, 1);
+    const caveats = runs[0]?.caveats?.filter(({ id }) => id.startsWith('effects-of-unknown-host'));
+    expect(caveats?.map(({ text }) => text)).toEqual([expect.stringMatching(/'clint'.*Did you mean 'client'/)]);
+  });
+});
