@@ -111,7 +111,11 @@ export function causeLines({ causes, count, runs, accepted }: ListedGroup): read
   const share = `${percent === 0 ? 'under 1' : percent} % of the seeds`;
   if (first.id === null) return [`${share}; not examined`];
   if (others.length === 0)
-    return [`${share}; needs ${effectsText(first)}`, `id: ${first.id}`, ...(accepted === undefined ? optionLines(causes) : [`accepted: ${accepted}`])];
+    return [
+      `${share}; needs ${effectsText(first)}`,
+      `id: ${first.id}`,
+      ...(accepted === undefined ? optionLines(causes) : [`accepted: ${accepted}`]),
+    ];
   return [
     `${share}; needs a late or lost message, through one of these:`,
     ...causes.map((cause) => `- ${effectsText(cause)}: ${counted(cause.count, 'seed')}, such as ${cause.smallest.seed}`),

@@ -62,7 +62,9 @@ describe('in a swarm', () => {
     expect(hostsWith('clock')).not.toContain('a');
     expect(hostsWith('pause')).toEqual(['a', 'b']);
     expect(runs.some((run) => run.case.faults.some(({ before }) => before !== undefined))).toBe(true);
-    expect(CASE_SCHEMA.parse(JSON.parse(JSON.stringify(runs[0]?.case))).effectLimits?.without).toEqual({ a: ['kill', 'shutdown', 'clock'] });
+    expect(CASE_SCHEMA.parse(JSON.parse(JSON.stringify(runs[0]?.case))).effectLimits?.without).toEqual({
+      a: ['kill', 'shutdown', 'clock'],
+    });
   });
 
   it('has only the included effects', async () => {

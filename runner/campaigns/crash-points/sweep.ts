@@ -6,7 +6,17 @@ import { randomOf } from '../../../src/sim/random.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import type { Observed, Sweep, SweepEnd, SweepOptions, SweepReport } from './crash-points.js';
 import { Pairs } from './pairs.js';
-import { allowsAction, AT_ONCE_MICROS, caseOf, crashPointsOf, faultsOf, isAllowed, otherDiskOutcomes, outagesOf, type Placement } from './single-faults.js';
+import {
+  allowsAction,
+  AT_ONCE_MICROS,
+  caseOf,
+  crashPointsOf,
+  faultsOf,
+  isAllowed,
+  otherDiskOutcomes,
+  outagesOf,
+  type Placement,
+} from './single-faults.js';
 
 /** Workers wait for each other after so many, because the results say which disk outcomes to try. */
 const POINTS_AT_ONCE = 8;
@@ -54,7 +64,9 @@ class Sweeper {
     const plain = await this.#observe(run, true);
     if (!this.#add(run, plain)) return this.#end('fails-without-faults');
     this.#plain = plain;
-    this.#points = crashPointsOf(plain.steps, occurrencesMax).filter(({ host }) => actions.some((action) => allowsAction(run, action, host)));
+    this.#points = crashPointsOf(plain.steps, occurrencesMax).filter(({ host }) =>
+      actions.some((action) => allowsAction(run, action, host)),
+    );
     this.#outages = outagesOf(plain.timeouts);
     return this.#points.length > 0 || this.#end('no-crash-points');
   }
