@@ -43,7 +43,10 @@ const only =
 const pinged: SimulationProgram = async (sim) => {
   for (const name of ['a', 'b']) {
     sim.host(name, (host) => {
-      host.handle(() => void appendFileSync('/log', 'x'));
+      host.handle(() => {
+        appendFileSync('/log', 'x');
+        return null;
+      });
     });
   }
   await sim.host('client', async (host) => {

@@ -21,6 +21,7 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   checkRaces: 'It returns `RacesReport`, which now has every field that `WholeRacesReport` had.',
   Config: 'It names the new option `failsOnCrash`.',
   'Config.strict': STRICT,
+  DrawableScenario: 'It has two further optional fields.',
   'HostHandle.stop': 'It has a further overload.',
   'KnownBug.scenarios': 'It describes a new flag.',
   'RacesDefinition.instances': 'It means the same unless a worker has the new option.',
