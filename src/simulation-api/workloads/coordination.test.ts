@@ -195,13 +195,11 @@ test.each<[SystemName, string, RegExp, object?]>([
   ['mutex', 'check, then set', /^holder \d+ at . got the lock while it was taken; holder \d+ at ./],
   ['mutex', 'releases any holder', /while it was taken/],
   ['mutex', 'short lease', /while it was taken/],
-  ['mutex', 'renews a lost lock', /while it was taken/],
   ['mutex', 'tokens in memory', /got the token \d+ after holder/],
   ['mutex', 'no expiry', /^. is denied the lock/],
   ['semaphore', 'check, then set', /while it was taken/],
   ['semaphore', 'no expiry', /^. is denied the lock/],
   ['lock without a lease', 'check, then set', /set 'leaseMs'/],
-  ['lease that renews itself', 'renews a lost lock', /never learns that it has lost the lock/],
   ['job queue', 'claims never expire', /^a job is lost or waits for ever/, { kind: 'lost' }],
   ['exactly-once queue', 'completes twice', /^job \d+ ran more than once/, { kind: 'duplicated', node: expect.any(String) }],
   ['fixed window', 'counts for each node', /were admitted within/],
@@ -224,8 +222,16 @@ test.each<SystemName>(['mutex', 'lease that renews itself', 'exactly-once queue'
   },
 );
 
-test('a dead worker fails when it must work alone', async () => {
-  expect(seenIn(await firstFailure('job queue', 'dead worker', 1, { workers: true }))).toMatch(/^b makes no progress/);
+test.each<[SystemName, string, RegExp]>([
+  ['job queue', 'dead worker', /^b makes no progress/],
+  ['mutex', 'renews a lost lock', /while it was taken/],
+  ['lease that renews itself', 'renews a lost lock', /never learns that it has lost the lock/],
+])('the first seed finds the bug of a %s when nodes work alone: %s', async (name, bug, seen) => {
+  expect(seenIn(await firstFailure(name, bug, 1, { workers: true }))).toMatch(seen);
+});
+
+test('faults alone show a holder that never learns of its loss', { tags: 'full' }, async () => {
+  expect(seenIn(await firstFailure('lease that renews itself', 'renews a lost lock', 400))).toMatch(/never learns/);
 });
 
 test.each<[Partial<WorkloadOptions>, RegExp]>([

@@ -60,6 +60,8 @@ export interface Session<View> {
   read(caller: Caller): Promise<View | undefined>;
   /** Runs at each node before each round of final reads. */
   probe?(caller: Caller): Promise<unknown>;
+  /** Runs at a node that is about to be paused while a worker works alone. */
+  beforePause?(caller: Caller): Promise<unknown>;
   /** What the final reads still lack. They are repeated until it is nothing. */
   pending(views: ReadonlyMap<string, View>, isLast: boolean): string | undefined;
   /** The values that `pending` complains of, for the report. */

@@ -5,6 +5,8 @@ import type { WorkloadOperations } from './workload-types.js';
 
 const isBoolean = (result: unknown): boolean => typeof result === 'boolean';
 
+export const expires = ({ leaseMs }: LockTerms): boolean => leaseMs > 0 && Number.isFinite(leaseMs);
+
 /** All its operations go to one node, where the library has its handle. */
 interface Holder {
   readonly id: number;
@@ -72,8 +74,12 @@ export class Holders {
     else if (!(await this.#release(holder, caller))) this.#indeterminate.add(holder);
   }
 
+  /** Most of these have outlived their leases, so a last `renew` tests that it fails. */
   async leaveAll(caller: Caller): Promise<void> {
-    for (const holder of Array.from(this.idle)) await this.leave(holder, caller);
+    for (const holder of Array.from(this.idle)) {
+      await this.ask('renew', holder, caller);
+      await this.leave(holder, caller);
+    }
   }
 
   isReplaced({ id }: Holder): boolean {
@@ -83,8 +89,7 @@ export class Holders {
 
   /** A lease that nobody renews must end by itself. Any other lock needs a release, and again if its `acquire` was still waiting. */
   async releaseIndeterminate(caller: Caller): Promise<void> {
-    const { leaseMs } = this.#terms;
-    if (leaseMs > 0 && Number.isFinite(leaseMs) && this.#system.holds === undefined) return;
+    if (expires(this.#terms) && this.#system.holds === undefined) return;
     const { now, options } = this.#context;
     const endMs = now() + (options.operationTimeoutMs ?? 0);
     for (const holder of Array.from(this.#indeterminate)) {

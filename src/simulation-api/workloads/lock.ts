@@ -5,7 +5,7 @@
 import { checkLeases, type LockTerms, wasContended } from '../../checkers/timed/leases.js';
 import { checkNumber } from '../settings.js';
 import type { Caller, Choice, Guarantee } from './guarantee.js';
-import { Holders } from './lock-holders.js';
+import { expires, Holders } from './lock-holders.js';
 import { failingNode, trialUpdate } from './trial-updates.js';
 import type { WorkloadOptions } from './workload-types.js';
 
@@ -77,9 +77,11 @@ export const lock: Guarantee<'lock', boolean> = {
         return holders.leaveAll(caller);
       },
       read: trialUpdate(options, (caller) => visit(terms.permits, caller)),
+      // The others can go on only when its lease has ended, and it must notice that afterwards.
+      beforePause: (caller) => keep(expires(terms) ? 1 : 0, caller),
       unready: (views) => denial(options, views),
       pending(views) {
-        const [unaware] = holders.idle;
+        const unaware = [...holders.idle].find(({ node }) => views.has(node));
         if (unaware === undefined) return denial(options, views);
         return `holder ${unaware.id} at ${unaware.node} never learns that it has lost the lock; others have had it since`;
       },

@@ -257,6 +257,8 @@ export class WorkloadRun<Name extends GuaranteeName> {
     const isRunning = (node: string): boolean => !others.some(({ name }) => name === node);
     const entries = writable.filter(isRunning);
     await this.#finalReads(host, false);
+    const paused = writable.filter((node) => !isRunning(node));
+    if (paused.length > 0) await this.#session.beforePause?.(this.#recorder.caller(host, workers.indexOf(worker), paused));
     const random = host.random.fork(`alone/${worker.name}`);
     let updates = 0;
     await this.#until(host, 'every worker makes progress alone', async (attempt) => {
