@@ -32,6 +32,15 @@ test('writes a simulation that runs, and keeps what is there', () => {
   expect(readFileSync(join(folder, 'sim/counter.test.ts'), 'utf8')).toBe('mine');
 });
 
+test('writes a workload that passes, and checks every node', () => {
+  writeFileSync(join(folder, 'package.json'), '{}');
+  expect(kelpie('init', '--workload').stdout).toMatch(/written {2}sim\/store\.sim\.ts/);
+  const { code, stdout } = kelpie('run', '--scenario', './sim/store.sim.ts', '--seed', '1');
+  expect(code).toBe(0);
+  expect(stdout).not.toContain('everyNode');
+  expect(kelpie('init', '--workload', '--races').code).toBe(2);
+});
+
 test('writes a config that also finds later simulations', { tags: 'full' }, () => {
   writeFileSync(join(folder, 'package.json'), '{}');
   expect(kelpie('init').stdout).toContain('written  kelpie-dst.config.ts');

@@ -16,6 +16,7 @@ import { missingText, type Source } from './init-missing.js';
 import { serverBinaries } from './draft-servers.js';
 import { firstRaces } from './init-races.js';
 import { type Job, racesJob, type Repository, repositoryOf, stormJob, workflowOf } from './init-workflow.js';
+import { WORKLOAD_FILES, WORKLOAD_PATH } from './init-workload.js';
 import { servicePackages } from './service-packages.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
 
@@ -35,6 +36,11 @@ import counter from './counter.sim.js';
 
 simTest(counter, { seeds: 100 });
 `;
+
+const SIMULATION_FILES = [
+  ['sim/counter.sim.ts', SIMULATION, 'a server with a counter, and two clients'],
+  ['sim/counter.test.ts', TEST, 'the same simulation as a test of Vitest'],
+] as const;
 
 const CONFIG = `import { defineConfig } from 'kelpie-dst';
 
@@ -66,9 +72,10 @@ const INIT_FLAGS = {
     // Without a value, it is empty.
     coerce: (value: string | readonly string[] | undefined) => (value === '' ? value : once('races')(value)),
   },
+  workload: { type: 'boolean', describe: 'Write a workload for a distributed system instead of the first simulation and its test' },
 } as const;
 
-export const initCommand: Command<{ folder: string; races: string | undefined }> = {
+export const initCommand: Command<{ folder: string; races: string | undefined; workload: boolean | undefined }> = {
   flags: INIT_FLAGS,
   builder: (yargs) =>
     yargs
@@ -76,9 +83,11 @@ export const initCommand: Command<{ folder: string; races: string | undefined }>
       .options(INIT_FLAGS)
       .example('$0 init', 'in the project itself')
       .example('$0 init --races', "to look for races in what 'npm start' runs")
-      .example('$0 init --races ./server.ts', 'or in the service with this entry module'),
-  handler: async ({ folder, races }) => {
-    printText(races === undefined ? init(folder) : await initRaces(folder, races));
+      .example('$0 init --races ./server.ts', 'or in the service with this entry module')
+      .example('$0 init --workload', 'to test a guarantee of several nodes'),
+  handler: async ({ folder, races, workload = false }) => {
+    if (workload && races !== undefined) throw new UsageError('--workload and --races write different files; run init once with each');
+    printText(races === undefined ? init(folder, workload) : await initRaces(folder, races));
   },
 };
 
@@ -156,27 +165,29 @@ async function initRaces(directory: string, entry: string): Promise<string> {
   return `${lines.join('')}${advice}${preparation.missing}\nComplete its requests, and try it:\n${indented(commands)}`;
 }
 
-function init(folder: string): string {
+function init(folder: string, isWorkload: boolean): string {
   const installed = packagesOf(folder);
   const project = resolve(folder);
   const job = stormJob(serverBinaries(servicePackages(project)));
   const workflow = workflowOf(project, repositoryOf(project), job);
   const files = [
-    ['sim/counter.sim.ts', SIMULATION, 'a server with a counter, and two clients'],
-    ['sim/counter.test.ts', TEST, 'the same simulation as a test of Vitest'],
+    ...(isWorkload ? WORKLOAD_FILES : SIMULATION_FILES),
     [CONFIG_NAMES.find((name) => existsSync(join(folder, name))) ?? 'kelpie-dst.config.ts', CONFIG, 'tells the commands what to run'],
     [relative(project, workflow.path), workflow.text, '1000 new seeds of each simulation for every commit'],
   ] as const;
   const width = Math.max(...files.map(([path]) => path.length));
   const lines = files.map(([path, text, summary]) => `  ${write(join(folder, path), text)}  ${exact(path).padEnd(width)}  ${summary}\n`);
-  const { missing, commands } = preparationOf(folder, job, workflow.path, installed['vitest'] === undefined ? ['vitest'] : []);
+  const { missing, commands } = preparationOf(folder, job, workflow.path, isWorkload || installed['vitest'] !== undefined ? [] : ['vitest']);
+  const trials = isWorkload
+    ? [toolCommand('storm', '--scenario', `./${WORKLOAD_PATH}`, '--seeds', '20')]
+    : [toolCommand('run', '--scenario', './sim/counter.sim.ts'), 'npx vitest run sim'];
   return [
     ...lines,
     buildAdvice(folder, '"sim" and "kelpie-dst.config.ts"'),
-    installed['jest'] === undefined ? '' : JEST_ADVICE,
+    isWorkload || installed['jest'] === undefined ? '' : JEST_ADVICE,
     missing,
     '\nTry it:\n',
-    indented([...commands, toolCommand('run', '--scenario', './sim/counter.sim.ts'), 'npx vitest run sim']),
+    indented([...commands, ...trials]),
   ].join('');
 }
 

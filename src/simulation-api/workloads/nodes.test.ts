@@ -100,6 +100,7 @@ const replicas = (bug: string) => (sim: Sim) => {
       if (bug === 'needs all') while (up.size < nodes.length) await host.sleep(100);
       const snapshot = (await host.request('hub', null).catch(() => [])) as number[];
       const from = bug === 'gap' ? log.length : snapshot.length;
+      if (bug === 'no snapshot') snapshot.length = 0;
       host.handle((value) => {
         if (value !== 0) log.push(Number(value));
         return [...snapshot, ...log.slice(from)];
@@ -110,7 +111,8 @@ const replicas = (bug: string) => (sim: Sim) => {
 
 test.each<[string, Options, RegExp]>([
   ['gap', {}, /^pass$/],
-  ['gap', { lateJoins: true }, /lacks/],
+  ['gap', { lateJoins: true }, /lacks .*\(written after . started\)$/],
+  ['no snapshot', { lateJoins: true }, /lacks .*\(written in part before . started\)$/],
   ['gap', { restarts: ['b'] }, /^b lacks/],
   ['', { lateJoins: true, restarts: true }, /^pass$/],
   ['needs all', { lateJoins: true }, /^pass$/],

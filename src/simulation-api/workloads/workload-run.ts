@@ -75,7 +75,6 @@ export class WorkloadRun<Name extends GuaranteeName> {
     this.#system = system;
     this.#complete = complete;
     this.#roles = roles;
-    this.#absences = new Absences(system.nodes, roles);
     this.#settings = settings;
     this.#planned = running.stage.workload.operations as readonly PlannedOperation[];
     this.#recorder = new Recorder({
@@ -85,6 +84,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
       watch: (name, node) => this.#watch(name, node),
     });
     let values = 0;
+    this.#absences = new Absences(system.nodes, roles, () => values);
     this.#session = guarantee.start(system, {
       options: settings,
       nodeCount: new Set(system.nodes).size,
@@ -202,6 +202,8 @@ export class WorkloadRun<Name extends GuaranteeName> {
       if (views === undefined) return `${lacking === undefined ? '' : `${lacking}; then `}${this.#recorder.lastProblem}`;
       lacking = this.#session.pending(views, isLast);
       this.#wrongViews = lacking === undefined ? undefined : views;
+      const missing = lacking === undefined ? undefined : this.#session.missing?.(views);
+      if (missing !== undefined) lacking = `${lacking}${this.#absences.describe(missing)}`;
       return lacking;
     });
   }
