@@ -177,7 +177,12 @@ function init(folder: string, isWorkload: boolean): string {
   ] as const;
   const width = Math.max(...files.map(([path]) => path.length));
   const lines = files.map(([path, text, summary]) => `  ${write(join(folder, path), text)}  ${exact(path).padEnd(width)}  ${summary}\n`);
-  const { missing, commands } = preparationOf(folder, job, workflow.path, isWorkload || installed['vitest'] !== undefined ? [] : ['vitest']);
+  const { missing, commands } = preparationOf(
+    folder,
+    job,
+    workflow.path,
+    isWorkload || installed['vitest'] !== undefined ? [] : ['vitest'],
+  );
   const trials = isWorkload
     ? [toolCommand('storm', '--scenario', `./${WORKLOAD_PATH}`, '--seeds', '20')]
     : [toolCommand('run', '--scenario', './sim/counter.sim.ts'), 'npx vitest run sim'];

@@ -392,7 +392,17 @@ const DEFINITIONS: readonly (readonly [string, (definition: never) => object, Op
   ['defineActor', kelpie.defineActor, { name: 'one', state: () => ({}), operations: {} }, 'onActivated', 'onActivate'],
 ];
 const WITH_NODE_SETTINGS = ['realHost', 'realPlatform', 'startNode'];
-const WITHOUT_OPTIONS = ['callExport', 'actorRef', 'operation', 'canonical', 'encodeEvent', 'serviceAddress', 'readFully', 'writeFully', 'neverBuggify'];
+const WITHOUT_OPTIONS = [
+  'callExport',
+  'actorRef',
+  'operation',
+  'canonical',
+  'encodeEvent',
+  'serviceAddress',
+  'readFully',
+  'writeFully',
+  'neverBuggify',
+];
 
 const settled = async (call: () => unknown): Promise<unknown> => {
   try {
