@@ -33,6 +33,7 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   'RunnableScenario.strict': STRICT,
   'Sim.eventually': 'It polls as often as in 0.4.0, and so sees all that it saw.',
   'SimulationOptions.strict': STRICT,
+  workload: 'It has a further overload.',
 };
 
 const HISTORIES = 'runner/commands/check-history.command.test.ts';
