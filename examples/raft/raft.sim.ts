@@ -5,8 +5,8 @@ const SERVERS = ['n1', 'n2', 'n3'];
 
 const text = ({ term, command }: Entry): string => `${command === null ? 'nothing' : `command ${Number(command)}`} of term ${term}`;
 
-// A server crashes when its disk fails.
-export default workload('raft servers agree on one log', { guarantee: 'broadcast', mayCrash: true }, (sim) => {
+// A server crashes when its disk fails. Only the leader takes updates.
+export default workload('raft servers agree on one log', { guarantee: 'broadcast', mayCrash: true, everyNode: false }, (sim) => {
   /** The running process of each server. */
   const rafts = new Map<string, Raft>();
   for (const name of SERVERS) {
