@@ -194,4 +194,25 @@ const failovers: Row = {
   },
 };
 
-export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), failovers];
+/** A failed node is left out, since a minority of members can neither admit it nor be taken over. */
+const restarts: Row = {
+  statement: 'A node that restarts while it is still a member takes part again, whoever else is down.',
+  start: ({ truth, members, settings, messageMicros = 0 }) => ({
+    on: {},
+    tick(now) {
+      const calmMicros = now.at - Math.max(truth.untilMicros(STORE_DELAYS), truth.changedMicros, members.changedMicros);
+      const outside = [...members.all.values()].find(
+        (member) => isCurrent(member) && truth.serves(member.node) && members.takesPartSince(member.node) === undefined,
+      );
+      if (outside === undefined || truth.isSlow) return undefined;
+      const { node } = outside;
+      const setting = (name: string): number => settings.of({ ...now, node }, name);
+      const allowed = setting('storeMicros') + ROUNDS_TO_LEARN * setting('heartbeatMicros') + MESSAGES_TO_ACT * messageMicros;
+      if (!(calmMicros > allowed)) return undefined;
+      const seen = `it does not after ${calmMicros} us without a fault`;
+      return violationAt(now, `${node} takes part again within ${allowed} us`, seen, [node], [truth.lastChangeOf(node)?.index]);
+    },
+  }),
+};
+
+export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), failovers, restarts];

@@ -118,7 +118,9 @@ class HttpClient {
   async #makeMistake(right: Call): Promise<void> {
     const { what, code, call } = mistakeOf(right, this.#random);
     const received = await this.#send(call);
-    if (received.ok || this.#codeOf(received) !== code) throw new Breach(`status ${received.status} for ${what}`);
+    const seen = received.ok ? 'ok' : finalCodeOf(received, received.text);
+    if (seen === undefined && code !== undefined) throw new Unanswered();
+    if (seen !== code) throw new Breach(`status ${received.status} for ${what}`);
   }
 
   #sent(received: Received): Answer {

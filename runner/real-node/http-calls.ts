@@ -65,7 +65,8 @@ export function callOf(request: Request, random: Random): Call {
 
 export interface Mistake {
   readonly what: string;
-  readonly code: string;
+  /** Undefined for an error after which the client should try again. */
+  readonly code: string | undefined;
   readonly call: Call;
 }
 
@@ -90,6 +91,9 @@ export function mistakeOf(right: Call, random: Random): Mistake {
   };
   return random.pick([
     ...unauthorized,
+    // Another node may have the type, or get it with its next version.
+    { what: 'an unknown namespace', code: undefined, call: { ...call, method: 'POST', path: '/v1/actors/unknown/one/add' } },
+    { what: 'an unknown route', code: 'not-found', call: { ...call, path: '/v1/unknown' } },
     { what: 'another type of content', code: 'invalid-argument', call: withHeader('content-type', 'text/plain') },
     ...Object.entries(bodies).map(([what, body]) => ({ what, code: 'invalid-argument', call: { ...call, body } })),
   ]);

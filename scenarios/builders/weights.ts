@@ -10,6 +10,7 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['generated-actors', 10],
   ['generated-faults', 7],
   ['generated-agents', 6],
+  ['generated-operators', 2],
   // A run takes about six times as long as others.
   ['kelpie-node', 2],
   // `wal-partial-replay`
