@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { idsOf } from '../../src/core/invariant.js';
 import { FORMER_INVARIANT_IDS } from '../../src/core/former-fields.js';
 import { readCaseFile, writeCaseFile } from './case-file.js';
 import { find } from './catalogue.js';
@@ -26,7 +27,7 @@ test.each([...FORMER_INVARIANT_IDS, ['conservation', 'conservation'], [null, nul
 );
 
 test('every former invariant id stands for an invariant of the catalogue', () => {
-  const ids = catalogue.invariants.map(({ id }) => id);
+  const ids = catalogue.invariants.flatMap(idsOf);
   expect(ids).toEqual(expect.arrayContaining([...FORMER_INVARIANT_IDS.values()]));
   for (const former of FORMER_INVARIANT_IDS.keys()) expect(ids).not.toContain(former);
 });
