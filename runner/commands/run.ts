@@ -91,7 +91,7 @@ export const runCommand: Command<RunArguments> = {
       .example('$0 run --scenario ./bank.sim.ts --seed 7', 'one seed of your simulation')
       .example('$0 run --seed 7 --fault crash/kill', 'with this fault only')
       .example('$0 run --seed 7 --debug --at 110', 'pause a debugger at event 110')
-      .example('$0 run --seed 49 --bug racy-claim', 'a known bug: an actor gets two owners'),
+      .example('$0 run --seed 460 --bug racy-claim', 'a known bug: an actor gets two owners'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => run(args, signal));
   },

@@ -75,7 +75,7 @@ export const shrinkCommand: Command<ShrinkArguments> = {
       .positional('what', { type: 'string', demandOption: true, describe: "A case file of 'storm --out', or a seed that fails" })
       .options(SHRINK_FLAGS)
       .example('$0 shrink found/failures/01-conservation.json', 'writes 01-conservation.min.json beside it')
-      .example('$0 shrink 49 --bug racy-claim', 'a seed with a known bug'),
+      .example('$0 shrink 460 --bug racy-claim', 'a seed with a known bug'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => shrinkWhat(args, signal));
   },
