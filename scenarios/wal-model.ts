@@ -72,7 +72,7 @@ export const walModel: Scenario<KelpieParts> = {
   },
   offers: ['disk', 'process'],
   faultFactor: 0.5,
-  mainFaults: { 'disk/write-fail': 3, 'disk/fsync-fail': 3, 'crash/power-loss': 4, 'crash/kill-after-write': 2 },
+  mainFaults: { 'disk/write-fail': 3, 'disk/short-write': 4, 'disk/fsync-fail': 3, 'crash/power-loss': 4, 'crash/kill-after-write': 2 },
   chaosMicros: [60 * SECOND],
   convergenceMicros: KELPIE_CONVERGENCE_MICROS,
   knobs: KNOBS,

@@ -43,6 +43,8 @@ export class LogUser {
   readonly #parts: WalParts;
   readonly #applying = new Set<string>();
   #wal: Wal | undefined;
+  /** The disk has not failed since the log was opened, so no failed write can have left anything. */
+  #isIntact = false;
 
   constructor(platform: Platform, model: LogModel, options: Options, parts: WalParts) {
     this.#platform = platform;
@@ -70,6 +72,7 @@ export class LogUser {
       do await this.#platform.clock.sleep(APPLY_MICROS);
       while (this.#disk.pendingCalls > 0);
     }
+    this.#isIntact &&= this.#disk.failures === 0;
   }
 
   async #step(wal: Wal, step: LogStep): Promise<unknown> {
@@ -111,6 +114,7 @@ export class LogUser {
     const { clock, tracer } = this.#platform;
     const wal = await Wal.open(this.#disk, clock, tracer, this.#options, this.#parts);
     this.#wal = wal;
+    this.#isIntact = this.#disk.failures === 0;
     this.#compare(wal);
     // What a recovery has found is durable.
     for (const [key, known] of this.#model) known.states = new Set([stateOf(wal.find(key))]);
@@ -150,10 +154,13 @@ export class LogUser {
     if (beside === 'cleanup') work.push(wal.cleanup(), wal.cleanup());
     if (beside === 'close') work.push(this.#close());
     await Promise.allSettled(work);
-    await Promise.all(work);
+    const outcomes = await Promise.all(work);
+    // This error says that nothing was written, even if the disk has taken a part.
+    if (this.#isIntact && outcomes.every((outcome) => outcome === 'error store-unavailable')) await this.#checkFiles(wal, null);
   }
 
-  async #put(wal: Wal, { key, bytes, end }: Put, isFull: boolean): Promise<void> {
+  /** Resolves to its outcome. */
+  async #put(wal: Wal, { key, bytes, end }: Put, isFull: boolean): Promise<string> {
     const found = wal.find(key);
     const known = this.#model.get(key) ?? { states: new Set(['absent']), sinceMicros: this.#platform.clock.wallMicros() };
     this.#model.set(key, known);
@@ -173,6 +180,7 @@ export class LogUser {
 
     if (!outcome.startsWith('error')) known.states = new Set([outcome]);
     else if (outcome !== 'error commit-unknown' && wal.find(key) === undefined) known.states = before;
+    return outcome;
   }
 
   async #replay(wal: Wal): Promise<void> {
