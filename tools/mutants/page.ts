@@ -136,7 +136,9 @@ export function mutantsPage({ keys, results, digests, verdicts }: PageInput): st
     '',
     `- ${withInterval(scorePart.plain(all))} of all mutants are killed by the storm;`,
     `- ${withInterval(scorePart.invariants(all))} without the ${all.read.equivalent} equivalent ones and the ${all.read.telemetry} that change only telemetry, speed or messages;`,
-    `- ${withInterval(scorePart.tests(all))} of these, if the ${all.read['unit-tests']} that unit tests kill count too.`,
+    all.read['unit-tests'] === 0
+      ? '- no survivor is known to be killed by unit tests; `--tests` tries them.'
+      : `- ${withInterval(scorePart.tests(all))} of these, if the ${all.read['unit-tests']} that unit tests kill count too.`,
     '',
     '| file | mutants | drawn | do not compile | run | killed | survived | not reached | score | without equivalent | with unit tests |',
     '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |',

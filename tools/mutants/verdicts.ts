@@ -19,6 +19,9 @@ export interface MutantVerdict {
 }
 
 export const verdicts: readonly MutantVerdict[] = [
+  { key: '1228460d', kind: 'telemetry', why: 'the event for a journal that cannot be closed' },
+  { key: 'aedfafb8', kind: 'telemetry', why: 'the text of an error' },
+  { key: 'd90631fa', kind: 'telemetry', why: 'a stamp is written more often than needed' },
   {
     key: '2b8c68fd',
     kind: 'equivalent',
