@@ -13,6 +13,14 @@ const register = (file: string, options: object) =>
 
 test('a workload calls the exports of its nodes', () => check(register(REGISTER, { callable: true }), { seeds: 1 }));
 
+test('a workload calls the methods of an instance that is the default export', async () => {
+  const scenario = workload('ids', { guarantee: 'unique-ids', faults: 'none', operations: 4 }, (sim) => {
+    sim.host('a', './fixtures/callable/instance.mjs', { callable: true });
+    return { nodes: ['a'] };
+  });
+  await check(scenario, { seeds: 1 });
+});
+
 test.each<[string, string, object, RegExp]>([
   ['a wrong optional operation', REGISTER, { callable: true, env: { BUG: 'blind' } }, /is impossible/],
   ['a missing export', FUNCTIONS, { callable: true }, /must export a function 'read'; it exports next, echo/],

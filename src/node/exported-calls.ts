@@ -61,14 +61,27 @@ function encoded(reply: Reply): string {
 
 type Exported = (...args: unknown[]) => unknown;
 
+/** Its own fields, and the methods of its classes. */
+function namesOf(holder: object): readonly string[] {
+  const names = Object.keys(holder);
+  let prototype = Reflect.getPrototypeOf(holder);
+  // The last one is that of all objects.
+  for (; prototype !== null && Reflect.getPrototypeOf(prototype) !== null; prototype = Reflect.getPrototypeOf(prototype)) {
+    for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype)))
+      if (name !== 'constructor' && typeof value === 'function') names.push(name);
+  }
+  return names;
+}
+
 /** Those of the default export count too, which is `module.exports` in CommonJS. */
 function functionsOf(namespace: object): ReadonlyMap<string, Exported> {
   const holders = [Reflect.get(namespace, 'default') as unknown, namespace].filter(isObject);
   return new Map(
     holders.flatMap((holder) =>
-      Object.entries(holder).flatMap(([name, value]) =>
-        typeof value === 'function' ? [[name, (value as Exported).bind(holder)] as const] : [],
-      ),
+      namesOf(holder).flatMap((name) => {
+        const value: unknown = Reflect.get(holder, name);
+        return typeof value === 'function' ? [[name, (value as Exported).bind(holder)] as const] : [];
+      }),
     ),
   );
 }
