@@ -1,5 +1,6 @@
 /** Machines that the programs of a scenario start, stop, crash and partition during a run. */
 import { Attached } from '../../core/attached.js';
+import { allowsEffect, type EffectLimits } from '../../core/effect-limits.js';
 import type { Micros, NodeId, Platform, Random } from '../../core/ports.js';
 import { UsageError } from '../../core/usage-error.js';
 import type { RunningProcess } from '../../core/environment.js';
@@ -8,6 +9,7 @@ import type { Kernel } from '../kernel/kernel.js';
 import type { Machine } from './machine.js';
 import type { Network } from '../network/network.js';
 import type { Process } from '../kernel/process.js';
+import type { Overrun } from '../injection/shared-world.js';
 import { resume } from '../injection/world.js';
 import type { HostGroup, LinkChange, RestartPolicy, HostOptions, HostHandle, HostStart, Hosts } from '../../core/hosts.js';
 
@@ -19,6 +21,16 @@ export interface HostControlOptions {
   readonly random: Random;
   readonly machine: (node: NodeId, program: HostStart<void>, random: Random, on: Machine | undefined) => Machine;
   readonly isKnown: (node: NodeId) => boolean;
+  readonly effectLimits: EffectLimits | undefined;
+}
+
+/** Takes a host away until its `restart`. Unlike `stop`, it is no act of the test itself, so it keeps to the effects that the case allows. */
+export interface AbsenceControl {
+  readonly mayShutDown: boolean;
+  /** Calls off the first start of the host. Returns false if its program has begun. */
+  holdBack(): boolean;
+  /** Resolves when the process has ended, or has not in time and may not be killed. */
+  shutDown(killAfterMs: number): Promise<void>;
 }
 
 /** Time between the end of a process and its next start. */
@@ -248,11 +260,23 @@ export class HostControl implements Hosts {
   }
 
   #handle<T>(machine: Machine, finished: Promise<T>): HostHandle<T> {
-    const { kernel } = this.#options;
-    const halt = (): void => {
+    const { kernel, effectLimits } = this.#options;
+    const halt = (isAbsent = false): void => {
       machine.isHalted = true;
+      machine.isAbsent = isAbsent;
       this.#leftDown.add(machine.node);
       this.#intervened();
+    };
+    const stop = (boundMicros: Micros | undefined, overrun?: Overrun): Promise<void> => {
+      const caller = kernel.current;
+      if (machine.process === undefined) return Promise.resolve();
+      const ended = new Promise<void>((resolve) => {
+        const waiting = this.#down.get(machine.node) ?? [];
+        this.#down.set(machine.node, [...waiting, () => kernel.after(0, caller, 'stopped', resolve)]);
+        if (overrun === 'wait') kernel.after(boundMicros ?? 0, caller, 'not stopped', resolve);
+      });
+      machine.stop(boundMicros, overrun);
+      return ended;
     };
     const handle: Omit<HostHandle<T>, 'isUp'> = {
       name: machine.node,
@@ -261,15 +285,8 @@ export class HostControl implements Hosts {
       listening: (port) => this.#listening(machine, port),
       stop: (options?: { readonly killAfterMs?: number }) => {
         const boundMicros = stopBoundOf(options?.killAfterMs);
-        const caller = kernel.current;
         halt();
-        if (machine.process === undefined) return Promise.resolve();
-        const ended = new Promise<void>((resolve) => {
-          const waiting = this.#down.get(machine.node) ?? [];
-          this.#down.set(machine.node, [...waiting, () => kernel.after(0, caller, 'stopped', resolve)]);
-        });
-        machine.stop(boundMicros);
-        return ended;
+        return stop(boundMicros);
       },
       crash: () => {
         halt();
@@ -297,11 +314,32 @@ export class HostControl implements Hosts {
       },
     };
     machines.set(handle, machine);
+    absenceControls.set(handle, {
+      mayShutDown: allowsEffect(effectLimits, 'shutdown', [machine.node]),
+      holdBack() {
+        if (!machine.holdBack()) return false;
+        halt(true);
+        return true;
+      },
+      shutDown(killAfterMs) {
+        const sharers = machine.hardware.hosts.map(({ node }) => node);
+        const kill = allowsEffect(effectLimits, 'unsynced-loss', sharers) ? 'crash' : 'kill';
+        halt(true);
+        return stop(stopBoundOf(killAfterMs), allowsEffect(effectLimits, 'kill', [machine.node]) ? kill : 'wait');
+      },
+    });
     return Object.defineProperty(handle, 'isUp', { get: isUp, enumerable: true, configurable: true }) as HostHandle<T>;
   }
 }
 
 const machines = new Attached<object, Machine>();
+const absenceControls = new Attached<object, AbsenceControl>();
+
+export function absenceControlOf(handle: HostHandle<unknown>): AbsenceControl {
+  const control = absenceControls.get(handle);
+  if (control === undefined) throw new RangeError(`'${handle.name}' is no host of a simulation`);
+  return control;
+}
 
 /** One getter for all handles. V8 would keep a getter for each, and with it the whole run, until a full collection. */
 function isUp(this: object): boolean {

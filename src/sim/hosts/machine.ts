@@ -97,7 +97,10 @@ export class Machine {
   #children = 0;
   /** The scenario has stopped or crashed it, so no supervisor or fault starts it again. */
   isHalted = false;
+  /** It is halted for a short time, in some seeds of a workload. */
+  isAbsent = false;
   #restartWhenDown = false;
+  #isHeldBack = false;
   /** A process that has not stopped in time, and may not be killed. */
   #overdue: Process | undefined;
 
@@ -198,9 +201,21 @@ export class Machine {
   /** Boots the next incarnation, after the current one if that is stopping. Returns false if it is halted, or runs and was not asked to stop. */
   restart(): boolean {
     if (this.isHalted) return false;
-    if (this.process === undefined) this.boot('restart');
+    if (this.process === undefined) this.boot(this.#isHeldBack ? 'start' : 'restart');
     else if (this.process.stopping) this.#restartWhenDown = true;
     else return false;
+    this.#isHeldBack = false;
+    return true;
+  }
+
+  /** Calls its first start off, so that `restart` makes that one. Returns false if its program has begun. */
+  holdBack(): boolean {
+    const { process } = this;
+    if (process?.incarnation !== 1 || process.booted || process.stopping) return false;
+    process.alive = false;
+    this.process = undefined;
+    this.#incarnations = 0;
+    this.#isHeldBack = true;
     return true;
   }
 
@@ -220,7 +235,7 @@ export class Machine {
         (error: unknown) => crashed(process, error),
       );
     });
-    kernel.after(boundMicros, undefined, 'stop bound', () => this.#overran(process, overrun));
+    kernel.after(boundMicros, undefined, 'stop bound', () => this.#overran(process, overrun, boundMicros));
     return true;
   }
 
@@ -229,14 +244,14 @@ export class Machine {
     return this.process?.stopping === true && this.process !== this.#overdue;
   }
 
-  #overran(process: Process, overrun: Overrun): void {
+  #overran(process: Process, overrun: Overrun, boundMicros: Micros): void {
     if (overrun === 'kill' && process.alive) this.keepsUnsynced = true;
     if (overrun !== 'wait') this.#options.kernel.kill(process, 'did not stop within its bound');
     else if (process.alive) {
       this.#overdue = process;
       this.#options.caveat({
         id: `not-killed/${this.node}`,
-        text: `'${this.node}' did not exit within ${STOP_BOUND_MICROS / 1_000_000} s of SIGTERM, and kept running because the effect 'kill' is left out. Let it exit, or leave out 'shutdown' too.`,
+        text: `'${this.node}' did not exit within ${boundMicros / 1_000_000} s of SIGTERM, and kept running because the effect 'kill' is left out. Let it exit, or leave out 'shutdown' too.`,
       });
     }
   }

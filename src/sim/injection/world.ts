@@ -43,7 +43,7 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
     const isDown = (other: Machine): boolean => !other.isUp || (other !== machine && other.process?.stopping === true);
     const down = servers.filter((other) => isDown(other) && !options.isExcused(other));
     if (!withinBudget || down.length < budget.downMax) return true;
-    const halted = down.filter(({ isHalted }) => isHalted);
+    const halted = down.filter(({ isHalted, isAbsent }) => isHalted && !isAbsent);
     if (budget.downMax > 0 && halted.length >= budget.downMax) for (const { node } of halted) options.caveat(leftDown(node));
     return false;
   };

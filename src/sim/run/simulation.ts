@@ -148,6 +148,7 @@ export class Simulation<Parts> {
       random: machines,
       machine: (node, program, own, on) => this.#machine(node, (platform, _variant, process) => program(platform, process), own, on),
       isKnown: (node) => this.#machines.has(node),
+      effectLimits: this.#case.effectLimits,
     });
     const parts = { kernel: this.#kernel, hosts: this.#hosts, machines: this.#machines };
     this.#audit = scenario.auditBaseline === undefined ? undefined : new Audit({ ...parts, names: this.#names });

@@ -1,6 +1,8 @@
 /** Nodes that join late or restart. Each absence is an operation of the case, which ends with a stream of writes while the node catches up. */
 import type { HostHandle } from '../../core/hosts.js';
 import type { Micros, Random } from '../../core/ports.js';
+import type { Caveat } from '../../core/run.js';
+import { absenceControlOf } from '../../sim/hosts/hosts.js';
 import type { HostContext } from '../sim.js';
 import { choiceOf, NUMBERS, type PlannedOperation, type Sizes } from './generate.js';
 import type { Missing } from './guarantee.js';
@@ -13,7 +15,7 @@ const WRITES_MAX = 16;
 /** Without gaps the writes keep pace with a handshake on any network. With gaps they meet a start that waits for timers. */
 const GAPS_MICROS: readonly Micros[] = [0, 0, 0, 10_000, 200_000];
 const AWAY_MICROS: readonly Micros[] = [0, 100_000, 1_000_000, 5_000_000];
-/** A program that ignores SIGTERM is killed after this time. */
+/** A program that ignores SIGTERM is killed after this time, unless that effect is left out. */
 const STOP_MS = 5_000;
 /** Longer than any boot. */
 const BOOT_MS_MAX = 60;
@@ -55,6 +57,11 @@ export function generateAbsences(random: Random, wanted: Absentees<boolean>, { c
 
 type Host = HostHandle<unknown>;
 
+const begunTooEarly = (node: string): Caveat => ({
+  id: `never-late/${node}`,
+  text: `'${node}' could not join late: it had begun to run when the workload's function returned, and the effect 'shutdown' is left out. Start it after the function's last 'await'.`,
+});
+
 export class Absences {
   readonly #nodes: readonly string[];
   readonly #hosts: Absentees<readonly Host[]>;
@@ -79,15 +86,24 @@ export class Absences {
     return present.length > 0 ? present : nodes;
   }
 
-  /** Takes the late hosts down before any operation, usually before their first instruction. One node always stays. */
-  async holdBack(planned: readonly PlannedOperation[]): Promise<void> {
+  /** Keeps the late hosts from starting, and shuts down those that have begun. One node always stays. Resolves to the caveats. */
+  async holdBack(planned: readonly PlannedOperation[]): Promise<readonly Caveat[]> {
     const late: Host[] = [];
     for (const absence of planned.filter(({ kind }) => kind === JOIN)) {
       const host = this.#hostOf(absence);
       if (host !== undefined && this.#nodes.some((node) => ![host, ...late].some(({ name }) => name === node))) late.push(host);
     }
-    for (const host of late) this.#absent.add(host);
-    for (const stopped of [...this.#absent].map((host) => host.stop({ killAfterMs: STOP_MS }))) await stopped;
+    const stops: Promise<void>[] = [];
+    const caveats: Caveat[] = [];
+    for (const host of new Set(late)) {
+      const control = absenceControlOf(host);
+      const isHeldBack = control.holdBack();
+      if (isHeldBack || control.mayShutDown) this.#absent.add(host);
+      else caveats.push(begunTooEarly(host.name));
+      if (!isHeldBack && control.mayShutDown) stops.push(control.shutDown(STOP_MS));
+    }
+    for (const stopped of stops) await stopped;
+    return caveats;
   }
 
   /** For a system that does not get ready without them. */
@@ -104,7 +120,7 @@ export class Absences {
       // As an operator would, it restarts a node only while the others are there.
       if (this.isAnyAbsent || !this.#hosts.restarts.every(({ isUp }) => isUp)) return;
       this.#absent.add(host);
-      await host.stop({ killAfterMs: STOP_MS });
+      await absenceControlOf(host).shutDown(STOP_MS);
       await operate();
       await client.sleep(absence.awayMicros / 1_000);
     }

@@ -58,7 +58,7 @@ export interface Session<View> {
   perform(choice: Choice, caller: Caller): Promise<unknown>;
   /** Undefined if the node has not responded. */
   read(caller: Caller): Promise<View | undefined>;
-  /** Runs at each node before each round of final reads. */
+  /** Runs before each round of final reads, at each node that takes updates. */
   probe?(caller: Caller): Promise<unknown>;
   /** Runs at a node that is about to be paused while a worker works alone. */
   beforePause?(caller: Caller): Promise<unknown>;

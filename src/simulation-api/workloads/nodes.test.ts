@@ -149,6 +149,133 @@ test.each<[object, RegExp]>([
   [{ readOnlyNodes: ['c'] }, /readOnlyNodes names 'c'/],
   [{ readOnlyNodes: nodes }, /names every node/],
   [{ readOnlyNodes: ['b'], workers: true }, /while only the worker 'b' runs/],
+  [{ restarts: true, withoutEffects: ['shutdown'] }, /restarts must shut down 'a'/],
+  [{ restarts: nodes, onlyEffects: { b: ['delay'] } }, /restarts must shut down 'b'/],
 ])('%j is refused', async (options, message) => {
   await expect(async () => runOf(setOn(options, sharedStore('')))).rejects.toThrow(message);
+});
+
+test('a late node is not stopped first, and gives no caveat about crashesMax', async () => {
+  const scenario = setOn({ everyNode: true, lateJoins: true, faults: ['crash/kill-process'] }, sharedStore(''));
+  await scenario.prepare?.();
+  const lateStarts: string[] = [];
+  for (let seed = 0; seed < 8; seed++) {
+    const { run, trace } = await simulate(draw(seed, scenario), { scenario, record: true });
+    expect(outcomeOf(run)).toBe('pass');
+    expect(trace.filter(({ body }) => body.type === 'stop')).toEqual([]);
+    for (const node of nodes) {
+      const first = trace.find((event) => event.node === node && event.body.type === 'boot');
+      expect(first).toMatchObject({ incarnation: 1, body: { reason: 'start' } });
+      if (Number(first?.at) > 100_000) lateStarts.push(node);
+    }
+  }
+  expect(lateStarts).not.toEqual([]);
+});
+
+/** `b` must start only once. With `stopMs`, it may start again after a graceful stop, which takes that long. */
+const forgetful = (options: Options, { awaits = false, stopMs = 0 } = {}): Simulation =>
+  workload('w', { guarantee: 'set', faults: 'none', withinMs: 5_000, everyNode: true, ...options }, async (sim) => {
+    const members: number[] = [];
+    let starts = 0;
+    let isClean = true;
+    for (const node of nodes) {
+      sim.host(node, (host) => {
+        if (node === 'b' && stopMs === 0) sim.assert(++starts === 1, 'b has started twice');
+        if (node === 'b') sim.assert(isClean, 'b was killed');
+        if (node === 'b' && stopMs > 0) {
+          isClean = false;
+          host.lifecycle.onStop(() => host.sleep(stopMs).then(() => void (isClean = true)));
+        }
+        host.handle((value) => (value === 0 ? members : members.push(Number(value))));
+      });
+    }
+    if (awaits) await sim.sleep(100);
+    return {
+      nodes,
+      add: (value: number, { host, node }: WorkloadClient) => host.request(node, value),
+      read: ({ host, node }: WorkloadClient) => host.request(node, 0) as Promise<number[]>,
+    };
+  });
+
+const sparesB = { withoutEffects: { b: ['shutdown'] } } as const;
+
+test.each<[Options, object, RegExp]>([
+  [{ restarts: true }, {}, /b has started twice/],
+  [{ restarts: true, ...sparesB }, {}, /^pass$/],
+  [{ lateJoins: ['b'], ...sparesB }, {}, /^pass$/],
+  [{ lateJoins: ['b'] }, { awaits: true }, /b has started twice/],
+  [{ lateJoins: ['b'], ...sparesB }, { awaits: true }, /^pass( never-late\/b)?$/],
+  [{ restarts: ['b'] }, { stopMs: 6_000 }, /b was killed/],
+  [{ restarts: ['b'], withoutEffects: ['kill'] }, { stopMs: 6_000 }, /^pass( not-killed\/b)?$/],
+])('absences with %j and %j end as %s', async (options, system, expected) => {
+  const scenario = forgetful(options, system);
+  await scenario.prepare?.();
+  const outcomes = new Set<string>();
+  for (let seed = 0; seed < 8; seed++) {
+    const { run } = await simulate(draw(seed, scenario), { scenario });
+    outcomes.add(run.verdict === 'pass' ? outcomeOf(run) : JSON.stringify(run.violations));
+  }
+  const notable = [...outcomes].filter((outcome) => outcome !== 'pass');
+  expect(notable.length > 0).toBe(expected.source !== '^pass$');
+  for (const outcome of notable) expect(outcome).toMatch(expected);
+});
+
+test('a dead worker is found although clients repeat their requests', async () => {
+  const scenario = workload('w', { guarantee: 'once', faults: 'none', withinMs: 30_000, operations: 4, workers: true }, (sim) => {
+    const requested = new Set<number>();
+    let effects: number[] = [];
+    for (const node of nodes) {
+      sim.host(node, async (host) => {
+        host.handle((id) => (id === 0 ? effects : requested.add(Number(id)).size));
+        for (; node === 'a'; await host.sleep(50)) effects = [...requested];
+      });
+    }
+    return {
+      nodes,
+      request: (id: number, { host, node }: WorkloadClient) => host.request(node, id),
+      read: ({ host, node }: WorkloadClient) => host.request(node, 0) as Promise<number[]>,
+    };
+  });
+  for (const seed of [0, 1, 2]) {
+    await scenario.prepare?.();
+    expect(outcomeOf((await simulate(draw(seed, scenario), { scenario })).run)).toMatch(/^b makes no progress/);
+  }
+});
+
+test.each([{ guarantee: 'queue' }, { guarantee: 'broadcast', bestEffort: true }] as const)(
+  '%j sends a read-only node no update',
+  async (given) => {
+    const scenario = workload('w', { ...given, faults: 'none', withinMs: 5_000, everyNode: true, readOnlyNodes: ['b'] }, (sim) => {
+      const values: number[] = [];
+      const update =
+        <T>(change: (value: number) => T) =>
+        async (...args: unknown[]) => {
+          sim.assert((args.at(-1) as WorkloadClient).node === 'a', 'only a gets updates');
+          return change(Number(args[0]));
+        };
+      const add = update((value) => values.push(value));
+      const dequeue = update(() => values[0] ?? null);
+      const acknowledge = update((value) => values[0] === value && values.shift());
+      return { nodes, enqueue: add, broadcast: add, dequeue, acknowledge, read: async () => values };
+    });
+    expect(outcomeOf(await runOf(scenario))).toBe('pass');
+  },
+);
+
+test.each<[Options, RegExp]>([
+  [{}, /unsynced bytes are lost/],
+  [{ withoutEffects: ['unsynced-loss'] }, /^\[\]$/],
+])('a restart that must kill its node ends with %j as %s', async (options, expected) => {
+  const scenario = setOn({ everyNode: true, restarts: ['writer'], operations: 4, ...options }, (sim) => {
+    sharedStore('')(sim);
+    let written = 0;
+    sim.host('writer', async (host) => {
+      host.lifecycle.onStop(() => new Promise(() => {}));
+      const file = await host.disk.open('data', 'create');
+      sim.assert((await file.size()) === written, 'unsynced bytes are lost');
+      written += await file.write(written, new Uint8Array(10_000).fill(1));
+      host.handle(() => null);
+    });
+  });
+  expect(JSON.stringify((await runOf(scenario, 8)).violations)).toMatch(expected);
 });

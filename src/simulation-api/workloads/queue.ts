@@ -1,13 +1,14 @@
 /** A queue with acknowledgements. A delivery is recorded before it is acknowledged, so a lost response excuses no lost value. */
 import { acknowledged, type Caller, checked, done, type Guarantee, isNumberOrNull } from './guarantee.js';
 import { listed } from './sets.js';
+import { takesUpdates } from './trial-updates.js';
 
 export const queue: Guarantee<'queue', true> = {
   statement: 'every acknowledged value is delivered',
   functions: { enqueue: 'enqueue', dequeue: 'dequeue', acknowledge: null },
   kinds: ['enqueue', 'dequeue'],
   model: 'total-queue',
-  start(system, { next, invocations }) {
+  start(system, { options, next, invocations }) {
     let enqueues = 0;
     let hasAcknowledged = false;
     async function take(caller: Caller): Promise<number | null | undefined> {
@@ -31,6 +32,7 @@ export const queue: Guarantee<'queue', true> = {
         return caller.call('enqueue', value, (client) => done(system.enqueue(value, client)));
       },
       async read(caller) {
+        if (!takesUpdates(options, caller.node)) return true;
         // Bounded, since a queue may deliver for ever. The next round continues.
         for (let taken = 0; taken <= enqueues; taken++) {
           const value = await take(caller);

@@ -4,7 +4,7 @@ import { certainMs } from '../../checkers/timed/timed-history.js';
 import { UsageError } from '../../core/usage-error.js';
 import { checkNumber } from '../settings.js';
 import { acknowledged, type Caller, checked, type Guarantee } from './guarantee.js';
-import { failingNode, takesUpdates, trialUpdate } from './trial-updates.js';
+import { failingNode, trialUpdate } from './trial-updates.js';
 import type { WorkloadOptions } from './workload-types.js';
 
 /** Every key takes more requests than the limit, one by one. */
@@ -45,7 +45,6 @@ export const rateLimit: Guarantee<'rate-limit', boolean> = {
         checked('take', await system.take(key, client), 'true or false', (result) => typeof result === 'boolean'),
       );
     async function collect(caller: Caller): Promise<void> {
-      if (!takesUpdates(options, caller.node)) return;
       for (const [key, debt] of owed) {
         while (debt.requests > 0 && now() >= debt.retryMs) {
           const isAdmitted = await take(key, caller);

@@ -1,6 +1,8 @@
 /** The nodes and hosts that the options of a workload name. Only a run shows which exist. */
+import { allowsEffect, effectLimitsOf } from '../../core/effect-limits.js';
 import type { HostHandle } from '../../core/hosts.js';
 import { UsageError } from '../../core/usage-error.js';
+import { absenceControlOf } from '../../sim/hosts/hosts.js';
 import type { Running } from '../simulation.js';
 import type { WorkloadOptions } from './workload-types.js';
 
@@ -48,5 +50,14 @@ export function rolesOf(owner: string, options: WorkloadOptions, nodes: readonly
     throw new UsageError(
       `${owner}: no node can take an update while only the worker '${idle.name}' runs; add a node that is no worker, or take it out of 'workers'`,
     );
-  return { writable, workers, lateJoins: hostsOf('lateJoins'), restarts: hostsOf('restarts') };
+  const wanted = hostsOf('restarts');
+  // The run that finds the hosts has no limits in its case, and it is the one that refuses bad input.
+  const limits = effectLimitsOf(owner, options);
+  const restarts = wanted.filter((host) => absenceControlOf(host).mayShutDown && allowsEffect(limits, 'shutdown', [host.name]));
+  const spared = wanted.find((host) => !restarts.includes(host));
+  if (spared !== undefined && (options.restarts !== true || restarts.length === 0))
+    throw new UsageError(
+      `${owner}: restarts must shut down '${spared.name}', and withoutEffects or onlyEffects leaves out 'shutdown' for it; allow that effect, or change restarts`,
+    );
+  return { writable, workers, lateJoins: hostsOf('lateJoins'), restarts };
 }

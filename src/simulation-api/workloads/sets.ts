@@ -12,6 +12,7 @@ import {
   type Missing,
   withoutSecondNode,
 } from './guarantee.js';
+import { takesUpdates } from './trial-updates.js';
 import type { WorkloadOperations } from './workload-types.js';
 
 type Members = readonly number[];
@@ -86,7 +87,7 @@ export const broadcast: Guarantee<'broadcast', Members> = {
     const unheard = (views: ReadonlyMap<string, Members>): string | undefined =>
       aboutNodes(views, (members, node) => {
         const heard = new Set(members.map((value) => probes.get(value)));
-        const silent = [...views.keys()].filter((other) => other !== node && !heard.has(other));
+        const silent = [...views.keys()].filter((other) => other !== node && takesUpdates(options, other) && !heard.has(other));
         return silent.length === 0 ? undefined : `gets no new message from ${silent.join(', ')}`;
       });
     return {

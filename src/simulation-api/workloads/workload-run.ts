@@ -101,7 +101,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
 
   async run(): Promise<void> {
     const { sim, stage } = this.#running;
-    if (this.#planned.some(isAbsence)) await this.#absences.holdBack(this.#planned);
+    if (this.#planned.some(isAbsence)) for (const caveat of await this.#absences.holdBack(this.#planned)) stage.caveat(caveat);
     await sim.host(SETUP_CLIENT, (host) => this.#awaitNodes(host)).finished;
     this.#recorder.history = this.#newHistory();
     this.#recorder.successes.clear();
@@ -196,7 +196,8 @@ export class WorkloadRun<Name extends GuaranteeName> {
   #finalReads(host: HostContext, isLast: boolean): Promise<void> {
     let lacking: string | undefined;
     return this.#until(host, this.#guarantee.statement, async () => {
-      for (const at of this.#system.nodes.keys()) await this.#session.probe?.(this.#recorder.caller(host, at));
+      const { writable } = this.#roles;
+      for (const at of writable.keys()) await this.#session.probe?.(this.#recorder.caller(host, at, writable));
       const views = await this.#views(host);
       // A read that fails in the last round must not hide what the rounds before have found.
       if (views === undefined) return `${lacking === undefined ? '' : `${lacking}; then `}${this.#recorder.lastProblem}`;
@@ -234,7 +235,8 @@ export class WorkloadRun<Name extends GuaranteeName> {
   async #update(host: HostContext, random: Random, node: string): Promise<boolean> {
     const [update] = this.#guarantee.kinds;
     const before = this.#recorder.successes.get(update);
-    await this.#session.perform(choiceOf(random, update), this.#recorder.caller(host, 0, [node]));
+    // The simplest update is always new work. A repeated request would succeed without any.
+    await this.#session.perform({ ...choiceOf(random, update), size: 0 }, this.#recorder.caller(host, 0, [node]));
     return this.#recorder.successes.get(update) !== before;
   }
 
