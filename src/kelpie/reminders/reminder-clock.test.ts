@@ -114,3 +114,21 @@ test('a node that continues the clock after an outage does not set it back', () 
   }
   expect(clock.count(recordOf(5, 60)).micros).toBe(60 * SECOND);
 });
+
+test.each([
+  ['the next record', (clock, now) => clock.saw({ ...writer, version: 3, micros: 40 * SECOND, storedMicros: 40 * SECOND }, now, now)],
+  ['the end of all reads', (clock) => clock.stopReading()],
+])('after an outage, a new reminder waits for %s, since another node may have set the clock back', async (_, end) => {
+  let now = 0;
+  const clock = new ReminderClock(new ManualClock(() => now, 0));
+  for (const version of [1, 2, 3]) {
+    now = version * SECOND;
+    clock.saw({ ...writer, version, micros: now, storedMicros: now }, now, now);
+  }
+  await clock.closeLatest(8 * SECOND);
+  now += 40 * SECOND;
+  const waiting = clock.closeLatest(8 * SECOND).then(() => 'known');
+  expect(await Promise.race([waiting, new Promise((resolve) => setImmediate(resolve, 'waiting'))])).toBe('waiting');
+  end(clock, now);
+  expect(await waiting).toBe('known');
+});
