@@ -202,7 +202,11 @@ const restarts: Row = {
     tick(now) {
       const calmMicros = now.at - Math.max(truth.untilMicros(STORE_DELAYS), truth.changedMicros, members.changedMicros);
       const outside = [...members.all.values()].find(
-        (member) => isCurrent(member) && truth.serves(member.node) && members.takesPartSince(member.node) === undefined,
+        (member) =>
+          isCurrent(member) &&
+          members.isRegistered(member.node) &&
+          truth.serves(member.node) &&
+          members.takesPartSince(member.node) === undefined,
       );
       if (outside === undefined || truth.isSlow) return undefined;
       const { node } = outside;

@@ -103,6 +103,11 @@ export class Members {
     return this.#truth.stateOf(node) !== 'down' && this.#lives.get(node) === life;
   }
 
+  /** Whether the latest process of the node has registered. */
+  isRegistered(node: NodeId): boolean {
+    return this.#lives.has(node);
+  }
+
   /** The event since which the node has taken part. Undefined if it does not, or cannot now. */
   takesPartSince(node: NodeId): TraceEvent | undefined {
     return this.#truth.serves(node) ? this.#joined.get(node) : undefined;
