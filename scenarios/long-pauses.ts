@@ -16,7 +16,7 @@ const WORKING = ['g3', 'g4'] as const;
 const WORK = 'use echo {}\nuse echo {}\nuse echo {}';
 const PAUSE = 'use pause_heartbeats {"seconds":7}';
 
-export const longPauses: Scenario<KelpieParts> = agentScenario({
+const scenario = agentScenario({
   id: 'long-pauses',
   summary: 'Agents pause for longer than the journal keeps a step, while others go on filling it',
   sometimes: goalsOf(walGoals, 'pending operation carried to a newer segment'),
@@ -50,3 +50,9 @@ export const longPauses: Scenario<KelpieParts> = agentScenario({
     return { nodes: random.fork('nodes').between(1, 2), clients: 4, operations: [...pauses, ...work] };
   },
 });
+
+export const longPauses: Scenario<KelpieParts> = {
+  ...scenario,
+  // On a slow network, the pauses end before the others have filled a file.
+  network: { latencyMicrosMin: 100, latencyMicrosMax: 1_000, jitterMicros: 0, tailOneIn: 0, bytesPerSecond: 0 },
+};
