@@ -59,6 +59,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   ],
   'generated-actors': ['writes rolled back', 'code that hangs given up', 'field stripped by a schema', 'reminder failed twice'],
   'generated-agents': ['tool called', 'idempotency key found'],
+  'generated-operators': [],
   'generated-faults': ['invocation tried again', 'call between actors repeated'],
   'heartbeat-failover': ['member suspected', 'suspected member trusted again', 'member failed', 'failover brought to its end'],
   'idle-deactivation': ['actor deactivated for idleness'],
