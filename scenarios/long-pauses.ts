@@ -20,7 +20,7 @@ const scenario = agentScenario({
   id: 'long-pauses',
   summary: 'Agents pause for longer than the journal keeps a step, while others go on filling it',
   sometimes: goalsOf(walGoals, 'pending operation carried to a newer segment'),
-  offers: ['process', 'clock', 'schedule'],
+  offers: ['clock', 'schedule'],
   chaosMicros: [8 * SECOND],
   knobs: {
     'agents.journalKeptMicros': { min: 0, max: SECOND, normal: SECOND / 2 },
