@@ -68,7 +68,7 @@ class Fleet {
       this.#watch?.(event as KelpieEvent, node);
     };
     const own: Tracer = { emit, count: (name, amount) => tracer.count(name, amount) };
-    return Object.create(platform, { tracer: { value: own } }) as Platform;
+    return { ...platform, tracer: own };
   }
 
   /** Waits for the first event that the aim matches. Returns no node if other faults keep that event from happening. */
