@@ -123,7 +123,7 @@ export function serveExports({ platform }: RunningProcess, { createServer }: typ
  * Calls a function that the module of a host with the option `callable` exports. Arguments and the result travel as JSON, with sets and maps.
  * Rejects with the message of the function's error, as an `OperationFailed` if it was one, or if the host cannot be reached.
  * @example
- * const add = (value: number, client: WorkloadClient) => callExport(client, 'addJob', { value });
+ * const add = (value: number, client: { node: string }) => callExport(client, 'addJob', { value });
  */
 export async function callExport<Result = unknown>(
   to: { readonly node: string; readonly signal?: AbortSignal },
