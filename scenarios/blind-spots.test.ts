@@ -39,7 +39,7 @@ function reporting(id: string, changed: (event: ProgramEvent & Record<string, un
     ...scenario,
     serve(platform, stage) {
       const emit = (event: ProgramEvent): void => platform.tracer.emit(changed(event));
-      return scenario.serve(Object.create(platform, { tracer: { value: { ...platform.tracer, emit } } }), stage);
+      return scenario.serve({ ...platform, tracer: { ...platform.tracer, emit } }, stage);
     },
   };
 }
