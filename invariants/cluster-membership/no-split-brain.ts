@@ -41,7 +41,7 @@ export const noSplitBrain: Invariant<EventBody> = {
   kind: 'always',
   spec: 'KelpieClusterMembership!NoSplitBrain',
   eventTypes: ['primary.elect', 'primary.takeover', 'lease.renew', 'member.state', 'failover.plan', 'failover.done'],
-  start() {
+  start({ leaseRenewMicros = 0 } = {}) {
     const elections: Election[] = [];
     const decisions: Decision[] = [];
     const takeovers: Takeover[] = [];
@@ -50,7 +50,9 @@ export const noSplitBrain: Invariant<EventBody> = {
     const judgeTakeover = (event: TraceEvent, takeover: Takeover): ViolationDetails | undefined => {
       for (const member of takeover.members) {
         const renewal = renewals.get(member);
-        if (renewal === undefined || renewal.version <= takeover.silentSince || renewal.version >= takeover.version) continue;
+        // Signs of life have their own timer, so a node may renew for one more period before it is paused. A version is a microsecond.
+        if (renewal === undefined || renewal.version <= takeover.silentSince + leaseRenewMicros || renewal.version >= takeover.version)
+          continue;
         return violationAt(
           event,
           `${takeover.node} leaves the cluster to ${member}, which is alive`,
