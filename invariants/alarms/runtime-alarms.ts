@@ -84,8 +84,9 @@ const storeFailures = alarm(
     return {
       database: ({ code }, { node, at }) => void (code === databaseErrorCode.notCommitted && conflicts.set(node, at)),
       'commit.unknown': ({ actor }, event) => ({
-        ...ofStore(facts, event, `has no result for a commit of ${actor}`),
-        chosen: ['commit/doubt'],
+        // `commit/late` waits for two periods of renewal, in which the transaction may time out.
+        ...ofStore(facts, event, `has no result for a commit of ${actor}`, 2 * facts.settings.of(event, 'leaseRenewMicros')),
+        chosen: ['commit/doubt', 'commit/late'],
       }),
       'activate.fail': ({ actor, code }, event) =>
         code === 'store-unavailable' ? unlessContended(event, `cannot start ${actor}`) : undefined,
