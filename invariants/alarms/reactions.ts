@@ -42,10 +42,13 @@ interface Missing {
   readonly nodes: readonly NodeId[];
 }
 
+const calmMicrosOf = ({ truth, members }: Pick<Facts, 'truth' | 'members'>, now: TraceEvent): Micros =>
+  now.at - Math.max(truth.untilMicros(STORE_DELAYS), truth.changedMicros, members.changedMicros);
+
 function clusterOf(facts: Facts, now: TraceEvent): Cluster | undefined {
   const { truth, members } = facts;
   if (truth.isSlow || members.all.size === 0) return undefined;
-  const calmMicros = now.at - Math.max(truth.untilMicros(STORE_DELAYS), truth.changedMicros, members.changedMicros);
+  const calmMicros = calmMicrosOf(facts, now);
   if (calmMicros <= 0) return undefined;
   const current = [...members.all.values()].filter(isCurrent);
   const running = current.filter(({ node, life }) => members.lives(node, life) && members.takesPartSince(node) !== undefined);
@@ -196,11 +199,11 @@ const failovers: Row = {
 
 /** A failed node is left out, since a minority of members can neither admit it nor be taken over. */
 const restarts: Row = {
-  statement: 'A node that restarts while it is still a member takes part again, whoever else is down.',
+  statement: 'A node that restarts while it is still a member takes part again, even if other nodes are down.',
   start: ({ truth, members, settings, messageMicros = 0 }) => ({
     on: {},
     tick(now) {
-      const calmMicros = now.at - Math.max(truth.untilMicros(STORE_DELAYS), truth.changedMicros, members.changedMicros);
+      const calmMicros = calmMicrosOf({ truth, members }, now);
       const outside = [...members.all.values()].find(
         (member) =>
           isCurrent(member) &&
