@@ -78,7 +78,7 @@ describe('in a swarm', () => {
 });
 
 describe('the milder rest of a fault', () => {
-  /** What each start of `a` has found, and whether the client was told of its end. */
+  /** What each start of `a` has found, and whether the client noticed its end. */
   async function afterPowerLoss(options: SimulationOptions, hasNeighbour = false) {
     let found: boolean[] = [];
     let wasTold = false;

@@ -76,7 +76,8 @@ describe('clocks of a machine', () => {
 });
 
 it('the spread of clocks remembers errors that were corrected', () => {
-  const [jumping, frozen] = [new NodeClock(0), new NodeClock(5)];
+  const jumping = new NodeClock(0);
+  const frozen = new NodeClock(5);
   expect(spreadOf([jumping, frozen], 1_000)).toBe(0);
   jumping.jumpWall(1_000, 300);
   jumping.jumpWall(1_000, -300);

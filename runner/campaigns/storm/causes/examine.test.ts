@@ -15,7 +15,11 @@ import { examine, type ExamineOptions } from './examine.js';
 
 const catalogue = { ...planted, faults };
 const plan: Plan = { scenarios: ['planted'], profile: 'swarm', bug: null, from: 0, seeds: 1, shard: { index: 1, of: 1 } };
-const [KILL, PROCESS, SPLIT, SLOW, SKEW] = ['crash/kill', 'crash/kill-process', 'network/partition', 'network/delay', 'clock/skew'];
+const KILL = 'crash/kill';
+const PROCESS = 'crash/kill-process';
+const SPLIT = 'network/partition';
+const SLOW = 'network/delay';
+const SKEW = 'clock/skew';
 
 /** `has` takes the id of a fault, or a side effect of crashes. A string is the name of the failing check. */
 type Rule = (has: (name: string) => boolean) => boolean | string;
