@@ -74,6 +74,8 @@ function callsAtRefusal(): On<number | undefined> {
 
 interface Use {
   calls: number;
+  /** Calls that were tried here after their forward failed. The other node may still answer one, while its copy waits in the mailbox. */
+  readonly copies: Set<string>;
   isActive: boolean;
   last: TraceEvent;
   /** Of its type, if that has its own. */
@@ -88,7 +90,7 @@ const idleActorsEnd: Rule = {
     const uses = new Map<string, Use>();
     const use = (event: TraceEvent, actor: string): Use =>
       Object.assign(
-        getOrInsert(uses, localKey(event, actor), (): Use => ({ calls: 0, isActive: false, last: event })),
+        getOrInsert(uses, localKey(event, actor), (): Use => ({ calls: 0, copies: new Set(), isActive: false, last: event })),
         { last: event },
       );
     const judge = (event: TraceEvent, actor: string, stays: boolean): Verdict => {
@@ -96,7 +98,9 @@ const idleActorsEnd: Rule = {
       if (used?.isActive !== true) return undefined;
       used.isActive = stays;
       const own = used.idleMicros === undefined ? {} : { value: used.idleMicros };
-      return used.calls > 0 ? undefined : settings.atMost(delays.punctualSince(used.last), event, this.what, { setting, ...own });
+      const isBusy = used.calls > 0 || used.copies.size > 0;
+      if (!stays) used.copies.clear();
+      return isBusy ? undefined : settings.atMost(delays.punctualSince(used.last), event, this.what, { setting, ...own });
     };
     return {
       on: {
@@ -104,8 +108,15 @@ const idleActorsEnd: Rule = {
         'request.answer': ({ actor }, event) => void (use(event, actor).calls -= 1),
         'activate.start': ({ actor }, event) => void (use(event, actor).isActive = false),
         'activate.done': ({ actor, idleMicros }, event) => void Object.assign(use(event, actor), { isActive: true, idleMicros }),
-        // The idle time begins when the code has ended.
-        'invoke.end': ({ actor, codeRuns }, event) => void (codeRuns === true && (use(event, actor).isActive = false)),
+        'forward.fail': ({ actor, request }, event) => void use(event, actor).copies.add(request),
+        'request.duplicate': ({ actor, request, how }, event) => void (how === 'stored' && use(event, actor).copies.delete(request)),
+        'invoke.end'({ actor, request, codeRuns }, event) {
+          const used = use(event, actor);
+          used.copies.delete(request);
+          // The idle time begins when the code has ended.
+          if (codeRuns === true) used.isActive = false;
+          return undefined;
+        },
         // Hooks of the runtime have no `invoke.end`, and their code too may go on after a timeout.
         rollback: ({ actor, reason }, event) => void (reason === 'timeout' && (use(event, actor).isActive = false)),
         'deactivate.start': ({ actor }, event) => judge(event, actor, false),
