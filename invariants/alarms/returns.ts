@@ -15,7 +15,8 @@ export const stopsReturnAll: Row = {
   start({ truth, settings }) {
     const byNode = new Map<NodeId, Holdings>();
     const stops = new Map<NodeId, Micros>();
-    const paused = new Set<NodeId>();
+    /** When each node has last continued after a pause. */
+    const resumed = new Map<NodeId, Micros>();
     const of = ({ node }: TraceEvent): Holdings => getOrInsert(byNode, node, () => new Map());
     const lease = (actor: string): string => `the lease of ${actor}`;
     const takes = ({ actor }: { readonly actor: string }, event: TraceEvent): undefined => void of(event).set(lease(actor), event);
@@ -28,7 +29,7 @@ export const stopsReturnAll: Row = {
       on: {
         boot: (_, { node }) => void byNode.delete(node),
         stop: (_, { node, at }) => void stops.set(node, at),
-        pause: (_, { node }) => void paused.add(node),
+        resume: (_, { node, at }) => void resumed.set(node, at),
         'claim.commit': takes,
         'claim.release': gives,
         'claim.release-void': gives,
@@ -54,13 +55,13 @@ export const stopsReturnAll: Row = {
           return undefined;
         },
         'probe.stopped'({ files, timers }, event) {
-          const troubledMicros = truth.untilMicros([...STORE_DELAYS, 'disk', 'sandbox']);
+          const troubledMicros = Math.max(truth.untilMicros([...STORE_DELAYS, 'disk', 'sandbox']), resumed.get(event.node) ?? -1);
           const stopMicros = stops.get(event.node) ?? 0;
           // A trouble is an excuse only for a node that has waited for it.
           const hasGivenUp = !(event.at - stopMicros < settings.of(event, 'storeMicros') / 2);
           if (hasGivenUp && (truth.isSlow || troubledMicros >= stopMicros)) return undefined;
           // A stop does not wait for what a stalled disk or host has in progress.
-          const isStalled = truth.untilMicros(['disk', 'sandbox', 'timers']) >= 0 || paused.has(event.node);
+          const isStalled = truth.untilMicros(['disk', 'sandbox', 'timers']) >= 0 || resumed.has(event.node);
           const hasTimers = timers > 0 && truth.chosenMicros('heartbeat/late-answer') < 0;
           const ofPlatform = [...files.map((path) => `${path} open`), ...(hasTimers ? [`${timers} timers`] : [])];
           const held = [...of(event).keys(), ...(isStalled ? [] : ofPlatform)];
