@@ -68,7 +68,8 @@ const UNOPENED: EventDescription<unknown> = { sentence: () => 'cannot open its s
 /** Serves puts and reads until the server is stopped. */
 async function serveStorage(platform: Platform, storage: Storage): Promise<void> {
   const { clock, lifecycle, random } = platform;
-  const rpc = new Rpc(platform, new Deadlines(clock), new Emitter(platform.tracer));
+  const deadlines = new Deadlines(clock);
+  const rpc = new Rpc(platform, deadlines, new Emitter(platform.tracer));
   let phase: 'opening' | 'open' | 'stopped' = 'opening';
   const answer = async (handle: () => Promise<readonly string[]>): Promise<Json> => {
     try {
@@ -84,6 +85,7 @@ async function serveStorage(platform: Platform, storage: Storage): Promise<void>
     lifecycle.onStop(async () => {
       phase = 'stopped';
       rpc.close();
+      deadlines.close();
       await storage.close();
       await platform.transport.close();
       resolve();
