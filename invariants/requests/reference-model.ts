@@ -65,11 +65,14 @@ export class ReferenceModel {
   readonly #responses = new Map<string, PeerResponse[]>();
   /** Steps of tools that are not repeatable, whose latest request may have had its effect. */
   readonly #spent = new Set<string>();
-  readonly #seesFailures: boolean;
+  readonly #isOverHttp: boolean;
 
-  /** @param seesFailures false if the services report the traffic of agents, since they do not know which requests have failed. */
-  constructor(seesFailures: boolean) {
-    this.#seesFailures = seesFailures;
+  /**
+   * @param isOverHttp whether clients use the HTTP API of deployed nodes. The services then report the traffic of agents, and do not know which
+   * requests have failed. A sender also waits for its message.
+   */
+  constructor(isOverHttp: boolean) {
+    this.#isOverHttp = isOverHttp;
   }
 
   begin(request: Request): void {
@@ -86,6 +89,7 @@ export class ReferenceModel {
       const expected = (agent: Agent): Answer => (request.action === 'read' ? endOf(agent, request) : viewOf(agent));
       return this.#narrow(target, this.#futuresOf(target), (agent) => mismatchOf(what, expected(agent), answer));
     }
+    if (this.#isOverHttp && this.#wentWithItsAgent(target, open.expected) && canonical(answer) === canonical(NOT_FOUND)) return undefined;
     return mismatchOf(what, open.expected ?? this.#expected(request, answer), answer);
   }
 
@@ -120,10 +124,16 @@ export class ReferenceModel {
     if (!known.some((one) => canonical(one) === canonical(response))) known.push(response);
   }
 
+  /** A repeated request may name a message of an agent that has been deleted since. Its key is kept, and its response is not. */
+  #wentWithItsAgent(target: string, accepted: Answer | undefined): boolean {
+    if (accepted === undefined || !('result' in accepted) || !isFields(accepted.result)) return false;
+    return accepted.result['incarnation'] !== this.#agents.get(target)?.[0]?.incarnation;
+  }
+
   #futuresOf(id: string): Agent[] {
     const responsesTo = (step: string): readonly PeerResponse[] => [
       ...(this.#responses.get(step) ?? []),
-      ...(this.#seesFailures ? [] : [{ step, outcome: UNSEEN_FAILURE, body: null }]),
+      ...(this.#isOverHttp ? [{ step, outcome: UNSEEN_FAILURE, body: null }] : []),
     ];
     const futures = (this.#agents.get(id) ?? []).flatMap((agent) => futuresOf(agent, responsesTo));
     for (const agent of futures) getOrInsert(this.#passed, stepOf(agent) ?? '', () => new Set<Agent>()).add(agent);

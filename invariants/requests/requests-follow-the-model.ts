@@ -19,9 +19,9 @@ function mismatchIn(model: ReferenceModel, body: RequestEventBody): Mismatch | u
   }
 }
 
-/** @param seesFailures see `ReferenceModel`. */
-export function requestChecker(seesFailures: boolean): Checker {
-  const model = new ReferenceModel(seesFailures);
+/** @param isOverHttp see `ReferenceModel`. */
+export function requestChecker(isOverHttp: boolean): Checker {
+  const model = new ReferenceModel(isOverHttp);
   const lastRequests = new Map<string, number>();
   return {
     observe(event) {
@@ -39,5 +39,5 @@ export const requestsFollowTheModel: Invariant<RequestEventBody> = {
     'Agents, their memory and sandboxes answer as the reference model does, and send their language model and tools what it predicts.',
   kind: 'always',
   eventTypes: ['user.request', 'user.answer', 'outside.request', 'outside.response'],
-  start: () => requestChecker(true),
+  start: () => requestChecker(false),
 };

@@ -49,7 +49,7 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
   offers: ['network', 'connections', 'disk', 'process', 'resource', 'clock', 'schedule', 'database'],
   sendsDatagrams: false,
   // The processes write their events to a log, and not to the trace.
-  invariants: [{ ...requestsFollowTheModel, start: () => requestChecker(false) }, statedChecks],
+  invariants: [{ ...requestsFollowTheModel, start: () => requestChecker(true) }, statedChecks],
   withoutSpecs: mappings.map(({ module }) => module),
   events: requestEvents,
   parts: correctParts,
