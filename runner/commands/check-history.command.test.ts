@@ -36,6 +36,21 @@ describe('check-history', () => {
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   });
 
+  test.each([
+    ['--model lock', 1, /not valid as lock[^]*set --lease-ms/],
+    ['--model lock --lease-ms 1000 --time-unit s', 3, /nobody asked for the lock/],
+    ['--model lock --lease-ms 1000 --time-unit ms', 1, /got the lock while it was taken/],
+    ['--model lock --lease-ms 1000', 2, /--time-unit is missing/],
+    ['--model rate-limit --limit 5', 2, /needs --limit and --window-ms/],
+    ['--model mutex --permits 2', 2, /--permits is for --model lock/],
+  ])('checks two grants with %s', (flags, code, text) => {
+    const entries = [0, 1].flatMap((process) =>
+      ['invoke', 'ok'].map((type) => JSON.stringify({ type, process, f: 'acquire', time: 5 * process })),
+    );
+    const result = checkHistory(written('lock.jsonl', ...entries), ...flags.split(' '));
+    expect({ code: result.code, text: result.stdout + result.stderr }).toEqual({ code, text: expect.stringMatching(text) });
+  });
+
   /** Concurrent additions of powers of two. A read that no order gives makes the search try all their subsets. */
   const hardKey = (key: string, additions: number, isValid: boolean): readonly string[] => {
     const entry = (type: string, process: number, f: string, value: number): string => JSON.stringify({ type, process, f, key, value });

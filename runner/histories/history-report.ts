@@ -23,13 +23,15 @@ export interface HistoryReport {
 }
 
 const NO_SUCCESS: Undecided = { reason: 'no operation succeeded', remedy: 'Record a history in which clients get responses.' };
+/** In these models, it says enough whether an operation has succeeded. */
+const WITHOUT_VALUES: readonly string[] = ['mutex', 'lock', 'rate-limit'];
 const NO_VALUE: Undecided = { reason: 'no entry has a value', remedy: 'Record inputs and results in the field value.' };
 
 /** Why a pass of this history would say nothing, whatever its model. */
 export function whyEmpty(model: string, invocations: readonly Invocation[]): Undecided | undefined {
   if (!invocations.some(({ answer }) => answer?.type === 'ok')) return NO_SUCCESS;
   const hasValue = invocations.some(({ call, answer = call }) => 'value' in call.fields || 'value' in answer.fields);
-  return hasValue || model === 'mutex' ? undefined : NO_VALUE;
+  return hasValue || WITHOUT_VALUES.includes(model) ? undefined : NO_VALUE;
 }
 
 export function uncheckedReport(title: string, { document }: HistoryReport, fileNotes: readonly string[], why: Undecided): HistoryReport {

@@ -41,7 +41,7 @@ function outcomesOf(invocations: readonly Invocation[]): Readonly<Record<'ok' | 
 }
 
 /** @param fileNotes sentences about the files. */
-function weakReport(model: WeakModelName, input: WeakInput, result: WeakResult, fileNotes: readonly string[]): HistoryReport {
+export function weakReport(model: string, input: WeakInput, result: WeakResult, fileNotes: readonly string[]): HistoryReport {
   const { verdict, statement, violations, allowed, whyUndecided } = result;
   const outcomes = outcomesOf(input.invocations);
   const notes = [...fileNotes, ...(whyUndecided === undefined ? [] : [undecidedText(whyUndecided)])];

@@ -3,6 +3,7 @@
  * `acquire` returns false, true or a fencing token, and `renew` whether the holder has had the lock all the time.
  */
 import type { Invocation } from '../histories/history.js';
+import { type Json, valueText } from '../linearizability/value-text.js';
 import { byValue, callsOf, hasSucceeded, type Succeeded } from '../weak/weak-checker.js';
 import { type Breach, certainMs, type TimedHistory, timeOf } from './timed-history.js';
 
@@ -14,7 +15,7 @@ export interface LockTerms {
 
 /** The time in which a holder may count on the lock. It is empty if the lease has ended before the response came. */
 export interface Tenure {
-  readonly holder: number;
+  readonly holder: Json;
   readonly grant: Succeeded;
   /** The grant or the last renewal. */
   readonly confirmation: Succeeded;
@@ -24,28 +25,28 @@ export interface Tenure {
   readonly releasedAt: number;
 }
 
+const isGranted = (invocation: Invocation): invocation is Succeeded => hasSucceeded(invocation) && invocation.answer.value !== false;
+
+/** @param later what the holder has called since, up to and including its next grant, which ends this tenure as a release does */
+function tenureOf(history: TimedHistory, { leaseMs }: LockTerms, grant: Succeeded, later: readonly Invocation[]): Tenure {
+  const end = later.find((one) => one.call.f === 'release' || (one.call.f === 'acquire' && isGranted(one)));
+  const confirmation = callsOf(later, 'renew').findLast(isGranted) ?? grant;
+  const expiryMs = timeOf(confirmation.call) + certainMs(leaseMs, history);
+  return {
+    holder: grant.call.value,
+    grant,
+    confirmation,
+    fromMs: timeOf(grant.answer),
+    untilMs: Math.min(expiryMs, end === undefined ? Number.POSITIVE_INFINITY : timeOf(end.call)),
+    releasedAt: end?.callAt ?? Number.POSITIVE_INFINITY,
+  };
+}
+
 /** In the order of the grants. A lease may begin as early as its request is sent. */
-export function tenuresOf(history: TimedHistory, { leaseMs }: LockTerms): readonly Tenure[] {
-  const tenures = [...byValue(history.invocations, ({ call }) => call.value).values()].flatMap((own): Tenure[] => {
-    const granted = (f: string): readonly Succeeded[] =>
-      callsOf(own, f)
-        .filter(hasSucceeded)
-        .filter(({ answer }) => answer.value !== false);
-    const [grant] = granted('acquire');
-    if (grant === undefined) return [];
-    const [release] = callsOf(own, 'release');
-    const confirmation = granted('renew').at(-1) ?? grant;
-    const expiryMs = timeOf(confirmation.call) + certainMs(leaseMs, history);
-    return [
-      {
-        holder: Number(grant.call.value),
-        grant,
-        confirmation,
-        fromMs: timeOf(grant.answer),
-        untilMs: Math.min(expiryMs, release === undefined ? Number.POSITIVE_INFINITY : timeOf(release.call)),
-        releasedAt: release?.callAt ?? Number.POSITIVE_INFINITY,
-      },
-    ];
+export function tenuresOf(history: TimedHistory, terms: LockTerms): readonly Tenure[] {
+  const tenures = [...byValue(history.invocations, ({ call }) => call.value).values()].flatMap((own) => {
+    const grants = own.flatMap((grant, at) => (grant.call.f === 'acquire' && isGranted(grant) ? [{ grant, at }] : []));
+    return grants.map(({ grant, at }, nth) => tenureOf(history, terms, grant, own.slice(at + 1, (grants[nth + 1]?.at ?? own.length) + 1)));
   });
   return tenures.sort((a, b) => a.grant.answerAt - b.grant.answerAt);
 }
@@ -64,14 +65,19 @@ function companyOf(tenures: readonly Tenure[], tenure: Tenure): readonly Tenure[
   return atGrant.includes(tenure) ? atGrant : [...holdersDuring(tenures, tenure.grant), tenure];
 }
 
-const nameOf = (history: TimedHistory, { holder, grant }: Tenure): string => `holder ${holder} at ${history.nodeOf(grant)}`;
+const nameOf = (history: TimedHistory, { holder, grant }: Tenure): string => `holder ${valueText(holder)} at ${history.nodeOf(grant)}`;
 
-function tooManyHolders(history: TimedHistory, tenures: readonly Tenure[], { permits, leaseMs }: LockTerms): Breach | undefined {
+function tooManyHolders(
+  history: TimedHistory,
+  tenures: readonly Tenure[],
+  { permits, leaseMs }: LockTerms,
+  leaseOption: string,
+): Breach | undefined {
   for (const tenure of tenures) {
     const others = companyOf(tenures, tenure).slice(0, -1);
     if (others.length < permits) continue;
     const names = others.map((other) => nameOf(history, other)).join(', ');
-    const hint = Number.isFinite(leaseMs) ? '' : "; if the lock can end without a release, set 'leaseMs'";
+    const hint = Number.isFinite(leaseMs) ? '' : `; if the lock can end without a release, set ${leaseOption}`;
     return {
       rule: 'the lock has no more holders than permits',
       finding: {
@@ -88,24 +94,30 @@ function tooManyHolders(history: TimedHistory, tenures: readonly Tenure[], { per
 /** Tokens protect data from a holder whose lease has ended, so no lease and no clock excuses them. */
 function wrongToken(history: TimedHistory, tenures: readonly Tenure[]): Breach | undefined {
   const tokenOf = ({ grant }: Tenure): number => Number(grant.answer.value);
+  const textOf = (tenure: Tenure): string => `${nameOf(history, tenure)} got the token ${tokenOf(tenure)}`;
   const fenced = tenures.filter(({ grant }) => typeof grant.answer.value === 'number');
   for (const [at, later] of fenced.entries()) {
     const earlier = fenced
       .slice(0, at)
       .findLast((one) => tokenOf(one) === tokenOf(later) || (one.grant.answerAt < later.grant.callAt && tokenOf(one) > tokenOf(later)));
     if (earlier === undefined) continue;
-    const [late, early] = [later, earlier].map((one) => `${nameOf(history, one)} got the token ${tokenOf(one)}`);
     return {
       rule: 'fencing tokens increase',
-      finding: { kind: 'out-of-bounds', value: later.holder, text: `${late} after ${early}`, invocations: [earlier.grant, later.grant] },
+      finding: {
+        kind: 'out-of-bounds',
+        value: later.holder,
+        text: `${textOf(later)} after ${textOf(earlier)}`,
+        invocations: [earlier.grant, later.grant],
+      },
     };
   }
   return undefined;
 }
 
-export function checkLeases(history: TimedHistory, terms: LockTerms): Breach | undefined {
+/** @param leaseOption how the user sets the length of a lease */
+export function checkLeases(history: TimedHistory, terms: LockTerms, leaseOption = "'leaseMs'"): Breach | undefined {
   const tenures = tenuresOf(history, terms);
-  return tooManyHolders(history, tenures, terms) ?? wrongToken(history, tenures);
+  return tooManyHolders(history, tenures, terms, leaseOption) ?? wrongToken(history, tenures);
 }
 
 /** The grant which proves that this holder has lost the lock: since its own grant, others have had all permits. */
