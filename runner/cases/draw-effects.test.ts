@@ -1,6 +1,6 @@
 /** `onlyEffects` and `withoutEffects`, as the programs of a simulation see them. */
 import { once } from 'node:events';
-import { appendFileSync, existsSync, fsyncSync, openSync } from 'node:fs';
+import { appendFileSync, existsSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import net from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { faults } from '../../faults/index.js';
@@ -74,6 +74,75 @@ describe('in a swarm', () => {
     const { hostsWith } = await runsOf({ onlyEffects: { '*': ['delay'], b: ['pause'] } }, pinged, 20);
     expect(hostsWith('kill', 'stop', 'clock', 'lose')).toEqual([]);
     expect(hostsWith('pause')).toEqual(['b']);
+  });
+});
+
+describe('whole runs with each fault', () => {
+  /** Events that only a fault with one of these effects may cause, even indirectly. */
+  const SIGNS = { kill: ['kill'], stop: ['shutdown'], pause: ['pause'], clock: ['clock'] } as const;
+
+  /** The server checks at each start that its file has all that was written, and never syncs it. */
+  const logged: SimulationProgram = async (sim) => {
+    for (const name of ['a', 'b']) {
+      let written = 0;
+      sim.host(name, (host) => {
+        const length = attempt(() => readFileSync('/log').length, written);
+        if (length < written) host.tracer.emit({ type: 'test.lost' });
+        written = length;
+        host.handle(() => {
+          written += attempt(() => writeSync(openSync('/log', 'a'), 'x'), 0);
+          attempt(() => fsyncSync(openSync('/other', 'a')), undefined);
+          return null;
+        });
+      });
+    }
+    await sim.host('client', async (host) => {
+      for (let ping = 0; ping < 12; ping++) {
+        await host.request(ping % 2 === 0 ? 'a' : 'b', ping, { timeoutMs: 200 }).catch(() => null);
+        await host.sleep(200);
+      }
+    }).finished;
+  };
+
+  function attempt<T>(work: () => T, otherwise: T): T {
+    try {
+      return work();
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code === 'ENOENT' ? (0 as T) : otherwise;
+    }
+  }
+
+  it('show only the effects that it declares', { tags: 'full' }, async () => {
+    const scenario = simulation('effects', {}, logged);
+    await prepareHere(scenario);
+    const shown = new Set<string>();
+    const undeclared = new Set<string>();
+    for (const { id, needs = [], effects = [], scripted = false } of faults) {
+      if (scripted || effects.includes('other-settings') || !needs.every((need) => scenario.offers.includes(need))) continue;
+      for (let seed = 0; seed < 3; seed++) {
+        const { trace } = await simulate(draw(seed, scenario, { only: [id], profile: 'beyond-budget' }), {
+          scenario,
+          faults,
+          record: true,
+        });
+        for (const [type, allowed] of Object.entries({ ...SIGNS, 'test.lost': ['unsynced-loss', 'disk-damage', 'bad-data', 'short-io'] })) {
+          if (!trace.some(({ body, node }) => body.type === type && ['a', 'b'].includes(node))) continue;
+          shown.add(type);
+          if (!allowed.some((effect) => effects.some((own) => own === effect))) undeclared.add(`${id}: ${type}`);
+        }
+      }
+    }
+    expect([...undeclared]).toEqual([]);
+    expect([...shown].sort()).toEqual(['clock', 'kill', 'pause', 'stop', 'test.lost']);
+  });
+
+  it.each([
+    [['kill', 'shutdown'], ['kill', 'stop', 'boot again'], ['pause']],
+    [['unsynced-loss', 'disk-damage', 'bad-data'], ['test.lost'], ['kill', 'boot again']],
+  ] as const)('without %j have no %j', { tags: 'slow' }, async (withoutEffects, absent, present) => {
+    const { seen } = await runsOf({ withoutEffects }, logged, 60);
+    const types = new Set(seen.map(({ type, reason }) => (type === 'boot' && reason === 'restart' ? 'boot again' : type)));
+    expect([...absent, ...present].filter((type) => types.has(type))).toEqual(present);
   });
 });
 
