@@ -1,4 +1,5 @@
 /** What an explanation says about faults and time, in one sentence each. */
+import { ABSENCES } from '../src/core/absence-kinds.js';
 import { roughly, type TraceEvent } from '../src/core/trace.js';
 import type { Explanation, LikelihoodPoint } from './explanation.js';
 import { plainWords } from './plain-events.js';
@@ -10,7 +11,8 @@ const listed = (names: readonly string[]): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
 
 /** Which faults the failure needs. Undefined when that was not tried. */
-export function faultsSentence({ faultEffects, failsWithoutFaults, neededFaults }: Explanation): string | undefined {
+export function faultsSentence({ faultEffects, failsWithoutFaults, neededFaults, neededAbsences }: Explanation): string | undefined {
+  if (neededAbsences !== undefined) return `it needs ${listed(neededAbsences.map((kind) => ABSENCES[kind].words))}, but no injected fault`;
   if (neededFaults !== undefined && neededFaults.names.length > 0) {
     const { names, others, isSmallest } = neededFaults;
     const rest = others === 0 ? '' : `, but not the other ${others === 1 ? 'one' : others}`;

@@ -35,6 +35,8 @@ export interface Explanation {
   readonly faultEffects?: readonly FaultImpact[];
   /** Whether it also fails in the same way when no fault does anything; absent when that was not tried. */
   readonly failsWithoutFaults?: boolean;
+  /** For a failure that needs no fault: what it needs of the options `lateJoins` and `restarts` of its workload. Absent if nothing. */
+  readonly neededAbsences?: readonly ('late-join' | 'planned-restart')[];
   readonly likelihood?: Likelihood;
   /** Absent if the run has no trace. `events` has those of its lines. */
   readonly story?: Story;

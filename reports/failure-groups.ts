@@ -1,4 +1,5 @@
 /** The failures of a storm by kind and by cause, as `storm --json` has them, and the words that all its reports share. */
+import { ABSENCES, isAbsenceKind } from '../src/core/absence-kinds.js';
 import { EFFECT_WORDS, isFaultEffect, OUTAGES, severityOf } from '../src/core/fault-effects.js';
 import type { Seed, Verdict } from '../src/core/run.js';
 import { counted } from './text.js';
@@ -19,7 +20,7 @@ export interface FailureRuns {
 export interface FailureCause extends FailureRuns {
   /** Accepts them. Null if they were not examined. */
   readonly id: string | null;
-  /** Effects of faults, the mildest first. Empty if they need no fault, and null if they were not examined. */
+  /** Effects of faults, the mildest first. Without a fault, `late-join`, `planned-restart` or nothing. Null if they were not examined. */
   readonly needs: readonly string[] | null;
   /** Ids of faults that had these effects in them, the most typical first. */
   readonly faults: readonly string[];
@@ -88,9 +89,14 @@ export function listedGroups(storm: {
   return listed.sort(byUrgency);
 }
 
+function wordsOf(need: string): string {
+  if (isAbsenceKind(need)) return ABSENCES[need].words;
+  return isFaultEffect(need) ? EFFECT_WORDS[need] : need;
+}
+
 /** Such as "a killed process (as in crash/kill-process)". */
 function effectsText({ needs, faults: [typical] }: FailureCause): string {
-  const words = (needs ?? []).map((effect) => (isFaultEffect(effect) ? EFFECT_WORDS[effect] : effect));
+  const words = (needs ?? []).map(wordsOf);
   const list = words.length <= 1 ? (words[0] ?? 'no fault') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
   return typical === undefined || words.includes(typical) ? list : `${list} (as in ${typical})`;
 }
@@ -99,6 +105,8 @@ function effectsText({ needs, faults: [typical] }: FailureCause): string {
 function optionLines(causes: readonly FailureCause[]): readonly string[] {
   const needs = [...new Set(causes.flatMap((cause) => cause.needs?.slice(-1) ?? []))];
   if (needs.length === 0) return [];
+  const absence = needs.find(isAbsenceKind);
+  if (absence !== undefined) return [`if the system need not survive that, leave out the option ${ABSENCES[absence].option}`];
   const option = needs.every(isFaultEffect) ? 'withoutEffects' : 'withoutFaults';
   return [`if the system need not survive that, set ${option}: [${needs.map((need) => `'${need}'`).join(', ')}]`];
 }

@@ -1,4 +1,5 @@
 /** What faults do to a system, in the words of reports. Many faults share an effect, and one fault may have several. */
+import { isAbsenceKind } from './absence-kinds.js';
 
 /** From mild to severe. The names are part of stored storms and of the ids of accepted groups, so they never change. */
 export const FAULT_EFFECTS = [
@@ -66,8 +67,11 @@ export const SHUTDOWN: readonly FaultEffect[] = ['shutdown', ...CRASH];
 
 export const isFaultEffect = (name: string): name is FaultEffect => Object.hasOwn(EFFECT_WORDS, name);
 
-/** The id of a fault that declares no effects stands for them, and counts as the most severe. */
-export const severityOf = (effect: string): number => (isFaultEffect(effect) ? FAULT_EFFECTS.indexOf(effect) : FAULT_EFFECTS.length);
+/** The id of a fault that declares no effects stands for them, and counts as the most severe. An absence is milder than any fault. */
+export function severityOf(effect: string): number {
+  if (isAbsenceKind(effect)) return -1;
+  return isFaultEffect(effect) ? FAULT_EFFECTS.indexOf(effect) : FAULT_EFFECTS.length;
+}
 
 export const mildestFirst = (effects: Iterable<string>): readonly string[] =>
   [...new Set(effects)].sort().sort((a, b) => severityOf(a) - severityOf(b));

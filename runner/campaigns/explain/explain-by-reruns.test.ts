@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { faultsSentence } from '../../../reports/explanation-text.js';
 import { verdictOf } from '../../runs/case-verdict.js';
 import { explainFaults } from './explain-by-reruns.js';
 import { Budgeted } from '../../runs/reruns.js';
@@ -18,6 +19,19 @@ test("the failure of a user's invariant gets its faults within the budget, or sa
     failsWithoutFaults: false,
   });
   expect(await explainFaults(failure, within(-1))).toEqual({ outOfBudget: expect.stringContaining('the smallest set of faults') });
+});
+
+test('a failure without faults names the absence that it needs', async () => {
+  const operations = [{ kind: 'node-joins' }, { kind: 'node-restarts' }];
+  const late = { ...run, faults: [], case: { faults: [], workload: { operations } } };
+  const runs = new Budgeted(async ({ disabled = [] }) => {
+    const again = disabled.includes('late-join') ? { ...late, verdict: 'pass', violations: [] } : late;
+    return { verdict: verdictOf(again as never), trace: [] };
+  });
+  const findings = await explainFaults({ run: late, trace: [] } as never, runs);
+  expect(faultsSentence({ headline: '', events: [], related: [], ...findings })).toBe(
+    'it needs a node that joins late, but no injected fault',
+  );
 });
 
 test.each([

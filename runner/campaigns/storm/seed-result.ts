@@ -1,5 +1,6 @@
 /** The result of one run of a storm. It is small, because a storm keeps and stores one for every run. */
 import { z } from 'zod';
+import { absencesOf } from '../../../src/core/absence-kinds.js';
 import { resultsOf } from '../../../reports/overview/checks.js';
 import { FORMER_INVARIANT_IDS } from '../../../src/core/former-fields.js';
 import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../../src/core/run.js';
@@ -31,6 +32,8 @@ export interface SeedResult {
   readonly invariant: string | null;
   readonly drawn: readonly string[];
   readonly fired: readonly string[];
+  /** Of a failure whose workload has late joins or planned restarts. */
+  readonly absences?: readonly string[] | undefined;
   /** Coverage goals that the run reached. */
   readonly reached: readonly string[];
   /** Goals that an open-ended scenario stated in this run and did not reach. Other scenarios declare theirs. */
@@ -68,6 +71,7 @@ export type Failure = Pick<
   | 'kind'
   | 'invariant'
   | 'fired'
+  | 'absences'
   | 'twin'
   | 'case'
 >;
@@ -89,6 +93,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
     .nullable(),
   drawn: z.array(z.string()),
   fired: z.array(z.string()),
+  absences: z.array(z.string()).optional(),
   reached: z.array(z.string()),
   missed: z.array(z.string()).optional(),
   exercised: z.array(z.string()).optional(),
@@ -104,6 +109,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
 });
 
 export function resultOf(run: Run, position: number): SeedResult {
+  const absences = run.verdict === 'pass' ? [] : absencesOf(run.case.workload);
   return {
     position,
     scenario: run.scenario,
@@ -117,6 +123,7 @@ export function resultOf(run: Run, position: number): SeedResult {
     invariant: run.violations[0]?.invariant ?? null,
     drawn: run.faults.map(({ id }) => id),
     fired: run.faults.filter(({ fired }) => fired > 0).map(({ id }) => id),
+    ...(absences.length === 0 ? {} : { absences }),
     reached: Object.keys(run.sometimes).filter((name) => (run.sometimes[name] ?? 0) > 0),
     ...checkedIn(run),
     ...(run.idleInvariants === undefined ? {} : { idleInvariants: run.idleInvariants }),

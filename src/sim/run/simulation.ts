@@ -1,4 +1,5 @@
 /** Assembles the parts of one run, runs its phases under the guard, and collects its result. */
+import { withoutAbsences } from '../../core/absence-kinds.js';
 import type { GoalPredicate, RunnableScenario, Stage } from '../../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../../core/ports.js';
 import { ServersOfRun } from '../../core/real-servers.js';
@@ -161,7 +162,7 @@ export class Simulation<Parts> {
       failRun: (reason) => this.#crash(reason),
     });
     this.#stage = {
-      workload: run.workload,
+      workload: withoutAbsences(run.workload, options.disabled),
       knobs: run.knobs,
       parts: options.parts ?? scenario.parts,
       hosts: this.#hosts,

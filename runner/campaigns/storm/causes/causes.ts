@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 
-/** Effects of faults, the mildest first. Empty for a failure that needs no fault. */
+/** Effects of faults, the mildest first. A failure that needs no fault has the `ABSENCES` that it needs, if any. */
 export type Needs = readonly string[];
 
 export const EXAMINED_SCHEMA = z.strictObject({

@@ -20,21 +20,26 @@ const PROCESS = 'crash/kill-process';
 const SPLIT = 'network/partition';
 const SLOW = 'network/delay';
 const SKEW = 'clock/skew';
+const ABSENT = ['node-joins', 'node-restarts'];
 
 /** `has` takes the id of a fault, or a side effect of crashes. A string is the name of the failing check. */
 type Rule = (has: (name: string) => boolean) => boolean | string;
-type Seed = readonly [faults: readonly string[], fails: Rule];
+type Seed = readonly [faults: readonly string[], fails: Rule, operations?: readonly string[]];
 
 const restart: Rule = (has) => has(KILL) || has(PROCESS);
 const unsynced: Rule = (has) => has(KILL) && has('unsynced-loss');
 const split: Rule = (has) => has(SPLIT);
 
-function runOf(seed: number, [ids, fails]: Seed, disabled: readonly string[] = []): Run {
+function runOf(seed: number, [ids, fails, kinds = []]: Seed, disabled: readonly string[] = []): Run {
   const isFailing = fails((name) => !disabled.includes(name) && (ids.includes(name) || !name.includes('/')));
   return {
     seed,
     scenario: 'planted',
-    case: { seed, workload: { hosts: ['east', 'west'] }, faults: ids.map((id) => ({ id, label: id, params: {} })) },
+    case: {
+      seed,
+      workload: { hosts: ['east', 'west'], operations: kinds.map((kind) => ({ kind })) },
+      faults: ids.map((id) => ({ id, label: id, params: {} })),
+    },
     verdict: isFailing ? 'violation' : 'pass',
     violations: isFailing
       ? [{ invariant: isFailing === true ? 'kept' : isFailing, statement: '', expected: '', seen: `${seed} is lost`, nodes: [] }]
@@ -81,10 +86,24 @@ test.each<[string, Seed, string]>([
   ['a delay alone', [[SLOW, SKEW], (has) => has(SLOW)], 'delay'],
   ['another fault, and not the delay beside it', [[SLOW, SKEW], (has) => has(SLOW) && has(SKEW)], 'clock'],
   ['the milder of two that are each enough', [[KILL, SPLIT], (has) => split(has) || restart(has)], 'partition'],
+  ['a late join, where no fault fired', [[], (has) => has('late-join'), ABSENT], 'late-join'],
+  ['a planned restart, and not the fault beside it', [[KILL], (has) => has('planned-restart'), ABSENT], 'planned-restart'],
+  ['a fault, and not the late join beside it', [[SPLIT], (has) => split(has) && has('late-join'), ABSENT], 'partition'],
+  ['neither a fault nor an absence', [[KILL], () => true, ABSENT], ''],
   ['a fault without declared effects', [['disk/own', SPLIT], (has) => has('disk/own')], 'disk/own'],
   ['only the effects that its parameters allow', [['cluster/replication-lag'], (has) => has('cluster/replication-lag')], 'delay'],
 ])('a failure needs %s', async (_, seed, needs) => {
   expect((await storm([seed])).found).toEqual([`${needs} 1`]);
+});
+
+test('names the option behind a late join, which hides no other cause when it is accepted', async () => {
+  const seed: Seed = [[SPLIT], (has) => split(has) || has('late-join'), ABSENT];
+  expect(listedGroups((await storm([seed])).report).flatMap(causeLines)).toEqual([
+    '100 % of the seeds; needs a node that joins late',
+    expect.stringMatching(/@late-join$/),
+    'if the system need not survive that, leave out the option lateJoins',
+  ]);
+  expect(await storm([seed], ['late-join'])).toMatchObject({ found: ['partition 1'], exit: 1 });
 });
 
 test('lists mild groups first, and the outages of a kind as one', async () => {

@@ -63,7 +63,8 @@ export async function examine(failures: Failures, options: ExamineOptions): Prom
 
 function queuesOf(failures: Failures, grouping: Grouping): readonly Alike[] {
   const reasons = grouping.acceptance?.reasons ?? new Map<string, string>();
-  const effectsIn = ({ fired }: Failure): Set<string> => new Set(fired.flatMap((id) => effectsOf(id, grouping.catalogue.faults)));
+  const effectsIn = ({ fired, absences = [] }: Failure): Set<string> =>
+    new Set([...absences, ...fired.flatMap((id) => effectsOf(id, grouping.catalogue.faults))]);
   return failures.kinds(grouping).flatMap((kind) => {
     const isAccepted = (needs: Needs): boolean => reasons.has(groupIdOf(kind.id, needs));
     const known = new Map<string, Needs>();

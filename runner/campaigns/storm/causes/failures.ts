@@ -65,6 +65,7 @@ export class Failures {
       kind,
       invariant,
       fired,
+      absences: result.absences,
       twin,
       case: result.case,
     });
@@ -101,7 +102,7 @@ export class Failures {
   /** Its first cause that is not accepted. Undefined if it was not examined, or if an accepted cause may hide another one. */
   needsOf(failure: Failure, isAccepted: (needs: Needs) => boolean): Needs | undefined {
     if (!isRepeatable(failure)) return undefined;
-    if (failure.fired.length === 0) return [];
+    if (failure.fired.length === 0 && failure.absences === undefined) return [];
     const { causes = [], isComplete = false } = this.#examined.get(failure.position) ?? {};
     return causes.find((needs) => !isAccepted(needs)) ?? (isComplete ? causes[0] : undefined);
   }

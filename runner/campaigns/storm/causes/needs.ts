@@ -2,6 +2,7 @@
  * Finds the effects of faults that a failure needs. It takes them away one by one, the most severe first, and keeps those without which
  * the failure is gone. A crash stays while its side effects go, so a bug of every restart is not blamed on the loss of unsynced data.
  */
+import { absencesOf, isAbsenceKind } from '../../../../src/core/absence-kinds.js';
 import { allowsAnywhere } from '../../../../src/core/effect-limits.js';
 import type { Fault } from '../../../../src/core/fault.js';
 import { isFaultEffect, mainEffects, mildestFirst, SIDE_EFFECTS } from '../../../../src/core/fault-effects.js';
@@ -57,15 +58,18 @@ const without = (effects: Needs, effect: string): Needs => effects.filter((other
 
 /** Undefined if a rerun has no answer. */
 async function fewest(allowed: Needs, trials: Trials): Promise<Needs | undefined> {
-  const failsWithout = await trials.failsWith([]);
-  if (failsWithout !== false) return failsWithout && [];
-  let kept = allowed;
-  for (const effect of allowed.toReversed()) {
+  const absences = allowed.filter(isAbsenceKind);
+  const failsWithoutFaults = await trials.failsWith(absences);
+  if (failsWithoutFaults === undefined) return undefined;
+  // Absences count only if no fault is needed. Taking one away changes all that follows, and so what a fault hits.
+  const suspects = failsWithoutFaults ? absences : allowed.filter((effect) => !isAbsenceKind(effect));
+  let kept = failsWithoutFaults ? absences : allowed;
+  for (const effect of suspects.toReversed()) {
     const fails = await trials.failsWith(without(kept, effect));
     if (fails === undefined) return undefined;
     if (fails) kept = without(kept, effect);
   }
-  const needs = trials.actingOf(kept);
+  const needs = trials.actingOf(kept).filter((effect) => suspects.includes(effect));
   // Beside another fault, a delay mostly shifts the moment at which that one hits, as another seed would.
   return needs.length > 1 ? without(needs, 'delay') : needs;
 }
@@ -80,7 +84,7 @@ const isAllowed = ({ effects }: Episode, allowed: Needs): boolean => mainEffects
 
 /** Runs the case with only some effects, and each set of them once. */
 class Trials {
-  /** Of the faults that fired. */
+  /** Of the faults that fired, and the absences of the workload. */
   readonly effects: Needs;
   reruns = 0;
   #rerunsMax: number;
@@ -93,11 +97,12 @@ class Trials {
     this.#run = run;
     this.#rerun = rerun;
     this.#rerunsMax = rerunsMax;
-    this.#episodes = run.case.faults.map(({ id, label, params }) => ({
+    const episodes = run.case.faults.map(({ id, label, params }) => ({
       label,
       effects: effectsOf(id, faults, params).filter((effect) => !isFaultEffect(effect) || allowsAnywhere(run.case.effectLimits, effect)),
       hasFired: run.faults.some((report) => report.id === id && report.fired > 0 && report.idleEpisodes?.includes(label) !== true),
     }));
+    this.#episodes = [...episodes, ...absencesOf(run.case.workload).map((label) => ({ label, effects: [label], hasFired: true }))];
     this.effects = mildestFirst(this.#episodes.flatMap(({ effects, hasFired }) => (hasFired ? effects : [])));
     this.#known.set(this.effects.join(), true);
   }
