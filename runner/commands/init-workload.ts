@@ -32,7 +32,7 @@ export default workload(
     // The guarantees are in node_modules/kelpie-dst/docs/reference/workloads.md.
     guarantee: 'set',
     staleReads: true,
-    // After healing, each node must take an update. If the nodes share a queue of work, add workers: true.
+    // After healing, each node must take an update. If the nodes share a queue of work or a lease, add workers: true.
     everyNode: true,
     // In some seeds, nodes start amid writes. If they keep their data, add restarts: true.
     lateJoins: true,

@@ -104,6 +104,7 @@ export const draw = (
  * Runs a case. Errors of the program under test are not thrown, they become the verdict. A program that never returns is ended, with
  * verdict `hang`. Throws UsageError for a case that contradicts its scenario.
  * @example
+ * await scenario.prepare?.(); // finds the hosts of a simulation, so that the case is that of `run --seed 7`
  * const { run, trace } = await simulate(draw(7, scenario), { scenario, record: true });
  */
 export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Promise<Simulated> {

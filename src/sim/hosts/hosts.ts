@@ -341,6 +341,9 @@ export function absenceControlOf(handle: HostHandle<unknown>): AbsenceControl {
   return control;
 }
 
+/** When the program of its latest incarnation began. */
+export const startedMicrosOf = (handle: HostHandle<unknown>): Micros => machines.get(handle)?.startedMicros ?? 0;
+
 /** One getter for all handles. V8 would keep a getter for each, and with it the whole run, until a full collection. */
 function isUp(this: object): boolean {
   return machines.get(this)?.isUp === true;

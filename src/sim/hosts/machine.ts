@@ -90,6 +90,8 @@ export class Machine {
   runningVariant: string | undefined;
   /** Set for the next kill, which then takes only the process. */
   keepsUnsynced = false;
+  /** When the program of its latest incarnation began. */
+  startedMicros: Micros = 0;
 
   readonly #options: MachineOptions;
   readonly #buggify = new Map<string, Random>();
@@ -134,6 +136,7 @@ export class Machine {
     const bootMicros = Math.max(microsMin, random.fork(`boot/${incarnation}`).between(BOOT_MICROS_MIN, BOOT_MICROS_MAX));
     kernel.after(bootMicros, process, 'boot', () => {
       process.booted = true;
+      this.startedMicros = kernel.now();
       this.hardware.hasPower = true;
       for (const host of this.hardware.powerless.splice(0)) host.restart();
       kernel.emit(process, this.#options.serviceKind() === 'outside' ? { type: 'boot', reason, outside: true } : { type: 'boot', reason });

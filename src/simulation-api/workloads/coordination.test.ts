@@ -120,6 +120,7 @@ function jobs(sim: Sim, bug: string, { exactlyOnce }: Partial<WorkloadOptions>):
       const value = await send<number | null>(host, 'server', 'claim').catch(() => null);
       await host.sleep(value === null ? 500 : 50);
       if (value !== null) await send(host, 'server', 'complete', [host.name, value]).catch(() => {});
+      if (value !== null && bug === 'worker dies after a job' && host.name === 'b') return;
     }
   }
   serve(sim, nodes, (host) => (void work(host), { enqueue: (value) => send(host, 'server', 'enqueue', value) }));
@@ -223,11 +224,22 @@ test.each<SystemName>(['mutex', 'lease that renews itself', 'exactly-once queue'
 );
 
 test.each<[SystemName, string, RegExp]>([
-  ['job queue', 'dead worker', /^b makes no progress/],
+  ['job queue', 'dead worker', /^b has done no new work since it started/],
+  ['job queue', 'worker dies after a job', /^b has stopped working/],
   ['mutex', 'renews a lost lock', /while it was taken/],
   ['lease that renews itself', 'renews a lost lock', /never learns that it has lost the lock/],
 ])('the first seed finds the bug of a %s when nodes work alone: %s', async (name, bug, seen) => {
   expect(seenIn(await firstFailure(name, bug, 1, { workers: true }))).toMatch(seen);
+});
+
+test.each([
+  [{}, true],
+  [{ workers: false }, false],
+])('a dead worker passes with %j, and has a caveat: %s', async (options, hasCaveat) => {
+  const scenario = workload('w', { guarantee: 'jobs', faults: 'none', ...options }, (sim) => ({ nodes, ...jobs(sim, 'dead worker', {}) }));
+  await scenario.prepare?.();
+  const { run } = await simulate(draw(0, scenario), { scenario });
+  expect([run.verdict, run.caveats?.some(({ id }) => id === 'never-checked/every-worker') ?? false]).toEqual(['pass', hasCaveat]);
 });
 
 test('faults alone show a holder that never learns of its loss', { tags: 'full' }, async () => {

@@ -62,6 +62,8 @@ export interface Session<View> {
   probe?(caller: Caller): Promise<unknown>;
   /** Runs at a node that is about to be paused while a worker works alone. */
   beforePause?(caller: Caller): Promise<unknown>;
+  /** Whether this node has done any work that was requested after that time. Undefined if the reads do not show who did the work. */
+  hasWorkedSince?(node: string, ms: number): boolean | undefined;
   /** What the final reads still lack. They are repeated until it is nothing. */
   pending(views: ReadonlyMap<string, View>, isLast: boolean): string | undefined;
   /** The values that `pending` complains of, for the report. */
@@ -86,6 +88,8 @@ export interface Guarantee<Name extends GuaranteeName, View = unknown> {
   readonly kinds: readonly [string, ...string[]];
   /** Undefined if no history is checked. */
   readonly model?: HistoryModelName;
+  /** Whether any node may do the work of another, so that only the option `workers` shows a dead one. */
+  readonly sharesWork?: boolean;
   readonly options?: readonly (keyof WorkloadOptions)[];
   /** Throws UsageError for a wrong value of its own options. */
   checkOptions?(owner: string, options: WorkloadOptions): void;

@@ -1,7 +1,8 @@
 /** A queue that hands its jobs to handlers. What the handlers of a node have completed counts as a `drain` of the model `total-queue`. */
 import type { Invocation } from '../../checkers/histories/history.js';
+import { timeOf } from '../../checkers/timed/timed-history.js';
 import { checkWeak } from '../../checkers/weak/check-weak.js';
-import type { Finding } from '../../checkers/weak/weak-checker.js';
+import { callsOf, type Finding } from '../../checkers/weak/weak-checker.js';
 import { acknowledged, done, type Guarantee } from './guarantee.js';
 import { listed, reader } from './sets.js';
 
@@ -16,6 +17,7 @@ export const jobs: Guarantee<'jobs', readonly number[]> = {
   functions: { enqueue: 'enqueue', read: 'drain' },
   kinds: ['enqueue'],
   model: 'total-queue',
+  sharesWork: true,
   options: ['exactlyOnce'],
   start(system, { options, next, history }) {
     let hasReadSet = false;
@@ -45,6 +47,13 @@ export const jobs: Guarantee<'jobs', readonly number[]> = {
       pending() {
         const values = waiting();
         return values.length === 0 ? undefined : `a job is lost or waits for ever; no handler has completed ${listed(values)}`;
+      },
+      hasWorkedSince(node, ms) {
+        const recorded = history();
+        const last = acknowledged(recorded.invocations, 'drain').findLast((one) => recorded.nodeOf(one) === node);
+        const completed = last?.answer?.value;
+        if (!Array.isArray(completed)) return undefined;
+        return callsOf(recorded.invocations, 'enqueue').some(({ call }) => timeOf(call) >= ms && completed.includes(call.value));
       },
       missing: () => ({ values: waiting() }),
       judge() {

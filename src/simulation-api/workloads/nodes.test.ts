@@ -100,10 +100,11 @@ const replicas = (bug: string) => (sim: Sim) => {
       if (bug === 'needs all') while (up.size < nodes.length) await host.sleep(100);
       const snapshot = (await host.request('hub', null).catch(() => [])) as number[];
       const from = bug === 'gap' ? log.length : snapshot.length;
+      const until = bug === 'deaf' && from > 0 ? from + 16 : undefined;
       if (bug === 'no snapshot') snapshot.length = 0;
       host.handle((value) => {
         if (value !== 0) log.push(Number(value));
-        return [...snapshot, ...log.slice(from)];
+        return [...snapshot, ...log.slice(from, until)];
       });
     });
   }
@@ -111,13 +112,22 @@ const replicas = (bug: string) => (sim: Sim) => {
 
 test.each<[string, Options, RegExp]>([
   ['gap', {}, /^pass$/],
-  ['gap', { lateJoins: true }, /lacks .*\(written after . started\)$/],
+  ['gap', { lateJoins: true }, /lacks .*\(written just as . started\)$/],
+  ['deaf', { lateJoins: true }, /lacks .*\(written after . started\)$/],
   ['no snapshot', { lateJoins: true }, /lacks .*\(written in part before . started\)$/],
   ['gap', { restarts: ['b'] }, /^b lacks/],
   ['', { lateJoins: true, restarts: true }, /^pass$/],
   ['needs all', { lateJoins: true }, /^pass$/],
 ])('replicas with the bug %j and %j end as %s', async (bug, options, expected) => {
   expect(outcomeOf(await runOf(setOn({ staleReads: true, everyNode: true, ...options }, replicas(bug)), 12))).toMatch(expected);
+});
+
+test('a run can be repeated without its late joins', async () => {
+  const scenario = setOn({ staleReads: true, everyNode: true, lateJoins: true }, replicas('no snapshot'));
+  const run = await runOf(scenario, 12);
+  const verdictWithout = async (absence: string) => (await simulate(run.case, { scenario, disabled: [absence] })).run.verdict;
+  expect(await verdictWithout('late-join')).toBe('pass');
+  expect(await verdictWithout('planned-restart')).not.toBe('pass');
 });
 
 test.each<[Options, RegExp]>([

@@ -13,6 +13,11 @@ const rejecting = (node: string): Caveat => ({
   text: `Every update at ${node} after the last fault has failed, and the run still passed. ${REMEDY}`,
 });
 
+export const HIDDEN_WORKERS: Caveat = {
+  id: 'never-checked/every-worker',
+  text: "No worker had to work alone, so healthy ones would hide a dead one. Set 'workers' to true or to the hosts that run handlers, or to false if they need each other.",
+};
+
 /** @param outcomes for each node that got an update without faults, whether one has succeeded */
 export function caveatsOfNodes(nodes: readonly string[], outcomes: ReadonlyMap<string, boolean>): readonly Caveat[] {
   if (new Set(nodes).size === 1) return [];

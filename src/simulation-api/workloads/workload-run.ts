@@ -8,6 +8,7 @@ import type { HostHandle } from '../../core/hosts.js';
 import { WITHOUT_FAULTS } from '../../core/invariant.js';
 import type { Random } from '../../core/ports.js';
 import type { WrongValue } from '../../core/run.js';
+import { startedMicrosOf } from '../../sim/hosts/hosts.js';
 import type { Evidence } from '../checks.js';
 import { NAMESAKE, RecordedHistory, weakViolation } from '../history.js';
 import { undecidedCheck } from '../running-checks.js';
@@ -20,7 +21,7 @@ import type { Guarantee, Session } from './guarantee.js';
 import type { Operations } from './operations.js';
 import { Recorder } from './recorder.js';
 import type { Roles } from './roles.js';
-import { caveatsOfNodes } from './working-nodes.js';
+import { caveatsOfNodes, HIDDEN_WORKERS } from './working-nodes.js';
 import type { GuaranteeName, WorkloadOptions, WorkloadSystem } from './workload-types.js';
 import { lostValues, type NodeOf, valuesOfFindings } from './wrong-values.js';
 
@@ -123,6 +124,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
     this.#checkWeakHistory();
     if (this.#settings.everyNode === undefined)
       for (const caveat of caveatsOfNodes(this.#roles.writable, this.#calmUpdates)) stage.caveat(caveat);
+    if (this.#guarantee.sharesWork === true && this.#settings.workers === undefined) stage.caveat(HIDDEN_WORKERS);
     const whyUndecided = this.#session.whyUndecided?.();
     if (whyUndecided !== undefined) stage.caveat(undecidedCheck(this.#settings.guarantee, whyUndecided));
   }
@@ -274,9 +276,16 @@ export class WorkloadRun<Name extends GuaranteeName> {
       // A paused worker may have been handed some of the work, so any of it counts.
       const undone = (views && this.#session.missing?.(views)?.values.length) ?? updates;
       if (lacking === undefined || undone < updates) return undefined;
-      return `${worker.name} makes no progress while the other workers are paused: ${lacking}`;
+      return `${worker.name} ${this.#stallOf(worker)} while the other workers are paused: ${lacking}`;
     });
     for (const other of others) other.resume();
+  }
+
+  /** A worker that fails to start has another bug than one that dies at its work, so their reports differ. */
+  #stallOf(worker: HostHandle<unknown>): string {
+    const hasWorked = this.#session.hasWorkedSince?.(worker.name, startedMicrosOf(worker) / 1_000);
+    if (hasWorked === undefined) return 'makes no progress';
+    return hasWorked ? 'has stopped working, and does nothing' : 'has done no new work since it started, even';
   }
 
   /** Undefined if a node does not respond. */

@@ -139,7 +139,10 @@ export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> ext
   readonly everyNode?: boolean;
   /** Nodes that get only reads. */
   readonly readOnlyNodes?: readonly string[];
-  /** Hosts of which each must do new work alone after healing, while the others are paused. `true` means the nodes. Not for a quorum. */
+  /**
+   * Hosts of which each must do new work alone after healing, while the others are paused. `true` means the nodes. Not for a quorum.
+   * These pauses are no faults, so `withoutEffects` does not prevent them.
+   */
   readonly workers?: boolean | readonly string[];
   /** Hosts that some seeds start only during the work, amid writes. `true` means the nodes. */
   readonly lateJoins?: boolean | readonly string[];
