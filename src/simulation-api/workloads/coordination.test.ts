@@ -116,6 +116,7 @@ function jobs(sim: Sim, bug: string, { exactlyOnce }: Partial<WorkloadOptions>):
     },
   }));
   async function work(host: HostContext): Promise<void> {
+    if (bug === 'no worker starts') return;
     while (bug !== 'dead worker' || host.name === 'a') {
       const value = await send<number | null>(host, 'server', 'claim').catch(() => null);
       await host.sleep(value === null ? 500 : 50);
@@ -226,6 +227,7 @@ test.each<SystemName>(['mutex', 'lease that renews itself', 'exactly-once queue'
 test.each<[SystemName, string, RegExp]>([
   ['job queue', 'dead worker', /^b has done no new work since it started/],
   ['job queue', 'worker dies after a job', /^b has stopped working/],
+  ['job queue', 'no worker starts', /^no worker has done new work since it started; a job is lost/],
   ['mutex', 'renews a lost lock', /while it was taken/],
   ['lease that renews itself', 'renews a lost lock', /never learns that it has lost the lock/],
 ])('the first seed finds the bug of a %s when nodes work alone: %s', async (name, bug, seen) => {

@@ -62,7 +62,7 @@ export interface Session<View> {
   probe?(caller: Caller): Promise<unknown>;
   /** Runs at a node that is about to be paused while a worker works alone. */
   beforePause?(caller: Caller): Promise<unknown>;
-  /** Whether this node has done any work that was requested after that time. Undefined if the reads do not show who did the work. */
+  /** Whether this node has done any work that was requested after that time. Undefined if there was none, or the reads do not show who did it. */
   hasWorkedSince?(node: string, ms: number): boolean | undefined;
   /** What the final reads still lack. They are repeated until it is nothing. */
   pending(views: ReadonlyMap<string, View>, isLast: boolean): string | undefined;

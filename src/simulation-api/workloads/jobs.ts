@@ -2,7 +2,7 @@
 import type { Invocation } from '../../checkers/histories/history.js';
 import { timeOf } from '../../checkers/timed/timed-history.js';
 import { checkWeak } from '../../checkers/weak/check-weak.js';
-import { callsOf, type Finding } from '../../checkers/weak/weak-checker.js';
+import { callsOf, type Finding, hasSucceeded } from '../../checkers/weak/weak-checker.js';
 import { acknowledged, done, type Guarantee } from './guarantee.js';
 import { listed, reader } from './sets.js';
 
@@ -52,8 +52,9 @@ export const jobs: Guarantee<'jobs', readonly number[]> = {
         const recorded = history();
         const last = acknowledged(recorded.invocations, 'drain').findLast((one) => recorded.nodeOf(one) === node);
         const completed = last?.answer?.value;
-        if (!Array.isArray(completed)) return undefined;
-        return callsOf(recorded.invocations, 'enqueue').some(({ call }) => timeOf(call) >= ms && completed.includes(call.value));
+        const requested = callsOf(recorded.invocations, 'enqueue').filter(({ call }) => timeOf(call) >= ms);
+        if (!Array.isArray(completed) || !requested.some(hasSucceeded)) return undefined;
+        return requested.some(({ call }) => completed.includes(call.value));
       },
       missing: () => ({ values: waiting() }),
       judge() {

@@ -207,6 +207,9 @@ export class WorkloadRun<Name extends GuaranteeName> {
       this.#wrongViews = lacking === undefined ? undefined : views;
       const missing = lacking === undefined ? undefined : this.#session.missing?.(views);
       if (missing !== undefined) lacking = `${lacking}${this.#absences.describe(missing)}`;
+      const { workers } = this.#roles;
+      if (lacking !== undefined && workers.length > 0 && workers.every((worker) => this.#hasWorked(worker) === false))
+        lacking = `no worker has done new work since it started; ${lacking}`;
       return lacking;
     });
   }
@@ -282,8 +285,12 @@ export class WorkloadRun<Name extends GuaranteeName> {
   }
 
   /** A worker that fails to start has another bug than one that dies at its work, so their reports differ. */
+  #hasWorked(worker: HostHandle<unknown>): boolean | undefined {
+    return this.#session.hasWorkedSince?.(worker.name, startedMicrosOf(worker) / 1_000);
+  }
+
   #stallOf(worker: HostHandle<unknown>): string {
-    const hasWorked = this.#session.hasWorkedSince?.(worker.name, startedMicrosOf(worker) / 1_000);
+    const hasWorked = this.#hasWorked(worker);
     if (hasWorked === undefined) return 'makes no progress';
     return hasWorked ? 'has stopped working, and does nothing' : 'has done no new work since it started, even';
   }
