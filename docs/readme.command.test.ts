@@ -92,6 +92,7 @@ const FULL_ONLY = [
   'docs/kelpie/testing-actors.md',
   'docs/races/findings.md',
   'docs/races/production-trials.md',
+  'docs/races/rules.md',
   'docs/races/your-service.md',
   'docs/reference/kelpie-storms.md',
   'docs/simulations/assertions.md',

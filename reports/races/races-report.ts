@@ -69,6 +69,17 @@ export interface Participant {
   readonly trials: Readonly<Record<string, number>>;
 }
 
+/** How often a search has checked a rule of the description. */
+export interface RuleChecks {
+  readonly name: string;
+  readonly checks: number;
+  /** The trials that have checked it up to their end, or until it broke. */
+  readonly trials: number;
+  /** The other trials, and the reason of the first. */
+  readonly unchecked: number;
+  readonly why?: string;
+}
+
 /** The result of a search, as `kelpie-dst races --json` prints it. */
 export interface RacesReport {
   readonly file: string;
@@ -79,6 +90,8 @@ export interface RacesReport {
   readonly failOn?: 'warning';
   readonly findings: readonly RaceFinding[];
   readonly tried: Tried;
+  /** Present if the description has rules. */
+  readonly rules?: readonly RuleChecks[];
   /** The trials of each request and job, by what was done to it, such as `killed`. */
   readonly participants?: readonly Participant[];
   readonly notTried: readonly string[];

@@ -1,7 +1,7 @@
 /** The findings and the summary of `kelpie-dst races`, for a terminal and as JUnit XML. */
 import { Chalk } from 'chalk';
 import { junitSuite } from '../junit.js';
-import { failsSearch, type Participant, type RaceFinding, type RacesReport } from './races-report.js';
+import { failsSearch, type Participant, type RaceFinding, type RacesReport, type RuleChecks } from './races-report.js';
 import { shownSteps } from './races-steps.js';
 import { counted, folded, printable, printableLines } from '../text.js';
 import { shownText } from '../plain-events.js';
@@ -20,6 +20,11 @@ const excuseText = ({ what, why, trials }: RacesReport['excuses'][number]): stri
 function participantText({ name, trials }: Participant): string {
   const tried = Object.entries(trials).map(([how, count]) => `${count} ${how}`);
   return `${name}: ${tried.join(', ') || 'no trial'}`;
+}
+
+function ruleText({ name, checks, trials, unchecked, why }: RuleChecks): string {
+  const missed = unchecked === 0 ? '' : `; not checked in ${counted(unchecked, 'trial')}${why === undefined ? '' : `: ${why}`}`;
+  return `${name}: ${counted(checks, 'check')} in ${counted(trials, 'trial')}${missed}`;
 }
 
 export function findingText(finding: RaceFinding, colour: boolean): string {
@@ -69,6 +74,7 @@ function listed(label: string, items: readonly string[]): readonly string[] {
 export function summaryText({
   findings,
   tried,
+  rules = [],
   participants = [],
   notTried,
   notCompared,
@@ -102,6 +108,7 @@ export function summaryText({
     `${counts.join(', ')} in ${counted(tried.requests, 'request')}${verdict === 'unknown' ? ', and no result: see what was not tried' : ''}`,
     ...open.map(lineOf),
     ...listed('tried', [work.join(', '), kinds.flatMap(([kind, trials]) => some(trials, `${kind} trial`)).join(', ')].filter(Boolean)),
+    ...listed('rules', rules.map(ruleText)),
     ...listed('participants', participants.map(participantText)),
     ...listed('did not apply', [kinds.flatMap(([kind, trials]) => (trials === 0 ? [kind] : [])).join(', ')].filter(Boolean)),
     ...listed('not tried', notTried),

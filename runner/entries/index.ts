@@ -67,7 +67,16 @@ export type { CheckOptions } from '../testing/check.js';
 export { checkRaces } from './check-races.js';
 export type { CheckRacesOptions } from '../testing/check-races.js';
 export { defineRaces, type RaceHost, type RaceRequest, type RaceResponse, type RacesDefinition } from '../../src/races/definition.js';
-export type { Participant, RaceFinding, RacesReport, RaceStep, Tried, WholeRacesReport } from '../../reports/races/races-report.js';
+export type { RaceCheck, RaceRule, RaceStore } from '../../src/races/rules/rule.js';
+export type {
+  Participant,
+  RaceFinding,
+  RacesReport,
+  RaceStep,
+  RuleChecks,
+  Tried,
+  WholeRacesReport,
+} from '../../reports/races/races-report.js';
 export { type Config, defineConfig } from '../cases/config.js';
 export {
   mongodb,

@@ -72,7 +72,8 @@ function linesOf(all: readonly Fact[], shown: Bags, at: number, showsBodies: boo
 }
 
 export function compare(trial: Trial, objection: Objection, comparer: Comparer): readonly ComparedOutcome[] {
-  const { problem, outcome, expected, withoutRejected, sources } = objection;
+  const { problem, outcome, expected, withoutRejected, sources, lines } = objection;
+  if (lines !== undefined) return [{ label: problem.label, isWrong: true, statuses: [], facts: lines }];
   const serials = (withoutRejected ?? expected).flatMap(({ serial, outcomes }) =>
     outcomes.map((one) => ({ ...one, label: labelOf(serial, trial) })),
   );

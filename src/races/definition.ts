@@ -1,4 +1,4 @@
-/** What a user writes for `kelpie-dst races`: a service, and requests to it. There is no assertion. */
+/** What a user writes for `kelpie-dst races`: a service, requests to it, and perhaps rules for its data. */
 import type { ProgramOptions } from '../core/environment.js';
 import type { HostHandle, HostOptions } from '../core/hosts.js';
 import { checkShape, type OptionNames, unknownOptions } from '../core/options.js';
@@ -8,6 +8,7 @@ import { fileOfCaller } from '../node/loader/entry-file.js';
 import { PROGRAM_OPTIONS } from '../simulation-api/host-options.js';
 import type { HostProgram } from '../simulation-api/sim.js';
 import { type Ignored, refuseIfStrict } from '../core/ignored-input.js';
+import { checkRules, type RaceRule } from './rules/rule.js';
 import { unusedInstances } from './worker-instances.js';
 
 export type RaceHeaders = Readonly<Record<string, string>>;
@@ -75,6 +76,11 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
    * be ones that serial runs write, and everything else is compared as usual. A finding prints the entry that would accept it.
    */
   readonly bestEffort?: readonly string[];
+  /**
+   * What must be true of the data, by name, as in `{ 'no negative stock': { always: 'select * from stock where count < 0' } }`. Every trial checks
+   * each rule, and so do serial runs. A rule must hold after the setup.
+   */
+  readonly rules?: Readonly<Record<string, RaceRule<Setup>>>;
   /** Webhooks among the requests. Each list names events in the order in which they happened. They are delivered twice and out of order. */
   readonly events?: readonly (readonly string[])[];
   /** The requests that clients repeat if they get no response. Each must then take effect once, as one with an `Idempotency-Key` must. */
@@ -112,6 +118,7 @@ const OPTIONS: OptionNames<RacesDefinition> = {
   headers: true,
   parameters: true,
   ignore: true,
+  rules: true,
   events: true,
   retried: true,
   redelivers: true,
@@ -169,6 +176,7 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   const isByName = isObject(redelivers) && !Array.isArray(redelivers);
   need(isByName && Object.values(redelivers).every((value) => typeof value === 'boolean'), 'redelivers', 'like { github: false }');
   checkProviders(definition);
+  if (definition.rules !== undefined) checkRules(definition.rules);
   const isPeriod = typeof gracePeriodMs === 'number' && gracePeriodMs > 0 && gracePeriodMs <= GRACE_PERIOD_MS_MAX;
   need(isPeriod, 'gracePeriodMs', `a number of milliseconds above 0 and up to ${GRACE_PERIOD_MS_MAX}`);
   need(isNames(definition.retried ?? []), 'retried', "like ['order']");

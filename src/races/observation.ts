@@ -4,6 +4,7 @@ import type { JsonValue } from '../simulation-api/sim.js';
 import type { Operation } from '../wire/protocol.js';
 import { type Access, CATALOG } from './access.js';
 import type { Excuse, Fact } from './facts.js';
+import type { Checked } from './rules/checked.js';
 import { responseSource } from './sources.js';
 import type { Trial } from './trial.js';
 
@@ -60,6 +61,8 @@ export interface Outcome {
   /** The sources of the calls that fetch a credential, and of those that were rejected when they were repeated. */
   readonly logins?: readonly string[];
   readonly spent?: readonly string[];
+  /** Of a whole trial, if the description has rules. */
+  readonly rules?: readonly Checked[];
 }
 
 /** A serial trial, with which other trials are compared. */
@@ -119,6 +122,8 @@ export interface Survey {
     readonly retried: readonly string[];
     readonly ignore: readonly string[];
     readonly bestEffort: readonly string[];
+    /** Their names. */
+    readonly rules: readonly string[];
     readonly instances: 1 | 2;
     /** Of the workers that declare theirs. */
     readonly workerInstances: Readonly<Record<string, 1 | 2>>;

@@ -56,6 +56,7 @@ const SENTENCES: Sentences<RacesEvent> = {
   'races.watch': () => 'watches what the service does by itself',
   'races.release': () => 'releases what it has held back',
   'races.disturb': ({ text }) => `disturbs the service: ${text}`,
+  'races.breach': ({ rule }) => `finds the rule '${rule}' broken`,
   'races.end': () => 'reads the state',
 };
 
@@ -139,7 +140,7 @@ async function playWarm(playing: Playing, next: NextPlan): Promise<void> {
     const played = {
       ...playing.played,
       isStuck: stage.tap.hasOpenTransaction || stage.isSpent,
-      obstacle: stage.service.obstacle,
+      obstacle: stage.service.obstacle ?? stage.rules?.obstacle,
       strayWrites: performance.now() - stage.openedMs < LONG_TRIAL_MS ? [...stage.tap.strayWrites] : [],
       ageMs: performance.now() - begunMs,
     };
@@ -253,6 +254,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     environment,
     events: describing(SENTENCES, (type) => (type === 'races.end' ? 20 : 60)),
     client,
+    settled: () => current.playing?.stage.rules?.onPause(),
     serve: base.serve as never,
     // Trials leave requests unanswered on purpose, and judge the responses themselves.
     auditBaseline: undefined,

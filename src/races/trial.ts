@@ -30,6 +30,8 @@ export const TRIAL_FIELDS = {
   before: NAMES,
   sent: z.array(SENT).readonly(),
   instances: z.literal([1, 2]),
+  /** Only declared rules judge it. With a name, it is played for that rule, and with `waits` the service gets a long time to meet it. */
+  rule: z.strictObject({ name: z.string().optional(), waits: z.literal(true).optional() }).optional(),
 };
 /** For a kind whose baselines are trials of its own. */
 export const BASELINE_FIELDS = { isBaseline: z.literal(true).optional() };

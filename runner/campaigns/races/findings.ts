@@ -20,6 +20,7 @@ import { type Diagnosis, levelOf, type PlannedTrial, statedLevelOf, type TrialRe
 import { FOR_CRASH, FOR_NO_RESPONSE } from '../../../src/races/trials/remedies.js';
 import type { Saved } from './report-of.js';
 import type { Recorded } from './running/order.js';
+import { explainsBreach } from './search/declared-rules.js';
 import { cellsOf, gapOf, handlerOf, haveOtherData, haveOtherSubjects, shareHandler, type Site } from './sites.js';
 
 /** A finding before it is saved. Its `count` and `alsoWith` still grow. */
@@ -49,7 +50,7 @@ interface Cause extends Diagnosis {
 /** What decides whether one cause explains another. */
 export type Likeness = Pick<
   Cause,
-  'kind' | 'formerKind' | 'scope' | 'level' | 'isAssumed' | 'sources' | 'isRace' | 'routes' | 'otherRoute' | 'site'
+  'kind' | 'formerKind' | 'scope' | 'level' | 'isAssumed' | 'sources' | 'isRace' | 'routes' | 'otherRoute' | 'site' | 'rule'
 >;
 
 /** Learns what becomes of each suspicion. */
@@ -141,6 +142,7 @@ function variesWith(known: Likeness, { sources }: Likeness): boolean {
 export function explains(known: Likeness, cause: Likeness): boolean {
   // A warning must not hide an error.
   if (known.isAssumed === true && cause.isAssumed !== true && cause.level === 'error') return false;
+  if ((known.rule ?? cause.rule) !== undefined) return explainsBreach(known, cause);
   // Data that varies by the schedule alone does so in every trial of its request.
   if (known.kind === SCHEDULE_KIND && cause.kind !== SCHEDULE_KIND) return variesWith(known, cause);
   if (isElsewhere(known, cause)) return false;
@@ -216,7 +218,8 @@ export const takenIds = (all: readonly Saved[]): readonly string[] =>
 export const releasedIds = (all: readonly Saved[]): readonly string[] => all.map(({ finding, renamed }) => renamed?.id ?? finding.id);
 
 /** After a fix, an id passes to the next finding with that kind and request. This one names the data too, so it stays with its bug. */
-function exactIdOf(id: string, { level, site }: Cause): string {
+function exactIdOf(id: string, { level, site, rule }: Cause): string {
+  if (rule !== undefined && level === 'error') return id;
   const details = level === 'warning' ? [level, site?.subject ?? []] : [site?.subject ?? [], site?.cells ?? []];
   return `${id}@${details.flat().join() || level}`;
 }
@@ -256,7 +259,7 @@ export class Findings {
     if (key !== keyOf(suspicion.planned)) finding.count++;
     const { sent } = suspicion.planned.trial;
     // A third request may be a bystander.
-    for (const { name } of sent.length > 2 ? [] : sent)
+    for (const { name } of sent.length > (cause.rule === undefined ? 2 : 1) ? [] : sent)
       if (![...finding.requests, ...finding.alsoWith].includes(name)) finding.alsoWith.push(name);
     return false;
   }
@@ -265,7 +268,7 @@ export class Findings {
     const { planned, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
     const { level, kind, culprit, released } = cause;
-    const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${describedName(culprit.name)}`;
+    const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${cause.rule ?? describedName(culprit.name)}`;
     const finding = {
       id: numbered(idOf(kind), takenIds(this.all)),
       exactId: exactIdOf(idOf(kind), cause),

@@ -75,6 +75,7 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
     if (own.type === 'races.watch' || own.type === 'races.end') watched = own.type === 'races.watch' ? own : undefined;
     if (own.type === 'races.send') sent.push(own.isRetry ? 'retry' : numbered(shortName(own.name)));
     else if (own.type === 'races.disturb') steps.push({ request: '', text: own.text });
+    else if (own.type === 'races.breach') steps.push({ request: '', text: `the rule '${own.rule}' is broken` });
     else if (isRacing && body.type === 'stop') steps.push({ request: '', text: `${event.node} gets SIGTERM` });
     else if ((isRacing || watched !== undefined) && (body.type === 'exit' || body.type === 'crash'))
       steps.push({ request: '', text: `${event.node} ${plainWords(event)}` });

@@ -7,7 +7,7 @@ import { describedName } from '../../../src/races/derived-requests.js';
 import { requestsAmong } from '../../../src/races/setup-points.js';
 import { hasMissedItsHold, planOf } from '../../../src/races/scenario.js';
 import type { Trial } from '../../../src/races/trial.js';
-import { trialKindOf } from '../../../src/races/trials/lookup.js';
+import { playerOf } from '../../../src/races/trials/lookup.js';
 import type { CaseFile } from '../../cases/case.js';
 import type { Project } from '../../cases/project.js';
 import { type Expected, verdictOf } from '../../runs/case-verdict.js';
@@ -42,7 +42,7 @@ class SameTrials implements Share {
   }
 
   #isSame(trial: Trial): boolean {
-    if (trialKindOf(trial) !== trialKindOf(this.#saved) || trial.sent.length > Math.max(2, this.#saved.sent.length)) return false;
+    if (playerOf(trial) !== playerOf(this.#saved) || trial.sent.length > Math.max(2, this.#saved.sent.length)) return false;
     const names = namesOf(trial);
     const saved = namesOf(this.#saved);
     // Races of three are planned from the pairs among them.

@@ -4,6 +4,7 @@ import type { HostHandle } from '../../core/hosts.js';
 import type { Step } from '../../core/steps.js';
 import type { AppStep, Message, Observation } from '../observation.js';
 import type { Plan } from '../plan.js';
+import { RuleWatch } from '../rules/rule-watch.js';
 import { playerOf } from '../trials/lookup.js';
 import type { TrialStage } from './stage.js';
 import type { Tap } from './tap.js';
@@ -86,8 +87,12 @@ export class Playing {
     this.#steps = [];
     this.#workerSteps = [];
     this.#receivedMicros = trial.sent.length === 0 ? 0 : undefined;
-    this.#observation = await playerOf(trial).play(trial, this.stage);
+    const hasRules = trial.rule !== undefined || Object.keys(this.stage.service.definition.rules ?? {}).length > 0;
+    const rules = hasRules ? new RuleWatch(this.stage, trial) : undefined;
+    this.stage.rules = rules;
+    const observation = await playerOf(trial).play(trial, this.stage);
     this.stage.isRacing = false;
+    this.#observation = rules === undefined ? observation : { ...observation, rules: await rules.end() };
     return this.#observation;
   }
 

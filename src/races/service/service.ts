@@ -105,6 +105,11 @@ export class Service {
     return [...this.hosts.stores.values()];
   }
 
+  /** What `setUp` has returned. */
+  get setup(): unknown {
+    return this.#setup;
+  }
+
   /** Why the next trial cannot begin in this run. */
   get obstacle(): string | undefined {
     if (this.stores.length === 0) return hasNoStore(sourcesOf(this.#files.facts()));
@@ -142,10 +147,15 @@ export class Service {
   }
 
   send({ name, isSecond, isSpoiled, ...manner }: Sent): Exchange {
-    const request = requestNamed(name, (described) => this.#requests?.attemptOf(described));
+    const request = requestNamed(name, (described) => this.attemptOf(described));
     if (request === undefined) throw new UsageError(`the description has no request '${name}' any more; run 'kelpie-dst races' again`);
     const [method, path] = request;
     return send(this.hosts.urlOf(isSecond === true ? 1 : 0), isSpoiled === true ? [method, path, {}] : request, manner);
+  }
+
+  /** Undefined if the description has no such request. */
+  attemptOf(name: string): RaceRequest | undefined {
+    return this.#requests?.attemptOf(name);
   }
 
   /** What is compared of a response. @param path that of its body */

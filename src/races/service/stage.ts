@@ -5,6 +5,7 @@ import { currentProcess } from '../../node/process/current-process.js';
 import { FIRST_RANGE } from '../id-ranges.js';
 import { isSuccess } from '../judge/statuses.js';
 import type { Outcome, Result } from '../observation.js';
+import type { RuleWatch } from '../rules/rule-watch.js';
 import { requestsAmong, setupPointIn } from '../setup-points.js';
 import { responseSource, routeOf } from '../sources.js';
 import { callFacts } from '../stores/calls/call-facts.js';
@@ -29,6 +30,7 @@ export type RacesEvent =
   | { readonly type: 'races.release' }
   /** `text` is a sentence about a dependency. */
   | { readonly type: 'races.disturb'; readonly text: string }
+  | { readonly type: 'races.breach'; readonly rule: string }
   | { readonly type: 'races.end' };
 
 export interface Started {
@@ -51,6 +53,10 @@ export class TrialStage {
   hasMissed = false;
   /** Whether the service no longer works as before, so that no trial can follow in it. */
   isSpent = false;
+  /** Whether a dependency has misbehaved in this trial. */
+  isDisturbed = false;
+  /** Of this trial, if the description has rules. */
+  rules: RuleWatch | undefined;
   /** When the trial found the data of the setup in place. */
   openedMs = 0;
   readonly #tracer: Tracer;
@@ -68,6 +74,7 @@ export class TrialStage {
   }
 
   emit(event: RacesEvent & ProgramEvent): void {
+    this.isDisturbed ||= event.type === 'races.disturb';
     this.#tracer.emit(event);
   }
 
@@ -83,6 +90,7 @@ export class TrialStage {
   async open({ instances, before }: Trial): Promise<void> {
     const { service } = this;
     this.hasMissed = false;
+    this.isDisturbed = false;
     await this.begin(instances);
     if (setupPointIn(before) !== undefined) await service.rewind();
     this.openedMs = performance.now();
@@ -96,6 +104,7 @@ export class TrialStage {
       await service.settle();
     }
     await sleep(this.#random.int(SHIFT_MS_MAX));
+    if (this.rules !== undefined) await this.rules.onOpened();
     this.tap.reset();
     this.isRacing = true;
   }
@@ -134,6 +143,7 @@ export class TrialStage {
       await this.redeliver(callback.sender, () => this.service.deliver(callback));
       await this.service.settle();
     }
+    if (this.rules !== undefined) await this.rules.onSettled();
     const callbacks = this.tap.callbacks.all().map(({ method, path, atMs }) => ({ route: routeOf(method, path), atMs }));
     const { logins, spent } = callFacts(this.tap.calls());
     this.isRacing = false;
@@ -148,11 +158,13 @@ export class TrialStage {
     const exchange = this.service.send(sent);
     let isDone = false;
     tap.openRequests++;
-    const result = exchange.response.then((response): Result => {
+    this.rules?.onRequest();
+    const result = exchange.response.then((response): Result | Promise<Result> => {
       isDone = true;
       tap.openRequests--;
       const body = this.service.comparedOf(response, responseSource(sent.name));
-      return { name: sent.name, status: response.status, body, durationMs: performance.now() - begunMs, messages };
+      const own = { name: sent.name, status: response.status, body, durationMs: performance.now() - begunMs, messages };
+      return this.rules?.onResponse(response.status)?.then(() => own) ?? own;
     });
     return { result, isDone: () => isDone, disconnect: () => exchange.disconnect() };
   }

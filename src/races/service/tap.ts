@@ -127,6 +127,10 @@ export class Tap {
   readonly strayWrites = new Set<string>();
   /** Hosts that drop each new connection of the service for now. */
   readonly refusing = new Set<string>();
+  /** By the name of the store: how many messages it has got that may commit. */
+  readonly commits = new Map<string, number>();
+  /** Grows whenever a store begins a statement or a command, and with each of its replies. */
+  storeSteps = 0;
   #lines: Line[] = [];
   /** The connections that were used since `begin`, and wait for their server. */
   readonly #waiting = new Set<Tapped>();
@@ -149,6 +153,11 @@ export class Tap {
 
   get port(): number | undefined {
     return [...this.ports][0];
+  }
+
+  /** Those of the app since `begin`. */
+  get messages(): readonly Message[] {
+    return this.#messages;
   }
 
   get hasOpenTransaction(): boolean {
@@ -234,6 +243,12 @@ export class Tap {
     this.incarnations.set(node, process.incarnation);
     if (this.apps.includes(node) || this.workers.has(node)) this.longTimers.attach(process);
 
+    const step = process.step.bind(process);
+    process.step = (...what) => {
+      if (this.stores.has(node)) this.storeSteps++;
+      return step(...what);
+    };
+
     const connect = tcp.connect.bind(tcp);
     tcp.connect = (from, to, handler) => {
       const connection = connect(from, to, handler);
@@ -292,6 +307,7 @@ export class Tap {
 
   #receives(tapped: Tapped, bytes: Uint8Array): void {
     this.#waiting.delete(tapped);
+    if (tapped.conversation === undefined) this.storeSteps++;
     tapped.conversation?.received.push(bytes);
     const changesNothing = tapped.reader.received?.(bufferOf(bytes)) === true;
     if (changesNothing && tapped.last !== undefined) tapped.last.changesNothing = true;
@@ -330,6 +346,8 @@ export class Tap {
     const session = this.#sessionOf(tapped, operation);
     const followed = follow(tapped, session, operation);
     this.#noteTransaction(tapped, session);
+    const { peer } = tapped.line;
+    if (followed.commits && this.stores.has(peer)) this.commits.set(peer, (this.commits.get(peer) ?? 0) + 1);
     return followed;
   }
 

@@ -3,6 +3,7 @@ import { canonical } from '../../core/trace.js';
 import type { Habits } from '../habits.js';
 import { Judge } from '../judge/judge.js';
 import type { Observation } from '../observation.js';
+import { judgedByRule, SERIAL_ORDERS } from '../rules/rule-trials.js';
 import { TOLERANCES } from '../tolerances/index.js';
 import type { Trial } from '../trial.js';
 import { concurrentKind } from './concurrent/concurrent.js';
@@ -22,15 +23,20 @@ function among<Kind extends Player>(kinds: readonly Kind[], trial: Trial): Kind 
 }
 
 /** In the order in which they are played. */
-export const ROUNDS = TRIAL_KINDS.flatMap(({ rounds, option }) => rounds.map((round) => ({ ...round, option }))).sort(
-  (a, b) => a.rank - b.rank,
-);
+export const ROUNDS = [
+  { ...SERIAL_ORDERS, option: undefined },
+  ...TRIAL_KINDS.flatMap(({ rounds, option }) => rounds.map((round) => ({ ...round, option }))),
+].sort((a, b) => a.rank - b.rank);
 /** The place of the round in which each request meets itself. */
 export const FIRST_RACES = ROUNDS.findIndex(({ plan }) => plan === concurrentKind.rounds[0]?.plan);
 export const OPTIONAL_KINDS: readonly string[] = [...new Set(TRIAL_KINDS.flatMap(({ option }) => option ?? []))];
 
 export const playerOf = (trial: Trial): Player => among(PLAYERS, trial);
-export const trialKindOf = (trial: Trial): TrialKind => among(TRIAL_KINDS, trial);
+
+export function trialKindOf(trial: Trial): TrialKind {
+  const own = among(TRIAL_KINDS, trial);
+  return trial.rule === undefined ? own : judgedByRule(own);
+}
 
 /** Lets its kind assess a trial. If that fails, it does so again without the data that a tolerance takes out. */
 export function assessTrial(trial: Trial, observation: Observation, judge: Judge): Assessment {

@@ -51,6 +51,8 @@ export interface Objection {
   readonly withoutRejected?: readonly Baseline[];
   /** The sources that are wrong, if the others do not matter. */
   readonly sources?: readonly string[];
+  /** What the report shows in place of a comparison, such as the rows that break a rule. */
+  readonly lines?: readonly string[];
 }
 
 export interface Assessment {
@@ -95,6 +97,8 @@ export interface Diagnosis {
   readonly remedy: string;
   /** The outside route, webhook or job that it is about. Findings with different subjects are different bugs. */
   readonly subject?: string | undefined;
+  /** The declared rule that is broken. It stands in the id in place of the request. */
+  readonly rule?: string | undefined;
   /** Only a finding of the same kind explains it: one of its route, or any. Otherwise those about the same data do too. */
   readonly scope?: 'route' | 'service' | undefined;
 }

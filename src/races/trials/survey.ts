@@ -69,6 +69,7 @@ export const surveyPlayer: Player<typeof SURVEY> = {
         retried,
         ignore,
         bestEffort,
+        rules: Object.keys(service.definition.rules ?? {}),
         instances,
         workerInstances: declaredInstances(hosts),
         settleMs,

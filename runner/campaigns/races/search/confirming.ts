@@ -104,7 +104,9 @@ export class Confirming {
     if (!this.#isDue(cold)) return;
     const observe = async (trial: Trial): Promise<Observation | undefined> => (await this.#runner.play({ trial })).observation;
     const declaration = await declarationFor(cold, baselines, comparer, { ...this.#study, observe });
-    await this.#onFinding(this.#findings.add(cold, recorded, comparer, declaration));
+    const found = this.#findings.add(cold, recorded, comparer, declaration);
+    if (found.cause.rule !== undefined) this.knowledge = { ...this.knowledge, breaches: [...(this.knowledge.breaches ?? []), found.cause] };
+    await this.#onFinding(found);
   }
 
   /** For a trial whose result depends on the memory or the timing of a running app. Only a newly started one can decide. */

@@ -5,6 +5,7 @@
 import { conflict, joined } from '../../../../src/races/access.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { isRejected } from '../../../../src/races/judge/statuses.js';
+import { planFor } from '../../../../src/races/plan.js';
 import type { Profile } from '../../../../src/races/profile.js';
 import { isMultiplexed } from '../../../../src/races/stores/lookup.js';
 import { likeliestOfEachRoute } from '../../../../src/races/trials/concurrent/likelihood.js';
@@ -23,6 +24,7 @@ import { type Basics, basicsOf } from '../study/basics.js';
 import { hasEffects, study, type Study } from '../study/study.js';
 import type { Alone } from '../study/studying.js';
 import { Confirming } from './confirming.js';
+import { tryRulesAtRest } from './declared-rules.js';
 import { type Explored, Tally } from './tally.js';
 import { type Knowledge, TrialRunner, type TrialSummary } from './trial-runner.js';
 
@@ -107,7 +109,10 @@ export class Explorer {
   async explore(): Promise<void> {
     const lane = this.#lane;
     const basics = (): Promise<Basics> => basicsOf(lane, this.#options.only, (requests) => void (this.#requests = requests));
-    await this.#preview(await lane.checked(basics));
+    const first = await lane.checked(basics);
+    // Serial runs must meet a rule before a race does, or the race would be blamed.
+    if (first.idle.survey.options.rules.length === 0) await this.#preview(first);
+    else await lane.checked(() => tryRulesAtRest(({ trial, isCold }) => lane.play({ plan: planFor(trial, first.habits), nth: 0, isCold })));
 
     const whole = await lane.checked(async () => study(lane, await basics()));
     const confirming = new Confirming(lane, whole, this.findings, this.#options.onFinding);

@@ -1,5 +1,5 @@
 /** What a search has tried, left out and excused so far. */
-import type { Participant, RacesReport } from '../../../../reports/races/races-report.js';
+import type { Participant, RacesReport, RuleChecks } from '../../../../reports/races/races-report.js';
 import type { Caveat } from '../../../../src/core/run.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';
@@ -9,9 +9,10 @@ import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
 import { EVERY_REQUEST } from '../running/app-memory.js';
 import type { Lane } from '../running/lane.js';
 import type { Study } from '../study/study.js';
+import { joinedChecks } from './declared-rules.js';
 import type { TrialSummary } from './trial-runner.js';
 
-export type Explored = Pick<RacesReport, 'tried' | 'participants' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'>;
+export type Explored = Pick<RacesReport, 'tried' | 'rules' | 'participants' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'>;
 
 function notComparedIn({ profiles, habits, skipped }: Study, rules: Rules, unmatched: readonly string[]): readonly string[] {
   const { volatile, names, ignored, times } = rules;
@@ -57,6 +58,7 @@ export class Tally {
   /** The trials that have tested nothing, by the name of their count. */
   readonly #untested = new Map<string, number>();
   readonly #participants: Participant[] = [];
+  #rules: readonly RuleChecks[] = [];
   readonly #excuses = new Map<string, Explored['excuses'][number]>();
 
   count(name: string, added: number): void {
@@ -64,7 +66,8 @@ export class Tally {
     counts[name] = (counts[name] ?? 0) + added;
   }
 
-  add({ counts, untested, participants = [], excuses, notTried }: TrialSummary): void {
+  add({ counts, untested, participants = [], rules = [], excuses, notTried }: TrialSummary): void {
+    this.#rules = joinedChecks([...this.#rules, ...rules]);
     for (const [name, tried] of participants) this.#participants.push({ name, trials: { [tried]: 1 } });
     for (const name of counts) this.count(name, 1);
     for (const name of untested) this.#untested.set(name, (this.#untested.get(name) ?? 0) + 1);
@@ -81,6 +84,7 @@ export class Tally {
     const kinds = Object.fromEntries(Object.entries(this.#kinds).filter(([name, trials]) => trials > 0 || !this.#untested.has(name)));
     return {
       tried: { requests: profiles.length, ...this.#counts, kinds, runs: counts.cold + counts.warm, warmRuns: counts.warm },
+      ...(this.#rules.length > 0 && { rules: this.#rules }),
       participants: joinedParticipants([...profiles.map(({ name }) => ({ name, trials: {} })), ...this.#participants]),
       notTried: [...notTried, ...this.notTried],
       notCompared: study === undefined ? [] : notComparedIn(study, rules ?? study.rules, ignored.unmatched),
@@ -90,12 +94,24 @@ export class Tally {
         ...notes,
         ...notesOnSpeed(lane),
       ],
-      caveats: [...caveats.all(), ...(study?.caveats ?? []), ...this.#littleTested()].map(({ id, text }) => ({ id, text })),
+      caveats: [...caveats.all(), ...(study?.caveats ?? []), ...this.#littleTested(), ...this.#littleChecked()].map(({ id, text }) => ({
+        id,
+        text,
+      })),
     };
   }
 
   #countsWith(name: string): Record<string, number> {
     return OPTIONAL_KINDS.includes(name) ? this.#kinds : this.#counts;
+  }
+
+  #littleChecked(): readonly Caveat[] {
+    return this.#rules
+      .filter(({ trials, unchecked }) => unchecked >= trials)
+      .map(({ name, trials, unchecked, why }) => ({
+        id: `races/unchecked/${name}`,
+        text: `The rule '${name}' could not be checked in ${unchecked} of ${unchecked + trials} trials: ${why}. Let it read the stores directly.`,
+      }));
   }
 
   /** A caveat for each kind of which at least half of the trials have tested nothing. */

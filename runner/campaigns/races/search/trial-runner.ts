@@ -1,4 +1,5 @@
 /** Plays trials in one lane, and assesses them by serial runs, of which it makes only as many as it needs. */
+import type { RuleChecks } from '../../../../reports/races/races-report.js';
 import { canonical } from '../../../../src/core/trace.js';
 import { describedName } from '../../../../src/races/derived-requests.js';
 import type { Excuse } from '../../../../src/races/facts.js';
@@ -11,8 +12,10 @@ import { planFor, sampleOf } from '../../../../src/races/plan.js';
 import { serialOf, type Trial } from '../../../../src/races/trial.js';
 import { assessTrial, serialsOf, trialKindOf } from '../../../../src/races/trials/lookup.js';
 import { type FollowUp, levelOf, type PlannedTrial, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
+import type { Likeness } from '../findings.js';
 import type { Lane } from '../running/lane.js';
 import type { RunResult } from '../running/planned-run.js';
+import { countOf, isReported, resultOfRule } from './declared-rules.js';
 import { whyUntested } from './untested.js';
 
 /** What a search has learned so far. It changes only between batches, in their order. */
@@ -22,6 +25,8 @@ export interface Knowledge {
   readonly instances: 1 | 2;
   /** Of serial trials that have more than one. */
   readonly samples: ReadonlyMap<string, number>;
+  /** The causes of the findings about declared rules. */
+  readonly breaches?: readonly Likeness[];
 }
 
 /** What one planned trial has led to. */
@@ -33,6 +38,8 @@ export interface TrialSummary {
   readonly untested: string[];
   /** Who has taken part in those of `counts`, and how. */
   readonly participants?: (readonly [name: string, tried: string])[];
+  /** Once for each trial and declared rule. */
+  readonly rules?: RuleChecks[];
   /** Once for each trial that has passed with it. */
   readonly excuses: Excuse[];
   readonly leads: PlannedTrial[];
@@ -85,11 +92,13 @@ export class TrialRunner {
       counts: [],
       untested: [],
       participants: [],
+      rules: [],
       excuses: [],
       leads: [],
       notTried: [],
     };
     const runs = new Map<PlannedTrial, RunResult>();
+    const trials: PlannedTrial[] = [];
     const resultOf = async (planned: PlannedTrial): Promise<RunResult> => {
       const played = runs.get(planned) ?? (await this.play(planned));
       runs.set(planned, played);
@@ -105,6 +114,7 @@ export class TrialRunner {
         const kind = trialKindOf(planned.trial);
         const counts = kind.option === undefined ? (kind.countsAs?.(planned.trial) ?? []) : [kind.option];
         const result = await followUp.assess(planned);
+        trials.push(planned);
         const why = levelOf(result) === undefined ? whyUntested(planned, await resultOf(planned)) : undefined;
         if (why === undefined) {
           summary.counts.push(...counts);
@@ -118,7 +128,40 @@ export class TrialRunner {
     };
     const results = await followUp.run(first);
     const excuses = results.flatMap((result) => (levelOf(result) === 'error' ? [] : result.excuses));
-    return { ...summary, excuses, suspicions: results.filter((result) => levelOf(result) !== undefined) };
+    const breaches: TrialResult[] = [];
+    // A trial that is played for one rule is judged by it already.
+    for (const planned of trials.filter(({ trial }) => trial.rule?.name === undefined)) {
+      const played = await resultOf(planned);
+      for (const serial of this.#serialsPlayedFor(planned, played)) breaches.push(...(await this.#breachesIn(...serial, [])));
+      breaches.push(...(await this.#breachesIn(planned, played, summary.rules)));
+    }
+    return { ...summary, excuses, suspicions: [...results, ...breaches].filter((result) => levelOf(result) !== undefined) };
+  }
+
+  /** One result for each declared rule that the trial breaks. */
+  async #breachesIn(planned: PlannedTrial, played: RunResult, counts: RuleChecks[]): Promise<readonly TrialResult[]> {
+    const { breaches = [], comparer } = this.#knowledge;
+    const results: TrialResult[] = [];
+    for (const checked of played.observation?.rules ?? []) {
+      // A further run would cost much, and add nothing to the finding.
+      const needsRun = checked.needsOwnRun === true || (checked.when === 'settled' && checked.breach !== undefined);
+      if (needsRun && isReported(breaches, planned.trial, checked.name)) continue;
+      const last = await resultOfRule({ planned, played, checked }, (variant) => this.play(variant));
+      counts.push(countOf(last.checked));
+      if (last.checked.breach !== undefined) results.push(assessedBy(unassessed(last.planned, last.played), [], comparer));
+    }
+    return results;
+  }
+
+  /** The serial runs with which a trial was compared, if the description has rules. Some have other bodies or an earlier state than all others. */
+  #serialsPlayedFor({ trial, profiles }: PlannedTrial, { observation }: RunResult): readonly (readonly [PlannedTrial, RunResult])[] {
+    if (observation?.rules === undefined) return [];
+    const { habits } = this.#knowledge;
+    return serialsOf(trial, habits).all.flatMap((serial) => {
+      const own = serial.sent.flatMap((sent) => profiles.find(({ name }) => name === sent.name) ?? []);
+      const played = serial.kind === 'serial' && own.length > 0 ? this.#lane.known({ plan: planFor(serial, habits), nth: 0 }) : undefined;
+      return played === undefined ? [] : [[{ trial: serial, profiles: own }, played] as const];
+    });
   }
 
   /** The objection is undefined if the outcome is acceptable. */

@@ -4,6 +4,7 @@ import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { FIRST_RACES } from '../../../../src/races/trials/lookup.js';
 import { explains, numbered, releasedIds, takenIds } from '../findings.js';
 import type { Saved, Searched } from '../report-of.js';
+import { joinedChecks } from '../search/declared-rules.js';
 import { type Explored, joinedParticipants } from '../search/tally.js';
 import type { Sighting, StoredShard } from './shard-file.js';
 import { byTurn } from './turns.js';
@@ -45,7 +46,8 @@ const renumbered = (id: string, taken: readonly string[]): string => numbered(id
 function findingOf({ first, confirmed: { finding }, explained }: Group, earlier: readonly Saved[]): RaceFinding {
   const earlierIds = takenIds(earlier);
   // A third request may be a bystander.
-  const partners = new Set(explained.flatMap(({ requests }) => (requests.length > 2 ? [] : requests)));
+  const requestsMax = first.cause.rule === undefined ? 2 : 1;
+  const partners = new Set(explained.flatMap(({ requests }) => (requests.length > requestsMax ? [] : requests)));
   return {
     ...finding,
     id: renumbered(finding.id, earlierIds),
@@ -95,8 +97,10 @@ function exploredIn(shards: Shards): Explored {
   const all = shards.map(({ searched }) => searched.explored);
   const union = (field: 'notTried' | 'notCompared' | 'notes'): readonly string[] => [...new Set(all.flatMap((one) => one[field]))];
   const caveats = new Map(all.flatMap((one) => one.caveats).map((caveat) => [caveat.id, caveat]));
+  const rules = joinedChecks(all.flatMap((one) => one.rules ?? []));
   return {
     tried: triedIn(shards),
+    ...(rules.length > 0 && { rules }),
     participants: joinedParticipants(all.flatMap(({ participants = [] }) => participants)),
     notTried: union('notTried'),
     notCompared: union('notCompared'),

@@ -39,7 +39,9 @@ export class Shard implements Share {
 
     const accepted = [...this.#reporting.accepted.keys()].map((id) => id.replace(/^[^/]*\/|#\d+$/g, ''));
     const hasAccepted = (name: string): boolean => accepted.includes(name) || accepted.includes(masked(name));
-    const isPlayed = (one: PlannedTrial): boolean => !this.isBorrowed(one) || one.profiles.some(({ name }) => hasAccepted(name));
+    const acceptsRule = study.survey.options.rules.some(hasAccepted);
+    const isPlayed = (one: PlannedTrial): boolean =>
+      !this.isBorrowed(one) || one.profiles.some(({ name }) => hasAccepted(name)) || (acceptsRule && one.trial.rule !== undefined);
     const foreign = plannedTrials.filter((one) => !isPlayed(one));
     for (const { route } of foreign.flatMap(({ profiles }) => profiles)) this.observer.foreignRoutes.add(route);
     return plannedTrials.filter(isPlayed);

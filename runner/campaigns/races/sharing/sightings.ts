@@ -31,6 +31,7 @@ const likenessOf = ({
   routes,
   otherRoute,
   site,
+  rule,
 }: Likeness): Likeness => ({
   kind,
   formerKind,
@@ -42,6 +43,7 @@ const likenessOf = ({
   routes,
   ...(otherRoute !== undefined && { otherRoute }),
   ...(site && { site }),
+  ...(rule !== undefined && { rule }),
 });
 
 /** Whether everything that explains the earlier one explains the later one too. */

@@ -36,6 +36,15 @@ function verbOf(command: string): Verb {
   return /^p?expire/.test(command) ? 'expire' : 'update';
 }
 
+/** Reads that trials treat as writes, since apps seldom send them. */
+const RARE_READ =
+  /^(?:dbsize|\w+_ro|xpending|xinfo|getrange|getbit|bitcount|hstrlen|lpos|zmscore|zlexcount|p?expiretime|time|geo(?:pos|dist|search))$/;
+
+export function writesInRedis(name: string): boolean {
+  const command = name.toLowerCase();
+  return !RARE_READ.test(command) && !['none', 'read'].includes(verbOf(command));
+}
+
 function operationOf([name = '', ...args]: readonly string[]): Operation {
   const command = name.toLowerCase();
   const verb = verbOf(command);
