@@ -170,3 +170,47 @@ test.each([
   const { trace } = await recorded(program, { faults: [fault], chaosMicros: 10_000_000 });
   expect(lineOf(trace.find(({ body }) => body.type === 'fault') ?? {})).toBe(line);
 });
+
+test('a statement names the line that states it, through two helpers of which one is called only once', async () => {
+  const file = programs({
+    'app.js': `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgres' });
+      const all = async (sql) => (await pool.query(sql)).rows;
+      const one = async (sql) => (await all(sql))[0];
+
+
+      (async () => {
+        await one('select 7 as line');
+        await all('select 8 as line');
+        await pool.end();
+      })();`,
+  });
+  const { trace } = await recorded(async (sim) => {
+    await sim.host('db', postgres({ schema: SCHEMA })).ready;
+    await sim.host('app', file('app.js')).finished;
+  });
+  expect(served(trace, 'db').map(lineOf)).toEqual(['app.js:7', 'app.js:8']);
+});
+
+test('a statement that waits behind another keeps its request while a later request overtakes it', async () => {
+  const file = programs({
+    'app.js': `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgres' });
+      require('http').createServer(async ({ url }, response) => {
+        const client = await pool.connect();
+        await Promise.all([
+          client.query('select pg_sleep($1), $2::text', [url === '/a' ? 2 : 0, url]),
+          client.query('select 6, $1::text', [url]),
+        ]);
+        response.end();
+      }).listen(80);`,
+  });
+  const { trace } = await recorded(async (sim) => {
+    await sim.host('db', postgres({ schema: SCHEMA })).ready;
+    await sim.host('app', file('app.js')).listening();
+    await Promise.all([fetch('http://app/a'), sim.sleep(500).then(() => fetch('http://app/b'))]);
+  });
+  const queued = served(trace, 'db').filter((event) => textOf(event).startsWith('select 6'));
+  expect(queued.map((event) => `${event.observed?.request} ${lineOf(event)} ${textOf(trace[event.within ?? -1] ?? event)}`)).toEqual([
+    "select 6, '/b'::text app.js:6 GET /b",
+    "select 6, '/a'::text app.js:6 GET /a",
+  ]);
+});

@@ -21,6 +21,8 @@ import { authorOf, builtLineOf, functionOf, isCarrier, isLogic, lineOfFrame, log
 const FRAMES_SHALLOW = 8;
 /** Bounds the cost to about two seconds. Later promises only inherit. */
 const SHALLOW_STACKS_MAX = 200_000;
+/** Helpers for queries are seldom nested deeper. */
+const CALLERS_MAX = 3;
 /** What Redis clients send on their own when they connect. */
 const HANDSHAKE = /^(?:info|client|hello|auth|select)$/i;
 
@@ -39,8 +41,8 @@ export interface Origin {
   /** Index of the `handle` event. */
   readonly request: number | undefined;
   readonly call?: UserCall | undefined;
-  /** The user's line that has called the function with `line`. */
-  readonly caller?: string | undefined;
+  /** The user's lines that have called the function with `line`, innermost first. */
+  readonly callers?: readonly string[];
   /** Where the function with `line` begins. */
   readonly inFunction?: string;
 }
@@ -84,6 +86,8 @@ interface Promised {
   readonly author: Author;
   /** The code that made it. One call may make promises in several places, but only one in each. */
   readonly position: string;
+  /** The connection on which it waits behind an earlier call, if that is known. */
+  readonly behind: string | undefined;
 }
 
 const NONE: Context = {};
@@ -119,6 +123,8 @@ export class CallOrigins {
   now: Micros = 0;
   turn = 0;
   #context = NONE;
+  /** The call that was last written in this turn. */
+  #written: { readonly connection: string; readonly call: Promised } | undefined;
   #shallowStacks = 0;
   #stop: (() => void) | undefined;
 
@@ -182,6 +188,7 @@ export class CallOrigins {
     this.turn++;
     this.#context = this.#contexts.get(event) ?? NONE;
     this.lastWrite = undefined;
+    this.#written = undefined;
   }
 
   /** What the process does from here on belongs to this request. */
@@ -235,7 +242,8 @@ export class CallOrigins {
     if (isHandshake) for (const [promise, { origin }] of this.#promised) if (origin === opener) this.#promised.delete(promise);
     const isCall =
       topic === '' ? !isServer && BIND.test(headOf(bytes)) : !isHandshake && !headOf(bytes, ARRAY_TYPES.bytes).includes(ARRAY_TYPES.text);
-    const queued = isCall ? this.#takeFromQueue([own, inherited], frames) : undefined;
+    const queued = isCall ? this.#takeFromQueue(connection, [own, inherited], frames) : undefined;
+    if (queued !== undefined) this.#written = { connection, call: queued };
     const other = queued?.origin === inherited ? undefined : queued?.origin;
     const origin = other ?? own ?? (isFirst ? opener : undefined);
     const inPackage = origin === own ? this.inPackage : queued?.inPackage;
@@ -280,7 +288,12 @@ export class CallOrigins {
     if (maker === undefined) return;
     const { node, line, request } = origin;
     const author = authorOf(maker);
-    if (kind === 'new promise' && author !== USER) this.#promised.set(resource, { origin, inPackage, author, position: positionOf(maker) });
+    if (kind === 'new promise' && author !== USER) {
+      const position = positionOf(maker);
+      // As the second of `Promise.all([client.query(a), client.query(b)])` does.
+      const isBehind = this.#written?.call.position === position && this.#written.call.origin.request === request;
+      this.#promised.set(resource, { origin, inPackage, author, position, behind: isBehind ? this.#written?.connection : undefined });
+    }
     // Below the hook are only frames of V8's own functions, such as `then`, which have no file.
     const isDirect = frames.slice(1).find((frame) => Boolean(frame.getFileName())) === maker;
     if (kind === 'reaction' && author === USER && isDirect && line !== undefined)
@@ -293,15 +306,15 @@ export class CallOrigins {
     if (node === undefined) return undefined;
     this.#followPackage(node, frames);
     const inherited = this.#context.origin?.node === node ? this.#context.origin : undefined;
-    const [frame, outer] = frames.filter((one) => authorOf(one) === USER);
-    const [line, caller] = frame === undefined ? [] : this.#linesOf(frame, outer);
+    const [frame, ...outer] = frames.filter((one) => authorOf(one) === USER).slice(0, 1 + CALLERS_MAX);
+    const [line, ...callers] = frame === undefined ? [] : this.#linesOf(frame, outer);
     if (frame === undefined || line === undefined) return inherited;
     const inFunction = functionOf(frame);
     // A function that has returned the promise of its call is not among those that await it.
     const isFurtherOut = frame.isAsync() && inherited?.inFunction !== undefined && inherited.inFunction !== inFunction;
     if (isFurtherOut && this.#shallowStacks < SHALLOW_STACKS_MAX) return inherited;
     // Several lines may call one helper in a turn. A deep stack is cut off before the caller.
-    const isSameCall = inherited?.call?.turn === this.turn && (caller === undefined || caller === inherited.caller);
+    const isSameCall = inherited?.call?.turn === this.turn && callers.every((caller, at) => caller === (inherited.callers?.[at] ?? caller));
     if (line === inherited?.line && (frame.isAsync() || isSameCall)) return inherited;
     const call = {
       file: frame.getFileName() ?? '',
@@ -310,7 +323,7 @@ export class CallOrigins {
       column: (frame.getColumnNumber() ?? 1) + (isAtEntry(frame) ? 1 : 0),
       turn: this.turn,
     };
-    const origin: Origin = { node, line, caller, inFunction, request: inherited?.request, call: frame.isAsync() ? inherited?.call : call };
+    const origin: Origin = { node, line, callers, inFunction, request: inherited?.request, call: frame.isAsync() ? inherited?.call : call };
     this.onCall?.(origin);
     this.#context = { ...this.#context, origin };
     return origin;
@@ -331,25 +344,25 @@ export class CallOrigins {
   }
 
   /** Only a formatted stack has the positions of every kind of source map. */
-  #linesOf(frame: NodeJS.CallSite, outer: NodeJS.CallSite | undefined): readonly (string | undefined)[] {
+  #linesOf(frame: NodeJS.CallSite, outer: readonly NodeJS.CallSite[]): readonly string[] {
     const built = builtLineOf(frame);
     // A formatted stack also has the bundler's code as lines of the user.
-    if (built !== undefined) return [built, outer && (builtLineOf(outer) ?? lineOfFrame(outer))];
-    const position = `${positionOf(frame)} ${outer === undefined ? '' : positionOf(outer)}`;
+    if (built !== undefined) return [built, ...outer.map((one) => builtLineOf(one) ?? lineOfFrame(one))];
+    const position = [frame, ...outer].map(positionOf).join(' ');
     const lines =
       this.#lines.get(position) ??
       unguarded(() =>
         stackHere(2 * FRAMES_DEEP)
           .split('\n')
           .flatMap((one) => userLine(one) ?? [])
-          .slice(0, outer === undefined ? 1 : 2),
+          .slice(0, 1 + outer.length),
       );
     this.#lines.set(position, lines);
     return lines;
   }
 
-  /** The call that a write serves: the one that is running, the one that opened the connection, or else the oldest. */
-  #takeFromQueue(own: readonly (Origin | undefined)[], frames: readonly NodeJS.CallSite[]): Promised | undefined {
+  /** The call that a write serves: the one that is running, the one that opened the connection, or else the oldest that waits for no other. */
+  #takeFromQueue(connection: string, own: readonly (Origin | undefined)[], frames: readonly NodeJS.CallSite[]): Promised | undefined {
     const authors = new Set(frames.map(authorOf));
     const node = running()?.node;
     const queued = [...this.#promised.values()].filter(({ origin, author }) => origin.node === node && authors.has(author));
@@ -357,8 +370,11 @@ export class CallOrigins {
     const { opener, deferredBy } = this.#context;
     // A pool hands its call to a new client, which sends it later, with no frame of the pool on the stack.
     const waiting = [...this.#promised.values()].find(({ origin }) => origin.node === node && origin === (opener ?? deferredBy))?.origin;
+    const elsewhere = queued.flatMap(({ origin, behind = connection }) => (behind === connection ? [] : [origin]));
+    const oldest = origins.find((origin) => !elsewhere.includes(origin));
+    const next = queued.find(({ behind }) => behind === connection)?.origin;
     const taken =
-      [...own, opener ?? deferredBy].find((origin) => origin !== undefined && origins.includes(origin)) ?? origins[0] ?? waiting;
+      [...own, next, opener ?? deferredBy].find((origin) => origin !== undefined && origins.includes(origin)) ?? oldest ?? waiting;
     const isTaken = ({ origin }: Promised): boolean => origin === taken;
     const call = queued.find(isTaken) ?? [...this.#promised.values()].findLast(isTaken);
     const positions = new Set<string>();

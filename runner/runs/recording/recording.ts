@@ -21,6 +21,7 @@ import { HttpWire } from './http-wire.js';
 import { observe } from './observe.js';
 import { OwnMessages } from './own-messages.js';
 import { lineOfFrame, type PackageCall, tellingLines } from './package-lines.js';
+import { type Stated, statingLines } from './query-helpers.js';
 import { RedisCommand } from './redis-command.js';
 
 /** The world does these to a process, whatever code of it ran last. */
@@ -50,8 +51,8 @@ export class Recording implements CallTracker {
   readonly #http = new HttpWire();
   readonly #messages: OwnMessages;
   readonly #down = new Set<NodeId>();
-  /** Statements and commands by their line, each with the line that called it. */
-  readonly #sentFrom = new Map<string, (readonly [event: TraceEvent, caller: string | undefined])[]>();
+  /** The statements and commands that have a line in the user's code. */
+  readonly #stated = new Map<TraceEvent, Stated>();
   readonly #packageCalls = new Map<TraceEvent, PackageCall>();
   /** The connections that have carried data. */
   readonly #used = new Set<string>();
@@ -203,9 +204,8 @@ export class Recording implements CallTracker {
       observe(event, this.#command.uses.ended(String(Reflect.get(body, 'body')).split(' '), 'no reply'));
     }
     if (isCommand || kept.observed !== undefined) {
-      const { line, caller } = arrived?.origin ?? {};
-      if (line !== undefined && !this.#sentFrom.has(line)) this.#sentFrom.set(line, []);
-      this.#sentFrom.get(line ?? '')?.push([event, caller]);
+      const { line, callers = [] } = arrived?.origin ?? {};
+      if (line !== undefined) this.#stated.set(event, { text: String(Reflect.get(body, 'body')), lines: [line, ...callers] });
       this.#notePackageCall(event, arrived?.inPackage);
       return this.#place(event, line, arrived?.origin);
     }
@@ -218,13 +218,9 @@ export class Recording implements CallTracker {
     origins.handles(node, index);
   }
 
-  /** A line that sends different statements for different callers is a helper such as `db.query`. Its callers say more. */
   #skipQueryHelpers(): void {
-    for (const sent of this.#sentFrom.values()) {
-      const byCaller = new Map(sent.map(([{ body }, caller]) => [caller, String(Reflect.get(body, 'body')).split(' ', 2).join()]));
-      byCaller.delete(undefined);
-      if (new Set(byCaller.values()).size > 1) for (const [event, caller] of sent) this.#place(event, caller, undefined);
-    }
+    const lines = statingLines([...this.#stated.values()]);
+    for (const [at, event] of [...this.#stated.keys()].entries()) this.#place(event, lines[at], undefined);
   }
 
   #notePackageCall(event: TraceEvent, frames: PackageFrames): void {
