@@ -36,6 +36,8 @@ export interface RaceFinding {
   /** Trials with this cause, and their further requests. */
   readonly count: number;
   readonly alsoWith: readonly string[];
+  /** The ids of the same finding in other routes that run the same lines. Each of them accepts it too. */
+  readonly sameAs?: readonly string[];
   /** The case file, and the command that replays it. */
   readonly saved?: string;
   readonly reproduce?: string;

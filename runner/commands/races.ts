@@ -195,7 +195,7 @@ async function search(args: RacesArguments, parts: Search, signal: AbortSignal):
     async onFinding(found) {
       const finding = await reporting.save(found);
       await reporting.writes.attempt(writeInterim());
-      if (finding.accepted !== undefined) return;
+      if (finding === undefined || finding.accepted !== undefined) return;
       progress.clear();
       if (!args.json) printText(findingText(finding, colour));
       if (args['fail-fast'] && failsSearch(finding, failOnOf(args))) throw new Stopped('of --fail-fast');

@@ -21,11 +21,17 @@ export const writesFiles = (who: string, files: readonly string[]): string =>
 export const leavesWork = (who: string, sources: readonly string[]): string =>
   `a timer changes ${listOf(sources)} long after ${who}. Shorten its delay or switch it off, as through 'env'`;
 
-/** @param difference what a running app does, and a new one does not */
-export function keepsState(difference: string): string {
+/**
+ * @param difference what a running app does, and a new one does not
+ * @param fakes those whose responses may be the reason
+ */
+export function keepsState(difference: string, fakes: readonly string[] = []): string {
   const remedy = TOO_MANY_REQUESTS.test(difference) ? 'Raise that rate limit' : 'Keep that state in a store';
-  return `the app keeps state in memory: ${difference}. ${remedy} or switch it off, as through 'env'`;
+  return `${['the app', ...fakes].join(' or ')} keeps state in memory: ${difference}. ${remedy} or switch it off, as through 'env'`;
 }
+
+export const fakeKeepsState = (fake: string): string =>
+  `the host ${fake} responds differently once it has run for a while. Let that fake compute its responses from the request, or from random values`;
 
 export const otherStatus = (warm: string, cold: string): string =>
   `it responds ${warm} once it has run for a while, and ${cold} after a start`;

@@ -39,6 +39,8 @@ export interface Result {
   readonly status: number;
   readonly body: JsonValue;
   readonly durationMs: number;
+  /** Whether it gives its client a cookie, and does not only clear one. */
+  readonly setsCookie?: true;
   /** What the app sent between this request and the next. */
   readonly messages: readonly Message[];
 }
@@ -63,6 +65,8 @@ export interface Outcome {
   readonly spent?: readonly string[];
   /** Of a whole trial, if the description has rules. */
   readonly rules?: readonly Checked[];
+  /** By host: how it has responded to the calls of the service. */
+  readonly replies?: Readonly<Record<string, string>>;
 }
 
 /** A serial trial, with which other trials are compared. */

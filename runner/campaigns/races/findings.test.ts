@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { explains, type Likeness, numbered, takenIds } from './findings.js';
-import { reportOf, type Saved, withAcceptance, withAllAccepted } from './report-of.js';
+import { findingsOf, reportOf, type Saved, withAcceptance, withAllAccepted } from './report-of.js';
 import type { Site } from './sites.js';
 
 const handler = { route: 'POST /act', operation: '', writes: ['set views', 'set coins'] };
@@ -103,4 +103,23 @@ test('two holds that leave the same data wrong show one bug', () => {
 test('a finding that rests on an assumption explains its like, but no error', () => {
   const assumed = cause({}, { isAssumed: true });
   expect([explains(assumed, assumed), explains(cause(), assumed), explains(assumed, cause())]).toEqual([true, true, false]);
+});
+
+const located = (name: string, code?: string) => ({
+  finding: { id: `lost-update/${name}`, level: 'error', requests: [name, name], alsoWith: [], count: 2 },
+  formerId: `lost-update/${name}`,
+  code,
+});
+
+test('findings with the same code are one, which each of their ids accepts', () => {
+  const all = [located('add', 'shop.js:14'), located('pay', 'shop.js:20'), located('addAsGuest', 'shop.js:14'), located('a'), located('b')];
+  const [add, ...others] = findingsOf(all, new Map([['lost-update/addAsGuest', 'known']]));
+  expect(add).toMatchObject({ count: 4, alsoWith: ['addAsGuest'], sameAs: ['lost-update/addAsGuest'], accepted: 'known' });
+  expect(others.map(({ id, accepted }) => accepted ?? id)).toEqual(['lost-update/pay', 'lost-update/a', 'lost-update/b']);
+  expect([...withAllAccepted(all.slice(0, 3), new Map(), 'later').keys()]).toEqual(['lost-update/add', 'lost-update/pay']);
+});
+
+test('a warning is accepted by the id that it had as an error', () => {
+  const warning = { ...saved('further-entry/a', 'further-entry/a@warning'), asError: ['check-then-update/a@audits'] };
+  expect(acceptedBy('check-then-update/a@audits', [warning])).toEqual(['further-entry/a']);
 });

@@ -16,11 +16,19 @@ import { isRead, patternOf } from '../../../src/races/sources.js';
 import type { Trial } from '../../../src/races/trial.js';
 import { trialKindOf } from '../../../src/races/trials/lookup.js';
 import { SCHEDULE_KIND } from '../../../src/races/trials/participants/schedule.js';
-import { type Diagnosis, levelOf, type PlannedTrial, statedLevelOf, type TrialResult } from '../../../src/races/trials/planned-trial.js';
+import {
+  assumptionOf,
+  type Diagnosis,
+  levelOf,
+  type PlannedTrial,
+  statedLevelOf,
+  type TrialResult,
+} from '../../../src/races/trials/planned-trial.js';
 import { FOR_CRASH, FOR_NO_RESPONSE } from '../../../src/races/trials/remedies.js';
 import type { Saved } from './report-of.js';
 import type { Recorded } from './running/order.js';
 import { explainsBreach } from './search/declared-rules.js';
+import { linesOf } from './same-code.js';
 import { cellsOf, gapOf, handlerOf, haveOtherData, haveOtherSubjects, shareHandler, type Site } from './sites.js';
 
 /** A finding before it is saved. Its `count` and `alsoWith` still grow. */
@@ -103,7 +111,8 @@ function diagnosisOf({ planned, objection, failure }: TrialResult, sources: read
 }
 
 function causeOf(suspicion: TrialResult, comparer: Comparer): Cause {
-  const { trial, profiles, assumption } = suspicion.planned;
+  const { trial, profiles } = suspicion.planned;
+  const assumption = assumptionOf(suspicion);
   const sources = wrongSourcesOf(suspicion, comparer);
   const diagnosis = diagnosisOf(suspicion, sources);
   const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined && diagnosis.kind !== 'race';
@@ -267,7 +276,7 @@ export class Findings {
   add(suspicion: TrialResult, recorded: Recorded, comparer: Comparer, bestEffort: readonly string[] | undefined): Found {
     const { planned, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
-    const { level, kind, culprit, released } = cause;
+    const { level, kind, culprit, released, asError, site } = cause;
     const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${cause.rule ?? describedName(culprit.name)}`;
     const finding = {
       id: numbered(idOf(kind), takenIds(this.all)),
@@ -283,6 +292,7 @@ export class Findings {
       count: 1,
       alsoWith: [],
     };
+    const lines = linesOf(finding.steps, culprit.name, cause.sources);
     const found = {
       finding,
       recorded,
@@ -295,6 +305,8 @@ export class Findings {
         id: numbered(idOf(released.kind), releasedIds(this.all)),
         exactId: exactIdOf(idOf(released.kind), { ...cause, level: released.level ?? level }),
       },
+      asError: asError === undefined ? undefined : [exactIdOf(idOf(asError), { ...cause, level: 'error' }), idOf(asError)],
+      code: lines && canonical([finding.level, kind, cause.sources, site?.cells ?? [], site?.subject ?? '', lines]),
       round: this.round,
       key: keyOf(planned),
     };

@@ -3,6 +3,7 @@ import { masked } from '../../../reports/credentials.js';
 import { failsSearch, type RaceFinding, type RacesReport } from '../../../reports/races/races-report.js';
 import { EXIT } from '../../../src/core/run.js';
 import { acceptedPathOf } from '../../files/accepted.js';
+import { type Located, oneOfEachCode } from './same-code.js';
 import type { Explored } from './search/tally.js';
 
 export const EXIT_OF_VERDICT = { violation: EXIT.bug, pass: EXIT.clean, unknown: EXIT.undecided } as const;
@@ -11,12 +12,13 @@ const NOTHING_WRITES = 'anything at all, because no request writes; add one that
 /** The reason for each id. */
 export type Accepted = ReadonlyMap<string, string>;
 
-export interface Saved {
-  readonly finding: RaceFinding;
+export interface Saved extends Located {
   /** Its id in 0.3.0. */
   readonly formerId: string;
   /** Its ids in 0.4.0, if it had another kind or level there. */
   readonly renamed?: { readonly id: string; readonly exactId: string } | undefined;
+  /** Its ids in 0.5.0, if it was an error there. */
+  readonly asError?: readonly string[] | undefined;
 }
 
 export interface Searched {
@@ -35,8 +37,8 @@ export interface Searched {
 }
 
 /** Those under which it may be accepted, the most exact first. */
-function idsOf({ finding: { id, exactId = id }, formerId, renamed }: Saved): readonly string[] {
-  const ids = [exactId, renamed?.exactId ?? exactId, id, renamed?.id ?? id, formerId];
+function idsOf({ finding: { id, exactId = id }, formerId, renamed, asError = [] }: Saved): readonly string[] {
+  const ids = [exactId, renamed?.exactId ?? exactId, id, renamed?.id ?? id, formerId, ...asError];
   return [...ids, ...ids.map((one) => masked(one))];
 }
 
@@ -53,9 +55,14 @@ export function withAcceptance(saved: Saved, all: readonly Saved[], accepted: Ac
   return reason === undefined ? saved.finding : { ...saved.finding, accepted: reason };
 }
 
+/** As a report has them. */
+export const findingsOf = (all: readonly Saved[], accepted: Accepted): readonly RaceFinding[] =>
+  oneOfEachCode(all.map((one) => ({ ...one, finding: withAcceptance(one, all, accepted) })));
+
 /** Adds each open finding under its most exact id. Two findings may share that, and the second then takes its numbered one. */
 export function withAllAccepted(all: readonly Saved[], accepted: Accepted, reason: string): Accepted {
-  const open = all.filter((one) => withAcceptance(one, all, accepted).accepted === undefined);
+  const shown = findingsOf(all, accepted).filter((finding) => finding.accepted === undefined);
+  const open = all.filter(({ finding }) => shown.some(({ id }) => id === finding.id));
   const ids = open.map((one) => idsOf(one).find((id) => ownerOf(id, all) === one) ?? one.finding.id);
   return new Map([...accepted, ...ids.map((id) => [masked(id), reason] as const)]);
 }
@@ -69,7 +76,7 @@ function unmatchedNotes({ file, unmatched }: Searched, saved: readonly Saved[], 
 export function reportOf(searched: Searched, saved: readonly Saved[], accepted: Accepted): RacesReport {
   const { file, seed, isPartial, failOn, unfinished, wallMs } = searched;
   const { notes, notTried, ...explored } = searched.explored;
-  const findings = saved.map((one) => withAcceptance(one, saved, accepted));
+  const findings = findingsOf(saved, accepted);
   const hasErrors = findings.some((finding) => failsSearch(finding, failOn));
 
   const hasEnded = unfinished.length === 0;

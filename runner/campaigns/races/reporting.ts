@@ -14,7 +14,7 @@ import { unwritten, writeResult } from '../../files/write-whole.js';
 import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
 import { acceptedPathOf, readAccepted, writeAccepted } from '../../files/accepted.js';
 import type { Found } from './findings.js';
-import { type Accepted, reportOf, type Saved, type Searched, withAcceptance, withAllAccepted } from './report-of.js';
+import { type Accepted, findingsOf, reportOf, type Saved, type Searched, withAllAccepted } from './report-of.js';
 import type { Runs } from './running/runs.js';
 import type { Explorer, SearchProgress } from './search/explorer.js';
 import { LaterErrors } from '../../files/later-errors.js';
@@ -104,9 +104,11 @@ export class Reporting {
     return reporting;
   }
 
-  async save(found: Found): Promise<RaceFinding> {
+  /** Resolves to undefined if an earlier finding stands for it. */
+  async save(found: Found): Promise<RaceFinding | undefined> {
     await this.#saveAs(found.finding.id, found);
-    return withAcceptance(this.savedOf(found), [...this.#cases.keys()], this.accepted);
+    const all = [...this.#cases.keys()].map((one) => this.savedOf(one));
+    return findingsOf(all, this.accepted).find(({ id }) => id === found.finding.id);
   }
 
   /** For a finding that only the merged report of shards may show. */
@@ -115,7 +117,8 @@ export class Reporting {
   }
 
   savedOf(found: Found): Saved {
-    return { finding: { ...found.finding, ...this.#cases.get(found) }, formerId: found.formerId, renamed: found.renamed };
+    const { finding, formerId, renamed, asError, code } = found;
+    return { finding: { ...finding, ...this.#cases.get(found) }, formerId, renamed, asError, code };
   }
 
   /** Adds the open ones to the file of accepted findings. Throws UsageError. */

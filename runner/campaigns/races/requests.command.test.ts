@@ -31,6 +31,20 @@ test("an upload with Headers reaches Fastify's default address, and a compressed
   expect(races(app, fields)).toMatch(/add, then add .*total=246.*\n.*at the same time .*total=123/);
 });
 
+test('one handler behind two routes is one finding, and its copy is another', () => {
+  const add = "async () => db.set('n', Number(await db.get('n')) + 1)";
+  const app = `import fastify from 'fastify'; import { Redis } from 'ioredis';
+    const db = new Redis('redis://db');
+    const add = ${add};
+    const copy = ${add};
+    await fastify().post('/a', add).post('/b', add).post('/c', copy).listen({ port: 3000 });`;
+  const fields = `hosts: { db: (await import('kelpie-dst')).redis() }, skip: ['start', 'burst', 'abort', 'sigterm', 'job', 'stall', 'drop'],
+    requests: { a: ['POST', '/a'], b: ['POST', '/b'], c: ['POST', '/c'] }`;
+  const output = races(app, fields);
+  expect(output.match(/^error: .*/gm)).toEqual(['error: lost update in a', 'error: lost update in c']);
+  expect(output).toContain('2 errors, 0 warnings');
+});
+
 test.each(['', "setUp: [['POST', '/']]"])(
   'a request that fails at the first of two ports names the other, with {%s}',
   { tags: 'full' },

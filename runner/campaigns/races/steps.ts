@@ -31,7 +31,7 @@ type Origin = { readonly within?: number | undefined; readonly source?: string |
 const FINDS_NOTHING = / -> (?:(?:SELECT|UPDATE|DELETE) 0|0 (?:rows|documents)(?: \w+)?|nil|\[\])$/;
 
 /** Whether the text of a step names this table, key or called host. */
-function concerns(text: string, source: string): boolean {
+export function concerns(text: string, source: string): boolean {
   if (isCall(source)) return text.startsWith(`calls ${source.split(/[ /]/)[2]}:`);
   return storeKindOf(source)?.isNamedIn(text, source) === true;
 }

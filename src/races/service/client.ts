@@ -41,6 +41,9 @@ export function contentOf({ body, headers: { location } }: RaceResponse, apps: r
   return { location: target, ...(body !== '' && { body: body as JsonValue }) };
 }
 
+export const setsCookie = ({ headers }: RaceResponse): boolean =>
+  [headers['set-cookie'] ?? []].flat().some((one) => /^[^=]*=[^;]/.test(one));
+
 export interface Received extends RaceResponse {
   /** Of a large response that is compared: a string with all that its content is made from. */
   readonly source?: string;

@@ -8,8 +8,9 @@ import type { Outcome, Result } from '../observation.js';
 import type { RuleWatch } from '../rules/rule-watch.js';
 import { requestsAmong, setupPointIn } from '../setup-points.js';
 import { responseSource, routeOf } from '../sources.js';
-import { callFacts } from '../stores/calls/call-facts.js';
+import { callFacts, repliesIn } from '../stores/calls/call-facts.js';
 import type { Sent, Trial } from '../trial.js';
+import { setsCookie } from './client.js';
 import type { Service } from './service.js';
 import type { Aim, Tap } from './tap.js';
 import { sleep } from './waiting.js';
@@ -148,7 +149,8 @@ export class TrialStage {
     const { logins, spent } = callFacts(this.tap.calls());
     this.isRacing = false;
     this.emit({ type: 'races.end' });
-    return { results, callbacks, logins, spent, state: await this.service.state(reads), excuses: this.service.excuses.splice(0) };
+    const state = await this.service.state(reads);
+    return { results, callbacks, logins, spent, state, replies: repliesIn(this.tap.calls()), excuses: this.service.excuses.splice(0) };
   }
 
   #send(sent: Sent, aim: Aim | undefined): Started {
@@ -163,7 +165,9 @@ export class TrialStage {
       isDone = true;
       tap.openRequests--;
       const body = this.service.comparedOf(response, responseSource(sent.name));
-      const own = { name: sent.name, status: response.status, body, durationMs: performance.now() - begunMs, messages };
+      const durationMs = performance.now() - begunMs;
+      const cookie = setsCookie(response) && { setsCookie: true as const };
+      const own = { name: sent.name, status: response.status, body, durationMs, messages, ...cookie };
       return this.rules?.onResponse(response.status)?.then(() => own) ?? own;
     });
     return { result, isDone: () => isDone, disconnect: () => exchange.disconnect() };

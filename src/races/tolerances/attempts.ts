@@ -157,11 +157,12 @@ export function rateLimitsOf(sent: SentTwice, rejection: WithoutWork | undefined
 }
 
 /**
- * Whether a new entry only names the work, as `{ action: 'purchase' }` does. It has a label from the code, and is committed apart from the work.
+ * Whether a new entry only names the work, as `{ action: 'purchase' }` does: it has a label from the code, and nothing refers to it.
  * With the amount of the purchase, or beside a stock that drops by one, it may be the order itself.
+ * @param changes those of the request that has added it
  */
-function namesWork(sent: SentTwice, { source, after }: Change): boolean {
-  const work = kept(sent.second).filter((change) => change.source !== source);
+export function isAuditEntry(sent: SentTwice, { source, after }: Change, changes = sent.first): boolean {
+  const work = kept(changes).filter((change) => change.source !== source);
   const amounts = work.map((change) => Math.abs(growthOf(change) ?? 0)).filter((amount) => amount > 1);
   const columns = after.filter(({ path }) => path.lastIndexOf('.') === source.length);
   const hasAmount = columns.some(({ value }) => amounts.includes(Math.abs(Number(value))) || Number(value) < 0);
@@ -171,9 +172,13 @@ function namesWork(sent: SentTwice, { source, after }: Change): boolean {
   const isLabel = ({ value }: Leaf): boolean =>
     typeof value === 'string' && /^\D/.test(value) && firstValues.includes(value) && !data.includes(`"${value}"`);
   const takesItem = work.some((change) => growthOf(change) === -1);
+  return !hasAmount && !takesItem && after.some(isLabel) && !isReferenced(sent, source);
+}
+
+function isCommittedApart(sent: SentTwice, source: string): boolean {
   const isApart = isWrittenFirst(sent, source) || sent.result.messages.some(({ transaction, commits }) => transaction === 'end' && commits);
   const isOwnCommit = sent.result.messages.some(({ writes, commits }) => commits && writes.has(source));
-  return isApart && isOwnCommit && !hasAmount && !takesItem && after.some(isLabel);
+  return isApart && isOwnCommit;
 }
 
 function hasRequestLine({ request: { method, route } }: SentTwice, { after }: Change): boolean {
@@ -188,7 +193,7 @@ export function logEntriesOf(sent: SentTwice, isConsulted: IsConsulted): readonl
   const entries = kept(sent.second).filter((change) => isAppended(change) && !isConsulted(change.source) && isBesideWork(change));
   return entries.flatMap((change) => {
     if (hasRequestLine(sent, change)) return [recordOf(sent, change, `it logs the path of ${name}, and nothing reads it`)];
-    if (isReferenced(sent, change.source) || !namesWork(sent, change)) return [];
+    if (!isAuditEntry(sent, change, sent.second) || !isCommittedApart(sent, change.source)) return [];
     return [{ ...recordOf(sent, change, `${name} only names its work there, and nothing reads it`), requests: [name], isDoubtful: true }];
   });
 }

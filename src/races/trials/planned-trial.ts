@@ -53,6 +53,8 @@ export interface Objection {
   readonly sources?: readonly string[];
   /** What the report shows in place of a comparison, such as the rows that break a rule. */
   readonly lines?: readonly string[];
+  /** As in `PlannedTrial`, where only the outcome shows it. */
+  readonly assumption?: string;
 }
 
 export interface Assessment {
@@ -76,10 +78,12 @@ export interface TrialResult<T extends Trial = Trial> extends Assessment {
 export const statedLevelOf = ({ objection, failure }: TrialResult): Level | undefined =>
   failure === undefined ? objection?.problem.level : (failure.crash?.level ?? 'error');
 
+export const assumptionOf = ({ planned, objection }: TrialResult): string | undefined => planned.assumption ?? objection?.assumption;
+
 /** Undefined if nothing is wrong. */
 export function levelOf(result: TrialResult): Level | undefined {
   const level = statedLevelOf(result);
-  return level === 'error' && result.planned.assumption !== undefined ? 'warning' : level;
+  return level === 'error' && assumptionOf(result) !== undefined ? 'warning' : level;
 }
 
 export interface Diagnosis {
@@ -89,6 +93,8 @@ export interface Diagnosis {
   readonly formerKind?: string;
   /** Its kind and level in 0.4.0, if one of them was different. */
   readonly released?: { readonly kind: string; readonly level?: Level };
+  /** Its kind in 0.5.0, if it was an error there. */
+  readonly asError?: string;
   /** The request whose code has the gap. */
   readonly culprit: Profile;
   /** Another request whose gap would explain it as well. */

@@ -2,7 +2,8 @@
  * Detects state in the memory of the app, such as a rate limit in a Map. Only stored data is restored between warm trials. So each request is sent
  * alone again afterwards. If it then behaves differently than in a new process, warm results are dropped, and all its trials are cold.
  */
-import { keepsState } from '../../../../src/races/cold-reasons.js';
+import { fakeKeepsState, keepsState } from '../../../../src/races/cold-reasons.js';
+import { unique } from '../../../../src/races/judge/paths.js';
 import { isRejected } from '../../../../src/races/judge/statuses.js';
 import { type Outcome, withRetries } from '../../../../src/races/observation.js';
 import type { Plan } from '../../../../src/races/plan.js';
@@ -19,7 +20,7 @@ const TOO_MANY_REQUESTS = 429;
 /** What a request does alone in a new process. */
 export interface Reference {
   readonly plan: Plan;
-  /** Undefined if a new process has this outcome too. */
+  /** Why the service differs from a new one. Undefined if that has this outcome too. */
   differenceOf(outcome: Outcome): string | undefined;
 }
 
@@ -29,6 +30,20 @@ export function isTurnedAway(trial: Trial, { observation }: Played): boolean {
   const results = withRetries(observation);
   if (trial.before.length > 0 || isReusable(trial)) return false;
   return results.some(({ status }) => status === TOO_MANY_REQUESTS) || results.every(isRejected);
+}
+
+type Replied = Pick<Outcome, 'replies'>;
+
+/** The app is not to blame if a fake has given it other responses than in each new service. */
+export function reasonOf(difference: string, { replies = {} }: Replied, usual: readonly Replied[]): string {
+  const usualOf = (host: string): readonly string[] => unique(usual.flatMap((one) => one.replies?.[host] ?? []));
+  const changed = Object.entries(replies).flatMap(([host, own]) =>
+    usualOf(host).length === 0 || usualOf(host).includes(own) ? [] : [host],
+  );
+  // A fake that generates ids responds differently in every run, and an app that calls it more often gets more responses.
+  const linesOf = (text = ''): number => text.split('\n').length;
+  const certain = changed.find((host) => usualOf(host).length === 1 && linesOf(usualOf(host)[0]) === linesOf(replies[host]));
+  return certain !== undefined && usual.length > 1 ? fakeKeepsState(certain) : keepsState(difference, changed);
 }
 
 export class AppMemory {
@@ -56,8 +71,8 @@ export class AppMemory {
   }
 
   /** A request has behaved differently in a warm run. If that was old, a token may just have expired, so shorter runs are tried first. */
-  distrust(name: string, difference: string): void {
-    if (this.oldestMs <= AGE_MS_MAX.short) return this.makeCold(name, keepsState(difference));
+  distrust(name: string, reason: string): void {
+    if (this.oldestMs <= AGE_MS_MAX.short) return this.makeCold(name, reason);
     this.#ageMsMax = AGE_MS_MAX.short;
     this.#suspect();
   }
@@ -76,7 +91,8 @@ export class AppMemory {
       const reference = this.references.get(name);
       if (reference === undefined || (name === EVERY_REQUEST && this.isSuspected)) continue;
       const { observation } = (await play(reference.plan)) ?? {};
-      const difference = observation === undefined ? 'it fails once it has run for a while' : reference.differenceOf(observation);
+      const difference =
+        observation === undefined ? keepsState('it fails once it has run for a while') : reference.differenceOf(observation);
       if (difference !== undefined) this.#doubt(name, difference);
     }
   }

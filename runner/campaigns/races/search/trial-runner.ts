@@ -10,6 +10,7 @@ import { unique } from '../../../../src/races/judge/paths.js';
 import type { Baseline, Outcome } from '../../../../src/races/observation.js';
 import { planFor, sampleOf } from '../../../../src/races/plan.js';
 import { serialOf, type Trial } from '../../../../src/races/trial.js';
+import { withRepeatsAssumed } from '../../../../src/races/trials/interrupted/repeats.js';
 import { assessTrial, serialsOf, trialKindOf } from '../../../../src/races/trials/lookup.js';
 import { type FollowUp, levelOf, type PlannedTrial, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import type { Likeness } from '../findings.js';
@@ -61,9 +62,14 @@ export function assessedBy<T extends Trial>(result: TrialResult<T>, baselines: r
     observation,
   } = result;
   if (observation === undefined || result.failure !== undefined) return result;
-  const { objection, excuses: ofJudge } = assessTrial(trial, observation, new Judge(comparer, baselines));
+  const judge = new Judge(comparer, baselines);
+  const { objection, excuses: ofJudge } = assessTrial(trial, observation, judge);
   const excuses = [...ofJudge, ...(observation.excuses ?? []), ...(observation.retry?.excuses ?? [])];
-  return { ...result, objection, excuses: [...new Map(excuses.map((excuse) => [excuse.what, excuse])).values()] };
+  return {
+    ...result,
+    objection: objection && withRepeatsAssumed(objection, result.planned, judge),
+    excuses: [...new Map(excuses.map((excuse) => [excuse.what, excuse])).values()],
+  };
 }
 
 function participantsOf(planned: PlannedTrial): Required<TrialSummary>['participants'] {

@@ -67,7 +67,13 @@ export function mergedFindings(shards: Shards): readonly Saved[] {
     const isEarly = group.first.round <= FIRST_RACES && finding.level === 'error';
     const old = group.confirmed.renamed;
     const renamed = old && { ...old, id: renumbered(old.id, releasedIds(merged)) };
-    merged.push({ finding, formerId, renamed, place: isEarly ? names.indexOf(finding.requests[0] ?? '') : names.length });
+    merged.push({
+      ...group.confirmed,
+      finding,
+      formerId,
+      renamed,
+      place: isEarly ? names.indexOf(finding.requests[0] ?? '') : names.length,
+    });
   }
   return merged.sort((a, b) => a.place - b.place);
 }

@@ -14,6 +14,7 @@ import { STORE_KINDS } from '../../../../src/races/stores/index.js';
 import { transientOf } from '../../../../src/races/tolerances/temporary.js';
 import { serialOf } from '../../../../src/races/trial.js';
 import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
+import { reasonOf } from '../running/app-memory.js';
 import type { Lane } from '../running/lane.js';
 import { countersOf } from './counters.js';
 import { leftOut } from './failing.js';
@@ -61,7 +62,8 @@ async function firstAlone(studying: Studying, request: RequestFacts): Promise<Al
   const warm = await studying.alone(request);
   if (works(warm)) return warm;
   const cold = await studying.alone(request, { isCold: true });
-  if (works(cold)) studying.lane.memory.distrust(request.name, otherStatus(statusOf(warm.result), statusOf(cold.result)));
+  const difference = otherStatus(statusOf(warm.result), statusOf(cold.result));
+  if (works(cold)) studying.lane.memory.distrust(request.name, reasonOf(difference, warm.observation ?? {}, [cold.observation ?? {}]));
   return cold;
 }
 

@@ -11,7 +11,7 @@ import { type Outcome, responseFacts } from '../../../../src/races/observation.j
 import type { Plan } from '../../../../src/races/plan.js';
 import { isRead } from '../../../../src/races/sources.js';
 import { type Serial, serialOf } from '../../../../src/races/trial.js';
-import { EVERY_REQUEST, type Reference } from '../running/app-memory.js';
+import { EVERY_REQUEST, reasonOf, type Reference } from '../running/app-memory.js';
 import type { Lane } from '../running/lane.js';
 import type { Basics } from './basics.js';
 import { type How, Studying } from './studying.js';
@@ -41,7 +41,13 @@ export function referenceOf(plan: Plan, usual: readonly Outcome[], comparer: Com
     const cells = unique(changesBetween(factsOf(cold), factsOf(outcome), comparer).map(({ path }) => path));
     return `${listOf(cells) || 'an id'} is not the same as after a start`;
   };
-  return { plan, differenceOf };
+  return {
+    plan,
+    differenceOf(outcome) {
+      const difference = differenceOf(outcome);
+      return difference === undefined ? undefined : reasonOf(difference, outcome, usual);
+    },
+  };
 }
 
 /** The first trial that takes another course in this way than after the whole setup. */

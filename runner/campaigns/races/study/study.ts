@@ -36,6 +36,7 @@ import {
 import { cachesOf, isServedFromMemory } from '../../../../src/races/tolerances/caches.js';
 import { rearranged } from '../../../../src/races/tolerances/order.js';
 import { serialOf } from '../../../../src/races/trial.js';
+import { auditsOf, onlyEnds } from '../../../../src/races/trials/concurrent/harmless.js';
 import { EVERY_REQUEST } from '../running/app-memory.js';
 import type { Lane } from '../running/lane.js';
 import type { Basics } from './basics.js';
@@ -125,19 +126,27 @@ async function activityOf(
   return lastActivityOf(one, exactChanges(previous, state, comparer), all);
 }
 
-async function recordsIn(studying: Studying, basics: Basics, all: readonly Studied[], comparer: Comparer): Promise<readonly Allowance[]> {
-  const { survey } = basics.idle;
-  const isGet = ({ request }: Alone): boolean => studying.habits.reads.includes(request.name);
-  // What is read, and what every request changes, must not depend on `--only`.
-  const sendOther = async (request: RequestFacts): Promise<readonly Pick<SentTwice, 'request' | 'result'>[]> => {
+/** What the requests and the background work of the whole description use. It must not depend on `--only`. */
+interface Usage {
+  /** Each request, sent alone. */
+  readonly everyOne: readonly Pick<SentTwice, 'request' | 'result'>[];
+  readonly isConsulted: (source: string) => boolean;
+}
+
+async function usageOf(studying: Studying, { idle: { survey }, isPartial }: Basics, all: readonly Studied[]): Promise<Usage> {
+  const sendOther = async (request: RequestFacts): Promise<Usage['everyOne']> => {
     const { results = [] } = (await studying.run(serialOf([request.name]))).observation ?? {};
     return results.filter(isSuccess).map((result) => ({ request, result }));
   };
-  const others = basics.isPartial ? survey.requests.filter(({ name }) => !all.some(({ request }) => request.name === name)) : [];
+  const others = isPartial ? survey.requests.filter(({ name }) => !all.some(({ request }) => request.name === name)) : [];
   const everyOne = [...all, ...(await Promise.all(others.map(sendOther))).flat()];
-
   const consulted = consultedBy([...everyOne.flatMap(({ result }) => result.messages), ...all.flatMap(({ again }) => again.messages)]);
-  const isConsulted = (source: string): boolean => consulted.has(source) || polledIn(survey).includes(source);
+  return { everyOne, isConsulted: (source) => consulted.has(source) || polledIn(survey).includes(source) };
+}
+
+async function recordsIn(studying: Studying, usage: Usage, all: readonly Studied[], comparer: Comparer): Promise<readonly Allowance[]> {
+  const { everyOne, isConsulted } = usage;
+  const isGet = ({ request }: Alone): boolean => studying.habits.reads.includes(request.name);
   const isShown = (source: string): boolean =>
     everyOne.some(
       ({ result: { messages } }) =>
@@ -168,8 +177,8 @@ function polledIn({ messages, ofOtherHosts }: Survey): readonly string[] {
 function profilesOf(
   all: readonly Studied[],
   reads: readonly Studied[],
-  { steps: idleSteps }: Idle,
-  records: readonly Allowance[],
+  { steps: idleSteps, survey }: Idle,
+  { records, isConsulted }: Usage & { readonly records: readonly Allowance[] },
   effectsOf: (state: readonly Fact[]) => Effects,
 ): readonly Profile[] {
   const idle = idleSteps.filter(({ kind }) => kind === 'timer' || kind === 'disk').map(({ object }) => object);
@@ -177,8 +186,10 @@ function profilesOf(
   const fromMemory = reads.filter(({ result, again }) => isServedFromMemory(result, again)).map(({ request }) => readSource(request.name));
   const isWork = (change: Change): boolean => !isRead(change.source) && !records.some(({ path }) => isWithin(change.path, path));
 
-  return all.map(({ request, result, again, twice, steps, workerSteps, workerMessages, observation, state, second }) => {
+  return all.map((one) => {
+    const { request, result, again, twice, steps, workerSteps, workerMessages, observation, state, second } = one;
     const effects = effectsOf(state);
+    const audits = auditsOf(one, isConsulted);
     return profileOf({
       ...request,
       result,
@@ -189,8 +200,11 @@ function profilesOf(
       ...effects,
       isRepeated: isAccepted(again) && second.some(isWork),
       isCounted: isAccepted(again) && second.length > 0,
+      onlyEnds: onlyEnds(one, audits),
+      audits,
+      feedsJob: polledIn(survey).some((source) => joined(result.messages).writes.has(source)),
       usesCacheInMemory:
-        result.messages.length > 0 && [readSource(request.name), ...effects.changed].some((one) => fromMemory.includes(one)),
+        result.messages.length > 0 && [readSource(request.name), ...effects.changed].some((source) => fromMemory.includes(source)),
       differsWhenWarm: String(usualStepsOf(result)) !== String(usualStepsOf(twice.at(-1)?.results[0])),
     });
   });
@@ -240,7 +254,8 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
   });
   const reads = all.filter(({ request }) => studying.habits.reads.includes(request.name));
   const caches = cachesOf(all, reads, comparer);
-  const recording = preview === undefined ? await recordsIn(studying, basics, all, new Comparer({ ...origins, caches })) : [];
+  const usage = await usageOf(studying, { ...basics, isPartial: basics.isPartial && preview === undefined }, all);
+  const recording = preview === undefined ? await recordsIn(studying, usage, all, new Comparer({ ...origins, caches })) : [];
   const records = [...(origins.records ?? []), ...recording];
 
   if (studying.habits.reads.length === 0)
@@ -248,7 +263,7 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
   const logs = sourcesOf(all.flatMap(({ state }) => state.filter(isAppendOnly))).filter(
     (source) => origins.dataFiles?.includes(source) !== true,
   );
-  const profiles = profilesOf(all, reads, idle, records, (state) => effectsBetween(bases[0].state, state, comparer));
+  const profiles = profilesOf(all, reads, idle, { ...usage, records }, (state) => effectsBetween(bases[0].state, state, comparer));
   const rules = { ...origins, caches, records, polled: polledIn(idle.survey), bestEffort: idle.survey.options.bestEffort };
   const acted = basics.requests.filter(({ request }) => !request.isQuery);
   return {

@@ -9,6 +9,8 @@ import { loginsIn } from '../../tolerances/credentials.js';
 import { TOLERANCES } from '../../tolerances/index.js';
 import { type Call, contentOfCall, credentialsOf, sourceOfCall } from './calls.js';
 
+const REPLY_LENGTH_MAX = 1_000;
+
 export function isGraphQlQuery(body: unknown): boolean {
   const { query } = (body ?? {}) as { readonly query?: unknown };
   return typeof query === 'string' && /^\s*(?:query\b[^{]*)?\{/.test(query) && !/\bmutation\b/.test(query);
@@ -45,4 +47,10 @@ export function callFacts(calls: readonly Call[]): CallFacts {
     logins: loginsIn(writing, calls),
     spent: spentIn(writing),
   };
+}
+
+/** As in `Outcome`. */
+export function repliesIn(calls: readonly Call[]): Readonly<Record<string, string>> {
+  const textOf = ({ status, reply = '' }: Call): string => JSON.stringify([status, reply.slice(0, REPLY_LENGTH_MAX)]);
+  return Object.fromEntries([...groupedBy(calls, ({ peer }) => peer)].map(([peer, own]) => [peer, own.map(textOf).sort().join('\n')]));
 }

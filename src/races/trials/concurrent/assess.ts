@@ -1,7 +1,7 @@
 /** Overlapping requests must have the outcome of a serial order. */
 import type { Habits } from '../../habits.js';
-import { Judge, type Match } from '../../judge/judge.js';
-import { isAccepted, isConflict, isRejected, statusOf } from '../../judge/statuses.js';
+import type { Judge, Match } from '../../judge/judge.js';
+import { isConflict, isRejected, statusOf } from '../../judge/statuses.js';
 import type { Observation, Outcome } from '../../observation.js';
 import { inTurn, type Sent, type Serial, type Trial } from '../../trial.js';
 import type { Assessment, Problem } from '../planned-trial.js';
@@ -14,6 +14,7 @@ export const RACE_PROBLEMS = {
   state: { level: 'error', says: 'left a state that no serial order leaves', label },
   status: { level: 'error', says: 'got statuses that no serial order gets', ...ofResponses },
   deletedTwice: { level: 'warning', says: 'got statuses that no serial order gets', ...ofResponses },
+  furtherEntry: { level: 'warning', says: 'left the right data, and a further entry that nothing reads', label, isDeclarable: true },
   noResponse: { level: 'error', says: 'got no response', ...ofResponses },
   body: { level: 'warning', says: 'got a body that fits no serial order', ...ofResponses },
   bodies: { level: 'warning', says: 'got bodies that each fit a serial order, but not the same one', isVague: true, ...ofResponses },
@@ -89,16 +90,6 @@ function ofMismatch(outcome: Outcome, judge: Judge): Assessment {
   );
   const problem = match === undefined ? RACE_PROBLEMS.state : RACE_PROBLEMS.recorded;
   return { objection: { ...compared, problem, withoutRejected: judge.baselinesOf(accepted) }, excuses: match?.excuses ?? [] };
-}
-
-/** Whether a serial run with this state differs only in rejecting a DELETE that has succeeded here. The client wanted the item gone, and it is. */
-export function isOnlyDeletedTwice({ results, state }: Outcome, deleting: readonly string[], judge: Judge): boolean {
-  const othersIn = (all: Outcome['results']): string =>
-    String(all.flatMap((one) => (deleting.includes(one.name) ? [] : `${one.name} ${statusOf(one)}`)).sort());
-  const hasSameRest = (serial: Outcome): boolean => othersIn(serial.results) === othersIn(results);
-  const alike = judge.baselines.map(({ serial, outcomes }) => ({ serial, outcomes: outcomes.filter(hasSameRest) }));
-  const haveSucceeded = results.every((one) => !deleting.includes(one.name) || isAccepted(one));
-  return haveSucceeded && new Judge(judge.comparer, alike).findMatch(results, state) !== undefined;
 }
 
 export function assessRace(outcome: Observation, judge: Judge): Assessment {

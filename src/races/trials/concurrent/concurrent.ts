@@ -1,13 +1,15 @@
 /** Two or three requests overlap. */
+import type { Judge } from '../../judge/judge.js';
 import { isConflict, statusOf } from '../../judge/statuses.js';
-import { usualStepsOf } from '../../observation.js';
+import { type Observation, usualStepsOf } from '../../observation.js';
 import type { Sent, Trial } from '../../trial.js';
 import { mayWait, waitingTrial } from '../participants/caused.js';
 import { withJobsWaiting } from '../participants/job-trial.js';
-import { type FollowUp, levelOf, type PlannedTrial, shownMessage, type TrialResult } from '../planned-trial.js';
+import { type Assessment, type FollowUp, levelOf, type PlannedTrial, shownMessage, type TrialResult } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
-import { assessRace, isOnlyDeletedTwice, RACE_PROBLEMS, serialOrders } from './assess.js';
+import { assessRace, RACE_PROBLEMS, serialOrders } from './assess.js';
 import { diagnoseRace } from './diagnose.js';
+import { isOnlyEndedTwice, withoutFurtherAudits } from './harmless.js';
 import type { Race } from './pairs.js';
 import { type Concurrent, CONCURRENT, isOverlapping, playConcurrent } from './play.js';
 import { RACE_ROUNDS } from './rounds.js';
@@ -63,6 +65,19 @@ async function withWaitingJobs(result: TrialResult<Concurrent>, search: FollowUp
   return search.assess({ ...planned, trial: { ...trial, waiting } });
 }
 
+/** An error becomes a warning if the data and the answers are right all the same. */
+function assessHarm(trial: Concurrent, observation: Observation, judge: Judge): Assessment {
+  const { deleting, audits = [] } = trial;
+  const { objection, excuses } = assessRace(observation, judge);
+  if (objection?.problem === RACE_PROBLEMS.status && deleting !== undefined && isOnlyEndedTwice(observation, deleting, judge))
+    return { objection: { ...objection, problem: RACE_PROBLEMS.deletedTwice }, excuses };
+  if (objection?.problem !== RACE_PROBLEMS.state) return { objection, excuses };
+
+  const rest = withoutFurtherAudits(observation, audits, judge);
+  const isHarmless = rest !== undefined && assessHarm(trial, rest.outcome, rest.judge).objection?.problem.level !== 'error';
+  return { objection: isHarmless ? { ...objection, problem: RACE_PROBLEMS.furtherEntry } : objection, excuses };
+}
+
 function overlapText(race: Race): string {
   const [first, ...others] = race.trial.sent;
   const names = others.map(({ name }) => (name === first?.name ? `another ${name}` : name)).join(' and ');
@@ -92,11 +107,9 @@ export const concurrentKind: TrialKind<Concurrent> = {
 
   participantsOf: ({ trial }) => [...new Set(trial.sent.map(({ name }) => name))].map((name) => [name, 'against a request']),
 
-  assess({ isRare, deleting }, observation, judge) {
-    const { objection, excuses } = assessRace(observation, judge);
-    if (objection?.problem === RACE_PROBLEMS.status && deleting !== undefined && isOnlyDeletedTwice(observation, deleting, judge))
-      return { objection: { ...objection, problem: RACE_PROBLEMS.deletedTwice }, excuses };
-    if (isRare !== true) return { objection, excuses };
+  assess(trial, observation, judge) {
+    const { objection, excuses } = assessHarm(trial, observation, judge);
+    if (trial.isRare !== true) return { objection, excuses };
     return objection?.problem.level === 'error'
       ? { objection: { ...objection, problem: RACE_PROBLEMS.dividedPipeline }, excuses }
       : { excuses };

@@ -25,8 +25,10 @@ export const CONCURRENT = z.strictObject({
   isRare: z.literal(true).optional(),
   /** The orders in which both requests may come before their jobs. */
   waiting: z.array(JOB).readonly().optional(),
-  /** The requests with the method DELETE. */
+  /** The requests that only end something, as a DELETE does. */
   deleting: NAMES.optional(),
+  /** The sources in which the requests only note their work. */
+  audits: NAMES.optional(),
 });
 
 export type Concurrent = z.infer<typeof CONCURRENT>;

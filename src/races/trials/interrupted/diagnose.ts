@@ -32,6 +32,11 @@ const REMEDIES = {
 const WITH_CALL =
   'A call to another service cannot join a transaction. Store all data and a record of the call in one step, and send the call from there with an idempotency key until it succeeds (an outbox).';
 
+/** For a service that has an outbox or a queue already. */
+const WITH_JOB =
+  'This request stores work for a job. Store that in one transaction with its other data. Let the job mark its work as done only at the end, and take up again what it has begun and not finished.';
+const NEED_A_JOB: readonly string[] = [REMEDIES['missing call'], REMEDIES['work lost after the response'], WITH_CALL];
+
 type Kind = keyof typeof REMEDIES;
 
 const KINDS = new Map<Problem, Kind>([
@@ -76,5 +81,7 @@ export function diagnoseInterruption(
   const culprit = profiles[0] as Profile;
   const kind = KINDS.get(objection.problem) ?? kindOfState(trial, objection, sources);
   const remedy = kind === 'partial write' ? remedyOfPartialWrite(culprit) : remedyInStore(kind, culprit.touches);
-  return { kind, culprit, remedy: remedy ?? REMEDIES[kind] };
+  const usual = remedy ?? REMEDIES[kind];
+  const hasJob = culprit.feedsJob === true || culprit.workerMessages.length > 0;
+  return { kind, culprit, remedy: hasJob && NEED_A_JOB.includes(usual) ? WITH_JOB : usual };
 }

@@ -1,0 +1,43 @@
+/**
+ * One handler may serve several routes, as `add` does for `/carts/:id/add` and `/guest/carts/:id/add`. The search tells findings apart by their
+ * routes, since only a recorded run has lines. A report then shows those with the same lines as one.
+ */
+import type { RaceFinding, RaceStep } from '../../../reports/races/races-report.js';
+import { shortName } from '../../../src/races/derived-requests.js';
+import { groupedBy, unique } from '../../../src/races/judge/paths.js';
+import { concerns } from './steps.js';
+
+/** The lines at which a request uses the wrong data. Undefined unless each such step has one. */
+export function linesOf(steps: readonly RaceStep[], name: string, sources: readonly string[]): readonly string[] | undefined {
+  const own = steps.filter(({ request }) => request.replace(/ #\d+$/, '') === shortName(name));
+  const lines = own.filter(({ text }) => sources.some((source) => concerns(text, source))).map(({ source }) => source);
+  return lines.length > 0 && lines.every((line) => line !== undefined) ? unique(lines).toSorted() : undefined;
+}
+
+export interface Located {
+  readonly finding: RaceFinding;
+  /** Equal for findings with the same kind, level, data and lines. */
+  readonly code?: string | undefined;
+}
+
+function joined([first, ...others]: readonly RaceFinding[]): readonly RaceFinding[] {
+  if (first === undefined || others.length === 0) return first === undefined ? [] : [first];
+  const all = [first, ...others];
+  const names = unique(all.flatMap(({ requests, alsoWith }) => [...requests, ...alsoWith]));
+  const [accepted] = all.flatMap((one) => one.accepted ?? []);
+  return [
+    {
+      ...first,
+      count: all.reduce((sum, { count }) => sum + count, 0),
+      alsoWith: names.filter((name) => !first.requests.includes(name)),
+      sameAs: others.map(({ id }) => id),
+      ...(accepted !== undefined && { accepted }),
+    },
+  ];
+}
+
+/** The first finding with some code stands for the later ones. The id of any of them accepts it. */
+export function oneOfEachCode(all: readonly Located[]): readonly RaceFinding[] {
+  const groups = groupedBy(all, ({ code, finding }) => code ?? finding.id);
+  return [...groups.values()].flatMap((same) => joined(same.map(({ finding }) => finding)));
+}

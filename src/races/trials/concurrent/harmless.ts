@@ -1,0 +1,84 @@
+/**
+ * Races whose outcome no serial order has, and that leave no wrong data and give no wrong answer. They are warnings.
+ *
+ * Suppose two logouts both find the session, delete it, and respond with 204. In turn, the second gets 404. But each client wanted the session
+ * gone, and it is. Two uses of a one-time code look alike, and must stay an error. What sets them apart is that a code is redeemed for something.
+ */
+import { factsIn, sourcesOf } from '../../facts.js';
+import { type Change, isAppended } from '../../judge/changes.js';
+import { Judge } from '../../judge/judge.js';
+import { shapeOfLeaf } from '../../judge/masked.js';
+import { type Leaf, leavesIn, unique } from '../../judge/paths.js';
+import { isAccepted, statusOf } from '../../judge/statuses.js';
+import { type Outcome, responseFacts } from '../../observation.js';
+import type { SentTwice } from '../../profile.js';
+import { isKept, isRead } from '../../sources.js';
+import { isAuditEntry } from '../../tolerances/attempts.js';
+
+const SAYS_IT_REMOVES = /log.?out|sign.?out|revoke/i;
+/** No experiment tells a code that is only checked off from a session that is only deleted. So these words keep the error. */
+const SAYS_IT_REDEEMS = /code|otp|pin\b|nonce|verif|confirm|redeem|consume|claim|lock|lease|book|reserv/i;
+const WORDS = /^[a-z _.!-]*$/i;
+
+/** A flag, a time, or words such as `approved` that the code has and the request does not. */
+function isMark({ value }: Leaf, { request }: SentTwice): boolean {
+  if (value === null || typeof value === 'boolean' || shapeOfLeaf(value).includes('<time')) return true;
+  return typeof value === 'string' && WORDS.test(value) && !request.content.includes(`"${value}"`);
+}
+
+/** Whether its client learns only that it has worked. */
+function handsOutNothing(sent: SentTwice, work: readonly Change[]): boolean {
+  const { request, result, state } = sent;
+  const marks = work.flatMap(({ after }) => after.map(({ value }) => value));
+  const stored = [...leavesIn(state), ...work.flatMap(({ before }) => before)].map(({ value }) => value);
+  const isEcho = ({ value }: Leaf): boolean => marks.includes(value) || request.path.split('/').includes(String(value));
+  const isPhrase = (leaf: Leaf): boolean => isMark(leaf, sent) && (typeof leaf.value !== 'string' || !stored.includes(leaf.value));
+  return result.setsCookie !== true && leavesIn(responseFacts([result])).every((leaf) => isEcho(leaf) || isPhrase(leaf));
+}
+
+/** The sources in which a request only notes that it has done its other work. */
+export function auditsOf(sent: SentTwice, isConsulted: (source: string) => boolean): readonly string[] {
+  const kept = sent.first.filter(({ source }) => isKept(source));
+  const audits = kept.filter((change) => isAppended(change) && !isConsulted(change.source) && isAuditEntry(sent, change));
+  return audits.length < kept.length ? audits.map(({ source }) => source) : [];
+}
+
+/** Whether the request only removes items, or only marks those of one source, as `archived = true` does. */
+export function onlyEnds(sent: SentTwice, audits: readonly string[]): boolean {
+  const { method, path, content } = sent.request;
+  if (method === 'DELETE' || SAYS_IT_REMOVES.test(path)) return true;
+  const work = sent.first.filter(({ source }) => !isRead(source) && !audits.includes(source));
+  if (work.length === 0 || SAYS_IT_REDEEMS.test([path, content, ...work.map((change) => change.path)].join(' '))) return false;
+
+  const removes = work.every(({ after }) => after.length === 0);
+  const setsMark = (change: Change): boolean => !isAppended(change) && change.after.every((leaf) => isMark(leaf, sent));
+  const marks = unique(work.map(({ source }) => source)).length === 1 && work.every(setsMark);
+  return (removes || marks) && handsOutNothing(sent, work);
+}
+
+/** Whether a serial run with this state differs only in rejecting one of these requests, which have all succeeded here. */
+export function isOnlyEndedTwice({ results, state }: Outcome, ending: readonly string[], judge: Judge): boolean {
+  const othersIn = (all: Outcome['results']): string =>
+    String(all.flatMap((one) => (ending.includes(one.name) ? [] : `${one.name} ${statusOf(one)}`)).sort());
+  const hasSameRest = (serial: Outcome): boolean => othersIn(serial.results) === othersIn(results);
+  const alike = judge.baselines.map(({ serial, outcomes }) => ({ serial, outcomes: outcomes.filter(hasSameRest) }));
+  const haveSucceeded = results.every((one) => !ending.includes(one.name) || isAccepted(one));
+  return haveSucceeded && new Judge(judge.comparer, alike).findMatch(results, state) !== undefined;
+}
+
+/** The outcome and its serial runs without the audit entries of which it has more than each of them. Undefined if there are none. */
+export function withoutFurtherAudits<T extends Outcome>(
+  outcome: T,
+  audits: readonly string[],
+  judge: Judge,
+): { readonly outcome: T; readonly judge: Judge } | undefined {
+  const serials = judge.outcomesOf(outcome.results);
+  const further = sourcesOf(outcome.state).filter(
+    (source) =>
+      audits.includes(source) && serials.every(({ state }) => factsIn(state, source).length < factsIn(outcome.state, source).length),
+  );
+  if (further.length === 0) return undefined;
+  const without = <One extends Outcome>(one: One): One => ({ ...one, state: one.state.filter(([source]) => !further.includes(source)) });
+  const baselines = judge.baselines.map(({ serial, outcomes }) => ({ serial, outcomes: outcomes.map(without) }));
+  return { outcome: without(outcome), judge: new Judge(judge.comparer, baselines) };
+}
