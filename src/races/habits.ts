@@ -35,7 +35,7 @@ export const HABITS = z.strictObject({
   randomInDigests: NAMES.optional(),
   /** The counters that give out ids. */
   counters: NAMES,
-  /** Sources that exist only during a request, such as locks and temporary files. */
+  /** Sources that exist only during a request, such as locks and temporary files. One that ends with a slash is a directory. */
   transient: NAMES,
   /** The collections that transactions would create, each after its database and a dot. */
   missing: NAMES.optional(),

@@ -139,8 +139,12 @@ export interface Survey {
 
 export interface Observation extends Outcome {
   readonly retry?: Outcome;
+  /** The state when the request was interrupted, without responses. */
+  readonly interrupted?: readonly Fact[];
   /** The states at `readsAtMs`. */
   readonly later?: readonly (readonly Fact[])[];
+  /** The lengths of the long timers that serial requests have set, and that are pending at the last response. */
+  readonly timersMs?: readonly number[];
   /** The state for `readsBeforeLast`. */
   readonly previous?: readonly Fact[] | undefined;
   readonly survey?: Survey;

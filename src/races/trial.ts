@@ -32,11 +32,13 @@ export const TRIAL_FIELDS = {
   instances: z.literal([1, 2]),
   /** Only declared rules judge it. With a name, it is played for that rule, and with `waits` the service gets a long time to meet it. */
   rule: z.strictObject({ name: z.string().optional(), waits: z.literal(true).optional() }).optional(),
+  /** The service gets this time before each outcome is read, and so it does in the baselines. */
+  settlesMs: z.number().min(0).optional(),
 };
 /** For a kind whose baselines are trials of its own. */
 export const BASELINE_FIELDS = { isBaseline: z.literal(true).optional() };
 export const RECOVERY_FIELDS = {
-  /** After the first request, the service gets this time to resume interrupted work. Serial runs wait too, so that the same keys expire. */
+  /** A pause after the first request. The cases of 0.5.0 and earlier have it in place of `settlesMs`. */
   recoveryMs: z.number().min(0).optional(),
   /** The host that is killed or restarted in place of the app. */
   worker: z.string().optional(),
@@ -47,6 +49,8 @@ export const SERIAL = z.strictObject({
   ...RECOVERY_FIELDS,
   /** The app is killed and restarted after so many requests. */
   restartAfter: z.int().min(0).optional(),
+  /** `settlesMs` also passes after so many requests, as it does before a retry. */
+  settlesAfter: z.int().min(0).optional(),
   /** Each request follows the response to the last one at once. */
   isPrompt: z.literal(true).optional(),
   /** Ends at the first response whose status differs from those before. */

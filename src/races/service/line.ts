@@ -131,6 +131,11 @@ export class Line {
     this.#process.ambient.after(LOOK_MS * 1_000, () => this.isOpen && this.#break());
   }
 
+  /** Only the peer gets a reset, as when the program is killed and its machine runs on. */
+  abandon(): void {
+    this.#connection.reset();
+  }
+
   #break(): void {
     this.#connection.reset();
     this.#handler.failed('reset');

@@ -83,6 +83,7 @@ export class Playing {
 
   async play({ trial, habits }: Plan): Promise<Observation> {
     this.stage.tap.habits = habits;
+    this.stage.settlesMs = trial.settlesMs;
     this.#observation = undefined;
     this.#steps = [];
     this.#workerSteps = [];

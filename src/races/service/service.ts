@@ -31,6 +31,9 @@ export const SETTLES_MAX = 20;
 const UNSURVEYED_MS_MAX = 2_000;
 /** Between two requests of the setup. */
 const SETUP_SETTLE_MS = 50;
+/** Above the usual lock timeouts, such as the 50 s of MySQL. */
+const LOCK_WAIT_MS_MAX = 60_000;
+const BRIEF_MS_MAX = 45_000;
 const UNUSED_MS_MAX = 5_000;
 const RESPONSE_LENGTH_MAX = 400;
 
@@ -182,10 +185,15 @@ export class Service {
     const limitMs = this.tap.habits.isBeforeSurvey === true ? Math.min(SETTLES_MAX * settleMs, UNSURVEYED_MS_MAX) : SETTLES_MAX * settleMs;
     for (;;) {
       const leftMs = Math.max(begunMs, this.tap.activeAtMs) + settleMs - performance.now();
-      if (leftMs <= 0) return;
+      if (leftMs <= 0) return this.#afterLockWait(settleMs);
       if (performance.now() - begunMs > limitMs) return void (this.wasCutShort = true);
       await sleep(Math.ceil(leftMs));
     }
+  }
+
+  /** Between the repetitions that lead to a limit. So many waits of minutes would outlast a run. */
+  settleBriefly(): Promise<void> {
+    return this.settle(Math.min(this.tap.habits.settleMs, BRIEF_MS_MAX));
   }
 
   /** Waits for the end of a transaction of background work, where a store needs that. */
@@ -211,19 +219,41 @@ export class Service {
 
   /** @param reads the requests whose responses are part of it */
   async state(reads = this.tap.habits.reads): Promise<readonly Fact[]> {
+    const { facts, excuses } = this.#stored();
+    this.excuses.push(...excuses);
+    // Last, since they may fill caches.
+    this.tap.begin();
+    for (const name of reads) facts.push(await this.#read(name));
+    return this.#withSpan(facts);
+  }
+
+  /** The state at this very moment, and so without responses. */
+  glance(): readonly Fact[] {
+    return this.#withSpan(this.#stored().facts);
+  }
+
+  #stored(): { readonly facts: Fact[]; readonly excuses: readonly Excuse[] } {
     const { tap } = this;
     const calls = callFacts(tap.calls());
     const excusesOf = (file: string): readonly Excuse[] => TOLERANCES.flatMap((tolerance) => tolerance.omitsFile?.(file, tap.habits) ?? []);
     const files = this.#files.facts();
-    this.excuses.push(...calls.excuses, ...sourcesOf(files).flatMap(excusesOf));
     const kept = files.filter(([source]) => excusesOf(source).length === 0);
-    const facts = [...this.stores.flatMap((store) => store.facts()), ...kept, ...calls.facts];
+    return {
+      facts: [...this.stores.flatMap((store) => store.facts()), ...kept, ...calls.facts],
+      excuses: [...calls.excuses, ...sourcesOf(files).flatMap(excusesOf)],
+    };
+  }
 
-    // Last, since they may fill caches.
-    tap.begin();
-    for (const name of reads) facts.push(await this.#read(name));
+  #withSpan(facts: readonly Fact[]): readonly Fact[] {
     const span = { fromMs: this.#sinceMs, toMs: Date.now(), setup: this.#setupPeriod };
     return facts.map(([source, value, traits]) => [source, value, { ...traits, span }]);
+  }
+
+  /** A statement that waits for a lock is silent, but its work goes on afterwards. */
+  async #afterLockWait(settleMs: number): Promise<void> {
+    if (!this.tap.isWaitingForLock) return;
+    await until(() => !this.tap.isWaitingForLock, LOCK_WAIT_MS_MAX);
+    await sleep(settleMs);
   }
 
   async #read(name: string): Promise<Fact> {

@@ -12,6 +12,7 @@ import { callFacts, repliesIn } from '../stores/calls/call-facts.js';
 import type { Sent, Trial } from '../trial.js';
 import { setsCookie } from './client.js';
 import type { Service } from './service.js';
+import { passTime } from './settling.js';
 import type { Aim, Tap } from './tap.js';
 import { sleep } from './waiting.js';
 
@@ -60,6 +61,8 @@ export class TrialStage {
   rules: RuleWatch | undefined;
   /** When the trial found the data of the setup in place. */
   openedMs = 0;
+  /** That of the trial. */
+  settlesMs: number | undefined;
   readonly #tracer: Tracer;
   readonly #clock: Clock;
   readonly #random: Random;
@@ -100,9 +103,9 @@ export class TrialStage {
     await service.untilUnused();
     const firstId = FIRST_RANGE + this.#ids.int(ID_SHIFT_MAX);
     for (const store of service.stores) store.prepare?.(this.tap.habits, firstId);
-    for (const name of requestsAmong(before)) {
+    for (const [at, name] of requestsAmong(before).entries()) {
       await service.send({ name }).response;
-      await service.settle();
+      await (at < requestsAmong(before).length - 1 ? service.settleBriefly() : service.settle());
     }
     await sleep(this.#random.int(SHIFT_MS_MAX));
     if (this.rules !== undefined) await this.rules.onOpened();
@@ -136,9 +139,15 @@ export class TrialStage {
     if (isSuccess(response) && redelivers[provider] !== true) currentProcess('races').caveat(assumedRedelivery(provider));
   }
 
-  /** Waits for the work of these requests, and reads the state. */
-  async outcomeOf(results: readonly Result[], reads = this.tap.habits.reads): Promise<Outcome> {
+  /** Waits for the work of the requests so far. With `settlesMs`, timers, retries and periodic jobs have their turn too. */
+  async untilSettled(): Promise<void> {
+    if (this.settlesMs !== undefined) await passTime(this.settlesMs, this.service.hosts, this.tap);
     await this.service.settle();
+  }
+
+  /** Reads the state once the service has settled. */
+  async outcomeOf(results: readonly Result[], reads = this.tap.habits.reads): Promise<Outcome> {
+    await this.untilSettled();
     // Most providers deliver these again, even if their fakes do not.
     for (const callback of this.tap.callbacks.rejected()) {
       await this.redeliver(callback.sender, () => this.service.deliver(callback));

@@ -109,6 +109,8 @@ export class Tap {
   readonly copies = new Map<string, string>();
   /** Called before each step of any host is written. */
   onStep: ((message: Message, line: Line) => void) | undefined;
+  /** Called when a program starts, before it has done anything. */
+  onStart: (() => void) | undefined;
   habits: Habits;
   /** When a program has last sent something that is no background work. */
   activeAtMs = 0;
@@ -134,6 +136,8 @@ export class Tap {
   #lines: Line[] = [];
   /** The connections that were used since `begin`, and wait for their server. */
   readonly #waiting = new Set<Tapped>();
+  /** The connections of all programs whose last statement is no background work, and has got no reply. */
+  readonly #unanswered = new Set<Tapped>();
   /** Each with the connection that it has used last. */
   readonly #inTransaction = new Map<Session, Tapped>();
   readonly #namedSessions = new Map<string, Session>();
@@ -190,6 +194,14 @@ export class Tap {
     return this.#waiting.size > 0;
   }
 
+  /** Whether a statement of the trial has got no reply, while another session of its store is in a transaction. */
+  get isWaitingForLock(): boolean {
+    const blocks = (holder: Tapped, waiter: Tapped): boolean => holder !== waiter && holder.peer === waiter.peer;
+    // The server may keep the transaction of a process that has died.
+    const holders = [...this.#inTransaction.values()];
+    return [...this.#unanswered].some((waiter) => waiter.line.isOpen && holders.some((holder) => blocks(holder, waiter)));
+  }
+
   /** A request is sent now. Returns the list to which the messages of the app are added until the next call. */
   begin(aim?: Aim): readonly Message[] {
     this.#messages = [];
@@ -207,6 +219,7 @@ export class Tap {
     this.#hasTrialBegun = true;
     this.#isReleased = false;
     this.onStep = undefined;
+    this.onStart = undefined;
     this.callbacks.forget();
   }
 
@@ -241,6 +254,7 @@ export class Tap {
     const { tcp, node } = process;
     if (this.apps.includes(node)) this.processes.set(node, process);
     this.incarnations.set(node, process.incarnation);
+    this.onStart?.();
     if (this.apps.includes(node) || this.workers.has(node)) this.longTimers.attach(process);
 
     const step = process.step.bind(process);
@@ -308,6 +322,7 @@ export class Tap {
   #receives(tapped: Tapped, bytes: Uint8Array): void {
     this.#waiting.delete(tapped);
     if (tapped.conversation === undefined) this.storeSteps++;
+    this.#unanswered.delete(tapped);
     tapped.conversation?.received.push(bytes);
     const changesNothing = tapped.reader.received?.(bufferOf(bytes)) === true;
     if (changesNothing && tapped.last !== undefined) tapped.last.changesNothing = true;
@@ -325,7 +340,10 @@ export class Tap {
       .map((one) => (isApp ? one : { ...one, signature: `${this.copies.get(node) ?? node}: ${one.signature}` }));
     for (const one of all) if (this.#isStrayWrite(one)) this.strayWrites.add(one.signature);
     const operations = all.filter((one) => this.#isForeground(this.#sessionOf(tapped, one), one));
-    if (operations.some(({ isStep }) => isStep)) this.activeAtMs = this.nowMs();
+    if (operations.some(({ isStep }) => isStep)) {
+      this.activeAtMs = this.nowMs();
+      this.#unanswered.add(tapped);
+    }
 
     const messages = isApp ? this.#note(operations) : this.#noteOfOtherHost(operations);
     const step = messages.find(({ isStep }) => isStep);

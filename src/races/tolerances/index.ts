@@ -10,6 +10,7 @@ import { jobData } from './job-data.js';
 import { jobProgress } from './job-progress.js';
 import { logs } from './logs.js';
 import { order } from './order.js';
+import { passingStates } from './passing-states.js';
 import { randomValues } from './random-values.js';
 import { repeatedCalls } from './repeated-calls.js';
 import { temporary } from './temporary.js';
@@ -32,4 +33,5 @@ export const TOLERANCES: readonly Tolerance[] = [
   deliveries,
   bestEffort,
   jobData,
+  passingStates,
 ];

@@ -16,6 +16,15 @@ interface SentAlone {
   readonly state: readonly Fact[];
 }
 
+/** A directory with a generated name, as from `mkdtemp`, and what is in it. Six random characters may lack a digit, which `#` needs. */
+const IN_GENERATED_DIRECTORY = /^(file \/.+\/)(?:[^/]*#[^/]*|[^/]*[A-Z][a-zA-Z]{0,5})\/.+/;
+
+/** Where requests make their scratch directories. Other requests and other seeds put other names there. */
+function scratchPlacesOf(files: readonly string[], lasting: readonly string[]): readonly string[] {
+  const places = files.flatMap((file) => IN_GENERATED_DIRECTORY.exec(file)?.[1] ?? []);
+  return places.filter((place) => !lasting.some((source) => source.startsWith(place)));
+}
+
 /** The sources that exist only during a request, such as locks and temporary files. A count that one request takes up and back to zero is a lock too. */
 export function transientOf(requests: readonly SentAlone[], base: readonly Fact[]): readonly string[] {
   const mayExpire = ({ verb, keys, collections }: Message): boolean => (keys.length > 0 || collections !== undefined) && verb !== 'expire';
@@ -30,10 +39,15 @@ export function transientOf(requests: readonly SentAlone[], base: readonly Fact[
   const lasting = sourcesOf([...base, ...requests.flatMap(({ state }) => state)].filter((fact) => !isReleased(fact)));
 
   const files = requests.flatMap(({ steps }) => steps.filter(({ kind }) => kind === 'disk')).map(({ object }) => fileSource(`/${object}`));
-  return unique([...requests.flatMap(writtenBy), ...files]).filter((source) => !lasting.includes(source));
+  return unique([...requests.flatMap(writtenBy), ...files, ...scratchPlacesOf(files, lasting)]).filter(
+    (source) => !lasting.includes(source),
+  );
 }
 
 export const temporary: Tolerance = {
   id: 'temporary',
-  omitsFile: (source, { transient }) => (transient.includes(source) ? { what: source, why: 'it is a temporary file' } : undefined),
+  omitsFile(source, { transient }) {
+    const what = transient.find((one) => one === source || (one.endsWith('/') && source.startsWith(one)));
+    return what === undefined ? undefined : { what, why: 'it is a temporary file' };
+  },
 };

@@ -53,7 +53,9 @@ const distinct = (serials: readonly Trial[]): readonly Trial[] => [...new Map(se
 /** The baselines of a trial, each once. `all` begins with `usual`. */
 export function serialsOf(trial: Trial, habits: Habits): { readonly usual: readonly Trial[]; readonly all: readonly Trial[] } {
   const { usual, others } = trialKindOf(trial).baselines(trial, habits);
-  return { usual: distinct(usual), all: distinct([...usual, ...others]) };
+  const { settlesMs } = trial;
+  const waiting = (serial: Trial): Trial => (settlesMs === undefined ? serial : { ...serial, settlesMs });
+  return { usual: distinct(usual.map(waiting)), all: distinct([...usual, ...others].map(waiting)) };
 }
 
 /** The serial trials that a saved case is compared with, each with its number of seeds. Two show what a changed service generates. */

@@ -23,13 +23,14 @@ const WITHOUT_KEY = {
 } as const;
 
 async function sendInTurn(trial: Serial, stage: TrialStage): Promise<Pick<Observation, 'results' | 'previous'>> {
-  const { sent, restartAfter, worker, isPrompt, endsAtChange, recoveryMs } = trial;
+  const { sent, restartAfter, settlesAfter, worker, isPrompt, endsAtChange, recoveryMs } = trial;
   const { service } = stage;
   const results: Result[] = [];
   let previous: Observation['previous'];
   for (const one of sent) {
-    if (results.length > 0 && isPrompt !== true) await service.settle();
+    if (results.length > 0 && isPrompt !== true) await (endsAtChange === true ? service.settleBriefly() : service.settle());
     if (results.length === restartAfter) await service.restart(worker);
+    if (results.length === settlesAfter) await stage.untilSettled();
     if (trial.readsBeforeLast === true && results.length === sent.length - 1) previous = await service.state();
     results.push(await stage.start(one).result);
     if (recoveryMs !== undefined && results.length === 1) await sleep(recoveryMs);
@@ -40,6 +41,7 @@ async function sendInTurn(trial: Serial, stage: TrialStage): Promise<Pick<Observ
     await service.settle();
     await service.restart(worker);
   }
+  if (results.length === settlesAfter) await stage.untilSettled();
   return { results, previous };
 }
 
@@ -57,7 +59,10 @@ export const serialKind: TrialKind<Serial> = {
 
   async play(trial, stage) {
     await stage.open(trial);
+    const { longTimers } = stage.tap;
+    const earlier = longTimers.due;
     const { results, previous } = await sendInTurn(trial, stage);
+    const timersMs = longTimers.due.filter((timer) => !earlier.includes(timer)).map(({ lengthMs }) => lengthMs);
     const respondedMs = performance.now();
     const outcome = await stage.outcomeOf(results);
 
@@ -68,7 +73,7 @@ export const serialKind: TrialKind<Serial> = {
       await sleep(Math.max(0, Math.ceil(respondedMs + atMs - performance.now())));
       later.push(await stage.service.state());
     }
-    return { ...outcome, previous, later };
+    return { ...outcome, previous, later, timersMs };
   },
 
   baselines: ({ sent, before }) => ({ usual: [inTurn(sent.slice(1), before)], others: [] }),

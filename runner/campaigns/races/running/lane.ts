@@ -41,7 +41,7 @@ export class Lane {
   }
 
   isWarm({ plan: { trial }, isCold = false }: PlannedRun): boolean {
-    if (isCold || playerOf(trial).needsOwnStart?.(trial) === true) return false;
+    if (isCold || trial.settlesMs !== undefined || playerOf(trial).needsOwnStart?.(trial) === true) return false;
     return ![EVERY_REQUEST, ...requestsIn(trial)].some((name) => this.memory.cold.has(name));
   }
 

@@ -45,8 +45,11 @@ export class Confirming {
     if (levelOf(current) !== undefined && this.#findings.isNewError(current, this.knowledge.comparer)) await this.confirm(current);
   }
 
-  async confirm(suspicion: TrialResult): Promise<void> {
-    if (!this.#isDue(await this.#runner.assess(suspicion))) return;
+  async confirm(early: TrialResult): Promise<void> {
+    const current = await this.#runner.assess(early);
+    if (!this.#isDue(current)) return;
+    const suspicion = await this.#runner.settled(current);
+    if (!this.#isDue(suspicion)) return;
     const before = this.knowledge;
     const sampled = await this.#lane.checked(() => {
       this.knowledge = before;

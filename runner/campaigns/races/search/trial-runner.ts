@@ -7,12 +7,13 @@ import type { Habits } from '../../../../src/races/habits.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
 import { Judge } from '../../../../src/races/judge/judge.js';
 import { unique } from '../../../../src/races/judge/paths.js';
-import type { Baseline, Outcome } from '../../../../src/races/observation.js';
+import type { Baseline, Observation, Outcome } from '../../../../src/races/observation.js';
 import { planFor, sampleOf } from '../../../../src/races/plan.js';
 import { serialOf, type Trial } from '../../../../src/races/trial.js';
 import { withRepeatsAssumed } from '../../../../src/races/trials/interrupted/repeats.js';
 import { assessTrial, serialsOf, trialKindOf } from '../../../../src/races/trials/lookup.js';
 import { type FollowUp, levelOf, type PlannedTrial, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
+import { onceSettled } from '../../../../src/races/trials/settled.js';
 import type { Likeness } from '../findings.js';
 import type { Lane } from '../running/lane.js';
 import type { RunResult } from '../running/planned-run.js';
@@ -119,9 +120,10 @@ export class TrialRunner {
       async run(planned) {
         const kind = trialKindOf(planned.trial);
         const counts = kind.option === undefined ? (kind.countsAs?.(planned.trial) ?? []) : [kind.option];
-        const result = await followUp.assess(planned);
         trials.push(planned);
-        const why = levelOf(result) === undefined ? whyUntested(planned, await resultOf(planned)) : undefined;
+        const early = await followUp.assess(planned);
+        const result = kind.isRace ? early : await onceSettled(early, followUp, false);
+        const why = levelOf(early) === undefined ? whyUntested(planned, await resultOf(planned)) : undefined;
         if (why === undefined) {
           summary.counts.push(...counts);
           summary.participants.push(...participantsOf(planned));
@@ -168,6 +170,15 @@ export class TrialRunner {
       const played = serial.kind === 'serial' && own.length > 0 ? this.#lane.known({ plan: planFor(serial, habits), nth: 0 }) : undefined;
       return played === undefined ? [] : [[{ trial: serial, profiles: own }, played] as const];
     });
+  }
+
+  /** Many trials show the same race, so only the one that is about to be confirmed waits for the service to settle. `run` has done that for the others. */
+  settled(result: TrialResult): Promise<TrialResult> {
+    if (!trialKindOf(result.planned.trial).isRace) return Promise.resolve(result);
+    const observe = async (variant: PlannedTrial): Promise<Observation | undefined> => (await this.play(variant)).observation;
+    const assess = async <T extends Trial>(variant: PlannedTrial<T>): Promise<TrialResult<T>> =>
+      this.assess(unassessed(variant, await this.play(variant)));
+    return onceSettled(result, { comparer: this.#knowledge.comparer, observe, assess }, true);
   }
 
   /** The objection is undefined if the outcome is acceptable. */

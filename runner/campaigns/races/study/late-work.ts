@@ -15,6 +15,7 @@ import {
   sentAfterResponse,
   type Survey,
 } from '../../../../src/races/observation.js';
+import { LEAD_MS } from '../../../../src/races/service/settling.js';
 import { repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
 import { isReadMethod } from '../../../../src/wire/http.js';
 import { EVERY_REQUEST } from '../running/app-memory.js';
@@ -23,8 +24,10 @@ import { type Idle, isDoneAtResponse, Studying, writesFileAfterResponse } from '
 
 /** Covers a delay of 10 s, like the wait for the slowest polling. */
 const LONG_SETTLE_MS = 12_500;
-/** Work within a minute is still named. */
+/** Covers a delay of a minute. */
 const WATCH_MS = 65_000;
+/** A longer timer of a request is not awaited in each trial, since a run may take only two hours. */
+const TIMER_MS_MAX = 300_000;
 /** Half of a survey. */
 const WARM_UP_MS_MAX = 32_000;
 /** A periodic flush may follow a request at once. Other seeds send the request at other moments of the period. */
@@ -117,6 +120,27 @@ function trailingWritesOf(result: Result | undefined, steps: readonly AppStep[])
   return { signatures: unique(writes.map(({ signature }) => signature)), hasFiles: writesFileAfterResponse(steps) };
 }
 
+/** The work of a timer that the request sets, and that outlasts a watch. Most such timers are timeouts, and do nothing. */
+async function workOfLongTimer(studying: Studying, name: string, comparer: Comparer): Promise<readonly LateWork[]> {
+  const { timersMs = [] } = (await studying.run(watching([name]))).observation ?? {};
+  const longestMs = Math.max(0, ...timersMs.filter((ms) => ms <= TIMER_MS_MAX));
+  if (longestMs < WATCH_MS) return [];
+  const settleMs = Math.ceil(longestMs) + LEAD_MS;
+  const workAfter = async (names: readonly string[]): Promise<readonly string[]> =>
+    changesOf((await studying.run({ ...serialOf(names), readsAtMs: [settleMs] }, { isCold: true })).observation, comparer).flat();
+  const changed = await workAfter([name]);
+  const unprompted = changed.length === 0 ? [] : await workAfter([]);
+  const sources = changed.filter((source) => !unprompted.includes(source));
+  return sources.length === 0 ? [] : [{ name, sources, settleMs }];
+}
+
+/** Whether the work still comes after a restart. A job then finds it in a store, and a wait for that would use up the data of the trials of jobs. */
+async function isStored(studying: Studying, { name, sources, settleMs }: LateWork, comparer: Comparer): Promise<boolean> {
+  const { observation } = await studying.run({ ...serialOf([name]), restartAfter: 1, readsAtMs: [settleMs] });
+  const { observation: usual } = await studying.run(serialOf([name]), { isCold: true });
+  return comparer.workBetween(usual?.state ?? [], observation?.later?.[0] ?? []).some((source) => sources.includes(source));
+}
+
 async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[], idle: Idle): Promise<readonly LateWork[]> {
   const { comparer } = idle;
   // Only a service that does something by itself has got requests so far.
@@ -141,7 +165,8 @@ async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[],
   // A job that runs every few minutes falls into the watch of some request. So a new process must show the same work.
   const ofRequest = async ({ name }: RequestFacts): Promise<readonly LateWork[]> => {
     const suspected = (await watch(name, false)).flatMap(({ sources }) => sources);
-    const found = suspected.length === 0 ? [] : await watch(name, true);
+    if (suspected.length === 0) return workOfLongTimer(studying, name, comparer);
+    const found = await watch(name, true);
     return found.some(({ sources }) => sources.some((source) => suspected.includes(source))) ? found : [];
   };
   const quiet = await quietQueries(studying, requests, unprompted, comparer);
@@ -164,11 +189,11 @@ async function visibleOf(studying: Studying, { name, method }: RequestFacts, com
 }
 
 /** Keeps the long wait in the habits, unless it hides something. */
-async function tryLongWait(studying: Studying, requests: readonly RequestFacts[], comparer: Comparer): Promise<void> {
+async function tryLongWait(studying: Studying, requests: readonly RequestFacts[], settleMs: number, comparer: Comparer): Promise<void> {
   const visible = (): Promise<Visible[]> => Promise.all(requests.map((one) => visibleOf(studying, one, comparer)));
   const usual: Habits = studying.habits;
   const before = await visible();
-  studying.habits = { ...usual, settleMs: LONG_SETTLE_MS, allowsPrompt: false };
+  studying.habits = { ...usual, settleMs, allowsPrompt: false };
   const hides = (await visible()).some(
     ({ changed, limit }, at) =>
       limit > (before[at]?.limit ?? 0) || before[at]?.changed.some((source) => !changed.includes(source)) === true,
@@ -193,10 +218,15 @@ export async function awaitLateWork(
   // It would fall into a later trial.
   for (const { name, sources } of all) studying.lane.memory.makeCold(name, leavesWork('the response', sources));
   const missed = (): readonly LateWork[] => all.filter(({ settleMs }) => settleMs > studying.habits.settleMs);
-  const isFixed = survey.options.settleMs !== undefined;
-  if (!isFixed && missed().some(({ settleMs }) => settleMs === LONG_SETTLE_MS)) await tryLongWait(studying, requests, comparer);
+  const tried = new Set<number>();
+  for (const work of survey.options.settleMs === undefined ? all.toSorted((a, b) => a.settleMs - b.settleMs) : []) {
+    if (!missed().includes(work) || tried.has(work.settleMs)) continue;
+    if (work.settleMs > LONG_SETTLE_MS && (await isStored(studying, work, comparer))) continue;
+    tried.add(work.settleMs);
+    await tryLongWait(studying, requests, work.settleMs, comparer);
+  }
   return missed().map(({ name, sources, settleMs }) => ({
     id: lateWorkId(name),
-    text: `${name} changes ${sources.join(', ')} later than trials wait, so that work is not checked. To check it, run again with 'settleMs: ${settleMs}' in the description.`,
+    text: `${name} changes ${sources.join(', ')} later than trials wait, so that work is checked only if a state looks wrong before it. To check it, run again with 'settleMs: ${settleMs}' in the description.`,
   }));
 }

@@ -8,7 +8,9 @@ import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import type { Rules } from '../../../../src/races/judge/rules.js';
 import type { Profile } from '../../../../src/races/profile.js';
-import { afterRecovery, referenceOf, type Schedule, schedulesOf } from '../../../../src/races/trials/participants/schedule.js';
+import { SIMULATED_MS } from '../../../../src/races/service/settling.js';
+import { referenceOf, type Schedule, schedulesOf } from '../../../../src/races/trials/participants/schedule.js';
+import { settledWithin } from '../../../../src/races/trials/settled.js';
 import type { Studying } from './studying.js';
 
 /** Of each order. A coin falls the same way in all of one, and the other way in all of the other, once in 8,192 studies. */
@@ -33,7 +35,7 @@ async function cellsOf(studying: Studying, trial: Schedule, rules: Rules): Promi
     paths = paths.filter((path) => !generated.includes(path));
   }
   if (paths.length === 0) return [];
-  const lasting = differingPaths(...(await bothOrders(afterRecovery(trial), 0)));
+  const lasting = differingPaths(...(await bothOrders(settledWithin(trial, SIMULATED_MS), 0)));
   return paths.filter((path) => lasting.includes(path));
 }
 

@@ -1,5 +1,5 @@
 /** An interrupted request must be done or not done, and after its retry done once or twice. */
-import { canExpire, type Excuse, factsIn, neverExpires, sourcesOf } from '../../facts.js';
+import { canExpire, type Excuse, type Fact, factsIn, neverExpires, sourcesOf } from '../../facts.js';
 import { Comparer } from '../../judge/comparer.js';
 import { Judge } from '../../judge/judge.js';
 import { isWithin } from '../../judge/paths.js';
@@ -11,6 +11,7 @@ import { inTurn, type Serial } from '../../trial.js';
 import type { Assessment, Objection, Problem } from '../planned-trial.js';
 import type { Baselines } from '../trial-kind.js';
 import type { Retried } from './play.js';
+import { type RecordedFailure, recordedFailureIn } from './recorded-failure.js';
 
 export const INTERRUPTION_PROBLEMS = {
   halfDone: { level: 'error', says: 'left a state that is neither done nor not done', label: 'interrupted' },
@@ -24,6 +25,7 @@ export const INTERRUPTION_PROBLEMS = {
   },
   lostToken: { level: 'warning', says: 'had redeemed a token that works only once, and lost its replacement', label: 'retried' },
   recordedFailure: { level: 'warning', says: 'left data that no serial order writes', label: 'interrupted' },
+  leftByFailure: { level: 'warning', says: 'was recorded as failed, but a part of its work stays', label: 'interrupted' },
   retry: { level: 'error', says: 'was retried, and is then done neither once nor twice', label: 'retried' },
   retryBlocked: { level: 'error', says: 'then blocked its own retry', label: 'retried' },
   retryFails: { level: 'warning', says: 'is done, but its retry got an error status that no serial order gets', label: 'retried' },
@@ -32,14 +34,17 @@ export const INTERRUPTION_PROBLEMS = {
 
 const PROBLEMS = INTERRUPTION_PROBLEMS;
 
-export function neverOnceAndTwice({ kind, before, sent, recoveryMs, worker }: Retried): Baselines {
+export function neverOnceAndTwice({ kind, before, sent, recoveryMs, settlesMs, worker }: Retried): Baselines {
   const usual = [[], sent, [...sent, ...sent]].map(
     (some): Serial => ({ ...inTurn(some, before), ...(recoveryMs !== undefined && { recoveryMs }) }),
   );
   // A restart may lose memory without any fault of the request.
   const withRestarts = (serial: Serial): readonly Serial[] =>
     (serial.sent.length === 0 ? [0] : [0, 1]).map((restartAfter) => ({ ...serial, restartAfter, ...(worker !== undefined && { worker }) }));
-  return { usual, others: [inTurn(sent, before), ...(kind === 'kill' ? usual.flatMap(withRestarts) : [])] };
+  // The time passes before the retry too. Periodic jobs run again in it, and a token may expire.
+  const waitingTwice = (serial: Serial): readonly Serial[] =>
+    settlesMs === undefined || serial.sent.length === 0 ? [] : [0, 1].map((settlesAfter) => ({ ...serial, settlesAfter }));
+  return { usual, others: [inTurn(sent, before), ...usual.flatMap(waitingTwice), ...(kind === 'kill' ? usual.flatMap(withRestarts) : [])] };
 }
 
 /** Compares the state after the interruption, and that after the retry, with the serial runs. */
@@ -47,12 +52,12 @@ class RetryCheck {
   readonly #excuses: Excuse[] = [];
   readonly #judge: Judge;
   readonly #isUnobserved: boolean;
-  readonly #first: Outcome;
+  readonly #first: Observation;
   readonly #retry: Outcome;
   readonly #once: readonly Result[];
   readonly #twice: readonly Result[];
 
-  constructor(judge: Judge, first: Outcome, retry: Outcome, { isUnobserved }: Retried) {
+  constructor(judge: Judge, first: Observation, retry: Outcome, { isUnobserved }: Retried) {
     this.#isUnobserved = isUnobserved === true;
     this.#judge = judge;
     this.#first = first;
@@ -76,8 +81,32 @@ class RetryCheck {
     if (this.#isRetryBlocked()) return this.#toRetry(PROBLEMS.retryBlocked);
     if (looksNeverSent || looksDoneOnce) return this.#ofRetry();
 
+    const failure = this.#recordedFailure();
+    if (failure !== undefined) return this.#ofFailure(failure);
     const isRepaired = this.#isAfter(this.#retry, this.#once);
     return this.#toFirst(isRepaired && !isAcknowledged ? PROBLEMS.repairedByRetry : PROBLEMS.halfDone);
+  }
+
+  #recordedFailure(): RecordedFailure | undefined {
+    const { state, interrupted } = this.#first;
+    const [never, once] = [[], this.#once].map((done) => this.#judge.outcomesOf(done)[0]);
+    return interrupted && never && once && recordedFailureIn(state, { interrupted, never, once }, this.#judge.comparer);
+  }
+
+  /** The retry may resume the failed work, do it again beside its record, or be told that it has failed. */
+  #ofFailure({ path, left, remaining }: RecordedFailure): Objection | undefined {
+    const { comparer } = this.#judge;
+    const retry = this.#retry;
+    this.#excuses.push({ what: path, why: 'it records that the interrupted work has failed' });
+    const withoutReads = ({ state }: Outcome): readonly Fact[] => state.filter(([source]) => !isRead(source));
+    const beside = { ...retry, state: comparer.minus(retry.state, left) };
+    const isRight = (isLeftOut: (source: string) => boolean): boolean =>
+      [retry, beside].some((one) => this.#isAfter(one, this.#once, (source) => isRead(source) || isLeftOut(source)));
+    const isUnchanged = comparer.differing(withoutReads(this.#first), withoutReads(retry)).length === 0;
+    // A call that is repeated counts, unless the service has taken the first one back.
+    const isUndecided = (source: string): boolean => (isCall(source) ? !remaining.some(isCall) : remaining.includes(source));
+    if (!isUnchanged && !isRight(isUndecided)) return { ...this.#toRetry(PROBLEMS.retry), outcome: beside };
+    return remaining.length === 0 ? undefined : { ...this.#toFirst(PROBLEMS.leftByFailure), sources: remaining };
   }
 
   #ofRetry(): Objection | undefined {

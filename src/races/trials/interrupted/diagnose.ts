@@ -20,6 +20,7 @@ const REMEDIES = {
     'Store the work, or a job for it, before the response is sent. Remove a job only after its work, or in the same transaction.',
   'half done until retried': 'This is harmless if every client retries. Otherwise use one transaction, or a job that completes the work.',
   'write after a failure': "This is harmless if the data only records the failure, as a table of errors does. Then add it to 'ignore'.",
+  'left by failed work': 'This is harmless if nothing acts on it. Otherwise undo it, or look up its result, when the failure is recorded.',
   'entry outside the transaction':
     'This is harmless if the entry is only a log. If people or other systems rely on it, write it in one transaction with the work.',
   'lost token':
@@ -45,6 +46,7 @@ const KINDS = new Map<Problem, Kind>([
   [INTERRUPTION_PROBLEMS.retryFails, 'failing retry'],
   [INTERRUPTION_PROBLEMS.repairedByRetry, 'half done until retried'],
   [INTERRUPTION_PROBLEMS.recordedFailure, 'write after a failure'],
+  [INTERRUPTION_PROBLEMS.leftByFailure, 'left by failed work'],
   [INTERRUPTION_PROBLEMS.unreadEntry, 'entry outside the transaction'],
   [INTERRUPTION_PROBLEMS.lostToken, 'lost token'],
   [INTERRUPTION_PROBLEMS.lostTtl, 'key that never expires'],
@@ -58,11 +60,11 @@ function kindAfterRetry({ outcome, expected }: Objection, sources: readonly stri
   return calls.some(hasMore) ? 'repeated call' : 'missing call';
 }
 
-function kindOfState({ recoveryMs }: Retried, objection: Objection, sources: readonly string[]): Kind {
+function kindOfState({ recoveryMs, settlesMs }: Retried, objection: Objection, sources: readonly string[]): Kind {
   if (objection.problem === INTERRUPTION_PROBLEMS.retry) return kindAfterRetry(objection, sources);
   const failedJobs = objection.outcome.state.filter((fact) => jobStateOf(fact) === 'failed');
   if (sourcesOf(failedJobs).some((source) => sources.includes(source))) return 'failed job';
-  return recoveryMs === undefined ? 'partial write' : 'unsafe recovery';
+  return (recoveryMs ?? settlesMs) === undefined ? 'partial write' : 'unsafe recovery';
 }
 
 function remedyOfPartialWrite({ touches }: Profile): string {

@@ -1,35 +1,12 @@
-/** An interrupted request that looks wrong gets further chances: time to recover, no GET before its retry, and a patient client. */
-import { jobStateOf } from '../../facts.js';
+/** An interrupted request that looks wrong gets further chances: no GET before its retry, and a patient client. */
 import { isAccepted, isConflict } from '../../judge/statuses.js';
 import { isRead } from '../../sources.js';
 import { type FollowUp, levelOf, type PlannedTrial, type TrialResult } from '../planned-trial.js';
 import { INTERRUPTION_PROBLEMS } from './assess.js';
 import type { Retried } from './play.js';
 
-/** By default, BullMQ runs the job of a dead worker again within 90 s, and pg-boss within 17 min. */
-const RECOVERIES_MS: readonly number[] = [125_000, 1_200_000];
-
 function variantOf<T extends Retried>({ planned }: TrialResult<T>, change: Partial<Retried>): PlannedTrial<T> {
   return { ...planned, trial: { ...planned.trial, ...change } };
-}
-
-/** A queue or an outbox resumes interrupted work when its lease ends. If the service does so, the trial is judged after that. */
-export async function afterRecovery<T extends Retried>(result: TrialResult<T>, search: FollowUp): Promise<TrialResult<T>> {
-  const { observation, objection } = result;
-  if (observation === undefined || objection === undefined) return result;
-  const serials = objection.expected.flatMap(({ outcomes }) => outcomes);
-  const { rewritten = [] } = result.planned.trial;
-  const differing = serials.flatMap(({ state }) => search.comparer.differing(observation.state, state));
-  const open = differing.filter((source) => !isRead(source) && !rewritten.includes(source));
-  for (const recoveryMs of RECOVERIES_MS) {
-    const waiting = variantOf(result, { recoveryMs });
-    const { state: recovered = [] } = (await search.observe(waiting)) ?? {};
-    if (recovered.some((fact) => jobStateOf(fact) === 'active')) continue;
-    const work = search.comparer.workBetween(observation.state, recovered);
-    const hasResumed = work.some((source) => open.includes(source));
-    return hasResumed ? search.assess(waiting) : result;
-  }
-  return result;
 }
 
 /** The GETs that read the state before the retry may have filled a cache. So a wrong retry is played again without them. */

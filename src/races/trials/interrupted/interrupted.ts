@@ -8,7 +8,7 @@ import { type PlannedTrial, shownMessage } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
 import { assessInterruption, neverOnceAndTwice } from './assess.js';
 import { diagnoseInterruption } from './diagnose.js';
-import { afterLease, afterRecovery, withoutReading } from './follow-up.js';
+import { afterLease, withoutReading } from './follow-up.js';
 import { type Interrupted, INTERRUPTED, playInterrupted } from './play.js';
 
 /** A case names its faults by their ids, and the runner supplies them. */
@@ -18,7 +18,7 @@ const RESTART_MICROS = 100_000;
 type Interruption = PlannedTrial<Interrupted>;
 
 function interruptionOf(profile: Profile, how: Pick<Interrupted, 'kind' | 'worker' | 'lostAt' | 'rewritten'>): Interruption {
-  return { trial: { ...how, before: [], sent: [{ name: profile.name }], instances: 1 }, profiles: [profile] };
+  return { trial: { ...how, before: [], sent: [{ name: profile.name }], instances: 1, readsInterrupted: true }, profiles: [profile] };
 }
 
 function killBefore({ address }: AppStep, profile: Profile, target: Pick<Interrupted, 'worker' | 'rewritten'>): Interruption {
@@ -62,7 +62,7 @@ export const interruptedKind: TrialKind<Interrupted> = {
   names: ['kill', 'lose'],
   schema: INTERRUPTED,
   isRace: false,
-  needsOwnStart: ({ kind, recoveryMs, isPatient }) => kind === 'kill' || recoveryMs !== undefined || isPatient === true,
+  needsOwnStart: ({ kind, isPatient }) => kind === 'kill' || isPatient === true,
   rounds: [{ rank: 30, plan: ({ profiles, habits }) => profiles.filter(isWriter).flatMap((one) => interruptionsOf(one, habits)) }],
   countsAs: ({ kind }) => [kind === 'kill' ? 'crashPoints' : 'lostResponses'],
   participantsOf: ({ trial: { kind, worker, sent } }) =>
@@ -72,8 +72,7 @@ export const interruptedKind: TrialKind<Interrupted> = {
   assess: assessInterruption,
 
   async followUp(result, search) {
-    const recovered = await afterRecovery(result, search);
-    const unobserved = await withoutReading(recovered, search);
+    const unobserved = await withoutReading(result, search);
     return [await afterLease(unobserved, search)];
   },
 

@@ -1,8 +1,10 @@
 /** One request, and then its retry. A fault of the case does the kill. The response to `lostAt` is lost, or else the client disconnects. */
 import { z } from 'zod';
+import type { Fact } from '../../facts.js';
 import { NAMES } from '../../habits.js';
 import { isConflict } from '../../judge/statuses.js';
 import type { Observation, Result } from '../../observation.js';
+import type { Line } from '../../service/line.js';
 import type { Started, TrialStage } from '../../service/stage.js';
 import { RETRY_WAITS_MS, sleep, until } from '../../service/waiting.js';
 import { MESSAGE_NAME, RECOVERY_FIELDS, type Sent, TRIAL_FIELDS } from '../../trial.js';
@@ -13,6 +15,8 @@ export const INTERRUPTED = z.strictObject({
   ...RECOVERY_FIELDS,
   lostAt: MESSAGE_NAME.optional(),
   rewritten: NAMES.optional(),
+  /** The state is also read at the interruption, which shows what the service does about it. Not in the cases of 0.5.0 and earlier. */
+  readsInterrupted: z.literal(true).optional(),
   /** No GET precedes the retry. It could fill a cache, which serial runs do not. */
   isUnobserved: z.literal(true).optional(),
   /** The client waits and retries again while its retry gets a conflict status. */
@@ -29,13 +33,22 @@ async function disconnectAtFirstStep({ tap }: TrialStage, started: Started): Pro
   started.disconnect();
 }
 
-async function interrupt({ kind, lostAt, recoveryMs }: Interrupted, sent: Sent, stage: TrialStage): Promise<Result> {
+async function interrupt(trial: Interrupted, sent: Sent, stage: TrialStage, onInterruption: () => void): Promise<Result> {
+  const { kind, lostAt, recoveryMs } = trial;
   const { service, tap } = stage;
   const incarnations = (): string => [...tap.incarnations.values()].join();
   const before = incarnations();
 
-  const started = stage.start(sent, lostAt && { at: lostAt, act: (line) => line.loseReply() });
-  if (kind === 'lose' && lostAt === undefined) await disconnectAtFirstStep(stage, started);
+  const loseReply = (line: Line): void => {
+    onInterruption();
+    line.loseReply();
+  };
+  tap.onStart = onInterruption;
+  const started = stage.start(sent, lostAt && { at: lostAt, act: loseReply });
+  if (kind === 'lose' && lostAt === undefined) {
+    await disconnectAtFirstStep(stage, started);
+    onInterruption();
+  }
   const result = await started.result;
 
   await service.settle();
@@ -59,6 +72,10 @@ export async function playInterrupted(trial: Interrupted, stage: TrialStage): Pr
   const [sent] = trial.sent;
   if (sent === undefined) throw new Error('the trial has no request');
   await stage.open(trial);
-  const first = await stage.outcomeOf([await interrupt(trial, sent, stage)], trial.isUnobserved === true ? [] : undefined);
-  return { ...first, retry: await stage.outcomeOf([await retry(trial, sent, stage)]) };
+  let interrupted: readonly Fact[] | undefined;
+  const result = await interrupt(trial, sent, stage, () => {
+    if (trial.readsInterrupted === true) interrupted ??= stage.service.glance();
+  });
+  const first = await stage.outcomeOf([result], trial.isUnobserved === true ? [] : undefined);
+  return { ...first, ...(interrupted && { interrupted }), retry: await stage.outcomeOf([await retry(trial, sent, stage)]) };
 }

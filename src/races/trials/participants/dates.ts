@@ -1,10 +1,10 @@
 /** Takes a service to the runs of a periodic job. */
 import { LONG_TIMER_MS } from '../../service/long-timers.js';
+import { LEAD_MS } from '../../service/settling.js';
 import { SHIFTS_MS_MAX, type TrialStage } from '../../service/stage.js';
 import { sleep, until } from '../../service/waiting.js';
 import { DAY_MS } from '../../sources.js';
 import { isOnTheMinute, minuteOf, type Tick } from './job-trial.js';
-import { LEAD_MS } from './watch.js';
 
 /** Leaves time for a start that takes longer with another seed. */
 export const SLACK_MS = SHIFTS_MS_MAX + 2_000;

@@ -141,6 +141,7 @@ class JobPlay {
     const { service, tap } = this.#stage;
     const { worker } = this.#trial;
     const host = worker === undefined ? service.hosts.apps[0] : service.hosts.others[worker];
+    for (const line of tap.lines) if (line.from === host?.name) line.abandon();
     host?.crash();
     tap.release();
     host?.restart();

@@ -16,13 +16,11 @@ import { BASELINE_FIELDS, MESSAGE_NAME, nameOfMessage, type Sent, TRIAL_FIELDS }
 import { holdMsOf } from '../concurrent/pairs.js';
 import { watchForTimeout } from '../concurrent/play.js';
 import { sending } from '../known-problem.js';
-import { levelOf, type Problem, quoted } from '../planned-trial.js';
+import { type Problem, quoted } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
 import { isBookkeeping, jobOf } from './work.js';
 
 const HOLDS_MAX = 3;
-/** A queue retries a job that has failed within this time. */
-const RECOVERY_MS = 125_000;
 
 const SCHEDULE = z.strictObject({
   kind: z.literal('schedule'),
@@ -34,6 +32,7 @@ const SCHEDULE = z.strictObject({
   holdMs: z.number().min(0),
   /** Whether `against` belongs to background work, and not to another branch of the request. */
   isOfJob: z.boolean(),
+  /** Only in the cases of 0.5.0. */
   recoveryMs: z.number().min(0).optional(),
 });
 export type Schedule = z.infer<typeof SCHEDULE>;
@@ -46,8 +45,6 @@ const REMEDIES = {
 } as const;
 
 export const referenceOf = (trial: Schedule): Schedule => ({ ...trial, holds: trial.against, against: trial.holds, isBaseline: true });
-
-export const afterRecovery = (trial: Schedule): Schedule => ({ ...trial, recoveryMs: RECOVERY_MS });
 
 /**
  * A worker in the app may begin before the response. Its steps are those on another connection, after the request has queued a job in a transaction
@@ -107,7 +104,6 @@ export const scheduleKind: TrialKind<Schedule> = {
   schema: SCHEDULE,
   isRace: true,
   countsAs: () => ['interleavings'],
-  needsOwnStart: ({ recoveryMs }) => recoveryMs !== undefined,
   // It comes first, because what it finds varies in all other trials of the request too.
   rounds: [
     {
@@ -129,12 +125,6 @@ export const scheduleKind: TrialKind<Schedule> = {
     const leniency = { hasAttempts: true, interruption: { first: outcome, state, done: results } };
     const match = judge.hasStatuses(results) ? judge.findMatch(results, state, leniency) : undefined;
     return match ?? { objection: { problem: PROBLEM, outcome, expected: judge.baselinesOf(results) }, excuses: [] };
-  },
-
-  async followUp(result, search) {
-    if (result.objection === undefined) return [result];
-    const recovered = await search.assess({ ...result.planned, trial: afterRecovery(result.planned.trial) });
-    return [levelOf(recovered) === undefined ? recovered : result];
   },
 
   diagnose: ({ trial, profiles }) => ({

@@ -5,12 +5,11 @@
 import { EPOCH_MS } from '../../judge/time-values.js';
 import type { Message, Observation } from '../../observation.js';
 import { LONG_TIMER_MS } from '../../service/long-timers.js';
+import { LEAD_MS } from '../../service/settling.js';
 import type { TrialStage } from '../../service/stage.js';
 import { sleep } from '../../service/waiting.js';
 import { DAY_MS } from '../../sources.js';
 
-/** A stop begins so long before its date. */
-export const LEAD_MS = 5_000;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 /** Runs begin on the first of January, so this covers the first of February. */
