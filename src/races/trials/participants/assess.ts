@@ -8,7 +8,7 @@ import { SMTP } from '../../stores/calls/protocol.js';
 import { assessRace, RACE_PROBLEMS, serialOrders } from '../concurrent/assess.js';
 import type { Assessment, Problem } from '../planned-trial.js';
 import type { Baselines } from '../trial-kind.js';
-import { isDueOnce, type Job, type JobObservation, withJobsWaiting } from './job-trial.js';
+import { inOrder, isDueOnce, type Job, type JobObservation, modeOf, withJobsWaiting } from './job-trial.js';
 
 const onTwo = { says: 'did more than on one instance', label: 'two instances', isOfOne: true } as const;
 const killed = { label: 'killed', isOfOne: true } as const;
@@ -26,21 +26,25 @@ export const JOB_PROBLEMS = {
 const OWN_FILES: Excuse = { what: 'files beside a job on two instances', why: 'each instance has a disk of its own' };
 
 export function baselinesOfJob(trial: Job, habits: Habits): Baselines {
-  const first = withJobsWaiting(trial);
-  const { tick, sent, isKilled, mayWait, holdsJobAt } = trial;
-  if (tick === undefined) {
-    // A request that follows another at once would race with its job.
-    const { usual, others } = serialOrders({ ...trial, instances: 1, sent: first.sent }, { ...habits, allowsPrompt: false });
-    return { usual: mayWait === true ? [...usual, withJobsWaiting({ ...trial, worker: undefined })] : usual, others };
+  const { cause, order, rival } = modeOf(trial);
+  const requestsFirst = withJobsWaiting(trial);
+  if (cause.kind === 'request') {
+    // Without a pause, `cancel` would race with the job of `order` in the baseline too.
+    const { usual, others } = serialOrders({ ...trial, instances: 1, sent: requestsFirst.sent }, { ...habits, allowsPrompt: false });
+    return { usual: trial.mayWait === true ? [...usual, withJobsWaiting({ ...trial, worker: undefined })] : usual, others };
   }
-  // The job of 0.4.0 has no `first`, and was never killed.
-  if (isKilled === true) return { usual: [undefined, tick.first].map((at): Job => ({ ...first, isKilled, holdsJobAt: at })), others: [] };
-  if (sent.length > 0) return { usual: [first, { ...first, isAfter: true } as Job], others: [{ ...first, sent: [] }] };
-  // Two runs in turn have a trial of their own.
-  return { usual: [first], others: holdsJobAt === undefined ? [] : [{ ...first, instances: 2 }] };
+  // A job that is killed halfway must end like one that is killed after its last step, or before its first.
+  if (order.kind === 'kill')
+    return { usual: [undefined, cause.tick.first].map((at) => inOrder(requestsFirst, { kind: 'kill', at })), others: [] };
+  if (rival !== undefined)
+    return { usual: [requestsFirst, inOrder(requestsFirst, { kind: 'job-first' })], others: [{ ...requestsFirst, sent: [] }] };
+  // If two instances send a digest twice even in turn, the trial without a hold reports that.
+  return { usual: [requestsFirst], others: order.kind === 'hold' ? [{ ...requestsFirst, instances: 2 }] : [] };
 }
 
-function assessOnTwo({ tick, unread = [], holdsJobAt }: Job, outcome: Observation, judge: Judge): Assessment {
+function assessOnTwo(trial: Job, outcome: Observation, judge: Judge): Assessment {
+  const { cause, order } = modeOf(trial);
+  const { unread = [] } = trial;
   const { results, state } = outcome;
   const match = judge.findMatch(results, state);
   if (match !== undefined) return match;
@@ -48,12 +52,15 @@ function assessOnTwo({ tick, unread = [], holdsJobAt }: Job, outcome: Observatio
   const withoutFiles = judge.findMatch(results, state, { isLeftOut: isFile });
   if (withoutFiles !== undefined) return { excuses: [...withoutFiles.excuses, OWN_FILES] };
   const isOnlyLogged = judge.findMatch(results, state, { isLeftOut: (source) => isFile(source) || unread.includes(source) }) !== undefined;
-  const isInterval = tick !== undefined && !isDueOnce(tick) && holdsJobAt === undefined;
+  const isInterval = cause.kind === 'date' && !isDueOnce(cause.tick) && order.kind !== 'hold';
   const problem = isOnlyLogged || isInterval ? JOB_PROBLEMS.twiceAsOften : JOB_PROBLEMS.twice;
   return { objection: { problem, outcome, expected: judge.baselinesOf(results) }, excuses: [] };
 }
 
-/** No job can make a call and a commit atomic. An idempotency key makes the repetition of a call harmless, and mail servers know none. */
+/**
+ * Suppose a job charges a card and then marks the invoice. After a kill between the two it charges again, which an idempotency key would prevent.
+ * Mail servers know no such key, and a job that marks first loses its call, so those two are only warnings.
+ */
 function problemOfCalls({ state }: Observation, judge: Judge): Problem | undefined {
   const callsIn = (facts: readonly Fact[]): readonly Fact[] => facts.filter(([source]) => isCall(source));
   const serials = judge.outcomesOf([]).map((serial) => callsIn(serial.state));
@@ -74,12 +81,12 @@ function assessKilled({ unread = [] }: Job, outcome: Observation, judge: Judge):
 }
 
 export function assessJob(trial: Job, outcome: JobObservation, judge: Judge): Assessment {
-  const { tick, sent, isKilled } = trial;
+  const { cause, order, rival } = modeOf(trial);
   if (outcome.hasTimedOut === true || outcome.hasNoNextRun === true) return { excuses: [] };
-  if (isKilled === true) return assessKilled(trial, outcome, judge);
-  if (sent.length === (tick === undefined ? 1 : 0)) return assessOnTwo(trial, outcome, judge);
+  if (order.kind === 'kill') return assessKilled(trial, outcome, judge);
+  if (rival === undefined) return assessOnTwo(trial, outcome, judge);
   const { objection, excuses } = assessRace(outcome, judge);
-  // A response may show that the job of an earlier request has not run yet.
+  // The response to `cancel` may rightly show an order as `queued`, where serial runs show it as `shipped`.
   const isOfBodies = objection?.problem === RACE_PROBLEMS.body || objection?.problem === RACE_PROBLEMS.bodies;
-  return tick === undefined && isOfBodies ? { excuses } : { objection, excuses };
+  return cause.kind === 'request' && isOfBodies ? { excuses } : { objection, excuses };
 }

@@ -10,7 +10,16 @@ import { holdMsOf } from '../concurrent/pairs.js';
 import { oneOfEachHandler } from '../known-problem.js';
 import type { FollowUp, PlannedTrial, Planning } from '../planned-trial.js';
 import { type Job, type JobObservation, type PlannedJob, withJobsWaiting } from './job-trial.js';
-import { hasTwoInstances, heldOnTwoInstances, jobHeld, mayMeet, type Pairing, requestHeld, withAssumption } from './pairings.js';
+import {
+  hasTwoInstances,
+  heldOnTwoInstances,
+  HOLDS_ON_TWO_MAX,
+  jobHeld,
+  mayMeet,
+  type Pairing,
+  requestHeld,
+  withAssumption,
+} from './pairings.js';
 import { asProfile, hasEffect, isBookkeeping, jobOf, stepsOfWorkers, waitsFor, withResult, workerOf } from './work.js';
 
 /** Of the job of one request. */
@@ -42,7 +51,10 @@ export function waitingTrial(profiles: readonly Profile[], rules: Rules, before:
   return { kind: 'job', before, sent: profiles.map(({ name }) => ({ name })), instances: 1, waits, holdMs };
 }
 
-/** Two jobs on one connection cannot go on one after the other, and neither can a job wait there without the request. */
+/**
+ * Whether the job of the first request can wait while the second runs. A job that waits on a shared connection to Redis blocks all that follows it
+ * there: in the app that is the second request, and in a worker the second job.
+ */
 function canWait([cause, other]: readonly Profile[], rules: Rules): boolean {
   const [first] = jobOf(cause as Profile, rules);
   if (first === undefined || !isMultiplexed(first)) return first !== undefined;
@@ -50,8 +62,9 @@ function canWait([cause, other]: readonly Profile[], rules: Rules): boolean {
 }
 
 /**
- * Whether both requests may come before the job of the first. That is so if the job reads what the second has written, or then leaves out work,
- * as a payout does that was cancelled. A job that writes blindly must leave what it leaves in turn.
+ * Whether both requests may come before the job of the first. Suppose `order` queues a shipment, and `cancel` comes before it. A job that reads the
+ * order's status, or then leaves out a write, has taken `cancel` into account, so its result is a correct one. A job that writes `shipped` without
+ * looking must leave what it leaves in turn.
  */
 export async function mayWait({ trial, profiles }: PlannedTrial, search: FollowUp): Promise<boolean> {
   const { rules } = search.comparer;
@@ -64,45 +77,58 @@ export async function mayWait({ trial, profiles }: PlannedTrial, search: FollowU
   const steps = jobOf(cause, rules);
   const { writes } = joined(ownSteps(withResult(other, result), rules).filter(hasEffect));
   const isDone = ({ signature }: Message): boolean => sent.some((one) => one.signature === signature && one.changesNothing !== true);
-  return (
-    [...consultedBy(steps), ...handedOver(cause, rules)].some((source) => writes.has(source)) || !steps.filter(hasEffect).every(isDone)
-  );
+  const readsRival = [...consultedBy(steps), ...handedOver(cause, rules)].some((source) => writes.has(source));
+  return readsRival || !steps.filter(hasEffect).every(isDone);
 }
 
 const effectsOf = ({ messages, durationMs }: Result): readonly string[] =>
   messages.filter((one) => hasEffect(one) && one.atMs <= durationMs).map(({ signature }) => signature);
 
-async function withPartner(cause: Profile, alone: Profile, worker: string | undefined, search: Planning): Promise<readonly PlannedJob[]> {
-  const { rules } = search;
-  const profiles = [cause, alone];
+/** A request that has a job, and one that may meet that job. */
+interface Meeting {
+  readonly cause: Profile;
+  readonly rival: Profile;
+  readonly worker: string | undefined;
+}
+
+function pairingOf({ cause, rival, worker }: Meeting, request: Profile, rules: Rules): Pairing {
   const steps = jobOf(cause, rules);
-  const trial = waitingTrial(profiles, rules);
-  const meetsRequest = conflict(accessOfJob(cause, rules), joined(ownSteps(alone, rules)));
-  const isWaiting = meetsRequest && canWait(profiles, rules);
-  // A cancellation does nothing until there is something to cancel.
-  const early = isWaiting ? (await search.observe(withJobsWaiting(trial)))?.results[1] : undefined;
-  const other = early === undefined ? alone : withResult(alone, early);
-  const takesOtherPath = effectsOf(other.result).some((signature) => !effectsOf(alone.result).includes(signature));
+  const trial = { ...waitingTrial([cause, rival], rules), worker };
+  return { trial, job: withJob(cause, steps, rules), steps, access: accessOfJob(cause, rules), request };
+}
 
-  const ofOther = jobOf(alone, rules);
-  const pairing: Pairing = {
-    trial: { ...trial, worker },
-    job: withJob(cause, steps, rules),
-    steps,
-    access: accessOfJob(cause, rules),
-    request: withJob(other, ofOther, rules),
-  };
-  // Pairs of requests hold the work that the app does after a response.
-  const isNew = worker !== undefined || takesOtherPath;
-  const onOne = isNew ? jobHeld(pairing) : [];
-  const waiting =
-    isNew && isWaiting ? [pairing.trial, ...requestHeld({ ...pairing, request: asProfile(other, ownSteps(other, rules)) })] : [];
+async function onOneInstance(meeting: Meeting, search: Planning): Promise<readonly Job[]> {
+  const { cause, rival: alone, worker } = meeting;
+  const { rules } = search;
+  const isWaiting = conflict(accessOfJob(cause, rules), joined(ownSteps(alone, rules))) && canWait([cause, alone], rules);
+  // Suppose `order` queues a shipment. Sent alone, `cancel` finds no order and writes nothing.
+  // So observe it again while that job waits, and plan from those writes.
+  const early = isWaiting ? (await search.observe(withJobsWaiting(waitingTrial([cause, alone], rules))))?.results[1] : undefined;
+  const rival = early === undefined ? alone : withResult(alone, early);
+  const hasOtherWrites = effectsOf(rival.result).some((signature) => !effectsOf(alone.result).includes(signature));
+  // The app's steps after a response belong to the request, so the pair of the two requests has held them already.
+  if (worker === undefined && !hasOtherWrites) return [];
 
-  const jobsMeet = conflict(joined(steps), joined(ofOther)) && (await hasTwoInstances(search, worker));
-  const sent = [{ name: cause.name }, { name: alone.name, ...(worker === undefined && { isSecond: true as const }) }];
-  const twoJobs = { ...pairing, trial: { ...pairing.trial, sent, instances: 2 as const }, request: asProfile(alone, ofOther) };
-  const onTwo = jobsMeet ? jobHeld(twoJobs).slice(0, 2) : [];
-  return [...onOne, ...waiting, ...onTwo].map((one) => ({ trial: one, profiles }));
+  const held = jobHeld(pairingOf(meeting, withJob(rival, jobOf(alone, rules), rules), rules));
+  if (!isWaiting) return held;
+  const withoutItsJob = pairingOf(meeting, asProfile(rival, ownSteps(rival, rules)), rules);
+  return [...held, withoutItsJob.trial, ...requestHeld(withoutItsJob)];
+}
+
+/** Suppose two requests each queue a job that adds to one total. One worker runs those in turn, and two workers can lose an update. */
+async function onTwoInstances(meeting: Meeting, search: Planning): Promise<readonly Job[]> {
+  const { cause, rival, worker } = meeting;
+  const { rules } = search;
+  const ofRival = jobOf(rival, rules);
+  if (!conflict(joined(jobOf(cause, rules)), joined(ofRival)) || !(await hasTwoInstances(search, worker))) return [];
+  const pairing = pairingOf(meeting, asProfile(rival, ofRival), rules);
+  const sent = [{ name: cause.name }, { name: rival.name, ...(worker === undefined && { isSecond: true as const }) }];
+  return jobHeld({ ...pairing, trial: { ...pairing.trial, sent, instances: 2 } }).slice(0, HOLDS_ON_TWO_MAX);
+}
+
+async function trialsAgainst(meeting: Meeting, search: Planning): Promise<readonly PlannedJob[]> {
+  const trials = [...(await onOneInstance(meeting, search)), ...(await onTwoInstances(meeting, search))];
+  return trials.map((trial) => ({ trial, profiles: [meeting.cause, meeting.rival] }));
 }
 
 async function trialsOf(cause: Profile, search: Planning): Promise<readonly PlannedJob[]> {
@@ -113,9 +139,9 @@ async function trialsOf(cause: Profile, search: Planning): Promise<readonly Plan
   const partners = search.profiles.filter((one) => mayMeet(job, withJob(one, jobOf(one, rules), rules)));
   const others = partners.slice(PARTNERS_MAX).map(({ name }) => name);
   if (others.length > 0) search.notTried(`the job of ${cause.name} against ${others.join(', ')}`);
-  const paired = await Promise.all(partners.slice(0, PARTNERS_MAX).map((one) => withPartner(cause, one, worker, search)));
+  const paired = await Promise.all(partners.slice(0, PARTNERS_MAX).map((rival) => trialsAgainst({ cause, rival, worker }, search)));
 
-  // A queue library gives a job to one worker. Polling and published messages reach all of them.
+  // BullMQ gives a job to one worker. A row in a polled table, or a published message, reaches both.
   const trial = { ...waitingTrial([cause], rules), worker };
   const reachesAll = trial.waits?.sources.length !== 0 || ownSteps(cause, rules).some(({ leavesNoState }) => leavesNoState);
   const onTwo = reachesAll && (await hasTwoInstances(search, worker)) ? heldOnTwoInstances(trial, steps) : [];

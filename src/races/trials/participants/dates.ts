@@ -14,7 +14,7 @@ export const TICK_WAIT_MS = LONG_TIMER_MS + SLACK_MS;
 const RECOVERY_MS = 1_500_000;
 const MONTH_MS = 31 * DAY_MS;
 
-/** A scheduler may leave out a run whose minute has passed. Any other job is due with every seed after the slack. */
+/** A skip to 06:00:12 may make cron leave out the run of 06:00, so it ends before that minute. An interval is overdue after the slack with every seed. */
 export const landingFor = (dateMs: number): number => (isOnTheMinute(dateMs) ? minuteOf(dateMs) - LEAD_MS : dateMs + SLACK_MS);
 
 /** @param dateMs of the run that has failed */

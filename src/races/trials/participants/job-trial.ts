@@ -1,11 +1,11 @@
 /**
  * A trial of a job: work that runs beside the requests, in the app or in a worker. Either a date starts it, or the first request of the trial does.
- * All else is the same for both. The job is held before a step, killed there, or made to wait while a request runs.
+ * `Job` is the form that cases store. Code reads it through `modeOf`, and sets its order through `inOrder`.
  */
 import { z } from 'zod';
 import { NAMES } from '../../habits.js';
 import type { Message, Observation } from '../../observation.js';
-import { BASELINE_FIELDS, TRIAL_FIELDS } from '../../trial.js';
+import { BASELINE_FIELDS, type Sent, TRIAL_FIELDS } from '../../trial.js';
 import type { PlannedTrial } from '../planned-trial.js';
 
 export const TICK = z.strictObject({
@@ -35,15 +35,14 @@ export const JOB = z.strictObject({
   kind: z.literal('job'),
   ...TRIAL_FIELDS,
   ...BASELINE_FIELDS,
-  /** For a periodic job. Without it and without a request, the trial only watches for such jobs. */
+  /** For a periodic job. */
   tick: TICK.optional(),
   /** The host of the job, unless that is the app. */
   worker: z.string().optional(),
   waits: WAITS.optional(),
-  /** The last request comes while the job is held before the message with this signature. Otherwise it comes before the job, or after it. */
+  /** These three store a `JobOrder`. */
   holdsJobAt: z.string().optional(),
   isAfter: z.literal(true).optional(),
-  /** The job's host is killed at `holdsJobAt`, or else after the job. The job then gets its next run. */
   isKilled: z.literal(true).optional(),
   /** Both requests may come before the job, since that reads what the second has written. */
   mayWait: z.literal(true).optional(),
@@ -60,6 +59,59 @@ export type Job = z.infer<typeof JOB>;
 export type Tick = z.infer<typeof TICK>;
 export type Waits = z.infer<typeof WAITS>;
 export type PlannedJob = PlannedTrial<Job>;
+
+/** What starts the job. */
+export type JobCause = { readonly kind: 'date'; readonly tick: Tick } | { readonly kind: 'request'; readonly sent: Sent };
+
+/** `at` is the signature of a step of the job. */
+export type JobOrder =
+  /** The job waits until the rival has ended, or is held. */
+  | { readonly kind: 'request-first' }
+  | { readonly kind: 'job-first' }
+  /** The rival, or the job's second instance, runs while the job is held before that step. */
+  | { readonly kind: 'hold'; readonly at: string }
+  /** The job's host is killed before that step, or else after the job. The job then gets its next run. */
+  | { readonly kind: 'kill'; readonly at?: string | undefined };
+
+export interface JobMode {
+  readonly cause: JobCause;
+  readonly order: JobOrder;
+  /** The request that meets the job. Without one, the job is killed or meets itself on a second instance. */
+  readonly rival: Sent | undefined;
+}
+
+/** Whether the trial has no job, and only watches for periodic ones. */
+export const isWatch = ({ tick, sent }: Job): boolean => tick === undefined && sent.length === 0;
+
+export function orderOf({ holdsJobAt: at, isAfter, isKilled }: Job): JobOrder {
+  if (isKilled === true) return { kind: 'kill', at };
+  if (at !== undefined) return { kind: 'hold', at };
+  return { kind: isAfter === true ? 'job-first' : 'request-first' };
+}
+
+/** Of any trial but a watch. */
+export function modeOf(trial: Job): JobMode {
+  const { tick, sent } = trial;
+  const order = orderOf(trial);
+  if (tick !== undefined) return { cause: { kind: 'date', tick }, order, rival: sent[0] };
+  return { cause: { kind: 'request', sent: sent[0] as Sent }, order, rival: sent[1] };
+}
+
+export const heldStepOf = (order: JobOrder): string | undefined => ('at' in order ? order.at : undefined);
+
+/** @param trial one in the order `request-first`, which stores no field */
+export function inOrder(trial: Job, order: JobOrder): Job {
+  switch (order.kind) {
+    case 'request-first':
+      return trial;
+    case 'job-first':
+      return { ...trial, isAfter: true };
+    case 'hold':
+      return { ...trial, holdsJobAt: order.at };
+    case 'kill':
+      return { ...trial, holdsJobAt: order.at, isKilled: true };
+  }
+}
 
 export interface JobObservation extends Observation {
   /** A killed job has not come again, so the trial says nothing about its recovery. */
@@ -78,7 +130,7 @@ export const isOnTheMinute = (dateMs: number): boolean => dateMs % MINUTE_MS < P
 
 export const minuteOf = (dateMs: number): number => dateMs - (dateMs % MINUTE_MS);
 
-/** Otherwise it is a short interval, which two instances simply run twice as often. */
+/** A digest at 06:00 or every hour must be sent once. A refresh every 90 s is only run twice as often by two instances. */
 export const isDueOnce = ({ dateMs = 0, periodMs = HOUR_MS }: Tick): boolean => isOnTheMinute(dateMs) || periodMs >= HOUR_MS;
 
 /** The same requests in turn on one instance, while jobs wait. */

@@ -9,8 +9,8 @@ import { FOR_REPEATED_CALL, remedyInStore } from '../remedies.js';
 import type { TrialKind } from '../trial-kind.js';
 import { assessJob, baselinesOfJob, JOB_PROBLEMS } from './assess.js';
 import { mayWait, planCaused } from './caused.js';
-import { type Job, JOB, type PlannedJob, type Tick } from './job-trial.js';
-import { planPeriodic } from './periodic.js';
+import { isWatch, type Job, JOB, type JobCause, modeOf, orderOf, type PlannedJob, type Tick } from './job-trial.js';
+import { planPeriodic } from './periodic-trials.js';
 import { playJob } from './play.js';
 
 const PERIODIC = 'race with a periodic job';
@@ -43,10 +43,11 @@ const OF_ONE_JOB = new Map<Problem, Pick<Diagnosis, 'kind' | 'remedy'>>([
   [JOB_PROBLEMS.lostCall, { kind: 'missing call', remedy: REMEDIES.unavoidable }],
 ]);
 
-function remedyOfCaused({ sent, holdsJobAt, mayWait: readsFirst, instances }: Job): string {
-  if (sent[1]?.holdAt !== undefined) return REMEDIES.requestHeld;
-  if (holdsJobAt === undefined) return REMEDIES.blind;
-  return readsFirst === true && instances === 1 ? REMEDIES.jobHeld : REMEDIES.twoJobs;
+function remedyOfCaused(trial: Job): string {
+  const { order, rival } = modeOf(trial);
+  if (rival?.holdAt !== undefined) return REMEDIES.requestHeld;
+  if (order.kind !== 'hold') return REMEDIES.blind;
+  return trial.mayWait === true && trial.instances === 1 ? REMEDIES.jobHeld : REMEDIES.twoJobs;
 }
 
 function diagnosisOfOne({ worker, instances }: Job, problem: Problem): Pick<Diagnosis, 'kind' | 'remedy'> | undefined {
@@ -58,9 +59,10 @@ function diagnosisOfOne({ worker, instances }: Job, problem: Problem): Pick<Diag
 function diagnose({ trial, profiles }: PlannedJob, { problem }: Objection): Diagnosis {
   const culprit = profiles[0] as Profile;
   const ofOne = diagnosisOfOne(trial, problem);
-  if (trial.tick === undefined) return { culprit, ...(ofOne ?? { kind: CAUSED, remedy: remedyOfCaused(trial) }) };
+  const { cause } = modeOf(trial);
+  if (cause.kind === 'request') return { culprit, ...(ofOne ?? { kind: CAUSED, remedy: remedyOfCaused(trial) }) };
   const named = ofOne ?? { kind: PERIODIC, remedy: remedyInStore(PERIODIC, culprit.result.messages) ?? REMEDIES.periodic };
-  return { ...named, culprit, scope: 'route', subject: patternOf(trial.tick.text) };
+  return { ...named, culprit, scope: 'route', subject: patternOf(cause.tick.text) };
 }
 
 export function whenOf({ fromMs, dateMs }: Tick): string {
@@ -70,21 +72,36 @@ export function whenOf({ fromMs, dateMs }: Tick): string {
 
 export const nameOfPeriodic = ({ text }: Tick): string => `the periodic job ${quoted(patternOf(text))}`;
 
+/** How a sentence names the job: at its start, and further on. `when` begins a sentence that starts with a request. */
+function wordsFor(cause: JobCause): { readonly when: string; readonly subject: string; readonly job: string } {
+  if (cause.kind === 'request') return { when: '', subject: `The job of ${cause.sent.name}`, job: `the job of ${cause.sent.name}` };
+  const when = `${whenOf(cause.tick)}, `;
+  return { when, subject: `${when}a periodic job`, job: 'a periodic job' };
+}
+
 function describe(planned: PlannedJob): string {
-  const { tick, sent, holdsJobAt, isKilled, instances } = planned.trial;
-  const when = tick === undefined ? '' : `${whenOf(tick)}, `;
-  const job = tick === undefined ? `the job of ${sent[0]?.name}` : 'a periodic job';
-  const request = sent[tick === undefined ? 1 : 0];
-  const held = `${when}${tick === undefined ? `The job of ${sent[0]?.name}` : job} was ${isKilled === true ? 'killed' : 'held'} before ${quoted(holdsJobAt ?? '')}`;
-  if (isKilled === true) return held;
-  if (request === undefined)
-    return holdsJobAt === undefined
-      ? `${when}${job} sent ${quoted(tick?.text ?? '')} on each of two instances`
-      : `${held} while a second instance ran`;
-  if (holdsJobAt !== undefined) return `${held} while ${request.name} ran${instances === 2 ? ', with its job on a second instance' : ''}`;
-  if (request.holdAt === undefined) return `${request.name} came before ${job} had begun`;
-  const message = shownMessage({ ...planned, profiles: planned.profiles.slice(-1) }, request.holdAt);
-  return `${when}${request.name} was held before ${message} while ${job} ran${tick === undefined ? '' : ` ${quoted(tick.text)}`}`;
+  const { cause, order, rival } = modeOf(planned.trial);
+  const { when, subject, job } = wordsFor(cause);
+  if (order.kind === 'kill') return `${subject} was killed before ${quoted(order.at ?? '')}`;
+  if (order.kind === 'hold') {
+    const where = rival !== undefined && planned.trial.instances === 2 ? ', with its job on a second instance' : '';
+    return `${subject} was held before ${quoted(order.at)} while ${rival?.name ?? 'a second instance'} ran${where}`;
+  }
+  const write = cause.kind === 'date' ? ` ${quoted(cause.tick.text)}` : '';
+  if (rival === undefined) return `${subject} sent${write} on each of two instances`;
+  if (rival.holdAt === undefined) return `${rival.name} came before ${job} had begun`;
+  const message = shownMessage({ ...planned, profiles: planned.profiles.slice(-1) }, rival.holdAt);
+  return `${when}${rival.name} was held before ${message} while ${job} ran${write}`;
+}
+
+function labelOf(baseline: Job): string {
+  const names = baseline.sent.map(({ name }) => name).join(', then ');
+  // The baselines of a job that a request starts include plain serial runs.
+  if (baseline.kind !== 'job') return names || 'not sent';
+  const order = orderOf(baseline);
+  if (order.kind === 'kill') return order.at === undefined ? 'both runs' : 'only the next run';
+  if (names === '') return baseline.instances === 2 ? 'two runs in turn' : 'only the job';
+  return order.kind === 'job-first' ? `the job, then ${names}` : `${names}, then the job`;
 }
 
 export const jobKind: TrialKind<Job> = {
@@ -96,33 +113,27 @@ export const jobKind: TrialKind<Job> = {
     { rank: 46, plan: planCaused },
     { rank: 46, plan: planPeriodic },
   ],
-  needsOwnStart: ({ tick, sent, worker, instances }) =>
-    tick !== undefined || sent.length === 0 || (worker !== undefined && instances === 2),
+  needsOwnStart: (trial) => isWatch(trial) || trial.tick !== undefined || (trial.worker !== undefined && trial.instances === 2),
   play: playJob,
   baselines: baselinesOfJob,
   assess: assessJob,
 
   async followUp(result, search) {
     const { planned } = result;
-    const isExcusable = result.objection !== undefined && planned.trial.tick === undefined && (await mayWait(planned, search));
+    const isOfRequest = modeOf(planned.trial).cause.kind === 'request';
+    const isExcusable = result.objection !== undefined && isOfRequest && (await mayWait(planned, search));
     return [isExcusable ? await search.assess({ ...planned, trial: { ...planned.trial, mayWait: true } }) : result];
   },
 
-  participantsOf({ trial: { tick, sent, isKilled, instances } }) {
-    const job = tick === undefined ? `the job of ${sent[0]?.name}` : nameOfPeriodic(tick);
-    const onInstances = instances === 2 ? 'on two instances' : 'against a request';
-    const requests = sent.slice(tick === undefined ? 1 : 0).map(({ name }) => [name, 'against a job'] as const);
-    return [[job, isKilled === true ? 'killed' : onInstances], ...requests];
+  participantsOf({ trial }) {
+    const { cause, order, rival } = modeOf(trial);
+    const job = cause.kind === 'date' ? nameOfPeriodic(cause.tick) : wordsFor(cause).job;
+    const meeting = trial.instances === 2 ? 'on two instances' : 'against a request';
+    const requests = rival === undefined ? [] : [[rival.name, 'against a job'] as const];
+    return [[job, order.kind === 'kill' ? 'killed' : meeting], ...requests];
   },
 
-  labelOf({ kind, tick, sent, isAfter, isKilled, holdsJobAt, instances }: Job) {
-    const names = sent.map(({ name }) => name).join(', then ');
-    if (kind !== 'job') return names || 'not sent';
-    if (isKilled === true) return holdsJobAt === undefined ? 'both runs' : 'only the next run';
-    if (sent.length === 0) return instances === 2 ? 'two runs in turn' : 'only the job';
-    return isAfter === true && tick !== undefined ? `the job, then ${names}` : `${names}, then the job`;
-  },
-
+  labelOf,
   diagnose,
   describe,
 };

@@ -6,11 +6,11 @@ import { type Sent, serialOf } from '../../trial.js';
 import { undeclaredInstances } from '../../worker-instances.js';
 import { heldAt } from '../concurrent/pairs.js';
 import type { Planning } from '../planned-trial.js';
-import type { Job, PlannedJob } from './job-trial.js';
+import { inOrder, type Job, type PlannedJob } from './job-trial.js';
 import { hasEffect, holdsAgainst } from './work.js';
 
 /** Each takes a new start of the service. */
-const HOLDS_ON_TWO_MAX = 2;
+export const HOLDS_ON_TWO_MAX = 2;
 
 /** A job with a request. */
 export interface Pairing {
@@ -25,17 +25,17 @@ export interface Pairing {
 }
 
 export const jobHeld = ({ trial, job, steps, request }: Pairing): readonly Job[] =>
-  holdsAgainst(job, request, steps).map(({ signature }) => ({ ...trial, holdsJobAt: signature }));
+  holdsAgainst(job, request, steps).map(({ signature }) => inOrder(trial, { kind: 'hold', at: signature }));
 
 export function requestHeld({ trial, job, access, request }: Pairing): readonly Job[] {
   const withHold = (message: Message): readonly Sent[] => [...trial.sent.slice(0, -1), { name: request.name, ...heldAt(message) }];
   return holdsAgainst(request, { ...job, ...access }).map((message) => ({ ...trial, sent: withHold(message) }));
 }
 
-/** One instance is held before each of its first effects. Meanwhile the other may find the same work. */
+/** Suppose a relay reads an unsent row, sends a mail and marks the row. While it is held before the mail or the mark, a second relay finds that row too. */
 export function heldOnTwoInstances(trial: Job, steps: readonly Message[]): readonly Job[] {
   const signatures = new Set(steps.filter(hasEffect).map(({ signature }) => signature));
-  return [...signatures].slice(0, HOLDS_ON_TWO_MAX).map((holdsJobAt) => ({ ...trial, instances: 2, holdsJobAt }));
+  return [...signatures].slice(0, HOLDS_ON_TWO_MAX).map((at) => inOrder({ ...trial, instances: 2 }, { kind: 'hold', at }));
 }
 
 export async function hasTwoInstances(search: Planning, worker: string | undefined): Promise<boolean> {

@@ -1,85 +1,21 @@
 /** Plays a trial of a job. */
-import type { Message, Observation } from '../../observation.js';
+import type { Observation } from '../../observation.js';
 import { outlasting } from '../../service/client.js';
-import type { Line } from '../../service/line.js';
 import type { Started, TrialStage } from '../../service/stage.js';
 import { sleep, until } from '../../service/waiting.js';
-import { isMultiplexed } from '../../stores/lookup.js';
 import type { Sent } from '../../trial.js';
 import { aimOf, watchForTimeout } from '../concurrent/play.js';
 import { landingAfterFailure, landingFor, SLACK_MS, TICK_WAIT_MS, wake } from './dates.js';
-import type { Job, JobObservation, Tick } from './job-trial.js';
+import { JobSteps, TURNS_MAX } from './job-steps.js';
+import { heldStepOf, isWatch, type Job, type JobMode, type JobObservation, modeOf, type Tick } from './job-trial.js';
 import { watch } from './watch.js';
 
 /** For the cases of 0.4.0. */
 const HOLD_MS = 300;
-/** So many waiting steps go on one by one. A job may send its first step again for each item. */
-const TURNS_MAX = 6;
-
-/** Sees every step of the service, including those of polling, and stops those of jobs. */
-class JobSteps {
-  readonly sent: Message[] = [];
-  /** Whether the periodic job has sent its first step. */
-  hasBegun = false;
-  isHeld = false;
-  /** The steps that have been made to wait. */
-  waiting = 0;
-  #turn = 0;
-  #makesWait: boolean;
-  #holdsAt: string | undefined;
-  readonly #trial: Job;
-  readonly #stage: TrialStage;
-  readonly #habits: TrialStage['tap']['habits'];
-
-  constructor(trial: Job, stage: TrialStage) {
-    const { tap } = stage;
-    this.#trial = trial;
-    this.#stage = stage;
-    this.#habits = tap.habits;
-    this.#holdsAt = trial.holdsJobAt;
-    this.#makesWait = trial.waits !== undefined && trial.holdsJobAt === undefined && trial.isAfter !== true && trial.isKilled !== true;
-    tap.habits = { ...tap.habits, background: [], occasional: [] };
-    tap.onStep = (message, line) => this.#see(message, line);
-  }
-
-  /** Lets the waiting steps go on, each after the job before it has had this time. */
-  async releaseInTurn(ms: number): Promise<void> {
-    while (this.#turn < Math.min(this.waiting, TURNS_MAX)) {
-      this.#turn++;
-      await sleep(ms);
-    }
-    this.#makesWait = false;
-    this.#turn = this.waiting;
-  }
-
-  end(): void {
-    const { tap } = this.#stage;
-    tap.onStep = undefined;
-    tap.habits = this.#habits;
-  }
-
-  #see(message: Message, line: Line): void {
-    const { tick, waits } = this.#trial;
-    const { signature } = message;
-    const isPolling = this.#habits.background.includes(signature);
-    if (!isPolling) this.sent.push(message);
-    if (this.#stage.tap.openRequests > 0 && waits?.ambiguous.includes(signature) === true) return;
-    this.hasBegun ||= signature === tick?.first || message.text === tick?.text;
-
-    if (signature === this.#holdsAt) {
-      this.#holdsAt = undefined;
-      this.isHeld = true;
-      return line.hold();
-    }
-    const looksForWork = isPolling && this.#turn === 0 && !isMultiplexed(message) && waits?.sources.some((one) => message.reads.has(one));
-    if (!this.#makesWait || !(looksForWork === true || waits?.steps.includes(signature) === true)) return;
-    const place = ++this.waiting;
-    line.hold(() => this.#turn >= place);
-  }
-}
 
 class JobPlay {
   readonly #trial: Job;
+  readonly #mode: JobMode;
   readonly #stage: TrialStage;
   readonly #steps: JobSteps;
   readonly #holdMs: number;
@@ -88,46 +24,50 @@ class JobPlay {
 
   constructor(trial: Job, stage: TrialStage) {
     this.#trial = trial;
+    this.#mode = modeOf(trial);
     this.#stage = stage;
-    this.#steps = new JobSteps(trial, stage);
+    this.#steps = new JobSteps(trial, stage.tap);
     this.#holdMs = trial.holdMs ?? HOLD_MS + (trial.requestMs ?? 0);
   }
 
-  /** The first request starts the job, and the second meets it. */
-  async afterRequest(): Promise<JobObservation> {
-    const [cause, other] = this.#trial.sent;
-    const { settleMs } = this.#stage.tap.habits;
-    const steps = this.#steps;
-    const first = this.#start(cause as Sent);
-    await until(() => first.isDone(), this.#holdMs + settleMs);
-    // The request waits for its job, so nothing can come between the two.
-    if (!first.isDone()) this.#isTimedOut = watchForTimeout(first);
-    await until(() => steps.isHeld || steps.waiting > 0, this.#holdMs + settleMs);
-
-    if (other !== undefined) await this.#meet(other);
-    // The job of the other request, or the polling of the other instance, may come a whole period later.
-    if (steps.isHeld) await sleep(settleMs);
-    await steps.releaseInTurn(this.#holdMs);
+  async play(): Promise<JobObservation> {
+    const { cause } = this.#mode;
+    await (cause.kind === 'date' ? this.#atDate(cause.tick) : this.#afterRequest(cause.sent));
     return this.#outcome();
   }
 
-  async atTick(tick: Tick): Promise<JobObservation> {
-    const { sent, waits, holdsJobAt, isAfter, isKilled, instances } = this.#trial;
-    const [request] = sent;
+  async #afterRequest(cause: Sent): Promise<void> {
+    const { rival } = this.#mode;
+    const { settleMs } = this.#stage.tap.habits;
+    const steps = this.#steps;
+    const first = this.#start(cause);
+    await until(() => first.isDone(), this.#holdMs + settleMs);
+    // An export that responds only when its job has finished is still open, and may time out while the job is held.
+    if (!first.isDone()) this.#isTimedOut = watchForTimeout(first);
+    await until(() => steps.isHeld || steps.queued > 0, this.#holdMs + settleMs);
+
+    if (rival !== undefined) await this.#meet(rival);
+    // The job of the rival, or the polling of the other instance, may come a whole period later.
+    if (steps.isHeld) await sleep(settleMs);
+    await steps.releaseInTurn(this.#holdMs);
+  }
+
+  async #atDate(tick: Tick): Promise<void> {
+    const { order, rival } = this.#mode;
+    const { waits, instances } = this.#trial;
     const steps = this.#steps;
     const dateMs = tick.dateMs ?? Date.now() + tick.fromMs;
     this.#stage.service.hosts.skipTo(landingFor(dateMs));
     this.#stage.emit({ type: 'races.watch', as: 'job' });
 
-    // On a connection that both use, the job cannot wait without the request. Its timer does so instead.
-    const comesFirst = request !== undefined && waits === undefined && holdsJobAt === undefined && isAfter !== true;
-    if (comesFirst) await this.#meet(request);
-    await this.#wake(() => (holdsJobAt === undefined ? steps.hasBegun : steps.isHeld));
-    if (instances === 2) await until(() => steps.waiting > 1, SLACK_MS);
-    if (request !== undefined && !comesFirst) await this.#meet(request);
+    // If the job and the request share one connection to Redis, a job that waits there blocks the request. So the request comes before the timer.
+    const precedesTimer = order.kind === 'request-first' && waits === undefined;
+    if (rival !== undefined && precedesTimer) await this.#meet(rival);
+    await this.#wake(() => (heldStepOf(order) === undefined ? steps.hasBegun : steps.isHeld));
+    if (instances === 2) await until(() => steps.queued > 1, SLACK_MS);
+    if (rival !== undefined && !precedesTimer) await this.#meet(rival);
     await steps.releaseInTurn(this.#holdMs);
-    if (isKilled === true) await this.#killAndRunAgain(dateMs, tick);
-    return this.#outcome();
+    if (order.kind === 'kill') await this.#killAndRunAgain(dateMs, tick);
   }
 
   /** Lets the long timers catch up, and gives the job its time. */
@@ -141,6 +81,7 @@ class JobPlay {
     const { service, tap } = this.#stage;
     const { worker } = this.#trial;
     const host = worker === undefined ? service.hosts.apps[0] : service.hosts.others[worker];
+    // A crash alone closes no connection, and PostgreSQL would keep the job's row locks for two hours.
     for (const line of tap.lines) if (line.from === host?.name) line.abandon();
     host?.crash();
     tap.release();
@@ -171,29 +112,30 @@ class JobPlay {
   }
 
   async #outcome(): Promise<JobObservation> {
+    const { order } = this.#mode;
     const stage = this.#stage;
     const steps = this.#steps;
-    stage.hasMissed ||= this.#trial.holdsJobAt !== undefined && !steps.isHeld;
+    stage.hasMissed ||= heldStepOf(order) !== undefined && !steps.isHeld;
     const hasTimedOut = this.#isTimedOut?.() === true;
     stage.tap.release();
     const results = await Promise.all(this.#started.map(({ result }) => result));
     await sleep(this.#holdMs);
     steps.end();
+
     const outcome = await stage.outcomeOf(results);
     const sent = steps.sent.map(({ signature, changesNothing = false }) => ({ signature, changesNothing }));
-    const hasNoNextRun = this.#trial.isKilled === true && stage.hasMissed;
+    const hasNoNextRun = order.kind === 'kill' && stage.hasMissed;
     return { ...outcome, sent, ...(hasTimedOut && { hasTimedOut }), ...(hasNoNextRun && { hasNoNextRun }) };
   }
 }
 
 export async function playJob(trial: Job, stage: TrialStage): Promise<Observation> {
-  const { tick, worker, instances, sent } = trial;
+  const { worker, instances } = trial;
   await stage.open({ ...trial, instances: worker === undefined ? instances : 1 });
-  if (tick === undefined && sent.length === 0) return watch(stage);
+  if (isWatch(trial)) return watch(stage);
   if (worker !== undefined && instances === 2) {
     stage.service.hosts.startCopy(worker);
     await stage.service.settle();
   }
-  const play = new JobPlay(trial, stage);
-  return tick === undefined ? play.afterRequest() : play.atTick(tick);
+  return new JobPlay(trial, stage).play();
 }

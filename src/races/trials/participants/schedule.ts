@@ -47,8 +47,8 @@ const REMEDIES = {
 export const referenceOf = (trial: Schedule): Schedule => ({ ...trial, holds: trial.against, against: trial.holds, isBaseline: true });
 
 /**
- * A worker in the app may begin before the response. Its steps are those on another connection, after the request has queued a job in a transaction
- * that is still open.
+ * Suppose a request begins a transaction, inserts an order, and adds a job to Redis before its commit. A worker in the app then starts before the
+ * response. Its steps are those on another connection to that database, while the transaction is open.
  */
 function earlyJobSteps({ touches }: Profile, rules: Rules): readonly Message[] {
   const queues = ({ commits, writes }: Message): boolean => commits && rules.polled?.some((source) => writes.has(source)) === true;
@@ -68,7 +68,7 @@ export function schedulesOf(profile: Profile, rules: Rules, habits: Habits): rea
 
   const trials = own.flatMap((step): readonly Schedule[] => {
     const earlier = profile.touches.slice(0, profile.touches.indexOf(step));
-    // Nothing can start a job before a write of the request is visible.
+    // A hold before the request's first commit cannot let its job come early, since no worker knows of that job yet.
     const isHandedOver = earlier.some((one) => one.commits && isToStore(one));
     const isBranch = (other: Message): boolean => other.connection !== step.connection && !isMultiplexed(other) && !earlier.includes(other);
     const against = [...(isHandedOver ? background : []), ...own.filter(isBranch)].find((other) => conflict(step, other));

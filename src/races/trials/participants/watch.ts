@@ -70,7 +70,7 @@ export async function watch({ tap, service }: TrialStage): Promise<Watched> {
     const sentBefore = seen.length;
     const overdueMs = tap.longTimers.catchUp(Date.now());
     await sleep(Math.max(overdueMs, dateMs - Date.now()) + LEAD_MS);
-    // A short timer needs its whole time, unless it polls so fast that it has come already.
+    // A skip does not move a timer of 30 s, so that needs its whole time. A scheduler that polls every second has come already.
     const isPolling = seen.length - sentBefore > MESSAGES_MAX / MAIN_STOPS_MS.length;
     if (round.includes(dateMs) && !isPolling) await sleep(LONG_TIMER_MS - LEAD_MS);
   }

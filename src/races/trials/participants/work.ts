@@ -13,7 +13,7 @@ const OWN_KEYS_MAX = 3;
 /** Of one participant against one other. */
 const HOLDS_MAX = 3;
 
-/** Whether a queue library sends it to move a job between its lists. Such a script is atomic, and holds none of the service's data. */
+/** Whether a queue library sends it to move a job between its lists, as BullMQ's `moveToActive`. It is atomic, and has none of the service's data. */
 export function isBookkeeping(message: Message, { polled = [] }: Rules): boolean {
   return isMultiplexed(message) && message.keys.length > OWN_KEYS_MAX && polled.some((source) => message.writes.has(source));
 }
