@@ -86,13 +86,7 @@ describe('work that a timer does', () => {
     expect(races('buffer.push(1);', { top })).toMatchObject(LOST);
   });
 
-  test('is a caveat if it comes later, with a remedy that works', { tags: 'full' }, () => {
-    expect(races(delayed(60_000))).toMatchObject({
-      found: [],
-      caveats: [expect.stringMatching(/^add changes redis n .*'settleMs: 65000'/)],
-    });
-    expect(races(delayed(60_000), { fields: 'settleMs: 65000' })).toMatchObject(LOST);
-  });
+  test.each([60_000, 300_000])('is awaited for %i ms', { tags: 'full' }, (ms) => expect(races(delayed(ms))).toMatchObject(LOST));
 
   test('is not awaited if that would hide a race', { tags: 'full' }, () => {
     const reserves = "if (await redis.get('seat')) return 422; await redis.set('seat', 1); setTimeout(() => redis.del('seat'), 9000);";

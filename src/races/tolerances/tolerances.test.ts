@@ -5,16 +5,19 @@ import type { Fact } from '../facts.js';
 import type { Habits } from '../habits.js';
 import { changesBetween } from '../judge/changes.js';
 import { Comparer } from '../judge/comparer.js';
+import { Judge } from '../judge/judge.js';
 import type { AppStep } from '../observation.js';
 import { callFacts } from '../stores/calls/call-facts.js';
 import type { Call } from '../stores/calls/calls.js';
+import { serialOf } from '../trial.js';
+import { assessTrial } from '../trials/lookup.js';
 import { recordsWithoutWork } from './attempts.js';
 import { cachesOf } from './caches.js';
 import { afterKill, afterRace, afterTwoDeliveries, NO_RULES, resultOf, type SerialStates, sentTwice } from './fixtures/observed.js';
 import { TOLERANCES } from './index.js';
 import { roleOf } from './logs.js';
 import { rearranged } from './order.js';
-import { transientOf } from './temporary.js';
+import { temporary as temporaryFiles, transientOf } from './temporary.js';
 import type { Tolerance } from './tolerance.js';
 
 /** Each returns a verdict. */
@@ -181,6 +184,18 @@ function jobData(): Cases {
   return { needed: () => killedAt(bank(0, 0), bank(30, 30)), bug: () => killedAt(bank(30, 0), bank(60, 30)) };
 }
 
+function passingStates(): Cases {
+  const shown = (status: number, body: string) => ({ ...resultOf(['select * from orders'], status, body), name: 'show' });
+  const state: Fact[] = [['read show', 'paid']];
+  const serial = serialOf(['act', 'show']);
+  const baselines = [{ serial, outcomes: ['none', 'paid'].map((body) => ({ results: [resultOf(), shown(200, body)], state })) }];
+  const seeing = (status: number): string => {
+    const observation = { results: [resultOf(), shown(status, 'pending')], state };
+    return assessTrial({ ...serial, kind: 'concurrent' }, observation, new Judge(plain, baselines)).objection?.problem.level ?? 'pass';
+  };
+  return { needed: () => seeing(200), bug: () => seeing(0) };
+}
+
 const CASES: Readonly<Record<string, () => Cases>> = {
   credentials,
   'repeated-calls': repeatedCalls,
@@ -197,6 +212,7 @@ const CASES: Readonly<Record<string, () => Cases>> = {
   deliveries,
   'best-effort': bestEffort,
   'job-data': jobData,
+  'passing-states': passingStates,
 };
 
 function leaveOut(id: string): void {
@@ -228,4 +244,15 @@ describe.each(TOLERANCES.map(({ id }) => id))('%s', (id) => {
 test.each(['audit', 'retry_count', 'next_id', 'parts'])('the verdicts on a count do not depend on its name, %s', (column) => {
   const verdicts = [attempts(column), jobProgress(column)].flatMap((cases) => [cases.needed(), cases.bug()]);
   expect(verdicts).toEqual(['pass', 'error', 'pass', 'error']);
+});
+
+test.each([
+  ['package-zKYAJ6', [], true],
+  ['package-zKYAJx', [], true],
+  ['package-zKYAJx', [['file /tmp/scratch/#/result.bin', '']], false],
+  ['packages', [], false],
+])('after a file in %s, with the lasting files %j, any other scratch directory is temporary: %s', (directory, state, isTemporary) => {
+  const steps = [{ kind: 'disk', object: `tmp/scratch/${directory}/a.bin` }];
+  const transient = transientOf([{ result: resultOf(), steps, state }], []);
+  expect(temporaryFiles.omitsFile('file /tmp/scratch/package-abCDef/b.bin', { transient }) !== undefined).toBe(isTemporary);
 });

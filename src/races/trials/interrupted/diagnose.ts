@@ -85,5 +85,8 @@ export function diagnoseInterruption(
   const remedy = kind === 'partial write' ? remedyOfPartialWrite(culprit) : remedyInStore(kind, culprit.touches);
   const usual = remedy ?? REMEDIES[kind];
   const hasJob = culprit.feedsJob === true || culprit.workerMessages.length > 0;
-  return { kind, culprit, remedy: hasJob && NEED_A_JOB.includes(usual) ? WITH_JOB : usual };
+  // Accepted ids of 0.5.0 have this kind for a state that it read too early, or whose record of a failure it did not know.
+  const wasPartialWrite = trial.settlesMs !== undefined || objection.problem === INTERRUPTION_PROBLEMS.leftByFailure;
+  const former = wasPartialWrite && kind !== 'partial write' ? { asError: 'partial write' } : {};
+  return { kind, culprit, ...former, remedy: hasJob && NEED_A_JOB.includes(usual) ? WITH_JOB : usual };
 }

@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import { Comparer } from '../../judge/comparer.js';
+import { Judge } from '../../judge/judge.js';
+import { NO_RULES, resultOf } from '../../tolerances/fixtures/observed.js';
+import { serialOf } from '../../trial.js';
+import { assessInterruption } from './assess.js';
+
+const SENT = ["insert into orders values ('queued')", "update orders set status = 'running'", "update orders set status = 'done'"];
+const shop = (stock: number, ...statuses: string[]) => [['stock', { stock }], ...statuses.map((status) => ['orders', { status }])];
+const LINE = ['lines', { item: 'mug' }];
+
+/** The order is `running` at the kill, and has taken its stock. */
+function verdictOn(settled, retried, interrupted = shop(9, 'running')) {
+  const baselines = [shop(10), shop(9, 'done'), shop(8, 'done', 'done')].map((state, times) => ({
+    serial: serialOf(Array(times).fill('act')),
+    outcomes: [{ results: Array(times).fill(resultOf(SENT)), state }],
+  }));
+  const observation = { results: [resultOf([], 0)], state: settled, interrupted, retry: { results: [resultOf()], state: retried } };
+  const trial = { ...serialOf(['act']), kind: 'kill' };
+  return assessInterruption(trial, observation, new Judge(new Comparer(NO_RULES), baselines)).objection?.problem.level ?? 'pass';
+}
+
+test.each(['failed', 'pending', 'abgebrochen'])('work that the service has undone and marked as %s is settled', (word) =>
+  expect(verdictOn(shop(10, word), shop(9, word, 'done'))).toBe('pass'),
+);
+
+test.each([
+  ['resumes it', shop(9, 'done'), 'pass'],
+  ['leaves it', shop(10, 'failed'), 'pass'],
+  ['takes the stock twice', shop(8, 'failed', 'done'), 'error'],
+])('a retry of failed work that %s', (_what, retried, verdict) => expect(verdictOn(shop(10, 'failed'), retried)).toBe(verdict));
+
+test('a state that nothing has touched is stuck, whatever it is called', () =>
+  expect(verdictOn(shop(10, 'failed'), shop(9, 'failed', 'done'), shop(10, 'failed'))).toBe('error'));
+
+test('an earlier step of the same work is no record of a failure', () =>
+  expect(verdictOn(shop(10, 'queued'), shop(9, 'queued', 'done'))).toBe('error'));
+
+test('a failed order must not keep its stock', () => expect(verdictOn(shop(9, 'failed'), shop(8, 'failed', 'done'))).toBe('error'));
+
+test('new rows of failed work are a warning', () =>
+  expect(verdictOn([...shop(10, 'failed'), LINE], [...shop(9, 'failed', 'done'), LINE], [...shop(9, 'running'), LINE])).toBe('warning'));
