@@ -8,6 +8,7 @@ import { NotReadyError } from '../../simulation-api/sim.js';
 import { keepsState } from '../cold-reasons.js';
 import type { Message } from '../observation.js';
 import type { TrialStage } from '../service/stage.js';
+import { HORIZONS_MS, passTime } from '../service/settling.js';
 import { sleep } from '../service/waiting.js';
 import { setupPointIn } from '../setup-points.js';
 import type { Trial } from '../trial.js';
@@ -16,8 +17,8 @@ import { isCachedInMemory, RuleClient } from './rule-client.js';
 import { breachIn, isPromise, type RaceCheck, type RaceRule } from './rule.js';
 import { readOnly, rowsOfQuery } from './stores.js';
 
-/** Between the checks of a run that waits. Together they outlast a sweep every 15 minutes, and the retries of job queues. */
-const WAITS_MS: readonly number[] = [5_000, 60_000, 250_000, 320_000, 630_000];
+/** Between the first checks of a run that waits. Most work is done by then, and no token has expired. */
+const WAITS_MS: readonly number[] = [5_000, 60_000];
 /** An async function that takes longer waits for something that never comes. */
 const CHECK_MS_MAX = 600_000;
 
@@ -131,14 +132,23 @@ export class RuleWatch {
     const sends = maySend && this.#own !== undefined;
     const evaluate = async (): Promise<Verdict | undefined> => this.#read(one) ?? (sends ? this.#askSteadily(one) : undefined);
     let verdict = await evaluate();
-    const waitsMs = this.#trial.rule?.waits === true && one.checked.when === 'settled' ? WAITS_MS : [];
-    for (const waitMs of waitsMs) {
-      if (verdict === undefined || !isBroken(verdict)) break;
-      await sleep(waitMs);
-      const later = await evaluate();
+    const isMet = (): boolean => verdict === undefined || !isBroken(verdict);
+    const isMetNow = async (): Promise<boolean> => {
+      const later = isMet() ? undefined : await evaluate();
       if (later !== undefined && 'lines' in later) verdict = later;
-    }
+      return isMet();
+    };
+    if (this.#trial.rule?.waits === true && one.checked.when === 'settled' && !isMet()) await this.#waitUntil(isMetNow);
     this.#note(one, moment, verdict);
+  }
+
+  async #waitUntil(isMet: () => Promise<boolean>): Promise<void> {
+    for (const waitMs of WAITS_MS) {
+      await sleep(waitMs);
+      if (await isMet()) return;
+    }
+    await passTime(Math.max(...HORIZONS_MS), this.#stage.service.hosts, this.#stage.tap, isMet);
+    await isMet();
   }
 
   #call({ rule }: Watched, send: Send, onUse: (host: string) => void = () => undefined): unknown {

@@ -22,10 +22,17 @@ export const HORIZONS_MS = [SIMULATED_MS, 20 * MINUTE_MS, 120 * MINUTE_MS] as co
 /** A stop begins so long before its date. */
 export const LEAD_MS = 5_000;
 
-export async function passTime(horizonMs: number, hosts: ServiceHosts, { longTimers }: Tap): Promise<void> {
+/** @param isOver is asked before each skip, and may end the wait */
+export async function passTime(
+  horizonMs: number,
+  hosts: ServiceHosts,
+  { longTimers }: Tap,
+  isOver?: () => Promise<boolean>,
+): Promise<void> {
   const begunMs = Date.now();
   await sleep(Math.min(horizonMs, SIMULATED_MS));
   for (const { afterMs, unitMs } of STOPS.filter((stop) => stop.afterMs <= horizonMs)) {
+    if ((await isOver?.()) === true) return;
     hosts.skipTo(Math.ceil((begunMs + afterMs) / unitMs) * unitMs - LEAD_MS);
     // A skip does not move short timers, so they need their whole time.
     await sleep(longTimers.catchUp(Date.now()) + LONG_TIMER_MS);

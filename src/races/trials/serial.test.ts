@@ -9,6 +9,7 @@ test.each([
   const result = { durationMs: 10, messages: [{ signature: 'incrby views:#', atMs }] };
   const stage = {
     service: { state: async () => [] },
+    tap: { longTimers: { due: [] } },
     open: async () => undefined,
     start: () => ({ result }),
     outcomeOf: async () => ({}),
