@@ -141,7 +141,10 @@ export class TrialStage {
 
   /** Waits for the work of the requests so far. With `settlesMs`, timers, retries and periodic jobs have their turn too. */
   async untilSettled(): Promise<void> {
-    if (this.settlesMs !== undefined) await passTime(this.settlesMs, this.service.hosts, this.tap);
+    // A skip lets overdue timers fire in turn, which would undo a race between the timers of two requests.
+    await this.service.settle();
+    if (this.settlesMs === undefined) return;
+    await passTime(this.settlesMs, this.service.hosts, this.tap);
     await this.service.settle();
   }
 

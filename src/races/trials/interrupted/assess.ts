@@ -99,7 +99,8 @@ class RetryCheck {
     const retry = this.#retry;
     this.#excuses.push({ what: path, why: 'it records that the interrupted work has failed' });
     const withoutReads = ({ state }: Outcome): readonly Fact[] => state.filter(([source]) => !isRead(source));
-    const beside = { ...retry, state: comparer.minus(retry.state, left) };
+    // A GET may list the failed work.
+    const beside = { ...retry, state: comparer.minus(withoutReads(retry), left) };
     const isRight = (isLeftOut: (source: string) => boolean): boolean =>
       [retry, beside].some((one) => this.#isAfter(one, this.#once, (source) => isRead(source) || isLeftOut(source)));
     const isUnchanged = comparer.differing(withoutReads(this.#first), withoutReads(retry)).length === 0;

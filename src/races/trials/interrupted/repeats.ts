@@ -5,7 +5,7 @@
 import { factsIn, sourcesOf } from '../../facts.js';
 import type { Judge } from '../../judge/judge.js';
 import type { Outcome } from '../../observation.js';
-import { isCall } from '../../sources.js';
+import { isCall, isRead } from '../../sources.js';
 import type { Objection, PlannedTrial } from '../planned-trial.js';
 import { INTERRUPTION_PROBLEMS } from './assess.js';
 
@@ -22,7 +22,9 @@ export function withRepeatsAssumed(objection: Objection, { trial, profiles: [pro
   const repeated = sourcesOf(outcome.state).filter(
     (source) => isCall(source) && countIn(once, source) < countIn(outcome, source) && countIn(outcome, source) <= countIn(twice, source),
   );
-  const leniency = { hasAttempts: true, isLeftOut: (source: string) => repeated.includes(source) };
+  // The outcome beside a recorded failure has no responses.
+  const isLeftOut = (source: string): boolean => repeated.includes(source) || (isRead(source) && countIn(outcome, source) === 0);
+  const leniency = { hasAttempts: true, isLeftOut };
   if (repeated.length === 0 || done.every((sent) => judge.findMatch(sent, outcome.state, leniency) === undefined)) return objection;
   const assumption = `This is a warning because ${profile.name} also repeats the call when it is sent twice. If clients retry it, add it to 'retried', which makes this an error.`;
   return { ...objection, assumption };
