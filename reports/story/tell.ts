@@ -63,7 +63,8 @@ function linesOf(selection: Selection, run: Run): readonly StoryLine[] {
   const responses = chosen
     .filter(isApart)
     .flatMap(({ response }) => (response !== undefined && response.index < (failure?.index ?? Infinity) ? [response] : []));
-  const shown = [...new Set([...chosen.filter((one) => !isEcho(one)), ...responses])].sort((a, b) => a.index - b.index);
+  // The trace has an expiry only where a command finds it out.
+  const shown = [...new Set([...chosen.filter((one) => !isEcho(one)), ...responses])].sort((a, b) => a.at - b.at || a.index - b.index);
   const nameOf = (request: Happening): string =>
     numbers.has(request) ? `request ${numbers.get(request)}` : `${request.request} from ${request.peer}`;
   const races = selection.mainRaces.filter(({ read, other, write }) => [read, other, write].every((one) => shown.includes(one)));
