@@ -1,4 +1,5 @@
 /** The leaves of facts, and the paths that name them. */
+import { groupedBy } from '../../core/grouped-by.js';
 import { isObject } from '../../core/values.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Fact } from '../facts.js';
@@ -52,16 +53,7 @@ export function withoutCells(node: Leaf, isExcused: (node: Leaf) => boolean): Js
   return Object.fromEntries(fields.filter(([, field]) => field !== undefined)) as JsonValue;
 }
 
-export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
-}
+export { groupedBy };
 
 export const leavesByPath = (facts: readonly Fact[]): ReadonlyMap<string, readonly Leaf[]> =>
   groupedBy(leavesIn(facts), ({ path }) => path);

@@ -6,7 +6,8 @@ import { caseAt } from '../plan.js';
 import type { Failure } from '../seed-result.js';
 import { acceptsSomeOf } from './acceptance.js';
 import { type Examination, type Examined, groupIdOf, type Needs } from './causes.js';
-import { type Failures, type Grouping, groupedBy, isRepeatable, smaller } from './failures.js';
+import { groupedBy } from '../../../../src/core/grouped-by.js';
+import { type Failures, type Grouping, isRepeatable, smaller } from './failures.js';
 import { effectsOf, needsOf } from './needs.js';
 
 export const RERUNS_DEFAULT = 200;

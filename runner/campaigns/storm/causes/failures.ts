@@ -1,4 +1,5 @@
 /** The failures of a storm, and their groups. Nothing depends on the order in which they arrive. */
+import { groupedBy } from '../../../../src/core/grouped-by.js';
 import { mainEffects } from '../../../../src/core/fault-effects.js';
 import {
   byUrgency,
@@ -143,17 +144,6 @@ export class Failures {
     const open = listedGroups({ failures: kinds, scenarios: [] }).filter(isOpen);
     return { kinds, examples: open.flatMap(({ causes: [first] }) => (first && examples.get(first)) ?? []) };
   }
-}
-
-export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, [T, ...T[]]> {
-  const groups = new Map<string, [T, ...T[]]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
 }
 
 /** Few shutdowns end in a kill, so that counts only for failures that need both. */
