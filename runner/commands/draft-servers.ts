@@ -58,8 +58,18 @@ const REDIS: Server = {
   urlOf: (host) => `redis://${host}`,
 };
 
+const SMTP: Server = {
+  maker: 'smtp',
+  clients: ['nodemailer', 'emailjs'],
+  port: 587,
+  words: /SMTP|^E?MAIL_(?:HOST|PORT|USER|PASS)/,
+  user: 'unused',
+  hasSql: false,
+  urlOf: (host) => `smtp://${host}`,
+};
+
 export const serversOf = (packages: ReadonlySet<string>): readonly Server[] =>
-  [...DATABASES, REDIS].filter(({ clients }) => clients.some((name) => packages.has(name)));
+  [...DATABASES, REDIS, SMTP].filter(({ clients }) => clients.some((name) => packages.has(name)));
 
 /** The programs of the real servers whose clients are among the packages. */
 export const serverBinaries = (packages: ReadonlySet<string>): readonly ServerBinary[] =>
@@ -73,7 +83,8 @@ const SECRET = /SECRET|SALT|PEPPER|(?:^|_)(?:KEYS?|TOKEN)$/;
 const MADE_UP_SECRET = 'made-up-for-simulations-00000000';
 
 /** The first database is the host `db`, and any other server has the name of its function. */
-export const hostOf = (server: Server, all: readonly Server[]): string => (server === all[0] && server !== REDIS ? 'db' : server.maker);
+export const hostOf = (server: Server, all: readonly Server[]): string =>
+  server === all[0] && DATABASES.includes(server) ? 'db' : server.maker;
 
 function valueOf(name: string, server: Server, host: string): string | undefined {
   if (IS_URL.test(name)) return server.urlOf(host);

@@ -11,6 +11,7 @@ test.each<[string, Files, string[]]>([
   ['a peer', { [CMS]: needs('pg', 'peerDependencies') }, ['postgres']],
   ['an optional peer', { [CMS]: needs('pg', 'peerDependencies', { peerDependenciesMeta: { pg: { optional: true } } }) }, []],
   ['a driver of MySQL', { [CMS]: needs('mysql2') }, ['mysql']],
+  ['a mailer', { [CMS]: needs('nodemailer') }, ['smtp']],
   ['two databases', { [CMS]: needs('mongoose'), 'api/package.json': needs('pg') }, ['postgres', 'mongodb']],
   ['a tool for every database', { [CMS]: needs('prisma'), 'node_modules/prisma/package.json': needs('mysql2') }, []],
   ['a cycle', { [CMS]: needs('cms') }, []],
@@ -83,4 +84,53 @@ test('a draft sets the variables that the imports of the entry read', () => {
   expect(text).toMatch(
     /reads MAIL_URL\.\n {2}env: \{ DB_HOST: 'db', DB_USER: 'postgres', REDIS_HOST: 'redis', JWT_SECRET: 'made-up[\w-]+' \}/,
   );
+});
+
+const routesOfDraft = (files: Files): string[] => draftOf({}, files, 'server.js').match(/(?<=^ {4}')[A-Z]+ [^']*/gm) ?? [];
+
+test.each<[string, Files, string[]]>([
+  [
+    'routers that are mounted in routers',
+    {
+      'server.js': "import v1 from './v1.js';\nimport { check } from './check.js';\napp.get('/health', ok);\napp.use('/v1', check, v1);",
+      'check.js': "export const check = async () => { cache.get('/a'); return axios.post('/elsewhere', {}); };",
+      'v1.js':
+        "const users = require('./users.js');\nconst all = [{ path: '/users', route: users }];\nrouter.use('/notes', require('./notes.js'));",
+      'users.js': "router\n  .route('/:id')\n  .get(auth('read'), one)\n  .delete(remove);\nrouter.post('/', add);",
+      'notes.js': "router.put('/:id', (request) => notes.get(request.id));",
+    },
+    ['GET /health', 'POST /v1/users', 'GET /v1/users/:id', 'DELETE /v1/users/:id', 'PUT /v1/notes/:id'],
+  ],
+  [
+    'a plugin of Fastify',
+    {
+      'server.js': "import notes from './notes.js';\nawait app.register(notes, { prefix: '/api' });",
+      'notes.js': "app.route({ url: '/notes', method: 'POST', handler });",
+    },
+    ['POST /api/notes'],
+  ],
+  ['a router of Koa', { 'server.js': "const router = new Router({ prefix: '/api' });\nrouter.post('/notes', add);" }, ['POST /api/notes']],
+  [
+    'a controller of NestJS',
+    { 'server.js': "@Controller('notes') class A { @Post() a() {} @Get(':id') b() {} }" },
+    ['POST /notes', 'GET /notes/:id'],
+  ],
+])('a draft has the routes of %s', (_name, files, routes) => expect(routesOfDraft(files)).toEqual(routes));
+
+test.each<[string, Files]>([
+  [
+    'convict',
+    {
+      'server.js':
+        "convict({ a: { default: null, env: 'BANK_URL' }, b: { env: 'LEVEL', default: 'info' }, c: { default: 'x', env: 'DB_HOST' } })",
+    },
+  ],
+  ['nconf', { 'server.js': "nconf.get('BANK_URL'), nconf.get('DB_HOST')" }],
+  [
+    'env-schema',
+    { 'server.js': "require('env-schema')({ schema: { properties: {\nBANK_URL: {},\nLEVEL: { default: 'info' },\nDB_HOST: {} } } })" },
+  ],
+  ['config', { 'server.js': 'process.env.BANK_URL', 'config/custom-environment-variables.json': '{ "db": { "host": "DB_HOST" } }' }],
+])('a draft has the variables that are read through %s', (_name, files) => {
+  expect(draftOf({}, files, 'server.js')).toMatch(/reads BANK_URL\.\n {2}env: \{ DB_HOST: 'db',/);
 });

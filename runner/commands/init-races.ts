@@ -1,10 +1,11 @@
 /** `init --races`: a first description of a service, from what its project shows: scripts, packages, variables, migrations, an OpenAPI document and routes. */
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, extname, join, relative, resolve, sep } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { ServerBinary } from '../../src/servers/lockstep/programs.js';
 import { draftedVariables, hostOf, type Server, serverBinaries, serversOf } from './draft-servers.js';
 import { migrationProgram, type ScriptProgram, startPrograms } from './project-scripts.js';
+import { type Route, routesOf } from './read-routes.js';
 import { variablesReadBy } from './read-variables.js';
 import { servicePackages } from './service-packages.js';
 
@@ -12,7 +13,6 @@ const SCHEMAS = ['schema.sql', 'db/schema.sql', 'prisma/migrations', 'drizzle', 
 const DOCUMENTS = ['.', 'docs', 'api'].flatMap((directory) =>
   ['openapi', 'swagger'].flatMap((name) => ['yaml', 'yml', 'json'].map((ending) => join(directory, `${name}.${ending}`))),
 );
-const ROUTE = /\.(get|post|put|patch|delete)\(\s*['"`](\/[\w\-/:.]*)['"`]/g;
 const NAMED_MAX = 15;
 
 export interface FirstRaces {
@@ -28,16 +28,11 @@ export interface FirstRaces {
 const quoted = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`;
 const near = (path: string): string => quoted(`./${path.replaceAll(sep, '/')}`);
 
-function requestLines(source: string): readonly string[] {
-  const routes = new Map(
-    [...source.matchAll(ROUTE)].map(
-      ([, method = '', path = '']) => [`${method.toUpperCase()} ${path}`, [method.toUpperCase(), path]] as const,
-    ),
-  );
-  if (routes.size === 0) return ["    // order: ['POST', '/orders', { sku: 'mug' }],", "    // stock: ['GET', '/products/mug'],"];
-  return [...routes].map(
-    ([name, [method, path]]) =>
-      `    ${quoted(name)}: ['${method}', ${quoted(path.replace(/:\w+/g, '1'))}${/^(?:GET|DELETE)$/.test(method) ? '' : ', {}'}],`,
+function requestLines(routes: readonly Route[]): readonly string[] {
+  if (routes.length === 0) return ["    // order: ['POST', '/orders', { sku: 'mug' }],", "    // stock: ['GET', '/products/mug'],"];
+  return routes.map(
+    ([method, path]) =>
+      `    ${quoted(`${method} ${path}`)}: ['${method}', ${quoted(path.replace(/:\w+/g, '1'))}${/^(?:GET|DELETE)$/.test(method) ? '' : ', {}'}],`,
   );
 }
 
@@ -136,7 +131,7 @@ export function firstRaces(project: string, entry: string): FirstRaces {
       ? [
           '  // Give each a body with which it succeeds alone. The responses to GET requests count as state.',
           '  requests: {',
-          ...requestLines(readFileSync(app.path, 'utf8')),
+          ...requestLines(routesOf(app.path, project)),
           '  },',
         ]
       : [`  openapi: ${near(openapi)},`]),
