@@ -1,8 +1,6 @@
 /** Which requests overlap: each with itself, also at a limit, then different ones, and then three. */
-import type { Random } from '../../../core/ports.js';
 import { conflict } from '../../access.js';
 import { statusOf } from '../../judge/statuses.js';
-import type { Message } from '../../observation.js';
 import { isWriter, type Profile } from '../../profile.js';
 import { REPEATS_MAX, repetitionsOf } from '../../trial.js';
 import type { Planning } from '../planned-trial.js';
@@ -12,11 +10,9 @@ import { likeliestOfEachRoute } from './likelihood.js';
 import { withOtherBodies } from './other-bodies.js';
 import { withOtherItems } from './other-items.js';
 import { fromOtherStates } from './other-states.js';
-import { heldAt, holdPoints, interleavings, type Race, raceOf, READ_HOLDS_MAX, skipsReads, type Timing } from './pairs.js';
+import { interleavings, type Race, raceOf, READ_HOLDS_MAX, skipsReads } from './pairs.js';
 import type { Concurrent } from './play.js';
-
-/** Random triples may repeat, and there may be fewer than wanted. */
-const TRIES_PER_TRIPLE = 20;
+import { inThrees } from './triples.js';
 
 /** Each route gets its best trial before any gets a second. */
 function withThemselves(search: Planning): readonly Race[] {
@@ -63,47 +59,6 @@ function withOthers(search: Planning): readonly Race[] {
   if (long.length > 0) search.notTried(`holds before more than ${READ_HOLDS_MAX} of the reads of ${long.join(', ')}, in each pair`);
   search.count('pairs', meeting.length);
   return meeting.flatMap(([a, b]) => interleavings(a, b));
-}
-
-/** A request that is rejected during a hold may release the lock of the held one. Its repetition shows that. */
-function repeatingRejected({ leads }: Planning): readonly Race[] {
-  const races = leads.filter((lead): lead is Race => lead.trial.kind === 'concurrent');
-  const pairOf = ({ trial }: Race): string => JSON.stringify(trial.sent.map(({ name }) => name));
-  const placeInPair = (race: Race): number => races.filter((other) => pairOf(other) === pairOf(race)).indexOf(race);
-  return races
-    .toSorted((a, b) => placeInPair(a) - placeInPair(b))
-    .map(({ trial, profiles }) => ({
-      trial: { ...trial, sent: [...trial.sent, ...trial.sent.slice(-1)] },
-      profiles: [...profiles, ...profiles.slice(-1)],
-    }));
-}
-
-function threeOf(profile: Profile): Race {
-  const atFirstWrite = heldAt(holdPoints(profile, profile).find(({ isWrite }) => isWrite));
-  return raceOf([profile, profile, profile], [atFirstWrite, atFirstWrite]);
-}
-
-/** The first request meets both others. Two are held, and the third runs. */
-function randomTriple(profiles: readonly Profile[], random: Random): Race {
-  const first = random.pick(profiles.filter(isWriter));
-  const met = profiles.filter((one) => conflict(first, one));
-  const second = random.pick(met);
-  const third = random.pick(met);
-  const anyOf = (points: readonly Message[]): Timing => heldAt(points.length === 0 ? undefined : random.pick(points));
-  return raceOf([first, second, third], [anyOf(holdPoints(first, second)), anyOf(holdPoints(second, third))]);
-}
-
-function inThrees(search: Planning): readonly Race[] {
-  const { profiles, triples: wanted } = search;
-  const random = search.random.fork('triples');
-  const distinct = new Map(profiles.filter(isWriter).map((one) => [one.name, threeOf(one)]));
-  for (let tries = 0; distinct.size > 0 && distinct.size < wanted && tries < TRIES_PER_TRIPLE * wanted; tries++) {
-    const race = randomTriple(profiles, random);
-    distinct.set(JSON.stringify(race.trial.sent), race);
-  }
-  // Many pairs may share one lock, and must leave room for other triples.
-  const repeating = repeatingRejected(search).slice(0, Math.ceil(wanted / 2));
-  return [...repeating, ...distinct.values()].slice(0, wanted);
 }
 
 export const RACE_ROUNDS: readonly Round<Concurrent>[] = [
