@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findingText } from './races-text.js';
+import { findingText, summaryText } from './races-text.js';
 
 test('the steps of a finding have the SET of Redis, and not that of SQL', () => {
   const texts = ['BEGIN', 'SET search_path TO public', 'set statement_timeout=5', 'set local role x', 'set likes 1 -> OK'];
@@ -39,7 +39,7 @@ test('a long write keeps its condition, and the column whose value is wrong', ()
     facts: [`posts: title="${title}" field29="a b=c"`, `tags: field29=${title}`],
   }));
   const shown = findingText({ level: 'error', kind: '', requests: [], how: '', steps, outcomes, remedy: '' } as never, false);
-  expect(shown).toMatch(/update posts set field0 .* title = 'Old', \.\.\. where id = 7 -> UPDATE 1\n/);
+  expect(shown.replace(/\n {5,}/g, ' ')).toMatch(/update posts set field0 .* title = 'Old', \.\.\. where id = 7 -> UPDATE 1\n/);
   expect(shown).not.toContain('field29 =');
 });
 
@@ -68,4 +68,31 @@ test('the last write of a file stays, and not that of its lock', () => {
   const shown = findingText({ level: 'error', kind: '', requests: [], how: '', steps, outcomes, remedy: '' } as never, false);
   expect(shown).toContain('truncates');
   expect(shown).not.toContain('.lock');
+});
+
+test('a finding and a summary fit 120 columns, lose no text, and have a line for each of many routes', () => {
+  const name = 'POST /v1/projects/:projectId/forms/:id/draft/attachments/:name';
+  const fact = `forms: xml="${'x'.repeat(200)}"`;
+  const steps = [{ request: name, text: `update forms set ${'a = 1, '.repeat(14)}b = 2`, source: 'lib/model/query/forms.js:100' }];
+  const outcomes = [{ label: `${name}, then ${name.slice(0, 20)}`, statuses: ['200', '200'], facts: [fact] }];
+  const finding = {
+    id: 'race/7',
+    level: 'error',
+    kind: 'race',
+    requests: ['7'],
+    how: 'word '.repeat(60),
+    steps,
+    outcomes,
+    remedy: '',
+    alsoWith: [],
+  };
+  const participants = Array.from({ length: 40 }, (_, nth) => ({ name: String(nth), trials: { killed: nth, 'against a request': nth } }));
+  const tried = { requests: 40, pairs: 1, interleavings: 1, crashPoints: 0, kinds: {}, runs: 1, warmRuns: 0 };
+  const lists = { notTried: ['route '.repeat(50)], notCompared: [], excuses: [], notes: [], caveats: [] };
+  const summary = summaryText({ findings: [finding], tried, participants, ...lists, acceptedFile: 'a'.repeat(70), wallMs: 0 } as never);
+  const text = findingText(finding as never, false);
+  expect((text + summary).split('\n').filter((line) => line.length > 120)).toEqual([]);
+  expect(text.replace(/\s/g, '')).toContain(fact.replace(' ', ''));
+  expect(text).toContain('(lib/model/query/forms.js:100)');
+  expect(summary.match(/\b(?:0|7|39): .*/g)).toEqual(['0: no trial', '7: 14 trials, 1 error', '39: 78 trials']);
 });

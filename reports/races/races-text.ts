@@ -1,5 +1,6 @@
 /** The findings and the summary of `kelpie-dst races`, for a terminal and as JUnit XML. */
 import { Chalk } from 'chalk';
+import { groupedBy } from '../../src/core/grouped-by.js';
 import { junitSuite } from '../junit.js';
 import { failsSearch, type Participant, type RaceFinding, type RacesReport, type RuleChecks } from './races-report.js';
 import { shownSteps } from './races-steps.js';
@@ -7,9 +8,25 @@ import { counted, folded, printable, printableLines } from '../text.js';
 import { shownText } from '../plain-events.js';
 
 const LIST_MAX = 8;
-const WIDTH = 130;
+const WIDTH = 120;
+/** A text that would get fewer columns beside its head begins on the next line. */
+const ROOM_MIN = 50;
+const INDENT = ' '.repeat(8);
+
+/** The text after its head, and folded below its own beginning. A word that is too long is divided. */
+function hanging(head: string, text: string): readonly string[] {
+  if (head.length + text.length <= WIDTH) return [(head + text).trimEnd()];
+  const room = WIDTH - head.length;
+  if (room < ROOM_MIN) return [...(head.trim() === '' ? [] : [head.trimEnd()]), ...hanging(INDENT, text)];
+  const lines = folded(text, room).flatMap((line) => line.trim().match(new RegExp(`.{1,${room}}`, 'gu')) ?? []);
+  return lines.map((line, at) => (at === 0 ? head : ' '.repeat(head.length)) + line);
+}
 
 const titleOf = ({ kind, requests }: RaceFinding): string => `${kind} in ${[...new Set(requests)].join(' with ')}`;
+
+/** What a reader copies stays on one line. */
+const toCopy = (head: string, text: string): readonly string[] =>
+  head.length + text.length <= WIDTH ? [head + text] : [...hanging('', head.trimEnd()), `    ${text}`];
 
 const declaration = (paths: readonly string[]): string =>
   `bestEffort: [${paths.map((path) => `'${path.replace(/['\\]/g, '\\$&')}'`).join(', ')}]`;
@@ -37,14 +54,15 @@ export function findingText(finding: RaceFinding, colour: boolean): string {
     widthOf(outcomes.map(({ label }) => label)),
     widthOf(outcomes.map(({ statuses }) => statuses.join(', '))),
   ];
-  const stepLines = steps.map(
-    ({ request, text, source }) =>
-      `    ${printable(request).padEnd(nameWidth)}  ${printable(text)}${source === undefined ? '' : paint.dim(`  (${printable(source)})`)}`,
-  );
+  const stepLines = steps.flatMap(({ request, text, source }) => {
+    const place = source === undefined ? '' : `(${printable(source)})`;
+    const lines = hanging(`    ${printable(request).padEnd(nameWidth)}  `, `${printable(text)}  ${place}`.trimEnd());
+    return place === '' ? lines : lines.map((line) => line.replace(place, () => paint.dim(place)));
+  });
   const outcomeLines = outcomes.flatMap(({ label, isWrong, statuses, facts }) => {
-    const head = `${printable(label).padEnd(labelWidth)}  ${statuses.join(', ').padEnd(statusWidth)}`;
-    const lines = (facts.length === 0 ? [''] : facts).map((fact, at) =>
-      `    ${at === 0 ? head : ' '.repeat(head.length)}  ${shownText(fact)}`.trimEnd(),
+    const head = `    ${printable(label).padEnd(labelWidth)}  ${statuses.join(', ').padEnd(statusWidth)}  `;
+    const lines = (facts.length === 0 ? [''] : facts).flatMap((fact, at) =>
+      hanging(at === 0 ? head : ' '.repeat(head.length), shownText(fact)),
     );
     return isWrong ? lines.map((line) => paint.red(line)) : lines;
   });
@@ -52,23 +70,35 @@ export function findingText(finding: RaceFinding, colour: boolean): string {
     `${(level === 'error' ? paint.red : paint.yellow).bold(level)}: ${paint.bold(printable(titleOf(finding)))}`,
     ...printableLines(how)
       .split('\n')
-      .flatMap((line) => folded(line, WIDTH))
-      .map((line) => `  ${line}`),
+      .flatMap((line) => hanging('  ', line)),
     ...[stepLines, outcomeLines].flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])),
     '',
-    ...(remedy === '' ? [] : folded(`Usual remedy: ${remedy}`, WIDTH)).map((line) => `  ${line}`),
+    ...(remedy === '' ? [] : hanging('  ', `Usual remedy: ${remedy}`)),
     ...(bestEffort === undefined
       ? []
-      : [`  If such a write may be lost or repeated, add to the description: ${printable(declaration(bestEffort))}`]),
+      : toCopy('  If such a write may be lost or repeated, add to the description: ', printable(declaration(bestEffort)))),
     ...(reproduce === undefined ? [] : [`  ${printable(reproduce)}`]),
     '\n',
   ].join('\n');
 }
 
+const labelled = (label: string, items: readonly string[]): readonly string[] =>
+  items.flatMap((item, at) => hanging(`  ${(at === 0 ? label : '').padEnd(13)} `, printable(item)));
+
 function listed(label: string, items: readonly string[]): readonly string[] {
-  const shown =
-    items.length <= LIST_MAX + 1 ? items : [...items.slice(0, LIST_MAX), `and ${items.length - LIST_MAX} more; --json lists all`];
-  return shown.map((item, at) => `  ${(at === 0 ? label : '').padEnd(13)} ${printable(item)}`);
+  const more = `and ${items.length - LIST_MAX} more; --json lists all`;
+  return labelled(label, items.length <= LIST_MAX + 1 ? items : [...items.slice(0, LIST_MAX), more]);
+}
+
+/** Each gets a line, however many there are. Many get only their number of trials, and that of their open findings. */
+function participantLines(all: readonly Participant[], open: readonly RaceFinding[]): readonly string[] {
+  if (all.length <= LIST_MAX + 1) return all.map(participantText);
+  return all.map(({ name, trials }) => {
+    const total = Object.values(trials).reduce((sum, count) => sum + count, 0);
+    const own = open.filter(({ requests }) => requests[0] === name);
+    const found = [...groupedBy(own, ({ level }) => level)].map(([level, { length }]) => counted(length, level));
+    return `${name}: ${[total === 0 ? 'no trial' : counted(total, 'trial'), ...found].join(', ')}`;
+  });
 }
 
 export function summaryText({
@@ -102,14 +132,14 @@ export function summaryText({
     ...some(tried.limits, 'limit'),
     ...some(tried.triples, 'triple'),
   ];
-  const lineOf = ({ id, level, alsoWith }: RaceFinding): string =>
-    `  ${level.padEnd(13)} ${printable(`${id}${alsoWith.length === 0 ? '' : `, also with ${alsoWith.join(', ')}`}`)}`;
+  const linesOf = ({ id, level, alsoWith }: RaceFinding): readonly string[] =>
+    labelled(level, [`${id}${alsoWith.length === 0 ? '' : `, also with ${alsoWith.join(', ')}`}`]);
   return [
     `${counts.join(', ')} in ${counted(tried.requests, 'request')}${verdict === 'unknown' ? ', and no result: see what was not tried' : ''}`,
-    ...open.map(lineOf),
+    ...open.flatMap(linesOf),
     ...listed('tried', [work.join(', '), kinds.flatMap(([kind, trials]) => some(trials, `${kind} trial`)).join(', ')].filter(Boolean)),
     ...listed('rules', rules.map(ruleText)),
-    ...listed('participants', participants.map(participantText)),
+    ...labelled('participants', participantLines(participants, open)),
     ...listed('did not apply', [kinds.flatMap(([kind, trials]) => (trials === 0 ? [kind] : [])).join(', ')].filter(Boolean)),
     ...listed('not tried', notTried),
     ...listed('not compared', notCompared.length === 0 ? [] : folded(notCompared.join(', '), WIDTH - 16)),
@@ -126,7 +156,10 @@ export function summaryText({
       ? []
       : [
           '',
-          `To accept a finding, add its id and a reason to ${printable(acceptedFile)}: { ${printable(JSON.stringify(open.at(-1)?.exactId ?? open.at(-1)?.id))}: "why" }`,
+          ...toCopy(
+            `To accept a finding, add its id and a reason to ${printable(acceptedFile)}: `,
+            `{ ${printable(JSON.stringify(open.at(-1)?.exactId ?? open.at(-1)?.id))}: "why" }`,
+          ),
           'To accept all of them, so that only new ones fail, run again with --accept-all.',
         ]),
     '',
