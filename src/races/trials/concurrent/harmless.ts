@@ -31,7 +31,8 @@ function handsOutNothing(sent: SentTwice, work: readonly Change[]): boolean {
   const { request, result, state } = sent;
   const marks = work.flatMap(({ after }) => after.map(({ value }) => value));
   const stored = [...leavesIn(state), ...work.flatMap(({ before }) => before)].map(({ value }) => value);
-  const isEcho = ({ value }: Leaf): boolean => marks.includes(value) || request.path.split('/').includes(String(value));
+  const isEcho = ({ value }: Leaf): boolean =>
+    marks.includes(value) || (typeof value !== 'object' && request.path.split('/').includes(String(value)));
   const isPhrase = (leaf: Leaf): boolean => isMark(leaf, sent) && (typeof leaf.value !== 'string' || !stored.includes(leaf.value));
   return result.setsCookie !== true && leavesIn(responseFacts([result])).every((leaf) => isEcho(leaf) || isPhrase(leaf));
 }
