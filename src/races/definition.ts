@@ -5,6 +5,7 @@ import { checkShape, type OptionNames, unknownOptions } from '../core/options.js
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
 import { fileOfCaller } from '../node/loader/entry-file.js';
+import { PAGE_BYTES } from '../sim/disk/pages.js';
 import { PROGRAM_OPTIONS } from '../simulation-api/host-options.js';
 import type { HostProgram } from '../simulation-api/sim.js';
 import { type Ignored, refuseIfStrict } from '../core/ignored-input.js';
@@ -95,6 +96,10 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
    * this option, one that ends after 30,000 is a warning, since that is the default of Kubernetes.
    */
   readonly gracePeriodMs?: number;
+  /** For how many milliseconds after SIGTERM the platform still sends new requests. The app must serve them. None by default. */
+  readonly drainMs?: number;
+  /** The size of the disk of each instance of the app, and of each worker. Files take whole pages of 4,096 bytes. 256 MiB by default. */
+  readonly diskBytes?: number;
   /** Kinds of trial to leave out: `start`, `burst`, `abort`, `sigterm`, `job`, `webhook`, `stall`, `drop` or `token`. */
   readonly skip?: readonly string[];
   /** 1 if the app never runs twice at the same time; 2 by default. 1 also holds for each worker without `instances` of its own. */
@@ -123,6 +128,8 @@ const OPTIONS: OptionNames<RacesDefinition> = {
   retried: true,
   redelivers: true,
   gracePeriodMs: true,
+  drainMs: true,
+  diskBytes: true,
   skip: true,
   bestEffort: true,
   instances: true,
@@ -130,6 +137,8 @@ const OPTIONS: OptionNames<RacesDefinition> = {
 };
 
 const REQUEST_EXAMPLE = "['POST', '/orders', { sku: 'mug' }]";
+/** The default of Kubernetes and Amazon ECS. */
+export const GRACE_PERIOD_MS = 30_000;
 const GRACE_PERIOD_MS_MAX = 3_600_000;
 const declared = new WeakMap<object, string>();
 
@@ -179,6 +188,14 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   if (definition.rules !== undefined) checkRules(definition.rules);
   const isPeriod = typeof gracePeriodMs === 'number' && gracePeriodMs > 0 && gracePeriodMs <= GRACE_PERIOD_MS_MAX;
   need(isPeriod, 'gracePeriodMs', `a number of milliseconds above 0 and up to ${GRACE_PERIOD_MS_MAX}`);
+  const { drainMs = 0, diskBytes = PAGE_BYTES } = definition;
+  const killedMs = definition.gracePeriodMs ?? GRACE_PERIOD_MS;
+  need(
+    drainMs === 0 || (typeof drainMs === 'number' && drainMs > 0 && drainMs < killedMs),
+    'drainMs',
+    `a number of milliseconds below the grace period of ${killedMs}`,
+  );
+  need(Number.isSafeInteger(diskBytes) && diskBytes >= PAGE_BYTES, 'diskBytes', `a number of bytes from ${PAGE_BYTES}`);
   need(isNames(definition.retried ?? []), 'retried', "like ['order']");
   need(isNames(skip), 'skip', "like ['burst']");
   need([1, 2].includes(instances), 'instances', '1 or 2');

@@ -133,6 +133,8 @@ export interface Survey {
     readonly workerInstances: Readonly<Record<string, 1 | 2>>;
     readonly settleMs: number | undefined;
     readonly gracePeriodMs: number | undefined;
+    readonly drainMs?: number | undefined;
+    readonly diskBytes?: number | undefined;
     readonly hasSetup: boolean;
   };
 }
@@ -152,6 +154,8 @@ export interface Observation extends Outcome {
   readonly isBlockedInApp?: boolean;
   /** Whether a timeout of the app has ended a request during its hold. */
   readonly hasTimedOut?: true;
+  /** Whether a disk of the declared size has run full. */
+  readonly hasFilledDisk?: true;
   /** The ids of the run's caveats that the trial causes itself. The user cannot act on them. */
   readonly ownCaveats?: readonly string[];
 }

@@ -166,6 +166,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     ...nodeEnvironment,
     attach(process) {
       if (process.node !== 'test') current.playing?.stage.tap.attach(process);
+      current.playing?.stage.service.hosts.limitDiskOf(process);
       return nodeEnvironment.attach(process);
     },
   };

@@ -14,6 +14,8 @@ import type { Profile } from '../../../src/races/profile.js';
 import { setupPointIn } from '../../../src/races/setup-points.js';
 import { isRead, patternOf } from '../../../src/races/sources.js';
 import type { Trial } from '../../../src/races/trial.js';
+import { isOfFullDisk } from '../../../src/races/trials/full-disk.js';
+import { diagnoseKnown } from '../../../src/races/trials/known-problem.js';
 import { trialKindOf } from '../../../src/races/trials/lookup.js';
 import { SCHEDULE_KIND } from '../../../src/races/trials/participants/schedule.js';
 import {
@@ -97,6 +99,7 @@ function wrongChangesOf(result: TrialResult, comparer: Comparer): readonly Chang
 }
 
 function diagnosisOf({ planned, objection, failure }: TrialResult, sources: readonly string[]): Diagnosis {
+  if (objection !== undefined && isOfFullDisk(objection.problem)) return diagnoseKnown(planned, objection);
   if (objection !== undefined) return trialKindOf(planned.trial).diagnose(planned, objection, sources);
   const culprit = planned.profiles[0] as Profile;
   if (failure?.crash !== undefined) return { ...failure.crash, culprit };
@@ -154,6 +157,10 @@ export function explains(known: Likeness, cause: Likeness): boolean {
   if ((known.rule ?? cause.rule) !== undefined) return explainsBreach(known, cause);
   // Data that varies by the schedule alone does so in every trial of its request.
   if (known.kind === SCHEDULE_KIND && cause.kind !== SCHEDULE_KIND) return variesWith(known, cause);
+  if ([known.scope, cause.scope].includes('dependency'))
+    return (
+      known.kind === cause.kind && known.site?.subject === cause.site?.subject && (known.level === 'error' || cause.level === 'warning')
+    );
   if (isElsewhere(known, cause)) return false;
   const isAlike = (known.formerKind ?? known.kind) === (cause.formerKind ?? cause.kind);
   const sharesData = known.sources.some((source) => cause.sources.includes(source));

@@ -1,9 +1,10 @@
 /** Starts the hosts of a description: its servers, its other programs, and the instances of its app. */
 import { resolve } from 'node:path';
 import type { Calendar } from '../../core/calendar.js';
-import type { ProgramOptions } from '../../core/environment.js';
+import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import type { HostHandle, HostOptions } from '../../core/hosts.js';
 import { UsageError } from '../../core/usage-error.js';
+import type { Session } from '../../sim/disk/session.js';
 import { PROGRAM_OPTIONS } from '../../simulation-api/host-options.js';
 import type { ServerProgram, Sim } from '../../simulation-api/sim.js';
 import type { RaceHost, RacesDefinition } from '../definition.js';
@@ -42,6 +43,8 @@ export class ServiceHosts {
   /** Undefined if the first port of the app is meant. */
   readonly #port: number | undefined;
   readonly #storeKinds: StoreKind[] = [];
+  /** Those with the declared size. */
+  readonly #disks = new Set<Session['device']>();
   #isSecondStopped = false;
 
   constructor(definition: RacesDefinition, surroundings: Surroundings) {
@@ -64,6 +67,20 @@ export class ServiceHosts {
   /** The number of instances. */
   get running(): number {
     return this.apps.length - Number(this.#isSecondStopped);
+  }
+
+  /** How often a disk of the declared size has had too little space. */
+  get shortages(): number {
+    return [...this.#disks].reduce((sum, { tree }) => sum + tree.shortages, 0);
+  }
+
+  /** Call it before the process uses its disk. */
+  limitDiskOf({ node, platform }: RunningProcess): void {
+    const { diskBytes } = this.#definition;
+    if (diskBytes === undefined || !this.#in.tap.isOfService(node)) return;
+    const { device } = platform.disk as Session;
+    device.bytesMax = diskBytes;
+    this.#disks.add(device);
   }
 
   /** @param instance from 0 */

@@ -91,7 +91,10 @@ export class Playing {
     const hasRules = trial.rule !== undefined || Object.keys(this.stage.service.definition.rules ?? {}).length > 0;
     const rules = hasRules ? new RuleWatch(this.stage, trial) : undefined;
     this.stage.rules = rules;
-    const observation = await playerOf(trial).play(trial, this.stage);
+    const { hosts } = this.stage.service;
+    const { shortages } = hosts;
+    const played = await playerOf(trial).play(trial, this.stage);
+    const observation = hosts.shortages > shortages ? { ...played, hasFilledDisk: true as const } : played;
     this.stage.isRacing = false;
     this.#observation = rules === undefined ? observation : { ...observation, rules: await rules.end() };
     return this.#observation;

@@ -2,12 +2,13 @@
 import { z } from 'zod';
 import { isRejected, isSuccess, statusOf } from '../judge/statuses.js';
 import type { Message, Observation, Result } from '../observation.js';
-import type { Profile } from '../profile.js';
+import { DATA_FILES, FILES, type Profile } from '../profile.js';
 import type { Started, TrialStage } from '../service/stage.js';
 import type { Tap } from '../service/tap.js';
 import { sleep } from '../service/waiting.js';
 import { isMultiplexed, isToStore } from '../stores/lookup.js';
 import { type Sent, TRIAL_FIELDS } from '../trial.js';
+import { failsForGood, FULL_DISK } from './full-disk.js';
 import { diagnoseKnown, type KnownProblem, NO_BASELINES, oneOfEachHandler, sending, withoutBaselines } from './known-problem.js';
 import { levelOf, type PlannedTrial, type Planning } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
@@ -111,6 +112,16 @@ function plan({ profiles }: Planning): readonly PlannedTrial<Burst>[] {
   return [{ trial: { kind: 'burst', ...sending(plain), copies: COPIES.withOneConnection, aloneMs }, profiles: [plain] }];
 }
 
+/** Files that stay fill any disk in time, so only temporary ones count. */
+function planForDisk({ profiles, survey }: Planning): readonly PlannedTrial<Burst>[] {
+  if (survey.options.diskBytes === undefined) return [];
+  const users = oneOfEachHandler(profiles).filter(({ writes }) => writes.has(FILES) && !writes.has(DATA_FILES));
+  return users.map((profile) => ({
+    trial: { kind: 'burst', ...sending(profile), copies: COPIES.long, aloneMs: Math.ceil(profile.result.durationMs) },
+    profiles: [profile],
+  }));
+}
+
 async function longestSilence(tap: Tap, all: readonly Started[]): Promise<Silence> {
   const begunMs = tap.nowMs();
   let silence: Silence = { ms: 0, untilMs: 0, idle: 0, waitsForServer: false };
@@ -166,11 +177,12 @@ export const burstKind: TrialKind<Burst> = {
   option: 'burst',
   schema: BURST,
   isRace: true,
-  rounds: [{ rank: 41, plan }],
+  rounds: [{ rank: 41, plan: (search) => [...plan(search), ...planForDisk(search)] }],
   play,
   baselines: () => NO_BASELINES,
 
   assess(trial, outcome: Crowd) {
+    if (outcome.hasFilledDisk === true && outcome.results.some(failsForGood)) return withoutBaselines(FULL_DISK, outcome);
     if (outcome.sharesTransactions) return withoutBaselines(SHARED, outcome);
     if (trial.copies === BEYOND_SERVER.copies) {
       const isOverLimit = outcome.connections >= BEYOND_SERVER.connections && outcome.results.some(isFailure);

@@ -10,12 +10,13 @@ import type { Baselines } from './trial-kind.js';
 export interface KnownProblem extends Problem, Omit<Diagnosis, 'culprit'> {}
 
 export function diagnoseKnown({ profiles }: PlannedTrial, { problem }: Objection): Diagnosis {
-  const { kind, formerKind, remedy, scope = 'route' } = problem as KnownProblem;
+  const { kind, formerKind, remedy, subject, scope = 'route' } = problem as KnownProblem;
   const culprit = profiles[0] as Profile;
   return {
     kind,
     ...(formerKind !== undefined && { formerKind }),
     remedy: remedyInStore(kind, culprit.result.messages) ?? remedy,
+    ...(subject !== undefined && { subject }),
     scope,
     culprit,
   };

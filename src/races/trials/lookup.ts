@@ -8,6 +8,7 @@ import { TOLERANCES } from '../tolerances/index.js';
 import type { Trial } from '../trial.js';
 import { concurrentKind } from './concurrent/concurrent.js';
 import { usesPlayer } from './disturbed/uses.js';
+import { withFullDisk } from './full-disk.js';
 import { TRIAL_KINDS } from './index.js';
 import type { Assessment } from './planned-trial.js';
 import { surveyPlayer } from './survey.js';
@@ -42,6 +43,8 @@ export function trialKindOf(trial: Trial): TrialKind {
 export function assessTrial(trial: Trial, observation: Observation, judge: Judge): Assessment {
   const kind = trialKindOf(trial);
   const whole = kind.assess(trial, observation, judge);
+  if (whole.objection !== undefined && observation.hasFilledDisk === true && trial.rule === undefined)
+    return { ...whole, objection: withFullDisk(whole.objection, trial, kind) };
   const [narrowed] = whole.objection === undefined ? [] : TOLERANCES.flatMap((one) => one.narrows?.(trial, observation, judge) ?? []);
   if (narrowed === undefined) return whole;
   const { objection, excuses } = kind.assess(trial, narrowed.observation, new Judge(judge.comparer, narrowed.baselines));

@@ -105,8 +105,8 @@ export interface Diagnosis {
   readonly subject?: string | undefined;
   /** The declared rule that is broken. It stands in the id in place of the request. */
   readonly rule?: string | undefined;
-  /** Only a finding of the same kind explains it: one of its route, or any. Otherwise those about the same data do too. */
-  readonly scope?: 'route' | 'service' | undefined;
+  /** Only a finding of the same kind explains it: one of its route, one with its subject, or any. Otherwise those about the same data do too. */
+  readonly scope?: 'route' | 'dependency' | 'service' | undefined;
 }
 
 export type Crash = Omit<Diagnosis, 'culprit'> & { readonly level: Level };

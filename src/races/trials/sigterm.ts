@@ -2,21 +2,22 @@
 import { z } from 'zod';
 import type { HostHandle } from '../../core/hosts.js';
 import { joined } from '../access.js';
+import { GRACE_PERIOD_MS } from '../definition.js';
 import { type Habits, NAMES } from '../habits.js';
-import { isConflict } from '../judge/statuses.js';
-import type { Observation } from '../observation.js';
+import type { Judge } from '../judge/judge.js';
+import { isConflict, statusOf } from '../judge/statuses.js';
+import type { Observation, Result } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { Line } from '../service/line.js';
 import type { TrialStage } from '../service/stage.js';
 import { sleep, until } from '../service/waiting.js';
 import { inTurn, MESSAGE_NAME, nameOfMessage, type Sent, TRIAL_FIELDS } from '../trial.js';
+import { hasFailed } from './disturbed/play.js';
 import { diagnoseKnown, type KnownProblem, oneOfEachRoute, sending, stepsBeforeResponse } from './known-problem.js';
-import { type PlannedTrial, type Planning, shownMessage } from './planned-trial.js';
+import { type Assessment, type PlannedTrial, type Planning, shownMessage } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
 const RELEASE_AFTER_MS = 100;
-/** The default of Kubernetes and Amazon ECS. */
-const GRACE_PERIOD_MS = 30_000;
 /** The app may always go on for so long, which shows how late its work ends. */
 const KILL_AFTER_MS_MIN = 60_000;
 /** All routes share one shutdown. */
@@ -24,6 +25,8 @@ const ROUTES_MAX = 2;
 /** The exit code of a process that the signal has ended. */
 const SIGNALLED = 143;
 const AT_ONCE_MS = 0.5;
+/** A late request needs this to reach the app within `drainMs`. */
+const TRAVEL_MS = 50;
 
 const SIGTERM = z.strictObject({
   kind: z.literal('sigterm'),
@@ -32,6 +35,8 @@ const SIGTERM = z.strictObject({
   holdAt: MESSAGE_NAME.optional(),
   /** What the request writes before it responds. A shutdown may write elsewhere, and the next process does the later work. */
   written: NAMES,
+  /** The request follows the signal instead, at the end of the time that the description gives as `drainMs`. */
+  isLate: z.literal(true).optional(),
 });
 type Sigterm = z.infer<typeof SIGTERM>;
 
@@ -59,6 +64,14 @@ const PROBLEMS = {
   dropped: { ...common, level: 'error', says: 'was not finished, although the app handles the signal' },
   givenUp: { ...common, level: 'warning', says: 'was not finished, and takes longer than the grace period' },
   exits: { ...common, level: 'warning', says: 'was not finished, because the handler of the signal exits at once' },
+  refused: {
+    ...common,
+    level: 'error',
+    kind: 'request refused after SIGTERM',
+    says: 'was not served',
+    remedy:
+      "On SIGTERM, fail the readiness check but go on serving for 'drainMs'. Only then close the server, and after it pools and clients.",
+  },
 } as const satisfies Record<string, KnownProblem>;
 
 function slowShutdown({ gracePeriodMs, isDeclared, isOfResponse }: Overrun, level: KnownProblem['level']): KnownProblem {
@@ -96,15 +109,48 @@ async function plan(search: Planning): Promise<readonly PlannedTrial<Sigterm>[]>
   const exposed = oneOfEachRoute(search.profiles).toSorted((a, b) => exposureOf(b) - exposureOf(a));
   const plannedTrials = exposed.slice(0, ROUTES_MAX).flatMap((profile) => signalsOf(profile, search.habits));
   // A signal at the last step of a long request would leave it too little to do.
-  const { gracePeriodMs = GRACE_PERIOD_MS } = search.survey.options;
+  const { gracePeriodMs = GRACE_PERIOD_MS, drainMs = 0 } = search.survey.options;
   const [slowest] = search.profiles.toSorted((a, b) => b.result.durationMs - a.result.durationMs);
   if (slowest !== undefined && slowest.result.durationMs > gracePeriodMs)
     plannedTrials.push({ trial: { kind: 'sigterm', ...sending(slowest), written: [] }, profiles: [slowest] });
   const [first] = plannedTrials;
   const shutdown = first && ((await search.observe(first.trial)) as Shutdown | undefined);
-  if (shutdown?.ending !== 'by the signal') return plannedTrials;
+  const late = (drainMs === 0 ? [] : exposed.slice(0, ROUTES_MAX)).map(
+    (profile): PlannedTrial<Sigterm> => ({
+      trial: { kind: 'sigterm', ...sending(profile), written: [], isLate: true },
+      profiles: [profile],
+    }),
+  );
+  if (shutdown?.ending !== 'by the signal') return [...plannedTrials, ...late];
   search.notTried('SIGTERM during a request, because the app has no graceful shutdown: the signal acts like a kill');
-  return [];
+  return late;
+}
+
+async function playLate(trial: Sigterm, stage: TrialStage): Promise<Observation> {
+  const { service } = stage;
+  const { drainMs = 0, gracePeriodMs = GRACE_PERIOD_MS } = service.definition;
+  service.hosts.isSupervised = true;
+  await stage.open(trial);
+  stage.hasMissed = drainMs === 0;
+  if (stage.hasMissed) return stage.outcomeOf([], []);
+
+  stage.emit({ type: 'races.disturb', text: `the platform stops the app, and sends requests for ${drainMs / 1_000} s more` });
+  // Other trials judge a request that outlasts the grace period.
+  const stopped = service.hosts.apps[0]?.stop({ killAfterMs: gracePeriodMs + KILL_AFTER_MS_MIN });
+  await sleep(Math.max(0, drainMs - TRAVEL_MS));
+  const result = await stage.start(trial.sent[0] as Sent).result;
+  await stopped;
+  return stage.outcomeOf([result], []);
+}
+
+/** Behind a load balancer, even 503 reaches the client. */
+function assessLate({ sent }: Sigterm, outcome: Observation, judge: Judge): Assessment {
+  const isUsual = (result: Result): boolean => judge.outcomesOf(sent).some(({ results }) => statusOf(results[0]) === statusOf(result));
+  const isRefused = outcome.results.some((result) => hasFailed(result) && !isUsual(result));
+  return {
+    objection: isRefused ? { problem: PROBLEMS.refused, outcome, expected: judge.baselinesOf(sent), sources: [] } : undefined,
+    excuses: [],
+  };
 }
 
 async function play(trial: Sigterm, stage: TrialStage): Promise<Shutdown> {
@@ -162,10 +208,11 @@ export const sigtermKind: TrialKind<Sigterm> = {
   isRace: false,
   rounds: [{ rank: 43, plan }],
   needsOwnStart: () => true,
-  play,
+  play: (trial, stage) => (trial.isLate === true ? playLate(trial, stage) : play(trial, stage)),
   baselines: ({ sent }) => ({ usual: [inTurn(sent)], others: [inTurn([])] }),
 
   assess(trial, outcome: Shutdown, judge) {
+    if (trial.isLate === true) return assessLate(trial, outcome, judge);
     const { sent, written } = trial;
     const { results, state } = outcome;
     const leniency = { hasAttempts: true, isLeftOut: (source: string): boolean => !written.includes(source) };
@@ -180,7 +227,8 @@ export const sigtermKind: TrialKind<Sigterm> = {
 
   diagnose: diagnoseKnown,
   describe(planned) {
-    const { sent, holdAt } = planned.trial;
+    const { sent, holdAt, isLate } = planned.trial;
+    if (isLate === true) return `${sent[0]?.name} arrived after SIGTERM, just within 'drainMs'`;
     return `${sent[0]?.name} ${holdAt === undefined ? 'had just begun' : `waited for ${shownMessage(planned, holdAt)}`} when the app got SIGTERM`;
   },
 };

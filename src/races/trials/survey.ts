@@ -47,6 +47,8 @@ export const surveyPlayer: Player<typeof SURVEY> = {
       hosts = {},
       settleMs,
       gracePeriodMs,
+      drainMs,
+      diskBytes,
       setUp = [],
     } = service.definition;
     const hasSetup = typeof setUp === 'function' || setUp.length > 0;
@@ -74,6 +76,8 @@ export const surveyPlayer: Player<typeof SURVEY> = {
         workerInstances: declaredInstances(hosts),
         settleMs,
         gracePeriodMs,
+        drainMs,
+        diskBytes,
         hasSetup,
       },
     };

@@ -119,6 +119,8 @@ export class Tree {
   #sequence = 0;
   #inodes = 0;
   #bytesUsed = 0;
+  /** How often a write or a new name has found too little space. */
+  shortages = 0;
 
   /** Space taken by files that have a name or are open. */
   get bytesUsed(): number {
@@ -299,6 +301,7 @@ export class Tree {
   room(file: SimulatedFile, offset: number, length: number, bytesMax: number): number {
     let spare = Math.floor((bytesMax - this.#bytesUsed) / PAGE_BYTES);
     if (file.missingPages(offset, length) <= spare) return length;
+    this.shortages++;
     const end = offset + length;
     for (let at = offset; at < end; at = (Math.floor(at / PAGE_BYTES) + 1) * PAGE_BYTES) {
       if (file.missingPages(at, 1) === 1 && --spare < 0) return at - offset;
@@ -360,7 +363,9 @@ export class Tree {
 
   /** Whether another file or directory fits under a space limit. */
   fits(bytesMax: number): boolean {
-    return this.#bytesUsed + PAGE_BYTES <= bytesMax;
+    const fits = this.#bytesUsed + PAGE_BYTES <= bytesMax;
+    if (!fits) this.shortages++;
+    return fits;
   }
 
   get empty(): boolean {

@@ -15,6 +15,7 @@ import { type KnownProblem, NO_BASELINES } from '../known-problem.js';
 import type { Assessment, Diagnosis, Objection, PlannedTrial, Problem } from '../planned-trial.js';
 import { FOR_REPEATED_CALL } from '../remedies.js';
 import type { Baselines } from '../trial-kind.js';
+import { objectionToStatus } from './blame.js';
 import { type Disturbance, type Disturbed, hasFailed } from './play.js';
 import { doneTwiceIn } from './twice.js';
 
@@ -125,7 +126,25 @@ function problemOfState(trial: Disturbed, { wait, results }: Disturbance, { prob
   return hasGotReply && wait?.reactedMs !== undefined ? PROBLEMS.overtaken : PROBLEMS.unfinished;
 }
 
-export function assessDisturbance(trial: Disturbed, observation: Disturbance, whole: Judge): Assessment {
+/** The result whose status the failure alone has caused, if there is one. */
+function resultOfFailure({ at, delayMs, losesReply, times }: Disturbed, { results, hits, passesOn }: Disturbance): Result | undefined {
+  const [result] = results;
+  if (result === undefined || at.isBackground || hits === 0 || times !== undefined || passesOn === true) return undefined;
+  // A token or an offer may rightly expire until a late reply comes.
+  if (delayMs !== undefined && result.durationMs >= delayMs) return undefined;
+  // A DELETE that the app repeats after a lost reply finds nothing.
+  const isRepeated = result.messages.some(({ signature, occurrence }) => signature === at.signature && occurrence > at.occurrence);
+  return losesReply === true && isRepeated ? undefined : result;
+}
+
+export function assessDisturbance(trial: Disturbed, observation: Disturbance, judge: Judge): Assessment {
+  const assessment = assessRecovery(trial, observation, judge);
+  const result = assessment.objection?.problem.level === 'error' ? undefined : resultOfFailure(trial, observation);
+  const objection = result && objectionToStatus(result, trial.at.peer, judge.outcomesOf(trial.sent));
+  return objection === undefined ? assessment : { ...assessment, objection };
+}
+
+function assessRecovery(trial: Disturbed, observation: Disturbance, whole: Judge): Assessment {
   const { hasExited, hasStopped, hits, retry = observation } = observation;
   const plainly = (problem: Problem): Assessment => ({
     objection: { problem, outcome: { ...retry, state: [] }, expected: [] },
@@ -155,9 +174,9 @@ export function assessDisturbance(trial: Disturbed, observation: Disturbance, wh
 export function diagnoseDisturbance(planned: PlannedTrial<Disturbed>, objection: Objection, sources: readonly string[]): Diagnosis {
   const { problem } = objection;
   if (AS_AFTER_A_KILL.includes(problem)) return diagnoseInterruption(planned, objection, sources);
-  const { kind, remedy, scope } = problem as KnownProblem;
+  const { kind, remedy, scope, subject } = problem as KnownProblem;
   const culprit = planned.profiles[0] as Profile;
-  if (objection.expected.length === 0) return { kind, remedy, culprit, scope: scope ?? 'route' };
+  if (objection.expected.length === 0) return { kind, remedy, culprit, subject, scope: scope ?? 'route' };
   // Without a scope, the finding of a kill about the same data explains it.
   const isOnlyCalls = problem === PROBLEMS.twice && sources.every(isCall);
   return { kind, culprit, remedy: isOnlyCalls ? FOR_REPEATED_CALL : remedy };

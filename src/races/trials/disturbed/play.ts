@@ -13,6 +13,7 @@ import { isNamed, MESSAGE_NAME, nameOfMessage, type Sent } from '../../trial.js'
 import { INTERRUPTED } from '../interrupted/play.js';
 import { sending } from '../known-problem.js';
 import { quoted } from '../planned-trial.js';
+import { blamesClient, passesOnRejection } from './blame.js';
 import { onEachUse, type Use, type Work } from './uses.js';
 
 /** Just before or just after a moment. */
@@ -68,6 +69,8 @@ export interface Disturbance extends Observation, Exits {
   readonly hits: number;
   /** Whether even a patient client is no longer served. */
   readonly hasStopped: boolean;
+  /** Whether a rejection of the first request may be a provider's own. */
+  readonly passesOn?: boolean;
 }
 
 export const pointOf = (use: Use): Point => ({
@@ -206,6 +209,7 @@ export async function playDisturbed(trial: Disturbed, stage: TrialStage): Promis
   await stage.open(trial);
   const { result, wait, isHit } = await disturb(trial, sent, stage);
   stage.hasMissed = !isHit;
+  const passesOn = blamesClient(result) && passesOnRejection(result, trial.at.peer, stage.tap.calls());
   let hits = Number(isHit);
   // A service that retries without end would make each further request wait long.
   while (isHit && hits < times && isQuiet(stage) && (await disturb(trial, sent, stage)).isHit) hits++;
@@ -216,5 +220,5 @@ export async function playDisturbed(trial: Disturbed, stage: TrialStage): Promis
   stage.tap.onStep = undefined;
   stage.isSpent = hasStopped || hasExited(stage);
   const second = await stage.outcomeOf([again], stage.isSpent || times > 1 ? [] : undefined);
-  return { ...first, retry: second, wait, hits, hasStopped, ...exitsIn(stage) };
+  return { ...first, retry: second, wait, hits, hasStopped, ...(passesOn && { passesOn }), ...exitsIn(stage) };
 }
