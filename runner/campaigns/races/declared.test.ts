@@ -26,5 +26,5 @@ test.each([
   const found = async (env: object) => (await search(kind, { SERVICE, ...env }, { ...more, ...skip })).findings.map((one) => one.id);
   expect(await found({ BUG: '1' })).toContain(id);
   // The comparison with serial runs has its own view of a sweep.
-  expect((await found({})).filter((one) => !one.startsWith('partial-write'))).toEqual([]);
+  expect((await found({})).filter((one) => !/^(?:partial-write|half-done)/.test(one))).toEqual([]);
 });

@@ -12,16 +12,15 @@ const project = new UserProject({
     const rules = {
       transfer: { always: (send, { db }) => [db.command('MGET', 'a', 'b')].filter(([a, b]) => Number(a) + Number(b) !== 0) },
       price: { always: async (send, { db }) => (await send(['GET', '/'])).body.price === db.command('GET', 'price') },
-      dated: { always: () => new Date().getFullYear() > 2020 && Math.abs(Date.now() - born) < 86_400_000 || 'another clock' },
+      dated: { always: (send, hosts, bornMs) => Math.abs(Date.now() - bornMs) < 3_600_000 },
       broken: { settled: () => [{ id: 7 }] },
       silent: { always: async () => {} },
       sql: { always: 'select * from ordres' },
     };
-    let born;
     export default {
       app: './app.js', env: { SERVICE, BUG }, instances: 1, skip: ['drop', 'stall', 'job', 'sigterm', 'abort'],
       hosts: { db: redis(), ...(RULE === 'sql' && { pg: postgres() }) },
-      setUp(send, { db }) { born = Date.now(); db.command('SET', 'price', 1); },
+      setUp(send, { db }) { db.command('SET', 'price', 1); return Date.now(); },
       requests: { act: ['POST', '/'] },
       rules: { [RULE]: rules[RULE] },
     };`,

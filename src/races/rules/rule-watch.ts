@@ -4,6 +4,7 @@
  */
 import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
+import { actingFor, running } from '../../sim/guard/gate.js';
 import { NotReadyError } from '../../simulation-api/sim.js';
 import { keepsState } from '../cold-reasons.js';
 import type { Message } from '../observation.js';
@@ -53,6 +54,8 @@ export class RuleWatch {
   readonly #watched: readonly Watched[];
   /** The name of the rule that this run is made for. */
   readonly #own: string | undefined;
+  /** Between two callbacks no process runs, and a function would read the real clock. */
+  readonly #ambient = running();
   /** What the app has sent for each check. */
   readonly #work: (readonly Message[])[] = [];
   #phase: 'not begun' | 'unsettled' | 'settled' | 'ended' = 'not begun';
@@ -155,7 +158,9 @@ export class RuleWatch {
     const { hosts, setup } = this.#stage.service;
     const stores = readOnly(hosts.others, onUse);
     const check = (rule.always ?? rule.settled) as RaceCheck;
-    return typeof check === 'string' ? rowsOfQuery(check, rule, stores) : check(send, stores, setup);
+    if (typeof check === 'string') return rowsOfQuery(check, rule, stores);
+    const call = (): unknown => check(send, stores, setup);
+    return this.#ambient === undefined ? call() : actingFor(this.#ambient, call);
   }
 
   /** Takes no time. Undefined if the rule is async. */

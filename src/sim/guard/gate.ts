@@ -138,10 +138,16 @@ export function running(): Ambient | undefined {
 
 /** Runs the action with another world than the running process has, until it returns. */
 export function actingAs<T>(change: (own: Ambient) => Ambient, action: () => T): T {
-  const [now, own] = [guarding, running()];
-  if (now === undefined || own === undefined) return action();
+  const own = running();
+  return own === undefined ? action() : actingFor(change(own), action);
+}
+
+/** Runs the action as that process, even between two callbacks. */
+export function actingFor<T>(ambient: Ambient, action: () => T): T {
+  const now = guarding;
+  if (now === undefined) return action();
   const before = now.acting;
-  now.acting = change(own);
+  now.acting = ambient;
   try {
     return action();
   } finally {

@@ -31,6 +31,8 @@ import { onEachUse, type Work, workOfHandlers } from './uses.js';
 
 /** MongoDB's driver waits longest for a server: 30 s by default. */
 const DOWN_MS_MAX = 35_000;
+/** ioredis keeps a command that it has sent before it noticed the outage, and fails only later ones. */
+const NOTICE_MS = 100;
 /** Of one dependency: the requests whose status is tried alone. */
 const BLAMED_MAX = 3;
 
@@ -51,6 +53,8 @@ interface Recovery extends Observation, Exits {
   readonly hasStopped: boolean;
   /** The responses while the dependency was down that blame the client. */
   readonly blaming?: readonly Result[];
+  /** Whether a request has waited for the dependency to come back. */
+  readonly hasWaited?: boolean;
 }
 
 const hasBystander = (trial: Downtime): trial is Downtime & BystanderTrial => trial.bystander !== undefined;
@@ -71,6 +75,7 @@ async function play(trial: Downtime, stage: TrialStage): Promise<Recovery> {
   const { peer, sent, waitMs } = trial;
   await stage.open(trial);
   goDown(stage, peer, 'until the requests have given up');
+  if (trial.isOfStatus === true) await sleep(NOTICE_MS);
   const started = sent.map((one) => stage.start(one));
   await until(() => started.every((one) => one.isDone()), DOWN_MS_MAX);
   const whileDown = await Promise.all(started.filter((one) => one.isDone()).map(({ result }) => result));
@@ -88,7 +93,14 @@ async function play(trial: Downtime, stage: TrialStage): Promise<Recovery> {
     hasStopped = again.hasStopped;
   }
   stage.isSpent = hasStopped || hasExited(stage);
-  return { ...(await stage.outcomeOf(results, [])), state: [], hasStopped, blaming, ...exitsIn(stage) };
+  return {
+    ...(await stage.outcomeOf(results, [])),
+    state: [],
+    hasStopped,
+    blaming,
+    hasWaited: whileDown.length < sent.length,
+    ...exitsIn(stage),
+  };
 }
 
 function downtimeOf(peer: string, profiles: readonly Profile[], isOfStatus?: true): PlannedTrial<Downtime> {
@@ -130,7 +142,8 @@ async function followUp(result: TrialResult<Downtime>, search: FollowUp): Promis
     return [levelOf(single) === levelOf(result) ? single : result];
   }
   const results = [...(await afterLongWait(result, search))];
-  const { blaming = [] } = (result.observation as Recovery | undefined) ?? {};
+  const { blaming = [], hasWaited } = (result.observation as Recovery | undefined) ?? {};
+  if (hasWaited === true && trial.isOfStatus !== true) return [...results, ...(await search.run(downtimeOf(trial.peer, profiles, true)))];
   const blamed = profiles.filter((profile) => isSuccess(profile.result) && blaming.some(({ name }) => name === profile.name));
   for (const profile of profiles.length === 1 ? [] : blamed.slice(0, BLAMED_MAX))
     results.push(...(await search.run(downtimeOf(trial.peer, [profile], true))));
