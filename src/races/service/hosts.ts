@@ -4,7 +4,7 @@ import type { Calendar } from '../../core/calendar.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import type { HostHandle, HostOptions } from '../../core/hosts.js';
 import { UsageError } from '../../core/usage-error.js';
-import type { Session } from '../../sim/disk/session.js';
+import type { Device, Session } from '../../sim/disk/session.js';
 import { PROGRAM_OPTIONS } from '../../simulation-api/host-options.js';
 import type { ServerProgram, Sim } from '../../simulation-api/sim.js';
 import type { RaceHost, RacesDefinition } from '../definition.js';
@@ -44,7 +44,7 @@ export class ServiceHosts {
   readonly #port: number | undefined;
   readonly #storeKinds: StoreKind[] = [];
   /** Those with the declared size. */
-  readonly #disks = new Set<Session['device']>();
+  readonly #disks = new Set<Device>();
   #isSecondStopped = false;
 
   constructor(definition: RacesDefinition, surroundings: Surroundings) {
@@ -78,7 +78,7 @@ export class ServiceHosts {
   limitDiskOf({ node, platform }: RunningProcess): void {
     const { diskBytes } = this.#definition;
     if (diskBytes === undefined || !this.#in.tap.isOfService(node)) return;
-    const { device } = platform.disk as Session;
+    const device: Device = (platform.disk as Session).device;
     device.bytesMax = diskBytes;
     this.#disks.add(device);
   }

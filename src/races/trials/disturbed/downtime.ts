@@ -31,6 +31,8 @@ import { onEachUse, type Work, workOfHandlers } from './uses.js';
 
 /** MongoDB's driver waits longest for a server: 30 s by default. */
 const DOWN_MS_MAX = 35_000;
+/** ioredis 6 gives up after about 75 s, and the client of a trial after two minutes. */
+const STATUS_MS_MAX = 110_000;
 /** ioredis keeps a command that it has sent before it noticed the outage, and fails only later ones. */
 const NOTICE_MS = 100;
 /** Of one dependency: the requests whose status is tried alone. */
@@ -77,7 +79,7 @@ async function play(trial: Downtime, stage: TrialStage): Promise<Recovery> {
   goDown(stage, peer, 'until the requests have given up');
   if (trial.isOfStatus === true) await sleep(NOTICE_MS);
   const started = sent.map((one) => stage.start(one));
-  await until(() => started.every((one) => one.isDone()), DOWN_MS_MAX);
+  await until(() => started.every((one) => one.isDone()), trial.isOfStatus === true ? STATUS_MS_MAX : DOWN_MS_MAX);
   const whileDown = await Promise.all(started.filter((one) => one.isDone()).map(({ result }) => result));
   const blaming = whileDown.filter((result) => blamesClient(result) && !passesOnRejection(result, peer, stage.tap.calls()));
   stage.tap.refusing.clear();
