@@ -180,8 +180,8 @@ export const downtimeKind: TrialKind<Downtime> = {
 
   diagnose({ trial, profiles }, { problem, outcome }) {
     const { kind, remedy, scope = 'service', subject = trial.peer } = problem as KnownProblem;
-    const culprit =
-      (problem === STOPPED || problem === EXIT ? profiles[outcome.results.length - 1] : undefined) ?? (profiles[0] as Profile);
+    const last = problem === STOPPED || problem === EXIT ? profiles[outcome.results.length - 1] : undefined;
+    const culprit = (last ?? profiles[0]) as Profile;
     return { kind, remedy, culprit, scope, subject };
   },
   onCrash: ({ trial }) => ({ ...EXIT, subject: trial.peer }),
