@@ -52,7 +52,7 @@ const OF_DESCRIPTION: Cases = {
   gracePeriodMs: [-1, /'gracePeriodMs' must be/],
   skip: [['burst'], /burst, because of 'skip'/],
   instances: [1, /"onTwoInstances":0/],
-  settleMs: [40_000, /work-lost-after-the-response\/late/, { requests: { one: ['POST', '/one'], late: ['POST', '/late'] } }],
+  settleMs: [100, /later than trials wait/, { requests: { one: ['POST', '/one'], late: ['POST', '/late'] } }],
   strict: [true, /because 'strict' is set/, { unknown: 1 }],
 };
 const OF_CHECK: Cases = {

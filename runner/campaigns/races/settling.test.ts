@@ -2,7 +2,6 @@
 // @module-tag slow
 import http from 'node:http';
 import { expect, test } from 'vitest';
-import { fullOnly } from '../../../src/fixtures/effort.js';
 import { postgres } from '../../../src/servers/postgres/server.js';
 import { searchHere } from './fixtures/search.js';
 
@@ -20,14 +19,12 @@ async function found(kind: string, SERVICE: string, BUG: string) {
 
 test.each([
   ['sweep', 'partial-write'],
-  ...fullOnly(
-    ['start', 'partial-write'],
-    ['hourly', 'partial-write'],
-    ['refund', 'unsafe-recovery'],
-    ['lease', 'partial-write'],
-    ['outbox', 'partial-write'],
-  ),
-])('a kill is no finding for the service %s, unless its recovery is broken', async (service, kind) => {
+  ['start', 'partial-write'],
+  ['hourly', 'partial-write'],
+  ['refund', 'unsafe-recovery'],
+  ['lease', 'partial-write'],
+  ['outbox', 'partial-write'],
+])('a kill is no finding for the service %s, unless its recovery is broken', { tags: 'full' }, async (service, kind) => {
   expect(await found('kill', service, '')).toEqual([]);
   expect(await found('kill', service, '1')).toContain(`error ${kind}/order`);
 });

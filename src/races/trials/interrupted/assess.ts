@@ -90,7 +90,7 @@ class RetryCheck {
   #recordedFailure(): RecordedFailure | undefined {
     const { state, interrupted } = this.#first;
     const [never, once] = [[], this.#once].map((done) => this.#judge.outcomesOf(done)[0]);
-    return interrupted && never && once && recordedFailureIn(state, { interrupted, never, once }, this.#judge.comparer);
+    return interrupted && never && once && recordedFailureIn(state, { interrupted, never, once }, this.#judge);
   }
 
   /** The retry may resume the failed work, do it again beside its record, or be told that it has failed. */
@@ -183,10 +183,11 @@ export function assessInterruption(trial: Retried, { retry, ...first }: Observat
   const logins = judge.outcomesOf(first.results).flatMap((serial) => serial.logins ?? []);
   if (retry.spent?.some((source) => logins.includes(source)) === true)
     return { objection: { ...objection, problem: PROBLEMS.lostToken }, excuses };
-  if (objection.problem.level !== 'error' || trial.kind === 'kill') return { objection, excuses };
+  // A killed process records nothing, so only what came after the kill can be such a record.
+  const base = trial.kind === 'kill' ? first.interrupted : (judge.outcomesOf([])[0]?.state ?? []);
+  if (objection.problem.level !== 'error' || base === undefined) return { objection, excuses };
 
   // Serial runs never show this failure, so they cannot show where the service records it.
-  const base = judge.outcomesOf([])[0]?.state ?? [];
   const sources = judge.unwrittenIn(retry.state).filter((source) => factsIn(base, source).length === 0);
   const without = (outcome: Outcome): Outcome => ({ ...outcome, state: outcome.state.filter(([source]) => !sources.includes(source)) });
   const rest = new RetryCheck(judge, without(first), without(retry), trial).assess();

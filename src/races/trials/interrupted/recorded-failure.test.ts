@@ -40,3 +40,13 @@ test('a failed order must not keep its stock', () => expect(verdictOn(shop(9, 'f
 
 test('new rows of failed work are a warning', () =>
   expect(verdictOn([...shop(10, 'failed'), LINE], [...shop(9, 'failed', 'done'), LINE], [...shop(9, 'running'), LINE])).toBe('warning'));
+
+test('an entry that only the recovery writes is a warning, and one from before the kill an error', () => {
+  const entry = ['recoveries', { order: 1 }];
+  const states = [
+    [...shop(9, 'done'), entry],
+    [...shop(8, 'done', 'done'), entry],
+  ];
+  expect(verdictOn(...states)).toBe('warning');
+  expect(verdictOn(...states, [...shop(9, 'running'), entry])).toBe('error');
+});

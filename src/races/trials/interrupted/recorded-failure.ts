@@ -5,6 +5,7 @@
  */
 import { type Fact, factsIn, jobStateOf, sourcesOf } from '../../facts.js';
 import type { Comparer } from '../../judge/comparer.js';
+import type { Judge } from '../../judge/judge.js';
 import { type Leaf, leavesIn } from '../../judge/paths.js';
 import type { Outcome } from '../../observation.js';
 import { isCall, isKept } from '../../sources.js';
@@ -49,7 +50,11 @@ function recordFinder(state: readonly Fact[], { interrupted, never, once }: Befo
 }
 
 /** Undefined without such a record, or if the work has left existing data changed, as a failed order that keeps its stock does. */
-export function recordedFailureIn(state: readonly Fact[], before: Before, comparer: Comparer): RecordedFailure | undefined {
+export function recordedFailureIn(state: readonly Fact[], before: Before, judge: Judge): RecordedFailure | undefined {
+  const { comparer } = judge;
+  // A request count or a `last_seen` moves with each attempt.
+  const isWork = (source: string): boolean =>
+    isKept(source) && judge.findMatch([], state, { hasAttempts: true, isLeftOut: (other) => other !== source }) === undefined;
   const extra = comparer.minus(state, before.never.state);
   const left = extra.filter(([source]) => isKept(source));
   const written = comparer.minus(state, before.interrupted);
@@ -60,12 +65,16 @@ export function recordedFailureIn(state: readonly Fact[], before: Before, compar
   const path = records[0] && recordIn(records[0])?.path;
   if (path === undefined) return undefined;
 
-  const missing = comparer.minus(before.never.state, state).filter(([source]) => isKept(source));
-  const changed = sourcesOf(missing).filter((source) => factsIn(missing, source).length > factsIn(records, source).length);
+  const missing = comparer.minus(before.never.state, state);
+  const changed = sourcesOf(missing).filter(
+    (source) => isWork(source) && factsIn(missing, source).length > factsIn(records, source).length,
+  );
   const compensated = sourcesOf(comparer.minus(written, records).filter(([source]) => isKept(source) || isCall(source)));
   if (changed.some((source) => !compensated.includes(source))) return undefined;
 
-  const added = sourcesOf(left.filter((item) => !records.includes(item))).filter((source) => !compensated.includes(source));
+  const added = sourcesOf(left.filter((item) => !records.includes(item))).filter(
+    (source) => isWork(source) && !compensated.includes(source),
+  );
   const calls = sourcesOf(extra).filter(isCall);
   // The app may have made the interrupted call after that state was read, so only another route counts as a refund.
   const isRefunded = calls.some((source) => factsIn(before.once.state, source).length === 0);
