@@ -9,21 +9,11 @@ import { PAGE_BYTES } from '../sim/disk/pages.js';
 import { PROGRAM_OPTIONS } from '../simulation-api/host-options.js';
 import type { HostProgram } from '../simulation-api/sim.js';
 import { type Ignored, refuseIfStrict } from '../core/ignored-input.js';
+import type { RaceHeaders, RaceRequest, RaceResponse } from './race-request.js';
 import { checkRules, type RaceRule } from './rules/rule.js';
 import { unusedInstances } from './worker-instances.js';
 
-export type RaceHeaders = Readonly<Record<string, string>>;
-
-/** A body other than a string, bytes, a `Blob`, `FormData` or `URLSearchParams` is sent as JSON. */
-export type RaceRequest = readonly [method: string, path: string, body?: unknown, headers?: RaceHeaders];
-
-export interface RaceResponse {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  /** Parsed if it is JSON or URL-encoded, else a string. */
-  // oxlint-disable-next-line typescript/no-explicit-any -- as `Response.json()`, so that a setup can read it without casts
-  readonly body: any;
-}
+export type { RaceHeaders, RaceRequest, RaceResponse };
 
 /** A server such as `postgres()`, a function, or an entry module. With options, it is the field `program`. */
 export type RaceHost =

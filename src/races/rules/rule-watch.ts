@@ -8,7 +8,7 @@ import { actingFor, running } from '../../sim/guard/gate.js';
 import { NotReadyError } from '../../simulation-api/sim.js';
 import { keepsState } from '../cold-reasons.js';
 import type { Message } from '../observation.js';
-import type { TrialStage } from '../service/stage.js';
+import type { TrialStage, TrialWatch } from '../service/stage.js';
 import { HORIZONS_MS, passTime } from '../service/settling.js';
 import { sleep } from '../service/waiting.js';
 import { setupPointIn } from '../setup-points.js';
@@ -46,8 +46,7 @@ async function inTime(result: unknown): Promise<unknown> {
   return Promise.race([result, late]).finally(() => clearTimeout(timer));
 }
 
-export class RuleWatch {
-  /** Why no trial can follow in this service. */
+export class RuleWatch implements TrialWatch {
   obstacle: string | undefined;
   readonly #stage: TrialStage;
   readonly #trial: Trial;

@@ -4,8 +4,8 @@ import { isObject } from '../../core/values.js';
 import type { MongodbMethods } from '../../servers/mongodb/server.js';
 import type { PostgresMethods } from '../../servers/postgres/server.js';
 import type { RedisMethods } from '../../servers/redis/handle.js';
-import type { RaceRequest, RaceResponse } from '../definition.js';
 import { exactJson } from '../imported/exact-numbers.js';
+import type { RaceRequest, RaceResponse } from '../race-request.js';
 
 /** A server among `hosts`. SQL databases have `query`, Redis has `command`, and MongoDB has `find` and `command`. */
 export type RaceStore = Pick<PostgresMethods, 'query'> & Pick<RedisMethods, 'command'> & Pick<MongodbMethods, 'find' | 'command'>;

@@ -5,7 +5,6 @@ import { currentProcess } from '../../node/process/current-process.js';
 import { FIRST_RANGE } from '../id-ranges.js';
 import { isSuccess } from '../judge/statuses.js';
 import type { Outcome, Result } from '../observation.js';
-import type { RuleWatch } from '../rules/rule-watch.js';
 import { requestsAmong, setupPointIn } from '../setup-points.js';
 import { responseSource, routeOf } from '../sources.js';
 import { callFacts, repliesIn } from '../stores/calls/call-facts.js';
@@ -35,6 +34,17 @@ export type RacesEvent =
   | { readonly type: 'races.breach'; readonly rule: string }
   | { readonly type: 'races.end' };
 
+/** Learns the moments of a trial of any kind. The declared rules are checked through it. */
+export interface TrialWatch {
+  /** Why no trial can follow in this service. */
+  readonly obstacle: string | undefined;
+  onOpened(): Promise<void>;
+  onRequest(): void;
+  onPause(): void;
+  onResponse(status: number): Promise<void> | undefined;
+  onSettled(): Promise<void>;
+}
+
 export interface Started {
   readonly result: Promise<Result>;
   isDone(): boolean;
@@ -58,7 +68,7 @@ export class TrialStage {
   /** Whether a dependency has misbehaved in this trial. */
   isDisturbed = false;
   /** Of this trial, if the description has rules. */
-  rules: RuleWatch | undefined;
+  rules: TrialWatch | undefined;
   /** When the trial found the data of the setup in place. */
   openedMs = 0;
   /** That of the trial. */

@@ -7,11 +7,17 @@ import { BROKEN, causeOfBreach } from '../../../../src/races/rules/rule-trials.j
 import { serialOf, type Trial } from '../../../../src/races/trial.js';
 import { trialKindOf } from '../../../../src/races/trials/lookup.js';
 import type { PlannedTrial } from '../../../../src/races/trials/planned-trial.js';
-import type { Likeness } from '../findings.js';
 import type { RunResult } from '../running/planned-run.js';
 
 type Bare = Omit<PlannedTrial, 'profiles'>;
 type Play = (planned: Bare) => Promise<RunResult>;
+
+/** The cause of a finding, as far as it concerns a rule. */
+export interface BreachCause {
+  readonly kind: string;
+  readonly rule?: string | undefined;
+  readonly isAssumed?: true;
+}
 
 /** What a trial finally shows of one rule. */
 export interface RuleResult<Planned extends Bare> {
@@ -25,10 +31,10 @@ export interface RuleResult<Planned extends Bare> {
  * A finding is about one rule and one cause, so that accepting what a kill does to a rule does not hide a race. A rule that serial requests break
  * is broken in other trials too.
  */
-export const explainsBreach = (known: Pick<Likeness, 'kind' | 'rule'>, cause: Pick<Likeness, 'kind' | 'rule'>): boolean =>
+export const explainsBreach = (known: BreachCause, cause: BreachCause): boolean =>
   known.rule === cause.rule && [cause.kind, BROKEN.inTurn.kind].includes(known.kind);
 
-export const isReported = (known: readonly Likeness[], trial: Trial, rule: string): boolean =>
+export const isReported = (known: readonly BreachCause[], trial: Trial, rule: string): boolean =>
   known.some((one) => one.isAssumed !== true && explainsBreach(one, { kind: causeOfBreach(trial, trialKindOf(trial)).kind, rule }));
 
 /** Plays the trial again if the rule sends requests, and again with a long wait if it is not met once the service seems settled. */

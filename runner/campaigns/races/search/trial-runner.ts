@@ -14,10 +14,9 @@ import { withRepeatsAssumed } from '../../../../src/races/trials/interrupted/rep
 import { assessTrial, serialsOf, trialKindOf } from '../../../../src/races/trials/lookup.js';
 import { type FollowUp, levelOf, type PlannedTrial, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import { onceSettled } from '../../../../src/races/trials/settled.js';
-import type { Likeness } from '../findings.js';
 import type { Lane } from '../running/lane.js';
 import type { RunResult } from '../running/planned-run.js';
-import { countOf, isReported, resultOfRule } from './declared-rules.js';
+import { type BreachCause, countOf, isReported, resultOfRule } from './declared-rules.js';
 import { whyUntested } from './untested.js';
 
 /** What a search has learned so far. It changes only between batches, in their order. */
@@ -28,7 +27,7 @@ export interface Knowledge {
   /** Of serial trials that have more than one. */
   readonly samples: ReadonlyMap<string, number>;
   /** The causes of the findings about declared rules. */
-  readonly breaches?: readonly Likeness[];
+  readonly breaches?: readonly BreachCause[];
 }
 
 /** What one planned trial has led to. */
