@@ -41,7 +41,7 @@ function subjectsOf({ path, content, overwrites }: Profile): readonly string[] {
  * Three different requests that write one source, the likeliest first. Suppose they move folder a into b, b into c, and c into a. Each pair
  * is harmless, and all three make a cycle. In such a ring, each two have a subject in common that the third has not.
  */
-export function triosOf(profiles: readonly Profile[]): readonly Trio[] {
+function triosOf(profiles: readonly Profile[]): readonly Trio[] {
   const writers = profiles.filter(isWriter);
   const subjects = new Map(writers.map((one) => [one, subjectsOf(one)]));
   const has = (one: Profile, subject: string): boolean => subjects.get(one)?.includes(subject) === true;
