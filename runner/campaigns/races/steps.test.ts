@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { TraceEvent } from '../../../src/core/trace.js';
-import { stepsOf } from './steps.js';
+import { beforeRetry, stepsOf } from './steps.js';
 
 test('shows each call with its own text, even if it overtakes a held one', () => {
   const arrival = (name: string) => [{ body: { type: 'races.send', name } }, { body: { type: 'handle', from: 'test' } }];
@@ -56,4 +56,16 @@ test.each([
   const events = [{ body: { type: 'races.send', name: 'add' } }, { body: { type: 'handle', from: 'test' }, observed: { notes } }];
   const steps = stepsOf(events.map((event, index) => ({ ...event, index })) as unknown as TraceEvent[]);
   expect(steps.map(({ text }) => text).filter((text) => text !== 'arrives')).toEqual(shown);
+});
+
+test('can end before the retry, and so without the job that it causes', () => {
+  const arrival = (isRetry: boolean) => [
+    { body: { type: 'races.send', name: 'order', isRetry } },
+    { body: { type: 'handle', from: 'test' } },
+  ];
+  const job = { body: { type: 'handle', from: 'app' }, observed: { request: 'update stock set n = 1', result: 'UPDATE 1' } };
+  const events = [...arrival(false), { body: { type: 'kill' }, node: 'app' }, ...arrival(true), job];
+  const trace = events.map((event, index) => ({ ...event, index })) as unknown as TraceEvent[];
+  expect(stepsOf(trace, ['stock']).at(-1)?.text).toContain('update stock');
+  expect(stepsOf(beforeRetry(trace), ['stock']).map(({ text }) => text)).toEqual(['arrives', 'app is killed']);
 });

@@ -43,6 +43,12 @@ function goesOnReading(steps: readonly RaceStep[], request: string | undefined, 
   return steps[lastAt]?.text === text && !steps.slice(lastAt).some((step) => step.text !== text && step.text.endsWith(file));
 }
 
+/** The part of a trace before the client sends its request again. */
+export function beforeRetry(trace: readonly TraceEvent[]): readonly TraceEvent[] {
+  const at = trace.findIndex(({ body }) => body.type === 'races.send' && 'isRetry' in body && body.isRetry === true);
+  return at === -1 ? trace : trace.slice(0, at);
+}
+
 /** @param sources where the state is wrong. What jobs and timers do there is shown too. */
 export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[] = []): readonly RaceStep[] {
   const steps: RaceStep[] = [];

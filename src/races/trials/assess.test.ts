@@ -77,9 +77,17 @@ describe('a request that is killed and retried', () => {
     ['halfDone', { from: 4, to: 0 }, 0, { from: 3, to: 1 }],
     ['repairedByRetry', { from: 4, to: 0 }, 0, once],
     ['lostAfterResponse', none, 200, once],
+    ['unstoredAfterCalls', { ...none, [CALL]: 1 }, 200, { ...once, [CALL]: 2 }],
+    ['leftToNextRequest', none, 200, twice],
   ])('is %s: case %#', (problem, first, status, retried) => {
     expect(problemOf(trial, { ...outcome(first, [status]), retry: outcome(retried, [200]) }, baselines)).toBe(problem);
   });
+});
+
+test.each(['unstoredAfterCalls', 'leftToNextRequest'])('%s keeps the ids of lost work', (name) => {
+  const planned = { trial: { ...serialOf(['take']), kind: 'kill' }, profiles: [{ touches: [], workerMessages: [] }] };
+  const { kind, released } = trialKindOf(planned.trial).diagnose(planned as never, { problem: INTERRUPTION_PROBLEMS[name] } as never, []);
+  expect([kind.includes('lost'), released?.kind]).toEqual([false, 'work lost after the response']);
 });
 
 test('what differs between equal serial runs is volatile, and a name if it is also handed out', () => {

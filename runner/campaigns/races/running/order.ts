@@ -8,7 +8,7 @@ import { isRacesScenario, type Observed } from '../../../../src/races/scenario.j
 import { logOf } from '../../../cases/case-file.js';
 import { type Refusal, simulateCase } from '../../../runs/simulate-case.js';
 import { withSourceFiles } from '../../../runs/source-frames.js';
-import { stepsOf } from '../steps.js';
+import { beforeRetry, stepsOf } from '../steps.js';
 import { answerOn, type ChannelAddress } from './warm-channel.js';
 
 export interface Order {
@@ -17,6 +17,8 @@ export interface Order {
   readonly baselines?: readonly Baseline[];
   /** Where the state of a recorded run is wrong. */
   readonly sources?: readonly string[];
+  /** The steps end before the retry. */
+  readonly hidesRetry?: boolean;
   /** With this, the run is warm: it goes on with the plans that it gets there. */
   readonly channel?: ChannelAddress;
 }
@@ -27,7 +29,7 @@ export interface Recorded extends Observed {
 }
 
 export async function carryOut(
-  { run, baselines, sources, channel }: Order,
+  { run, baselines, sources, hidesRetry, channel }: Order,
   catalogue: Catalogue,
   watching: Watching,
 ): Promise<Recorded | Refusal> {
@@ -37,7 +39,8 @@ export async function carryOut(
     scenario.assume(run, baselines);
     const recorded = await simulateCase(run, catalogue, { ...watching, record: true });
     if (typeof recorded === 'string') return recorded;
-    return { ...scenario.observedIn(recorded), recording: { log: logOf(recorded.trace), steps: stepsOf(recorded.trace, sources) } };
+    const steps = stepsOf(hidesRetry === true ? beforeRetry(recorded.trace) : recorded.trace, sources);
+    return { ...scenario.observedIn(recorded), recording: { log: logOf(recorded.trace), steps } };
   }
 
   const answering = channel && answerOn(channel);

@@ -5,6 +5,7 @@ import { withLearned } from '../../../../src/races/judge/learning.js';
 import type { Observation } from '../../../../src/races/observation.js';
 import { planFor } from '../../../../src/races/plan.js';
 import type { Trial } from '../../../../src/races/trial.js';
+import { INTERRUPTION_PROBLEMS } from '../../../../src/races/trials/interrupted/assess.js';
 import { serialsOf } from '../../../../src/races/trials/lookup.js';
 import { levelOf, type PlannedTrial, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import { type Findings, type Found, wrongSourcesOf } from '../findings.js';
@@ -100,7 +101,11 @@ export class Confirming {
     const run = runs.caseOf({ ...planFor(planned.trial, habits), rules: comparer.rules }, 0, planned.faults);
     // The steps of a job show on all data that it changes.
     const ofJobs = planned.trial.kind === 'job' ? planned.profiles.flatMap(({ changed }) => changed) : [];
-    const recorded = await runs.run({ run, baselines, sources: [...wrongSourcesOf(suspicion, comparer), ...ofJobs] });
+    // No client repeats a request that was acknowledged, and the work of that retry would look like the lost work.
+    const hidesRetry = [INTERRUPTION_PROBLEMS.lostAfterResponse, INTERRUPTION_PROBLEMS.unstoredAfterCalls].some(
+      (one) => one === objection?.problem,
+    );
+    const recorded = await runs.run({ run, baselines, sources: [...wrongSourcesOf(suspicion, comparer), ...ofJobs], hidesRetry });
     const isAssessed = suspicion.isCold || (recorded.observation !== undefined && recorded.run.verdict !== 'pass');
     const cold = suspicion.isCold ? suspicion : assessedBy({ ...suspicion, observation: recorded.observation }, baselines, comparer);
     if (!isAssessed || levelOf(cold) !== levelOf(suspicion)) return this.considerCold(planned);

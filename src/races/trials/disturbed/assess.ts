@@ -9,7 +9,7 @@ import type { Outcome, Result } from '../../observation.js';
 import type { Profile } from '../../profile.js';
 import { isCall } from '../../sources.js';
 import { isToStore } from '../../stores/lookup.js';
-import { assessInterruption, INTERRUPTION_PROBLEMS, neverOnceAndTwice } from '../interrupted/assess.js';
+import { assessInterruption, INTERRUPTION_PROBLEMS, neverOnceAndTwice, OF_MISSING_WORK } from '../interrupted/assess.js';
 import { diagnoseInterruption } from '../interrupted/diagnose.js';
 import { type KnownProblem, NO_BASELINES } from '../known-problem.js';
 import type { Assessment, Diagnosis, Objection, PlannedTrial, Problem } from '../planned-trial.js';
@@ -88,7 +88,7 @@ export const PROBLEMS = {
 } as const satisfies Record<string, KnownProblem>;
 
 /** A kill shows the same, under the same name. */
-const AS_AFTER_A_KILL: readonly Problem[] = [INTERRUPTION_PROBLEMS.retryBlocked, INTERRUPTION_PROBLEMS.lostAfterResponse];
+const AS_AFTER_A_KILL: readonly Problem[] = [INTERRUPTION_PROBLEMS.retryBlocked, ...OF_MISSING_WORK];
 
 /** Most outcomes equal that of a run that does not wait. The others wait as long as the trial, so that the same jobs run. */
 export function undisturbed(trial: Disturbed): Baselines {

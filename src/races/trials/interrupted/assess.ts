@@ -6,7 +6,7 @@ import { isWithin } from '../../judge/paths.js';
 import { recordsOf } from '../../judge/rules.js';
 import { isAccepted, isConflict, statusOf } from '../../judge/statuses.js';
 import type { Observation, Outcome, Result } from '../../observation.js';
-import { isCall, isRead } from '../../sources.js';
+import { isCall, isKept, isRead } from '../../sources.js';
 import { inTurn, type Serial } from '../../trial.js';
 import type { Assessment, Objection, Problem } from '../planned-trial.js';
 import type { Baselines } from '../trial-kind.js';
@@ -16,6 +16,8 @@ import { type RecordedFailure, recordedFailureIn } from './recorded-failure.js';
 export const INTERRUPTION_PROBLEMS = {
   halfDone: { level: 'error', says: 'left a state that is neither done nor not done', label: 'interrupted' },
   lostAfterResponse: { level: 'error', says: 'was acknowledged, and its work was lost', label: 'interrupted' },
+  unstoredAfterCalls: { level: 'error', says: 'was acknowledged and made its calls, but its data was not stored', label: 'interrupted' },
+  leftToNextRequest: { level: 'error', says: 'was acknowledged, but its work waited for the next request', label: 'interrupted' },
   repairedByRetry: { level: 'warning', says: 'stays half done until it is retried', label: 'interrupted' },
   unreadEntry: {
     level: 'warning',
@@ -33,6 +35,9 @@ export const INTERRUPTION_PROBLEMS = {
 } as const satisfies Record<string, Problem>;
 
 const PROBLEMS = INTERRUPTION_PROBLEMS;
+
+/** The client was told of a success, and the stores show nothing of it. */
+export const OF_MISSING_WORK: readonly Problem[] = [PROBLEMS.lostAfterResponse, PROBLEMS.unstoredAfterCalls, PROBLEMS.leftToNextRequest];
 
 export function neverOnceAndTwice({ kind, before, sent, recoveryMs, settlesMs, worker }: Retried): Baselines {
   const usual = [[], sent, [...sent, ...sent]].map(
@@ -77,7 +82,7 @@ class RetryCheck {
     const looksNeverSent = this.#isAfter(first, [], isLeftOut);
     const looksDoneOnce = this.#isAfter(first, this.#once, isLeftOut);
     const isAcknowledged = first.results.some(isAccepted);
-    if (looksNeverSent && !looksDoneOnce && isAcknowledged) return this.#toFirst(PROBLEMS.lostAfterResponse);
+    if (looksNeverSent && !looksDoneOnce && isAcknowledged) return this.#toFirst(this.#problemOfMissingWork());
     if (this.#isRetryBlocked()) return this.#toRetry(PROBLEMS.retryBlocked);
     if (looksNeverSent || looksDoneOnce) return this.#ofRetry();
 
@@ -85,6 +90,16 @@ class RetryCheck {
     if (failure !== undefined) return this.#ofFailure(failure);
     const isRepaired = this.#isAfter(this.#retry, this.#once);
     return this.#toFirst(isRepaired && !isAcknowledged ? PROBLEMS.repairedByRetry : PROBLEMS.halfDone);
+  }
+
+  /** Work is not called lost if the trial shows it done. */
+  #problemOfMissingWork(): Problem {
+    // These questions only choose the words, so their excuses do not count.
+    const isAfter = ({ state }: Outcome, done: readonly Result[], isMeant: (source: string) => boolean): boolean =>
+      this.#judge.findMatch(done, state, { hasAttempts: true, isLeftOut: (source) => !isMeant(source) }) !== undefined;
+    if (isAfter(this.#retry, this.#twice, isKept) && !isAfter(this.#retry, this.#once, isKept)) return PROBLEMS.leftToNextRequest;
+    const hasCalled = isAfter(this.#first, this.#once, isCall) && !isAfter(this.#first, [], isCall);
+    return hasCalled ? PROBLEMS.unstoredAfterCalls : PROBLEMS.lostAfterResponse;
   }
 
   #recordedFailure(): RecordedFailure | undefined {

@@ -4,7 +4,7 @@ import type { Profile } from '../../profile.js';
 import { isCall } from '../../sources.js';
 import type { Diagnosis, Objection, PlannedTrial, Problem } from '../planned-trial.js';
 import { FOR_REPEATED_CALL, remedyInStore, storesOf } from '../remedies.js';
-import { INTERRUPTION_PROBLEMS } from './assess.js';
+import { INTERRUPTION_PROBLEMS, OF_MISSING_WORK } from './assess.js';
 import type { Retried } from './play.js';
 
 const REMEDIES = {
@@ -18,6 +18,8 @@ const REMEDIES = {
     'Release the lock on every path, including an error and a client that disconnects. A lock outside the process needs a TTL of seconds or minutes, set by the command that takes it.',
   'work lost after the response':
     'Store the work, or a job for it, before the response is sent. Remove a job only after its work, or in the same transaction.',
+  'data missing after the response': 'Store the data before the response is sent, or a job that stores it.',
+  'work left to the next request': 'Take up waiting work at the start and at intervals, and not only when a request comes.',
   'half done until retried': 'This is harmless if every client retries. Otherwise use one transaction, or a job that completes the work.',
   'write after a failure': "This is harmless if the data only records the failure, as a table of errors does. Then add it to 'ignore'.",
   'left by failed work': 'This is harmless if nothing acts on it. Otherwise undo it, or look up its result, when the failure is recorded.',
@@ -36,12 +38,15 @@ const WITH_CALL =
 /** For a service that has an outbox or a queue already. */
 const WITH_JOB =
   'This request stores work for a job. Store that in one transaction with its other data. Let the job mark its work as done only at the end, and take up again what it has begun and not finished.';
-const NEED_A_JOB: readonly string[] = [REMEDIES['missing call'], REMEDIES['work lost after the response'], WITH_CALL];
+const LOST = 'work lost after the response';
+const NEED_A_JOB: readonly string[] = [REMEDIES['missing call'], REMEDIES[LOST], REMEDIES['data missing after the response'], WITH_CALL];
 
 type Kind = keyof typeof REMEDIES;
 
 const KINDS = new Map<Problem, Kind>([
-  [INTERRUPTION_PROBLEMS.lostAfterResponse, 'work lost after the response'],
+  [INTERRUPTION_PROBLEMS.lostAfterResponse, LOST],
+  [INTERRUPTION_PROBLEMS.unstoredAfterCalls, 'data missing after the response'],
+  [INTERRUPTION_PROBLEMS.leftToNextRequest, 'work left to the next request'],
   [INTERRUPTION_PROBLEMS.retryBlocked, 'lock left behind'],
   [INTERRUPTION_PROBLEMS.retryFails, 'failing retry'],
   [INTERRUPTION_PROBLEMS.repairedByRetry, 'half done until retried'],
@@ -88,5 +93,6 @@ export function diagnoseInterruption(
   // Accepted ids of 0.5.0 have this kind for a state that it read too early, or whose record of a failure it did not know.
   const wasPartialWrite = trial.settlesMs !== undefined || objection.problem === INTERRUPTION_PROBLEMS.leftByFailure;
   const former = wasPartialWrite && kind !== 'partial write' ? { asError: 'partial write' } : {};
-  return { kind, culprit, ...former, remedy: hasJob && NEED_A_JOB.includes(usual) ? WITH_JOB : usual };
+  const renamed = OF_MISSING_WORK.includes(objection.problem) && kind !== LOST ? { formerKind: LOST, released: { kind: LOST } } : {};
+  return { kind, culprit, ...former, ...renamed, remedy: hasJob && NEED_A_JOB.includes(usual) ? WITH_JOB : usual };
 }

@@ -2,7 +2,7 @@
 import { isAccepted, isConflict } from '../../judge/statuses.js';
 import { isRead } from '../../sources.js';
 import { type FollowUp, levelOf, type PlannedTrial, type TrialResult } from '../planned-trial.js';
-import { INTERRUPTION_PROBLEMS } from './assess.js';
+import { INTERRUPTION_PROBLEMS, OF_MISSING_WORK } from './assess.js';
 import type { Retried } from './play.js';
 
 function variantOf<T extends Retried>({ planned }: TrialResult<T>, change: Partial<Retried>): PlannedTrial<T> {
@@ -24,9 +24,7 @@ export async function withoutReading<T extends Retried>(result: TrialResult<T>, 
 export async function afterLease<T extends Retried>(result: TrialResult<T>, search: FollowUp): Promise<TrialResult<T>> {
   if (levelOf(result) !== 'error' || result.observation?.retry?.results.some(isConflict) !== true) return result;
   // No retry makes up for work that was acknowledged.
-  const isAboutFirst = [INTERRUPTION_PROBLEMS.halfDone, INTERRUPTION_PROBLEMS.lostAfterResponse].some(
-    (one) => one === result.objection?.problem,
-  );
+  const isAboutFirst = [INTERRUPTION_PROBLEMS.halfDone, ...OF_MISSING_WORK].some((one) => one === result.objection?.problem);
   if (isAboutFirst && result.observation.results.some(isAccepted)) return result;
   const patient = await search.assess(variantOf(result, { isPatient: true }));
   // Only the patient client shows whether a lock stays.
