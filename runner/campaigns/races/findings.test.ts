@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { explains, type Likeness, numbered, takenIds } from './findings.js';
 import { findingsOf, reportOf, type Saved, withAcceptance, withAllAccepted } from './report-of.js';
+import { codeOf } from './same-code.js';
 import type { Site } from './sites.js';
 
 const handler = { route: 'POST /act', operation: '', writes: ['set views', 'set coins'] };
@@ -123,3 +124,18 @@ test('a warning is accepted by the id that it had as an error', () => {
   const warning = { ...saved('further-entry/a', 'further-entry/a@warning'), asError: ['check-then-update/a@audits'] };
   expect(acceptedBy('check-then-update/a@audits', [warning])).toEqual(['further-entry/a']);
 });
+
+function codeFor(name: string, writes: string[], more = {}) {
+  const steps = [{ request: name, text: 'insert into ledger values (1)', source: 'ledger.js:7' }];
+  const culprit = { name, writes: new Set(writes) };
+  return codeOf({ level: 'error', steps }, { kind: 'partial write', isRace: false, sources: ['ledger'], culprit, ...more });
+}
+
+test('partial writes through one function are one finding only if their handlers write the same data', () => {
+  const pay = codeFor('pay', ['ledger', 'orders']);
+  expect(pay).toBeDefined();
+  expect(codeFor('payAsGuest', ['orders', 'ledger'])).toBe(pay);
+  expect(codeFor('refund', ['ledger', 'refunds'])).not.toBe(pay);
+});
+
+test('two rules that the same lines break stay two findings', () => expect(codeFor('pay', ['ledger'], { rule: 'totals' })).toBeUndefined());

@@ -30,7 +30,7 @@ import { FOR_CRASH, FOR_NO_RESPONSE } from '../../../src/races/trials/remedies.j
 import type { Saved } from './report-of.js';
 import type { Recorded } from './running/order.js';
 import { explainsBreach } from './search/declared-rules.js';
-import { linesOf } from './same-code.js';
+import { codeOf } from './same-code.js';
 import { cellsOf, gapOf, handlerOf, haveOtherData, haveOtherSubjects, shareHandler, type Site } from './sites.js';
 
 /** A finding before it is saved. Its `count` and `alsoWith` still grow. */
@@ -283,7 +283,7 @@ export class Findings {
   add(suspicion: TrialResult, recorded: Recorded, comparer: Comparer, bestEffort: readonly string[] | undefined): Found {
     const { planned, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
-    const { level, kind, culprit, released, asError, site } = cause;
+    const { level, kind, culprit, released, asError } = cause;
     const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${cause.rule ?? describedName(culprit.name)}`;
     const finding = {
       id: numbered(idOf(kind), takenIds(this.all)),
@@ -299,7 +299,6 @@ export class Findings {
       count: 1,
       alsoWith: [],
     };
-    const lines = linesOf(finding.steps, culprit.name, cause.sources);
     const found = {
       finding,
       recorded,
@@ -313,7 +312,7 @@ export class Findings {
         exactId: exactIdOf(idOf(released.kind), { ...cause, level: released.level ?? level }),
       },
       asError: asError === undefined ? undefined : [exactIdOf(idOf(asError), { ...cause, level: 'error' }), idOf(asError)],
-      code: lines && canonical([finding.level, kind, cause.sources, site?.cells ?? [], site?.subject ?? '', lines]),
+      code: codeOf(finding, cause),
       round: this.round,
       key: keyOf(planned),
     };

@@ -3,15 +3,39 @@
  * routes, since only a recorded run has lines. A report then shows those with the same lines as one.
  */
 import type { RaceFinding, RaceStep } from '../../../reports/races/races-report.js';
+import { canonical } from '../../../src/core/trace.js';
 import { shortName } from '../../../src/races/derived-requests.js';
 import { groupedBy, unique } from '../../../src/races/judge/paths.js';
+import type { Profile } from '../../../src/races/profile.js';
+import type { Site } from './sites.js';
 import { concerns } from './steps.js';
 
 /** The lines at which a request uses the wrong data. Undefined unless each such step has one. */
-export function linesOf(steps: readonly RaceStep[], name: string, sources: readonly string[]): readonly string[] | undefined {
+function linesOf(steps: readonly RaceStep[], name: string, sources: readonly string[]): readonly string[] | undefined {
   const own = steps.filter(({ request }) => request.replace(/ #\d+$/, '') === shortName(name));
   const lines = own.filter(({ text }) => sources.some((source) => concerns(text, source))).map(({ source }) => source);
   return lines.length > 0 && lines.every((line) => line !== undefined) ? unique(lines).toSorted() : undefined;
+}
+
+/** What must be equal besides the lines. */
+interface Cause {
+  readonly kind: string;
+  readonly isRace: boolean;
+  readonly sources: readonly string[];
+  readonly culprit: Pick<Profile, 'name' | 'writes'>;
+  readonly site?: Pick<Site, 'cells' | 'subject'> | undefined;
+  readonly rule?: string | undefined;
+}
+
+/** Undefined if the finding stands alone. */
+export function codeOf({ level, steps }: Pick<RaceFinding, 'level' | 'steps'>, cause: Cause): string | undefined {
+  const { kind, isRace, sources, culprit, site, rule } = cause;
+  const lines = linesOf(steps, culprit.name, sources);
+  // One trial may break two rules.
+  if (lines === undefined || rule !== undefined) return undefined;
+  // Two handlers may share the function that writes the wrong data, and each lack a transaction of its own around it.
+  const written = isRace ? [] : [...culprit.writes].toSorted();
+  return canonical([level, kind, sources, site?.cells ?? [], site?.subject ?? '', lines, written]);
 }
 
 export interface Located {
