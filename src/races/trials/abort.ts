@@ -4,12 +4,13 @@ import type { Profile } from '../profile.js';
 import { sleep } from '../service/waiting.js';
 import { type Sent, TRIAL_FIELDS } from '../trial.js';
 import { assessInterruption, neverOnceAndTwice } from './interrupted/assess.js';
+import { INTERRUPTED } from './interrupted/play.js';
 import { oneOfEachRoute, sending } from './known-problem.js';
 import type { TrialKind } from './trial-kind.js';
 
 const WAIT_MS = { beforeDisconnect: 200, forCleanup: 3_000 };
 
-const ABORT = z.strictObject({ kind: z.literal('abort'), ...TRIAL_FIELDS });
+const ABORT = z.strictObject({ kind: z.literal('abort'), ...TRIAL_FIELDS, readsInterrupted: INTERRUPTED.shape.readsInterrupted });
 type Abort = z.infer<typeof ABORT>;
 
 const remedy =
@@ -25,7 +26,7 @@ export const abortKind: TrialKind<Abort> = {
       rank: 42,
       plan: ({ profiles }) =>
         oneOfEachRoute(profiles.filter(({ body }) => body !== 'none')).map((profile) => ({
-          trial: { kind: 'abort', ...sending(profile) },
+          trial: { kind: 'abort', ...sending(profile), readsInterrupted: true },
           profiles: [profile],
         })),
     },
@@ -38,15 +39,23 @@ export const abortKind: TrialKind<Abort> = {
     tap.habits = { ...tap.habits, transient: [] };
     const started = stage.start({ ...sent, isCut: true });
     await sleep(WAIT_MS.beforeDisconnect);
+    const interrupted = trial.readsInterrupted && stage.service.glance();
     started.disconnect();
     await sleep(WAIT_MS.forCleanup);
     const first = await stage.outcomeOf([await started.result], []);
-    return { ...first, retry: await stage.outcomeOf([await stage.retry(sent)]) };
+    return { ...first, ...(interrupted && { interrupted }), retry: await stage.outcomeOf([await stage.retry(sent)]) };
   },
 
   baselines: (trial) => neverOnceAndTwice({ ...trial, kind: 'lose' }),
-  // As after a kill, data that no serial run writes is a leftover.
-  assess: (trial, observation, judge) => assessInterruption({ ...trial, kind: 'kill', isUnobserved: true }, observation, judge),
+
+  assess(trial, observation, judge) {
+    // As after a kill, data that no serial run writes is a leftover.
+    const asKill = { ...trial, kind: 'kill', isUnobserved: true } as const;
+    const withRecord = assessInterruption(asKill, observation, judge);
+    // A record of the failure may stay, and nothing beside it.
+    const { interrupted: _interrupted, ...without } = observation;
+    return withRecord.objection === undefined ? withRecord : assessInterruption(asKill, without, judge);
+  },
 
   diagnose: ({ profiles }) => ({ kind: 'leftover of an aborted body', culprit: profiles[0] as Profile, remedy }),
 

@@ -13,6 +13,8 @@ import type { TrialStage } from '../service/stage.js';
 import { sleep, until } from '../service/waiting.js';
 import { inTurn, MESSAGE_NAME, nameOfMessage, type Sent, TRIAL_FIELDS } from '../trial.js';
 import { hasFailed } from './disturbed/play.js';
+import { INTERRUPTED } from './interrupted/play.js';
+import { recordedFailureOf } from './interrupted/recorded-failure.js';
 import { diagnoseKnown, type KnownProblem, oneOfEachRoute, sending, stepsBeforeResponse } from './known-problem.js';
 import { type Assessment, type PlannedTrial, type Planning, shownMessage } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
@@ -37,6 +39,7 @@ const SIGTERM = z.strictObject({
   written: NAMES,
   /** The request follows the signal instead, at the end of the time that the description gives as `drainMs`. */
   isLate: z.literal(true).optional(),
+  readsInterrupted: INTERRUPTED.shape.readsInterrupted,
 });
 type Sigterm = z.infer<typeof SIGTERM>;
 
@@ -95,7 +98,7 @@ function signalsOf(profile: Profile, { background }: Habits): readonly PlannedTr
   const written = background.length > 0 ? [] : [...joined(steps).writes].filter((source) => !later.has(source));
   const holds = new Set([...steps.slice(0, 1), ...steps.slice(-1)]);
   return [...holds].map((step) => ({
-    trial: { kind: 'sigterm', ...sending(profile), holdAt: nameOfMessage(step), written },
+    trial: { kind: 'sigterm', ...sending(profile), holdAt: nameOfMessage(step), written, readsInterrupted: true },
     profiles: [profile],
   }));
 }
@@ -166,6 +169,7 @@ async function play(trial: Sigterm, stage: TrialStage): Promise<Shutdown> {
   else await until(() => tap.isHit || started.isDone());
   stage.hasMissed = holdAt !== undefined && !tap.isHit;
 
+  const interrupted = trial.readsInterrupted && service.glance();
   let code = SIGNALLED;
   void app.finished.then((own) => (code = own));
   const signalledMs = performance.now();
@@ -185,6 +189,7 @@ async function play(trial: Sigterm, stage: TrialStage): Promise<Shutdown> {
   const overrun = { gracePeriodMs, isDeclared: declaredMs !== undefined, isOfResponse };
   return {
     ...(await stage.outcomeOf([result], [])),
+    ...(interrupted && { interrupted }),
     ending: isAtOnce ? atOnce : 'later',
     ...((isOfResponse || writesLate) && { overrun }),
   };
@@ -218,7 +223,8 @@ export const sigtermKind: TrialKind<Sigterm> = {
     const leniency = { hasAttempts: true, isLeftOut: (source: string): boolean => !written.includes(source) };
     const finished = judge.hasStatuses(results) ? judge.findMatch(sent, state, leniency) : undefined;
     const match = finished ?? (results.every(isConflict) ? judge.findMatch([], state, leniency) : undefined);
-    const problem = problemOf(trial, outcome, match === undefined);
+    const isDeclined = match === undefined && results.every(isConflict) && recordedFailureOf(outcome, judge)?.remaining.length === 0;
+    const problem = problemOf(trial, outcome, match === undefined && !isDeclined);
     return {
       objection: problem && { problem, outcome, expected: judge.baselinesOf(sent), sources: written },
       excuses: match?.excuses ?? [],

@@ -2,12 +2,12 @@
  * The oracle is the undisturbed run. Disturbed work may fail cleanly. Afterwards the service must work as before, and must have done nothing twice.
  * What no app can prevent is at most a warning.
  */
-import { type Fact, sourcesOf } from '../../facts.js';
+import { type Fact, jobStateOf, sourcesOf } from '../../facts.js';
 import { Judge } from '../../judge/judge.js';
 import { isAccepted } from '../../judge/statuses.js';
 import type { Outcome, Result } from '../../observation.js';
 import type { Profile } from '../../profile.js';
-import { isCall } from '../../sources.js';
+import { isCall, isKept } from '../../sources.js';
 import { isToStore } from '../../stores/lookup.js';
 import { assessInterruption, INTERRUPTION_PROBLEMS, neverOnceAndTwice, OF_MISSING_WORK } from '../interrupted/assess.js';
 import { diagnoseInterruption } from '../interrupted/diagnose.js';
@@ -114,8 +114,17 @@ export function withoutExpiring(judge: Judge, waitedMs: number): { judge: Judge;
 
 const failsInStore = (result: Result): boolean => hasFailed(result) && result.messages.some((one) => one.isStep && isToStore(one));
 
+/** A record of the failure settles the work, unless the late reply has still been acted on. */
+function withoutOutdatedRecord(outcome: Disturbance, { comparer }: Judge): Disturbance {
+  const { interrupted: _interrupted, ...without } = outcome;
+  const late = comparer.minus(outcome.state, outcome.beforeReply ?? outcome.state);
+  const isActedOn = late.some((fact) => (isKept(fact[0]) || isCall(fact[0])) && jobStateOf(fact) === undefined);
+  return isActedOn ? without : outcome;
+}
+
 /** What remains of an objection to an interruption. Those that are only warnings there describe clean failures. */
 function problemOfState(trial: Disturbed, { wait, results }: Disturbance, { problem }: Objection): Problem | undefined {
+  if (problem === INTERRUPTION_PROBLEMS.leftByFailure) return PROBLEMS.unfinished;
   if (problem.level === 'warning') return undefined;
   if (AS_AFTER_A_KILL.includes(problem)) return problem;
   // The failure was clean. What its retry then does, kills and lost responses report under a better name.
@@ -156,7 +165,7 @@ function assessRecovery(trial: Disturbed, observation: Disturbance, whole: Judge
   if (trial.times !== undefined) return hasStopped && hits > 1 ? plainly(PROBLEMS.leak) : { excuses: [] };
 
   const { judge, without } = withoutExpiring(whole, trial.delayMs === undefined ? 0 : trial.delayMs + (trial.recoveryMs ?? 0));
-  const outcome = without(observation);
+  const outcome = withoutOutdatedRecord(without(observation), judge);
   const { objection, excuses } = assessInterruption(trial, { ...outcome, retry: without(retry) }, judge);
   const failsOnHalfDoneData = objection?.problem === INTERRUPTION_PROBLEMS.halfDone && retry.results.some(failsInStore);
   if (hasStopped && !failsOnHalfDoneData) return plainly(trial.kind === 'slow' ? PROBLEMS.stoppedByDelay : STOPPED);

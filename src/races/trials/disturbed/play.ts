@@ -1,6 +1,7 @@
 /** A dependency misbehaves at one point of a request's work, and recovers. Then the request is sent again, and must be served as before. */
 import { z } from 'zod';
 import { failedExit, restarted } from '../../../sim/hosts/restart-caveats.js';
+import type { Fact } from '../../facts.js';
 import { isAccepted, isConflict, isSuccess } from '../../judge/statuses.js';
 import type { Observation, Result } from '../../observation.js';
 import { outlasting } from '../../service/client.js';
@@ -65,6 +66,8 @@ export interface Exits extends Pick<Observation, 'ownCaveats'> {
 
 export interface Disturbance extends Observation, Exits {
   readonly wait: Wait | undefined;
+  /** The state just before the slow reply came, without responses. */
+  readonly beforeReply?: readonly Fact[];
   /** How many requests were disturbed. */
   readonly hits: number;
   /** Whether even a patient client is no longer served. */
@@ -84,7 +87,7 @@ export const pointOf = (use: Use): Point => ({
 
 /** No GET reads the state before the retry, since it could fill a cache or repair a connection. */
 export function disturbing(kind: Disturbed['kind'], { profile, againStatus }: Work, use: Use): Disturbed {
-  return { kind, ...sending(profile), at: pointOf(use), againStatus, isUnobserved: true };
+  return { kind, ...sending(profile), at: pointOf(use), againStatus, isUnobserved: true, readsInterrupted: true };
 }
 
 /** As the summary lists it. */
@@ -167,7 +170,13 @@ export async function waitFor({ tap }: TrialStage, reached: Reached, delayMs: nu
   };
 }
 
-async function disturb(trial: Disturbed, sent: Sent, stage: TrialStage): Promise<{ result: Result; wait?: Wait; isHit: boolean }> {
+interface Hit extends Pick<Disturbance, 'interrupted' | 'beforeReply'> {
+  readonly result: Result;
+  readonly wait?: Wait;
+  readonly isHit: boolean;
+}
+
+async function disturb(trial: Disturbed, sent: Sent, stage: TrialStage): Promise<Hit> {
   const { at, delayMs, losesReply } = trial;
   const drop = (line: Line): void => {
     const when = losesReply === true ? 'before its reply to' : 'instead of taking';
@@ -175,12 +184,22 @@ async function disturb(trial: Disturbed, sent: Sent, stage: TrialStage): Promise
     if (losesReply === true) line.loseReply();
     else line.drop();
   };
-  const reached = await reach(stage, outlasting(delayMs ?? 0, sent), at, delayMs === undefined ? drop : delaying(stage, at, delayMs));
+  const misbehave = delayMs === undefined ? drop : delaying(stage, at, delayMs);
+  const states: { interrupted?: readonly Fact[]; beforeReply?: readonly Fact[] } = {};
+  let timer: NodeJS.Timeout | undefined;
+  const reached = await reach(stage, outlasting(delayMs ?? 0, sent), at, (line) => {
+    if (trial.readsInterrupted === true && trial.times === undefined) {
+      states.interrupted = stage.service.glance();
+      if (delayMs !== undefined) timer = setTimeout(() => (states.beforeReply = stage.service.glance()), delayMs - 1);
+    }
+    misbehave(line);
+  });
   const isHit = reached.line !== undefined;
   const wait = isHit && delayMs !== undefined ? await waitFor(stage, reached, delayMs) : undefined;
   const result = await reached.started.result;
   await stage.service.settle();
-  return { result, isHit, ...(wait && { wait }) };
+  clearTimeout(timer);
+  return { result, isHit, ...states, ...(wait && { wait }) };
 }
 
 /** A circuit breaker or a reconnection may need minutes. An accepted request is not sent again, since its work may still come. */
@@ -207,7 +226,7 @@ export async function playDisturbed(trial: Disturbed, stage: TrialStage): Promis
   const { times = 1, recoveryMs } = trial;
   const sent = trial.sent[0] as Sent;
   await stage.open(trial);
-  const { result, wait, isHit } = await disturb(trial, sent, stage);
+  const { result, wait, isHit, ...states } = await disturb(trial, sent, stage);
   stage.hasMissed = !isHit;
   const passesOn = blamesClient(result) && passesOnRejection(result, trial.at.peer, stage.tap.calls());
   let hits = Number(isHit);
@@ -220,5 +239,5 @@ export async function playDisturbed(trial: Disturbed, stage: TrialStage): Promis
   stage.tap.onStep = undefined;
   stage.isSpent = hasStopped || hasExited(stage);
   const second = await stage.outcomeOf([again], stage.isSpent || times > 1 ? [] : undefined);
-  return { ...first, retry: second, wait, hits, hasStopped, ...(passesOn && { passesOn }), ...exitsIn(stage) };
+  return { ...first, ...states, retry: second, wait, hits, hasStopped, ...(passesOn && { passesOn }), ...exitsIn(stage) };
 }

@@ -11,7 +11,7 @@ import { inTurn, type Serial } from '../../trial.js';
 import type { Assessment, Objection, Problem } from '../planned-trial.js';
 import type { Baselines } from '../trial-kind.js';
 import type { Retried } from './play.js';
-import { type RecordedFailure, recordedFailureIn } from './recorded-failure.js';
+import { type RecordedFailure, recordedFailureOf } from './recorded-failure.js';
 
 export const INTERRUPTION_PROBLEMS = {
   halfDone: { level: 'error', says: 'left a state that is neither done nor not done', label: 'interrupted' },
@@ -86,7 +86,7 @@ class RetryCheck {
     if (this.#isRetryBlocked()) return this.#toRetry(PROBLEMS.retryBlocked);
     if (looksNeverSent || looksDoneOnce) return this.#ofRetry();
 
-    const failure = this.#recordedFailure();
+    const failure = recordedFailureOf(first, this.#judge);
     if (failure !== undefined) return this.#ofFailure(failure);
     const isRepaired = this.#isAfter(this.#retry, this.#once);
     return this.#toFirst(isRepaired && !isAcknowledged ? PROBLEMS.repairedByRetry : PROBLEMS.halfDone);
@@ -100,12 +100,6 @@ class RetryCheck {
     if (isAfter(this.#retry, this.#twice, isKept) && !isAfter(this.#retry, this.#once, isKept)) return PROBLEMS.leftToNextRequest;
     const hasCalled = isAfter(this.#first, this.#once, isCall) && !isAfter(this.#first, [], isCall);
     return hasCalled ? PROBLEMS.unstoredAfterCalls : PROBLEMS.lostAfterResponse;
-  }
-
-  #recordedFailure(): RecordedFailure | undefined {
-    const { state, interrupted } = this.#first;
-    const [never, once] = [[], this.#once].map((done) => this.#judge.outcomesOf(done)[0]);
-    return interrupted && never && once && recordedFailureIn(state, { interrupted, never, once }, this.#judge);
   }
 
   /** The retry may resume the failed work, do it again beside its record, or be told that it has failed. */

@@ -3,18 +3,20 @@ import { Comparer } from '../../judge/comparer.js';
 import { Judge } from '../../judge/judge.js';
 import { NO_RULES, resultOf } from '../../tolerances/fixtures/observed.js';
 import { serialOf } from '../../trial.js';
+import { trialKindOf } from '../lookup.js';
 import { assessInterruption } from './assess.js';
 
 const SENT = ["insert into orders values ('queued')", "update orders set status = 'running'", "update orders set status = 'done'"];
 const shop = (stock: number, ...statuses: string[]) => [['stock', { stock }], ...statuses.map((status) => ['orders', { status }])];
 const LINE = ['lines', { item: 'mug' }];
 
+const baselines = [shop(10), shop(9, 'done'), shop(8, 'done', 'done')].map((state, times) => ({
+  serial: serialOf(Array(times).fill('act')),
+  outcomes: [{ results: Array(times).fill(resultOf(SENT)), state }],
+}));
+
 /** The order is `running` at the kill, and has taken its stock. */
 function verdictOn(settled, retried, interrupted = shop(9, 'running')) {
-  const baselines = [shop(10), shop(9, 'done'), shop(8, 'done', 'done')].map((state, times) => ({
-    serial: serialOf(Array(times).fill('act')),
-    outcomes: [{ results: Array(times).fill(resultOf(SENT)), state }],
-  }));
   const observation = { results: [resultOf([], 0)], state: settled, interrupted, retry: { results: [resultOf()], state: retried } };
   const trial = { ...serialOf(['act']), kind: 'kill' };
   return assessInterruption(trial, observation, new Judge(new Comparer(NO_RULES), baselines)).objection?.problem.level ?? 'pass';
@@ -49,4 +51,43 @@ test('an entry that only the recovery writes is a warning, and one from before t
   ];
   expect(verdictOn(...states)).toBe('warning');
   expect(verdictOn(...states, [...shop(9, 'running'), entry])).toBe('error');
+});
+
+const at = { peer: 'provider', isToStore: false, isBackground: true };
+const OTHER_KINDS = {
+  abort: [{}, 0, {}],
+  sigterm: [{ holdAt: {}, written: ['orders', 'stock'] }, 503, { ending: 'later' }],
+  drop: [{ at }, 202, {}],
+  slow: [{ at, delayMs: 200_000 }, 202, { wait: { reactedMs: 60_000 } }],
+} as const;
+
+function verdictOfKind(kind: string, state, more = {}) {
+  const [fields, status, seen] = OTHER_KINDS[kind];
+  const trial = { ...serialOf(['act']), kind, ...fields };
+  const observation = { results: [resultOf([], status)], state, interrupted: shop(9, 'running'), retry: { results: [resultOf()], state } };
+  const judge = new Judge(new Comparer(NO_RULES), baselines);
+  return trialKindOf(trial).assess(trial, { ...observation, ...seen, ...more }, judge).objection?.problem.level ?? 'pass';
+}
+
+test.each([
+  ['abort', 'error'],
+  ['sigterm', 'error'],
+  ['drop', 'warning'],
+  ['slow', 'error'],
+])('a record of the failure also settles a trial of the kind %s', (kind, otherwise) => {
+  expect(verdictOfKind(kind, shop(10, 'failed'))).toBe('pass');
+  expect(verdictOfKind(kind, shop(9, 'running'))).toBe(otherwise);
+  expect(verdictOfKind(kind, shop(9, 'failed'))).toBe(otherwise);
+});
+
+test('a late reply must not add to work that is recorded as failed', () => {
+  const beforeReply = shop(10, 'failed');
+  expect(verdictOfKind('slow', beforeReply, { beforeReply })).toBe('pass');
+  expect(verdictOfKind('slow', [...beforeReply, LINE], { beforeReply })).toBe('error');
+});
+
+test('a row that is added after the interruption is a record only if the service has stated its word', () => {
+  const having = (...sent: string[]) => ({ interrupted: shop(10), results: [resultOf(sent, 503)] });
+  expect(verdictOfKind('sigterm', shop(10, 'pending'), having('insert into orders default values'))).toBe('error');
+  expect(verdictOfKind('sigterm', shop(10, 'failed'), having("update orders set status = 'failed'"))).toBe('pass');
 });

@@ -7,7 +7,7 @@ import { type Fact, factsIn, jobStateOf, sourcesOf } from '../../facts.js';
 import type { Comparer } from '../../judge/comparer.js';
 import type { Judge } from '../../judge/judge.js';
 import { type Leaf, leavesIn } from '../../judge/paths.js';
-import type { Outcome } from '../../observation.js';
+import type { Observation, Outcome } from '../../observation.js';
 import { isCall, isKept } from '../../sources.js';
 
 /** Amounts, times and ids have digits. */
@@ -26,7 +26,7 @@ export interface RecordedFailure {
 }
 
 /** The state when the request was interrupted, and that of the serial runs without it and with it. */
-export interface Before {
+interface Before {
   readonly interrupted: readonly Fact[];
   readonly never: Outcome;
   readonly once: Outcome;
@@ -34,6 +34,9 @@ export interface Before {
 
 const wordsIn = (facts: readonly Fact[]): readonly Leaf[] =>
   leavesIn(facts).filter(({ value }) => typeof value === 'string' && WORDS.test(value));
+
+const isStatedIn = (texts: readonly string[], word: unknown): boolean =>
+  texts.some((text) => new RegExp(`(?<!\\w)${word as string}(?!\\w)`).test(text));
 
 /** Returns the function that finds the record in an item. */
 function recordFinder(state: readonly Fact[], { interrupted, never, once }: Before, comparer: Comparer): (item: Fact) => Leaf | undefined {
@@ -44,13 +47,12 @@ function recordFinder(state: readonly Fact[], { interrupted, never, once }: Befo
     messages.filter(({ atMs }) => atMs <= durationMs + OWN_WORK_MS).map(({ text }) => text),
   );
   const isOfUsualWork = ({ path, value }: Leaf): boolean =>
-    replaced.some((one) => one.path === path && one.value === value) ||
-    sent.some((text) => new RegExp(`(?<!\\w)${value as string}(?!\\w)`).test(text));
+    replaced.some((one) => one.path === path && one.value === value) || isStatedIn(sent, value);
   return (item) => wordsIn([item]).find((leaf) => finished.some(({ path }) => path === leaf.path) && !isOfUsualWork(leaf));
 }
 
 /** Undefined without such a record, or if the work has left existing data changed, as a failed order that keeps its stock does. */
-export function recordedFailureIn(state: readonly Fact[], before: Before, judge: Judge): RecordedFailure | undefined {
+function recordedFailureIn({ state, results }: Outcome, before: Before, judge: Judge): RecordedFailure | undefined {
   const { comparer } = judge;
   // A request count or a `last_seen` moves with each attempt.
   const isWork = (source: string): boolean =>
@@ -59,8 +61,13 @@ export function recordedFailureIn(state: readonly Fact[], before: Before, judge:
   const left = extra.filter(([source]) => isKept(source));
   const written = comparer.minus(state, before.interrupted);
   const recordIn = recordFinder(state, before, comparer);
+  // Work that goes on after its interruption may add a row that has the default of its column, such as `pending`.
+  const updated = sourcesOf(comparer.minus(before.interrupted, state));
+  const sent = results.flatMap(({ messages }) => messages.map(({ text }) => text));
+  const isDeliberate = (item: Fact, record: Leaf | undefined): boolean =>
+    record !== undefined && (updated.includes(item[0]) || isStatedIn(sent, record.value));
   // A queue marks a job as failed by itself, and the service may never learn of it.
-  const isRecord = (item: Fact): boolean => written.includes(item) && jobStateOf(item) === undefined && recordIn(item) !== undefined;
+  const isRecord = (item: Fact): boolean => written.includes(item) && jobStateOf(item) === undefined && isDeliberate(item, recordIn(item));
   const records = left.filter(isRecord);
   const path = records[0] && recordIn(records[0])?.path;
   if (path === undefined) return undefined;
@@ -79,4 +86,11 @@ export function recordedFailureIn(state: readonly Fact[], before: Before, judge:
   // The app may have made the interrupted call after that state was read, so only another route counts as a refund.
   const isRefunded = calls.some((source) => factsIn(before.once.state, source).length === 0);
   return { path, left, remaining: [...changed, ...added, ...(isRefunded ? [] : calls)] };
+}
+
+/** Undefined also if the trial has not read the state at its interruption. */
+export function recordedFailureOf(observation: Observation, judge: Judge): RecordedFailure | undefined {
+  const { results, interrupted } = observation;
+  const [never, once] = [[], results].map((done) => judge.outcomesOf(done)[0]);
+  return interrupted && never && once && recordedFailureIn(observation, { interrupted, never, once }, judge);
 }
