@@ -100,7 +100,7 @@ interface Search {
   readonly settings: Settings;
   readonly project: Project;
   readonly reporting: Reporting;
-  readonly isOver: () => boolean;
+  readonly spent: ExplorerOptions['spent'];
   readonly shard: Shard | undefined;
   readonly queued: QueuedSearch | undefined;
 }
@@ -146,7 +146,7 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
   const begunMs = performance.now();
   const settings = settingsOf(args);
   const budgetMs = args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000;
-  const isOver = (): boolean => performance.now() - begunMs >= budgetMs;
+  const spent = args.budget === undefined ? undefined : (): number => (performance.now() - begunMs) / budgetMs;
   const number = args.shard === undefined ? undefined : shardOf(args.shard);
   const failOn = failOnOf(args);
   checkSharing(args);
@@ -164,7 +164,7 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
   const shard = number && new Shard(number, await identityOf(file, settings), reporting);
   const queued = args.queue === undefined ? undefined : await joinQueue(args.queue, args, await identityOf(file, settings), signal);
   try {
-    const report = await search(args, { settings, project, reporting, isOver, shard, queued }, signal);
+    const report = await search(args, { settings, project, reporting, spent, shard, queued }, signal);
     if (args.json) printJson(jsonDocument(report));
     else printText(summaryText(report));
     await reporting.writes.attempt(writeReport(out, report));
@@ -177,10 +177,11 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
 }
 
 async function search(args: RacesArguments, parts: Search, signal: AbortSignal): Promise<RacesReport> {
-  const { settings, project, reporting, isOver, shard, queued } = parts;
+  const { settings, project, reporting, spent, shard, queued } = parts;
   const colour = wantsColour(args.color, process.stdout, process.env);
   const ending = new AbortController();
   const threads = new Threads({ ...project.workers, workers: settings.workers, signal: AbortSignal.any([signal, ending.signal]) });
+  const isOver = (): boolean => (spent?.() ?? 0) >= 1;
   const runs = new Runs({ seed: settings.seed, isOver, execute: (order, onBegin) => threads.execute(order, onBegin) });
 
   const reportNow = async (stoppedBecause: string | undefined): Promise<RacesReport> => {
@@ -191,6 +192,7 @@ async function search(args: RacesArguments, parts: Search, signal: AbortSignal):
   const writeInterim = async (): Promise<void> => writeReport(reporting.out, await reportNow('the search had not ended'));
   const explorer: Explorer = new Explorer(runs, {
     ...settings,
+    spent,
     share: shard ?? queued,
     async onFinding(found) {
       const finding = await reporting.save(found);

@@ -10,6 +10,7 @@ import { PROGRAM_OPTIONS } from '../simulation-api/host-options.js';
 import type { HostProgram } from '../simulation-api/sim.js';
 import { type Ignored, refuseIfStrict } from '../core/ignored-input.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from './race-request.js';
+import { USUAL_EPOCH_MS } from './judge/epoch.js';
 import { checkRules, type RaceRule } from './rules/rule.js';
 import { unusedInstances } from './worker-instances.js';
 
@@ -49,6 +50,13 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
    * state. A function is called again before each attempt if a request has a signature or an expired JWT.
    */
   readonly requests?: FromSetup<Setup, Readonly<Record<string, RaceRequest>>>;
+  /**
+   * The data on which a request runs, by its name and then by host, as in `{ pay: { db: './unpaid.sql' } }`. A file replaces all rows of its host
+   * after the setup. It has INSERT statements for PostgreSQL and MySQL, and `{ "collection": [documents] }` in Extended JSON for MongoDB.
+   */
+  readonly data?: Readonly<Record<string, Readonly<Record<string, string>>>>;
+  /** When the simulated clock begins, such as `2026-06-01T10:00:00Z`, for recorded tokens. The default and the earliest is 1 January 2026. */
+  readonly date?: string;
   /** An OpenAPI or Swagger document in JSON or YAML, whose examples become requests. */
   readonly openapi?: string;
   /** A HAR file, whose requests to the service become requests. */
@@ -108,6 +116,8 @@ const OPTIONS: OptionNames<RacesDefinition> = {
   hosts: true,
   setUp: true,
   requests: true,
+  data: true,
+  date: true,
   openapi: true,
   har: true,
   headers: true,
@@ -146,6 +156,15 @@ export function checkRequest(owner: string, request: unknown): RaceRequest {
 
 const isNames = (value: unknown): boolean => Array.isArray(value) && value.every((name) => typeof name === 'string');
 
+const isMapOf = (value: unknown, isEntry: (entry: unknown) => boolean): boolean =>
+  isObject(value) && !Array.isArray(value) && Object.values(value).every(isEntry);
+
+/** A time without a zone would depend on the machine. */
+function isDate(value: unknown): boolean {
+  const isIso = typeof value === 'string' && /^2[01]\d\d-\d\d-\d\d(?:T[\d:.]+(?:Z|[+-]\d\d:\d\d))?$/.test(value);
+  return isIso && Date.parse(value) >= USUAL_EPOCH_MS;
+}
+
 /** Throws UsageError. */
 function checkProviders({ redelivers = {}, hosts = {}, events = [] }: RacesDefinition): void {
   const known = [...Object.keys(hosts), ...events.flat()];
@@ -175,6 +194,9 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   const isByName = isObject(redelivers) && !Array.isArray(redelivers);
   need(isByName && Object.values(redelivers).every((value) => typeof value === 'boolean'), 'redelivers', 'like { github: false }');
   checkProviders(definition);
+  const isFiles = (files: unknown): boolean => isMapOf(files, (file) => typeof file === 'string');
+  need(isMapOf(definition.data ?? {}, isFiles), 'data', "like { pay: { db: './unpaid.sql' } }");
+  need(definition.date === undefined || isDate(definition.date), 'date', "like '2026-06-01T10:00:00Z', and in the years 2026 to 2199");
   if (definition.rules !== undefined) checkRules(definition.rules);
   const isPeriod = typeof gracePeriodMs === 'number' && gracePeriodMs > 0 && gracePeriodMs <= GRACE_PERIOD_MS_MAX;
   need(isPeriod, 'gracePeriodMs', `a number of milliseconds above 0 and up to ${GRACE_PERIOD_MS_MAX}`);

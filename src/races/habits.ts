@@ -29,6 +29,10 @@ export const HABITS = z.strictObject({
   startsOnData: z.literal(true).optional(),
   /** The data is also saved before this request of the setup, counted from 1. */
   setupPoint: z.int().min(1).optional(),
+  /** Trials begin on the files that the option `data` has for this request. */
+  data: z.string().optional(),
+  /** These requests of a HAR file precede each trial, and give their ids and tokens to the later ones. */
+  after: NAMES.optional(),
   /** The requests whose responses are state. */
   reads: NAMES,
   /** The random fields of responses that are compared by digests. */

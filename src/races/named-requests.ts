@@ -8,6 +8,7 @@ import { fieldsOf } from './bodies.js';
 import { checkRequest, type RaceHeaders, type RaceRequest, type RacesDefinition } from './definition.js';
 import { type Fields, type Imported, readDocument } from './imported/document.js';
 import { exactJson } from './imported/exact-numbers.js';
+import type { Needs } from './imported/handed-values.js';
 import { harRequests } from './imported/har.js';
 import { openApiRequests } from './imported/openapi.js';
 import type { RequestFacts } from './observation.js';
@@ -27,6 +28,7 @@ export interface NamedRequests {
   readonly requests: ReadonlyMap<string, RaceRequest>;
   readonly facts: readonly RequestFacts[];
   readonly unusable: readonly string[];
+  readonly needs: ReadonlyMap<string, Needs<string>>;
 }
 
 /** Most runs of a thread import the same. */
@@ -102,13 +104,27 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
   // The path of the URL comes before every request, and an imported path has it already.
   const base = url.pathname.replace(/\/$/, '');
   const lastNumbers = new Map<string, number>();
-  for (const [given, [method, path, ...rest]] of imported.flatMap((one) => one.requests)) {
-    if (own.has(given)) continue;
-    let name = given;
-    let nth = lastNumbers.get(given) ?? 1;
-    while (requests.has(name)) name = `${given} (${++nth})`;
-    lastNumbers.set(given, nth);
-    add(name, [method, path.startsWith(`${base}/`) ? path.slice(base.length) : path, ...rest], true);
+  const needed = new Map<string, Needs<string>>();
+  for (const { requests: some, needs = [] } of imported) {
+    const names = some.map(([given, [method, path, ...rest]]) => {
+      if (own.has(given)) return given;
+      let name = given;
+      let nth = lastNumbers.get(given) ?? 1;
+      while (requests.has(name)) name = `${given} (${++nth})`;
+      lastNumbers.set(given, nth);
+      add(name, [method, path.startsWith(`${base}/`) ? path.slice(base.length) : path, ...rest], true);
+      return name;
+    });
+    const nameOf = (id: number): string => names[id] ?? '';
+    for (const [id, { links, earlier }] of needs) {
+      const named = { links: links.map((link) => ({ ...link, from: nameOf(link.from) })), earlier: earlier.map((ids) => ids.map(nameOf)) };
+      if (!own.has(nameOf(id))) needed.set(nameOf(id), named);
+    }
   }
-  return { requests, facts, unusable: imported.flatMap(({ unusable }) => unusable) };
+  return {
+    requests,
+    facts: facts.map((one) => (needed.has(one.name) ? { ...one, earlier: needed.get(one.name)?.earlier } : one)),
+    unusable: imported.flatMap(({ unusable }) => unusable),
+    needs: needed,
+  };
 }

@@ -95,6 +95,10 @@ export interface RequestFacts {
   readonly isRetried: boolean;
   /** It comes from an OpenAPI document or a HAR file. */
   readonly isImported: boolean;
+  /** If it has data of its own, the first request with the same. */
+  readonly data?: string | undefined;
+  /** If it uses what earlier responses in its HAR file had: the lists of requests after which it may succeed, the shortest first. */
+  readonly earlier?: readonly (readonly string[])[] | undefined;
 }
 
 /** What only the idle trial reports. */
@@ -136,6 +140,7 @@ export interface Survey {
     readonly drainMs?: number | undefined;
     readonly diskBytes?: number | undefined;
     readonly hasSetup: boolean;
+    readonly date?: string | undefined;
   };
 }
 

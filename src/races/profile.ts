@@ -62,6 +62,8 @@ export interface Seen extends RequestFacts {
 export interface Profile extends Access, Seen {
   /** Its messages, each with all that it may use: what triggers write, and for the end of a transaction, what ran in it. */
   readonly touches: readonly Message[];
+  /** The number of the study that it comes from, in its search. */
+  readonly scope?: number;
 }
 
 export type Effects = Pick<Seen, 'changed' | 'cells' | 'overwrites'>;

@@ -26,6 +26,7 @@ import { objectionText } from './comparison.js';
 import { checkDefinition, type RacesDefinition } from './definition.js';
 import type { Habits } from './habits.js';
 import { Comparer } from './judge/comparer.js';
+import { epochMs, setEpoch, USUAL_EPOCH_MS } from './judge/epoch.js';
 import { Judge } from './judge/judge.js';
 import { withLearned } from './judge/learning.js';
 import type { Rules } from './judge/rules.js';
@@ -181,7 +182,10 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       directory: dirname(file),
       remembered,
     };
-    const service = new Service(await stage.parts.program(), surroundings, habits.usesSnapshot ? prepared?.snapshot : undefined);
+    const described = await stage.parts.program();
+    setEpoch(described.date);
+    if (epochMs() > USUAL_EPOCH_MS) stage.calendar?.skip((epochMs() - USUAL_EPOCH_MS) * 1_000);
+    const service = new Service(described, surroundings, habits.usesSnapshot ? prepared?.snapshot : undefined);
     const playing = new Playing(new TrialStage(service, platform));
     current.playing = playing;
     if (nextPlan === undefined) return playing.play(plan);

@@ -6,12 +6,15 @@ import { decodeText } from '../../text/text-file.js';
 import { loading } from '../../sim/guard/gate.js';
 import type { RaceRequest } from '../definition.js';
 import { mayHaveLongNumber, parseExactly } from './exact-numbers.js';
+import type { Needs } from './handed-values.js';
 import { parseYaml } from './yaml-values.js';
 
 export interface Imported {
   readonly requests: readonly (readonly [name: string, request: RaceRequest])[];
   /** Each entry that cannot be used, with the reason. */
   readonly unusable: readonly string[];
+  /** Requests are identified by their places in `requests`. */
+  readonly needs?: ReadonlyMap<number, Needs<number>>;
 }
 
 export type Fields = Readonly<Record<string, unknown>>;

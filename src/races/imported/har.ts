@@ -5,6 +5,7 @@ import { isReadMethod } from '../../wire/http.js';
 import { structured } from '../sources.js';
 import { type Fields, fieldsOf, type Imported, isSendable, listOf, stringOf } from './document.js';
 import { mayHaveLongNumber } from './exact-numbers.js';
+import { type Answer, type Exchanged, needsIn } from './handed-values.js';
 
 /** They describe the recorded connection, or would make the service respond with 304 or compressed. */
 const OF_THE_RECORDING =
@@ -16,6 +17,7 @@ interface Entry {
   readonly method: string;
   readonly url: URL;
   readonly request: Fields;
+  readonly response: Fields;
   readonly isAsset: boolean;
 }
 
@@ -83,6 +85,19 @@ function requestOf({ method, url, request }: Entry): RaceRequest | string {
   ];
 }
 
+/** Undefined for a failure. */
+function answerOf({ status, headers: given, content }: Fields): Answer | undefined {
+  if (!(Number(status) >= 200 && Number(status) < 400)) return undefined;
+  const headers = new Map<string, readonly string[]>();
+  for (const { name, value } of listOf(given).map(fieldsOf)) {
+    const key = stringOf(name).toLowerCase();
+    headers.set(key, [...(headers.get(key) ?? []), ...stringOf(value).split('\n')]);
+  }
+  const { text, encoding } = fieldsOf(content);
+  const body = encoding === 'base64' ? Buffer.from(stringOf(text), 'base64').toString() : stringOf(text);
+  return { headers: Object.fromEntries(headers), body: structured(body) };
+}
+
 /** Throws UsageError for a file that is no HAR. */
 export function harRequests(file: string, document: unknown, service: URL): Imported {
   const { entries: given } = fieldsOf(fieldsOf(document)['log']);
@@ -95,7 +110,7 @@ export function harRequests(file: string, document: unknown, service: URL): Impo
     const url = new URL(address);
     const isAsset =
       method === 'OPTIONS' || (method === 'GET' && ASSET.test(url.pathname)) || ASSET_TYPES.test(stringOf(entry['_resourceType']));
-    return [{ method, url, request, isAsset }];
+    return [{ method, url, request, response: fieldsOf(entry['response']), isAsset }];
   });
   const own = recordedAddressOf(entries, service) ?? service;
   const isOwn = ({ url }: Entry): boolean => serverOf(url) === serverOf(own);
@@ -107,15 +122,20 @@ export function harRequests(file: string, document: unknown, service: URL): Impo
       : [`${file}: requests to other origins than ${own.origin}: ${[...others].join(', ')}; 'url' chooses the host`]),
     ...(assets === 0 ? [] : [`${file}: ${assets} of its entries, which are static files, preflights or no HTTP requests`]),
   ];
-  const distinct = new Map<string, readonly [string, RaceRequest]>();
+  const ids = new Map<string, number>();
+  const requests: (readonly [string, RaceRequest])[] = [];
+  const session: Exchanged[] = [];
   for (const entry of entries.filter((one) => !one.isAsset && isOwn(one))) {
     const [name, request] = [`${entry.method} ${entry.url.pathname}`, requestOf(entry)];
-    if (typeof request === 'string') unusable.push(`${file}: ${name}: ${request}`);
-    else
-      distinct.set(
-        JSON.stringify([...request.slice(0, 2), entry.request['postData'], request[3]?.['authorization'], request[3]?.['cookie']]),
-        [name, request],
-      );
+    if (typeof request === 'string') {
+      unusable.push(`${file}: ${name}: ${request}`);
+      continue;
+    }
+    const key = JSON.stringify([...request.slice(0, 2), entry.request['postData'], request[3]?.['authorization'], request[3]?.['cookie']]);
+    const id = ids.get(key) ?? ids.size;
+    ids.set(key, id);
+    requests[id] = [name, request];
+    session.push({ id, request, answer: answerOf(entry.response) });
   }
-  return { requests: [...distinct.values()], unusable };
+  return { requests, unusable, needs: needsIn(session) };
 }

@@ -5,13 +5,13 @@ import { Comparer } from './comparer.js';
 import { randomInDigests, TEXT_LENGTH_MAX, VALUES_MAX, withDigests } from './digests.js';
 import { withLearned } from './learning.js';
 import { leavesIn, matcherOf } from './paths.js';
-import { EPOCH_MS } from './time-values.js';
+import { USUAL_EPOCH_MS } from './epoch.js';
 
 const SOURCE = 'read all';
 const NOTHING = { isExempt: () => false, random: [] };
 const many = <T>(make: (n: number) => T, length = VALUES_MAX + 1) => Array.from({ length }, (_, n) => make(n));
 const uuid = (seed: number, n: number) => `${String(n).padStart(8, 'a')}-aaaa-4bbb-8ccc-${String(seed).padStart(12, 'b')}`;
-const time = (seed: number) => new Date(EPOCH_MS + seed * 1_000).toISOString();
+const time = (seed: number) => new Date(USUAL_EPOCH_MS + seed * 1_000).toISOString();
 const itemsOf = (seed: number) => many((n) => ({ id: uuid(seed, n), at: time(seed), etag: `e${seed}-${n}`, price: n, note: null }));
 const mapOf = (seed: number) => ({ requestId: `r${seed}`, ...Object.fromEntries(many((n) => [`key${n}`, n])) });
 const textOf = (seed: number, word = 'open') => `${time(seed)} ${'a word. '.repeat(TEXT_LENGTH_MAX / 4)} ${word} ${uuid(seed, 0)}`;

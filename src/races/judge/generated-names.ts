@@ -2,19 +2,31 @@
  * Short random names, such as the code of a link in a key, a file name or the field of a hash. Their spelling does not show that they are
  * ids, so they are learned from equal serial runs. Otherwise each would count as state that no other run has.
  */
-import { WALL_EPOCH_MICROS } from '../../sim/hosts/clock.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Fact } from '../facts.js';
 import { SPREAD_ID } from '../id-ranges.js';
 import { DAY_MS } from '../sources.js';
+import { epochMs, USUAL_EPOCH_MS } from './epoch.js';
 import type { GeneratedNames } from './rules.js';
 
+/** A run takes at most two hours. */
+const RUN_MS_MAX = 7_200_000;
+const patterns = new Map<number, RegExp>();
+
 /** An ObjectId begins with its time in seconds. Its first two bytes span 18 hours, and tell those of a run or its schema from constants. */
-const OBJECT_ID_STARTS = [WALL_EPOCH_MICROS / 1e6, (WALL_EPOCH_MICROS / 1_000 - DAY_MS) / 1_000].map((seconds) =>
-  seconds.toString(16).slice(0, 4),
-);
-const OBJECT_ID = `(?<![0-9a-f])(?:${OBJECT_ID_STARTS.join('|')})[0-9a-f]{20}(?![0-9a-f])`;
-export const ID = new RegExp(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|${OBJECT_ID}|${SPREAD_ID.source}`, 'gi');
+function patternOfIds(beginMs: number): RegExp {
+  const starts = [beginMs, beginMs + RUN_MS_MAX, USUAL_EPOCH_MS - DAY_MS].map((ms) => (ms / 1_000).toString(16).slice(0, 4));
+  const objectId = `(?<![0-9a-f])(?:${starts.join('|')})[0-9a-f]{20}(?![0-9a-f])`;
+  return new RegExp(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|${objectId}|${SPREAD_ID.source}`, 'gi');
+}
+
+/** Matches the ids that a run generates. */
+export function idPattern(): RegExp {
+  const pattern = patterns.get(epochMs()) ?? patternOfIds(epochMs());
+  patterns.set(epochMs(), pattern);
+  return pattern;
+}
+
 /** A key of an object that is data. Words with one short number, such as `address_line1` or `sha256Digest`, are a field name. */
 export const GENERATED_KEY = /^(?=.*\d)(?![a-z_]+(?:[A-Z][a-z]+)*\d{1,3}[a-z_]*(?:[A-Z][a-z]+)*$)[\w-]{12,}$/;
 const WORD = /[\w-]+/g;
@@ -56,7 +68,7 @@ function sourcesIn(own: readonly Fact[], others: readonly Fact[]): GeneratedName
   const known = new Set(others.flatMap(wordsOf));
   return own.flatMap((fact) =>
     wordsOf(fact)
-      .filter((word) => !known.has(word) && SHORT_NAME.test(word) && word.search(ID) === -1)
+      .filter((word) => !known.has(word) && SHORT_NAME.test(word) && word.search(idPattern()) === -1)
       .map((word) => [fact[0].replace(WORD, (one) => (one === word ? '#' : one)), word.length] as const),
   );
 }
@@ -65,7 +77,7 @@ function namesByPath(facts: readonly Fact[]): ReadonlyMap<string, readonly strin
   const found = new Map<string, string[]>();
   const note = (path: string, names: readonly string[]): boolean => {
     const all = found.get(path) ?? [];
-    for (const name of names) all.push(name.replace(ID, '#'));
+    for (const name of names) all.push(name.replace(idPattern(), '#'));
     found.set(path, all);
     return false;
   };

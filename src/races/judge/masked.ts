@@ -2,7 +2,7 @@
 import { RollingHash } from '../../core/trace.js';
 import { isObject } from '../../core/values.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
-import { ID } from './generated-names.js';
+import { idPattern } from './generated-names.js';
 import { isGeneratedKey, type Leaf, leavesIn } from './paths.js';
 import { type Time, withDays } from './time-values.js';
 
@@ -44,10 +44,10 @@ export const marked = (id: string): string => `${MARK}${id}${MARK}`;
 
 export function leafOf(value: JsonValue, onTime?: (ms: number) => void): string {
   const json = JSON.stringify(value);
-  return MAY_HAVE_TIME_OR_ID.test(json) ? withDays(value, onTime).replace(ID, (id) => marked(id.toLowerCase())) : json;
+  return MAY_HAVE_TIME_OR_ID.test(json) ? withDays(value, onTime).replace(idPattern(), (id) => marked(id.toLowerCase())) : json;
 }
 
-export const keyOf = (key: string): string => (isGeneratedKey(key) && key.search(ID) === -1 ? marked(key) : leafOf(key));
+export const keyOf = (key: string): string => (isGeneratedKey(key) && key.search(idPattern()) === -1 ? marked(key) : leafOf(key));
 
 /** A leaf without its times and ids. */
 export const shapeOfLeaf = (leaf: JsonValue): string => render(leafOf(leaf));

@@ -3,7 +3,7 @@ import { groupedBy } from '../../core/grouped-by.js';
 import { isObject } from '../../core/values.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Fact } from '../facts.js';
-import { GENERATED_KEY, ID } from './generated-names.js';
+import { GENERATED_KEY, idPattern } from './generated-names.js';
 
 const ID_LENGTH_MIN = 9;
 
@@ -17,7 +17,8 @@ export interface Leaf {
 export const isList = (value: JsonValue): value is readonly JsonValue[] => Array.isArray(value);
 
 /** Whether a key of an object is data and no field name. */
-export const isGeneratedKey = (key: string): boolean => key.length >= ID_LENGTH_MIN && (GENERATED_KEY.test(key) || key.search(ID) !== -1);
+export const isGeneratedKey = (key: string): boolean =>
+  key.length >= ID_LENGTH_MIN && (GENERATED_KEY.test(key) || key.search(idPattern()) !== -1);
 
 export const pathOfField = (path: string, key: string): string => `${path}.${isGeneratedKey(key) ? '#' : key}`;
 

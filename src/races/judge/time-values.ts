@@ -1,11 +1,10 @@
 /** Recognizes times in values: ISO and HTTP dates, and milliseconds or seconds since 1970. */
-import { WALL_EPOCH_MICROS } from '../../sim/hosts/clock.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Span } from '../facts.js';
 import { DAY_MS, daysAhead } from '../sources.js';
+import { epochMs } from './epoch.js';
 
 const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d[\d.]*)?(?:Z|[+-]\d\d:?\d*)?|\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT/g;
-export const EPOCH_MS = WALL_EPOCH_MICROS / 1_000;
 const EPOCH_DISTANCE_MS_MAX = 3 * 365 * DAY_MS;
 export const SECOND_MS = 1_000;
 const SLOT_MS = 300_000;
@@ -26,7 +25,7 @@ function parsed(time: string): number {
 function counted(value: JsonValue, unitMs: number): number | undefined {
   if (typeof value === 'object' || !/^\d{10,13}(?:\.\d+)?$/.test(String(value))) return undefined;
   const ms = Number(value) * unitMs;
-  return Math.abs(ms - EPOCH_MS) < EPOCH_DISTANCE_MS_MAX ? ms : undefined;
+  return Math.abs(ms - epochMs()) < EPOCH_DISTANCE_MS_MAX ? ms : undefined;
 }
 
 /** Amounts of money can be as large, so only an experiment shows that such a number is a time. */
@@ -34,11 +33,11 @@ export const secondsAsMs = (value: JsonValue): number | undefined => counted(val
 
 /**
  * The day before the run, on which the schema was made, counts as the day of the run. A round time of a later day is an appointment and stays,
- * except in the hour after midnight UTC: all runs take place in that hour, so a deadline that is rounded to minutes ends there.
+ * except in the hour after the time of day of the epoch: all runs take place in that hour, so a deadline that is rounded to minutes ends there.
  */
 function dayAt(ms: number): string {
-  const days = daysAhead(ms - EPOCH_MS);
-  if (days > 0 && ms % SLOT_MS === 0 && ms % DAY_MS > HOUR_MS) return `${new Date(ms).toISOString().slice(0, 16)}Z`;
+  const days = daysAhead(ms - epochMs());
+  if (days > 0 && ms % SLOT_MS === 0 && (ms - epochMs()) % DAY_MS > HOUR_MS) return `${new Date(ms).toISOString().slice(0, 16)}Z`;
   return Number.isNaN(days) || days === 0 || days === -1 ? '<time>' : `<time ${days > 0 ? '+' : ''}${days} d>`;
 }
 

@@ -9,9 +9,11 @@ import { cannotRestore, hasNoStore, writesFiles } from '../cold-reasons.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from '../definition.js';
 import { type Excuse, type Fact, type Period, sourcesOf } from '../facts.js';
 import { requestNamed } from '../derived-requests.js';
+import { type Answer, withHanded } from '../imported/handed-values.js';
 import { withDigests } from '../judge/digests.js';
 import { type NamedRequests, requestsOf } from '../named-requests.js';
 import { consultedBy, type Message } from '../observation.js';
+import { RequestData } from '../request-data.js';
 import { readSource } from '../sources.js';
 import { callFacts } from '../stores/calls/call-facts.js';
 import type { Call } from '../stores/calls/calls.js';
@@ -65,10 +67,11 @@ export class Service {
   readonly definition: RacesDefinition;
   readonly hosts: ServiceHosts;
   readonly tap: Tap;
+  readonly data: RequestData;
   readonly rejectedInSetup: string[] = [];
   /** Of each request of the setup. */
   readonly setupMessages: (readonly Message[])[] = [];
-  named: NamedRequests = { requests: new Map(), facts: [], unusable: [] };
+  named: NamedRequests = { requests: new Map(), facts: [], unusable: [], needs: new Map() };
   /** What the states of this trial leave out. */
   readonly excuses: Excuse[] = [];
   /** Whether a wait has ended before the service fell silent. */
@@ -83,6 +86,10 @@ export class Service {
   #saved: Snapshot['stores'] | undefined;
   /** The data at `habits.setupPoint`. */
   #earlier: Snapshot['stores'] | undefined;
+  /** What the stores had once the files of `habits.data` were loaded, by that name. */
+  readonly #loaded = new Map<string | undefined, Snapshot['stores'] | undefined>();
+  /** The responses to the requests of `habits.after` in this trial. */
+  readonly #answers = new Map<string, readonly Answer[]>();
   #setup: unknown;
   #requests: SignedRequests | undefined;
   readonly #files: AppFiles;
@@ -100,6 +107,7 @@ export class Service {
     this.hosts = new ServiceHosts(definition, surroundings);
     this.tap = surroundings.tap;
     this.#directory = surroundings.directory;
+    this.data = new RequestData(definition, this.#directory, this.hosts.stores);
     this.#files = new AppFiles(this.tap.processes, definition.ignore ?? []);
     this.#isExempt = exemptIn(definition);
   }
@@ -127,10 +135,11 @@ export class Service {
     if (this.hosts.apps.length === 0) await this.#start(instances);
     else {
       await this.#scaleTo(instances);
-      await this.#restore();
+      await this.#restore(this.#loaded.get(this.tap.habits.data));
     }
     this.tap.forgetCalls();
     this.#requests?.beginTrial();
+    this.#answers.clear();
   }
 
   /** Saves the data after the setup, for the next trials of this run. Returns it as a snapshot for other runs, unless it cannot replace the setup. */
@@ -142,6 +151,29 @@ export class Service {
     if (this.againstSnapshot !== undefined) return undefined;
     const images = new Map(this.hasMigrated ? hosts.map(([name, store]) => [name, store.image?.()]) : []);
     return { setup: this.#setup, stores, images, atMs: Date.now() - this.#runBeganMs };
+  }
+
+  /** Loads the files of `habits.data`, unless `begin` has put their data back. Throws UsageError. */
+  async useData(): Promise<void> {
+    const { data } = this.tap.habits;
+    if (data === undefined || this.#loaded.has(data)) return;
+    await this.untilUnused();
+    this.data.load(data);
+    // Jobs may find work in it, which must not fall into a trial.
+    await this.settle();
+    await this.untilUnused();
+    this.tap.forgetCalls();
+    this.#loaded.set(data, this.#data());
+  }
+
+  /** Sends the requests of `habits.after`. */
+  async sendEarlier(): Promise<void> {
+    const { after = [] } = this.tap.habits;
+    for (const [at, name] of after.entries()) {
+      const response = await this.send({ name }).response;
+      this.#answers.set(name, [...(this.#answers.get(name) ?? []), response]);
+      await (at < after.length - 1 ? this.settleBriefly() : this.settle());
+    }
   }
 
   /** Undoes the end of the setup, from `habits.setupPoint` on. */
@@ -158,7 +190,8 @@ export class Service {
 
   /** Undefined if the description has no such request. */
   attemptOf(name: string): RaceRequest | undefined {
-    return this.#requests?.attemptOf(name);
+    const request = this.#requests?.attemptOf(name);
+    return request && withHanded(request, this.named.needs.get(name)?.links ?? [], this.#answers);
   }
 
   /** What is compared of a response. @param path that of its body */

@@ -107,12 +107,14 @@ export class TrialStage {
     this.isDisturbed = false;
     await this.begin(instances);
     if (setupPointIn(before) !== undefined) await service.rewind();
+    await service.useData();
     this.openedMs = performance.now();
     this.tap.strayWrites.clear();
 
     await service.untilUnused();
     const firstId = FIRST_RANGE + this.#ids.int(ID_SHIFT_MAX);
     for (const store of service.stores) store.prepare?.(this.tap.habits, firstId);
+    await service.sendEarlier();
     for (const [at, name] of requestsAmong(before).entries()) {
       await service.send({ name }).response;
       await (at < requestsAmong(before).length - 1 ? service.settleBriefly() : service.settle());

@@ -23,6 +23,8 @@ export interface Store<Saved = unknown> {
   unsaved?(): readonly string[];
   /** Clients may be connected, but have no open transaction. */
   restore(saved: Saved): void;
+  /** Replaces all its data with that of a file in the option `data`. Throws the server's error. */
+  load?(text: string): void;
   /** What `save` cannot hold, such as tables that the app has created. A later run opens the store with it. */
   image?(): unknown;
   /** The paths of values that come from its sequences, or refer to such. */

@@ -8,7 +8,7 @@
 import { joined } from '../access.js';
 import { expiresSoon, factsIn } from '../facts.js';
 import { type Change, growthOf, isAppended } from '../judge/changes.js';
-import { ID } from '../judge/generated-names.js';
+import { idPattern } from '../judge/generated-names.js';
 import { markerOf, markersOf, shapeOfLeaf } from '../judge/masked.js';
 import { type Leaf, unique } from '../judge/paths.js';
 import { type Allowance, recordsOf } from '../judge/rules.js';
@@ -57,8 +57,11 @@ const isWrittenFirst = (sent: SentTwice, source: string): boolean => lastingWrit
 /** Whether the response or other data has an id that was generated for it. */
 function isReferenced({ result, first }: SentTwice, source: string): boolean {
   const idsIn = (changes: readonly Change[]): readonly string[] =>
-    JSON.stringify(changes.map(({ after }) => after.map(({ value }) => value))).match(ID) ?? [];
-  const elsewhere = [...idsIn(first.filter((change) => change.source !== source)), ...(JSON.stringify(result.body).match(ID) ?? [])];
+    JSON.stringify(changes.map(({ after }) => after.map(({ value }) => value))).match(idPattern()) ?? [];
+  const elsewhere = [
+    ...idsIn(first.filter((change) => change.source !== source)),
+    ...(JSON.stringify(result.body).match(idPattern()) ?? []),
+  ];
   return idsIn(first.filter((change) => change.source === source)).some((id) => elsewhere.includes(id));
 }
 

@@ -8,9 +8,10 @@
 import type { Fact, Period } from '../facts.js';
 import { pathsInSeconds } from '../judge/changes.js';
 import type { FactComparer, Pair } from '../judge/comparing.js';
+import { epochMs, USUAL_EPOCH_MS } from '../judge/epoch.js';
 import { groupedBy, unique } from '../judge/paths.js';
 import type { TimeRules } from '../judge/rules.js';
-import { EPOCH_MS, SECOND_MS, type Time } from '../judge/time-values.js';
+import { SECOND_MS, type Time } from '../judge/time-values.js';
 import { DAY_MS } from '../sources.js';
 import type { Tolerance } from './tolerance.js';
 
@@ -18,8 +19,8 @@ const MINUTE_MS = 60_000;
 
 /** Whether it says when something happened: in the schema, in the setup or in the trial. Such times depend on the order of the requests. */
 function isTimestamp({ ms, span }: Time): boolean {
-  const isOfSchema = Math.abs(ms - (EPOCH_MS - DAY_MS)) < MINUTE_MS;
-  return isOfSchema || (ms >= EPOCH_MS && ms <= span.toMs);
+  const isOfSchema = Math.abs(ms - (USUAL_EPOCH_MS - DAY_MS)) < MINUTE_MS;
+  return isOfSchema || (ms >= epochMs() && ms <= span.toMs);
 }
 
 const isRounded = (a: Time, b: Time): boolean => a.ms % MINUTE_MS === 0 && b.ms % MINUTE_MS === 0;

@@ -7,6 +7,7 @@ import { judgedByRule, SERIAL_ORDERS } from '../rules/rule-trials.js';
 import { TOLERANCES } from '../tolerances/index.js';
 import type { Trial } from '../trial.js';
 import { concurrentKind } from './concurrent/concurrent.js';
+import { withOthers } from './concurrent/rounds.js';
 import { usesPlayer } from './disturbed/uses.js';
 import { withFullDisk } from './full-disk.js';
 import { TRIAL_KINDS } from './index.js';
@@ -30,6 +31,8 @@ export const ROUNDS = [
 ].sort((a, b) => a.rank - b.rank);
 /** The place of the round in which each request meets itself. */
 export const FIRST_RACES = ROUNDS.findIndex(({ plan }) => plan === concurrentKind.rounds[0]?.plan);
+/** The place of the round in which different requests meet. */
+export const PAIRS = ROUNDS.findIndex(({ plan }) => plan === withOthers);
 export const OPTIONAL_KINDS: readonly string[] = [...new Set(TRIAL_KINDS.flatMap(({ option }) => option ?? []))];
 
 export const playerOf = (trial: Trial): Player => among(PLAYERS, trial);

@@ -56,7 +56,7 @@ export const surveyPlayer: Player<typeof SURVEY> = {
     const survey: Survey = {
       ...(await watch(stage)),
       workers: [...stage.tap.workers],
-      requests: service.named.facts,
+      requests: service.data.assignedTo(service.named.facts),
       unusable: service.named.unusable,
       rejectedInSetup: service.rejectedInSetup,
       setupSteps: service.setupMessages.map((messages) => messages.filter(({ isStep }) => isStep)),
@@ -79,6 +79,7 @@ export const surveyPlayer: Player<typeof SURVEY> = {
         drainMs,
         diskBytes,
         hasSetup,
+        date: service.definition.date,
       },
     };
     return { results: [], state: [], survey };

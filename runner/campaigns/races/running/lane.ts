@@ -88,7 +88,7 @@ export class Lane {
   }
 
   async #next(): Promise<void> {
-    const known = this.#waiting.filter((one) => isReusable(one.plan.trial) && this.known(one) !== undefined);
+    const known = this.#waiting.filter((one) => one.faults === undefined && this.known(one) !== undefined);
     for (const one of known) this.#resolve(one, this.known(one) as RunResult);
     if (known.length > 0) return;
 
@@ -102,7 +102,7 @@ export class Lane {
 
   #resolve(waiting: Waiting, result: RunResult): void {
     this.#waiting = this.#waiting.filter((one) => one !== waiting);
-    if (isReusable(waiting.plan.trial)) this.#cache.keep(this.#keyOf(waiting), result);
+    if (isReusable(waiting.plan.trial) || waiting.isKept === true) this.#cache.keep(this.#keyOf(waiting), result);
     waiting.resolve(result);
   }
 

@@ -12,6 +12,8 @@ export interface PlannedRun {
   readonly nth: number;
   readonly faults?: readonly FaultDraw[] | undefined;
   readonly isCold?: boolean | undefined;
+  /** Whether a later part of the search wants its result too. Serial runs are always kept. */
+  readonly isKept?: boolean | undefined;
 }
 
 export interface RunResult extends Played {

@@ -1,8 +1,8 @@
 /** The results of serial runs, which many trials are compared with. */
 import type { RunResult } from './planned-run.js';
 
-/** Those that were used last stay. */
-const RESULTS_MAX = 600;
+/** Those that were used last stay. The first turn of a route leaves about 25. */
+const RESULTS_MAX = 1_500;
 
 export class SerialCache {
   readonly #results = new Map<string, RunResult>();

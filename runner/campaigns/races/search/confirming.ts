@@ -21,15 +21,15 @@ const SAMPLES = { repeated: 12, rare: 48 };
 const COSTLY_FACTOR = 6;
 
 export class Confirming {
+  readonly study: Study;
   knowledge: Knowledge;
   readonly #lane: Lane;
-  readonly #study: Study;
   readonly #findings: Findings;
   readonly #onFinding: (found: Found) => Promise<void>;
 
   constructor(lane: Lane, study: Study, findings: Findings, onFinding: (found: Found) => Promise<void>) {
     const { habits, rules, instances } = study;
-    this.#study = study;
+    this.study = study;
     this.knowledge = { habits, instances, comparer: new Comparer(rules), samples: new Map() };
     this.#lane = lane;
     this.#findings = findings;
@@ -111,7 +111,7 @@ export class Confirming {
     if (!isAssessed || levelOf(cold) !== levelOf(suspicion)) return this.considerCold(planned);
     if (!this.#isDue(cold)) return;
     const observe = async (trial: Trial): Promise<Observation | undefined> => (await this.#runner.play({ trial })).observation;
-    const declaration = await declarationFor(cold, baselines, comparer, { ...this.#study, observe });
+    const declaration = await declarationFor(cold, baselines, comparer, { ...this.study, observe });
     const found = this.#findings.add(cold, recorded, comparer, declaration);
     if (found.cause.rule !== undefined) this.knowledge = { ...this.knowledge, breaches: [...(this.knowledge.breaches ?? []), found.cause] };
     await this.#onFinding(found);

@@ -1,18 +1,11 @@
 /**
- * The course of a search: a first look at the likeliest races, the study, and then the rounds of all kinds of trial. Batches follow from the plan,
+ * The course of a search: a first turn for each route, the study, and then the rounds of all kinds of trial. Batches follow from the plan,
  * and their results are taken in its order. So the report does not depend on the number of workers.
  */
-import { conflict, joined } from '../../../../src/races/access.js';
 import { unique } from '../../../../src/races/judge/paths.js';
-import { isRejected } from '../../../../src/races/judge/statuses.js';
 import { planFor } from '../../../../src/races/plan.js';
-import type { Profile } from '../../../../src/races/profile.js';
-import { isMultiplexed } from '../../../../src/races/stores/lookup.js';
-import { likeliestOfEachRoute } from '../../../../src/races/trials/concurrent/likelihood.js';
-import { interleavings } from '../../../../src/races/trials/concurrent/pairs.js';
-import { FIRST_RACES, ROUNDS } from '../../../../src/races/trials/lookup.js';
-import { levelOf, type PlannedTrial, type Planning, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
-import type { Round } from '../../../../src/races/trials/trial-kind.js';
+import { FIRST_RACES, PAIRS, ROUNDS } from '../../../../src/races/trials/lookup.js';
+import type { PlannedTrial, TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import { copiesNotTried } from '../../../../src/races/worker-instances.js';
 import { randomOf } from '../../../../src/sim/random.js';
 import { Findings, type Found, singleInstanceFirst } from '../findings.js';
@@ -20,22 +13,26 @@ import { EVERY_REQUEST } from '../running/app-memory.js';
 import { Lane } from '../running/lane.js';
 import type { Runs } from '../running/runs.js';
 import type { Share } from '../sharing/share.js';
-import { type Basics, basicsOf } from '../study/basics.js';
-import { hasEffects, study, type Study } from '../study/study.js';
-import type { Alone } from '../study/studying.js';
-import { Confirming } from './confirming.js';
+import { type Basics, basicsOf, type Group, type Surveyed, surveyOf } from '../study/basics.js';
+import { studyGroups } from '../study/groups.js';
+import type { Confirming } from './confirming.js';
 import { tryRulesAtRest } from './declared-rules.js';
+import { FirstTurn } from './first-turn.js';
+import { chunksOf, runAll, Scopes } from './scopes.js';
 import { type Explored, Tally } from './tally.js';
-import { type Knowledge, TrialRunner, type TrialSummary } from './trial-runner.js';
+import { TrialRunner, type TrialSummary } from './trial-runner.js';
+import { Visits } from './visits.js';
 
-/** The requests that are raced before the others are studied, the trials of each, and the GETs that show their state. */
-const PREVIEW = { requests: 3, trials: 6, reads: 2 };
 /** Trials between two checks of the app's memory, and so before their findings are printed. */
 const BATCH_SIZE = 16;
 /** Beyond so many trials, each such part of a round has a running service of its own, in parallel with the others. */
 const LANE_SIZE = 8 * BATCH_SIZE;
 /** For the estimate of a study. */
 const RUNS_PER_REQUEST = 12;
+/** After this part of the budget, warnings no longer wait for the end. */
+const LATE = 0.7;
+/** The study cannot be interrupted for them, and may take three times as long as all before it. */
+const LATE_FOR_STUDY = LATE / 4;
 
 export interface ExplorerOptions {
   readonly seed: number;
@@ -45,6 +42,8 @@ export interface ExplorerOptions {
   readonly workers: number;
   /** Whether every trial starts the service again. */
   readonly isCold: boolean;
+  /** The part of the budget that has passed, if there is one. */
+  readonly spent?: (() => number) | undefined;
   /** If other machines play a part of the trials. */
   readonly share?: Share | undefined;
   /** Called with each error as soon as it is certain, and with the warnings at the end. */
@@ -58,48 +57,48 @@ export interface SearchProgress {
   readonly total: number;
 }
 
-export function chunksOf<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, nth) => items.slice(nth * size, (nth + 1) * size));
+interface Plan {
+  readonly plannedTrials: readonly PlannedTrial[];
+  readonly notes: TrialSummary;
+}
+
+/** A round, over the data of all requests. */
+interface Stage {
+  readonly option?: string | undefined;
+  readonly estimate: number;
+  plan(): Promise<Plan>;
 }
 
 const pairOf = ({ profiles }: PlannedTrial): string => JSON.stringify(unique(profiles.map(({ name }) => name)));
 
-/** Every run sends these GETs, so a first look takes few: those that fill caches, and the first that read what the request writes. */
-function readsFor({ result }: Alone, gets: readonly Alone[]): readonly string[] {
-  const shows = (get: Alone): boolean => conflict(joined(result.messages), joined(get.result.messages));
-  const closest = gets.toSorted((a, b) => Number(shows(b)) - Number(shows(a))).slice(0, PREVIEW.reads);
-  return gets.filter((get) => hasEffects(get) || closest.includes(get)).map(({ request }) => request.name);
-}
-
-export function runAll(lane: Lane, knowledge: Knowledge, batch: readonly PlannedTrial[]): Promise<readonly TrialSummary[]> {
-  const runner = new TrialRunner(lane, knowledge);
-  return lane.checked(() => Promise.all(batch.map((planned) => runner.run(planned))));
-}
+const noNotes = (): TrialSummary => ({ suspicions: [], counts: [], untested: [], excuses: [], leads: [], notTried: [] });
 
 export class Explorer {
   readonly findings = new Findings();
   readonly #lane: Lane;
   readonly #options: ExplorerOptions;
+  readonly #scopes: Scopes;
+  readonly #first: FirstTurn;
   readonly #tally = new Tally();
   readonly #leads: PlannedTrial[] = [];
-  readonly #ofPreview = new Tally();
   readonly #unconfirmed = new Set<TrialResult>();
-  #previewed: Study | undefined;
   #requests: number | undefined;
-  #study: Study | undefined;
-  #confirming: Confirming | undefined;
+  /** One for each group of requests with the same data, once all are studied. */
+  #studied: readonly Confirming[] = [];
   #done = 0;
   #total = 0;
 
   constructor(runs: Runs, options: ExplorerOptions) {
     this.#lane = new Lane(runs);
     this.#options = options;
+    this.#scopes = new Scopes(this.#lane, this.findings, options.onFinding);
+    this.#first = new FirstTurn(this.#lane, this.#scopes, () => this.#confirmAfter(LATE));
     this.findings.observer = options.share?.observer;
     if (options.isCold) this.#lane.memory.makeCold(EVERY_REQUEST, 'of --cold');
   }
 
   get progress(): SearchProgress {
-    if (this.#study !== undefined) return { phase: 'racing', done: this.#done, total: this.#total };
+    if (this.#studied.length > 0) return { phase: 'racing', done: this.#done, total: this.#total };
     if (this.#requests === undefined) return { phase: 'starting the app', done: 0, total: 0 };
     const { cold, warm } = this.#lane.runs.counts;
     return { phase: 'studying the requests', done: cold + warm, total: RUNS_PER_REQUEST * (this.#requests + 2) };
@@ -108,117 +107,143 @@ export class Explorer {
   /** Throws UsageError for a wrong description, and Stopped. The report then has what was done. */
   async explore(): Promise<void> {
     const lane = this.#lane;
-    const basics = (): Promise<Basics> => basicsOf(lane, this.#options.only, (requests) => void (this.#requests = requests));
-    const first = await lane.checked(basics);
-    // Serial runs must meet a rule before a race does, or the race would be blamed.
-    if (first.idle.survey.options.rules.length === 0) await this.#preview(first);
-    else await lane.checked(() => tryRulesAtRest(({ trial, isCold }) => lane.play({ plan: planFor(trial, first.habits), nth: 0, isCold })));
+    const { only, share } = this.#options;
+    const surveyed = await lane.checked(() => surveyOf(lane, only));
+    // A result of the survey may have been dropped since, with all warm ones.
+    const basics = async (group: Group): Promise<Basics> => basicsOf(lane, await surveyOf(lane, only), group);
+    const known = await this.#firstTurn(surveyed, basics);
+    await this.#confirmAfter(LATE_FOR_STUDY);
 
-    const whole = await lane.checked(async () => study(lane, await basics()));
-    const confirming = new Confirming(lane, whole, this.findings, this.#options.onFinding);
-    this.#study = whole;
-    this.#confirming = confirming;
-    if (whole.instances === 1) this.#tally.notTried.add("two instances, because of 'instances: 1'");
-    for (const copies of copiesNotTried(whole.survey.options.workerInstances, whole.survey.workers)) this.#tally.notTried.add(copies);
-    await this.#rounds(whole, confirming);
+    const { studies, notTried } = await studyGroups(lane, known, basics);
+    this.#studied = studies.map((study) => this.#scopes.open(study));
+    const { options, workers } = surveyed.idle.survey;
+    const leftOut = [
+      ...notTried,
+      ...(options.instances === 1 ? ["two instances, because of 'instances: 1'"] : []),
+      ...copiesNotTried(options.workerInstances, workers),
+      ...(options.skip.length > 0 ? [`${options.skip.join(', ')}, because of 'skip'`] : []),
+    ];
+    for (const what of leftOut) this.#tally.notTried.add(what);
+    const all = [...known.values()].flatMap(({ requests }) => requests);
+    const visits = new Visits(lane, this.#scopes, { surveyed, all, studies: this.#studied.map(({ study }) => study) });
+    await this.#play(surveyed, await this.#stages(options.skip, visits));
 
-    for (let warnings = this.findings.warnings(); warnings.length > 0; warnings = this.findings.warnings()) {
-      for (const warning of warnings) await confirming.confirm(warning);
-    }
-    await this.#options.share?.finish?.({ lane, study: whole, knowledge: confirming.knowledge });
+    await this.#scopes.confirmWarnings();
+    await share?.finish?.({ lane, scopes: this.#scopes });
     await lane.rest();
   }
 
   /** By round, and in the first one in the order of the description. */
   ordered(): readonly Found[] {
-    const names = this.#study?.profiles.map(({ name }) => name) ?? [];
+    const names = this.#studied.flatMap(({ study }) => study.profiles.map(({ name }) => name));
     const placeOf = ({ round, finding }: Found): number => (round <= FIRST_RACES ? names.indexOf(finding.requests[0] ?? '') : names.length);
     return this.findings.all.toSorted((a, b) => placeOf(a) - placeOf(b));
   }
 
   report(): Explored {
-    const tally = this.#study === undefined ? this.#ofPreview : this.#tally;
-    const explored = tally.report(this.#lane, this.#study ?? this.#previewed, this.#confirming?.knowledge.comparer.rules);
-    const suspects = unique(
-      [...this.#unconfirmed, ...this.findings.waiting].flatMap(({ planned }) => planned.profiles.map(({ name }) => name)),
-    );
-    const unconfirmed = suspects.length === 0 ? [] : [`the confirmation of suspicions about ${suspects.join(', ')}`];
-    return { ...explored, notTried: [...explored.notTried, ...unconfirmed] };
+    const first = this.#first;
+    const tally = first.scopes.length > 0 || this.#studied.length === 0 ? first.tally : this.#tally;
+    const explored = tally.report(this.#lane, this.#studied.length > 0 ? this.#studied : first.scopes);
+    const waiting = [...this.#unconfirmed, ...this.findings.waiting].flatMap(({ planned }) => planned.profiles.map(({ name }) => name));
+    const suspects = unique([...first.suspects, ...waiting]);
+    const notTried = [
+      ...explored.notTried,
+      ...(first.unraced.length === 0 ? [] : [`any race of ${first.unraced.join(', ')}`]),
+      ...(suspects.length === 0 ? [] : [`the confirmation of suspicions about ${suspects.join(', ')}`]),
+    ];
+    return { ...explored, notTried };
   }
 
-  /** Ends at the first finding. The rounds repeat these trials. */
-  async #preview(basics: Basics): Promise<void> {
+  /** Sends the requests of each group alone, and races its routes. Groups that only read come last. */
+  async #firstTurn({ groups, idle }: Surveyed, basicsOfGroup: (group: Group) => Promise<Basics>): Promise<ReadonlyMap<Group, Basics>> {
     const lane = this.#lane;
-    const isGet = ({ request }: Alone): boolean => basics.habits.reads.includes(request.name);
-    const writers = basics.requests.filter((one) => !isGet(one)).map((one) => ({ ...one, route: one.request.route }));
-    if (writers.length <= PREVIEW.requests) return;
-    const gets = basics.requests.filter(isGet);
-
-    for (const likely of likeliestOfEachRoute(writers).filter(hasEffects).slice(0, PREVIEW.requests)) {
-      const habits = { ...basics.habits, reads: readsFor(likely, gets) };
-      const known = await lane.checked(() => study(lane, { ...basics, habits }, [likely, ...gets.filter(hasEffects)]));
-      const confirming = new Confirming(lane, known, this.findings, this.#options.onFinding);
-      this.#previewed = known;
-      this.#ofPreview.count('pairs', 1);
-      const suspicion = await this.#firstError(known.profiles[0] as Profile, confirming.knowledge);
-      const needsRecords = suspicion?.observation?.results.some(isRejected) === true;
-      if (suspicion?.planned.trial.instances === 1 && !needsRecords) await confirming.consider(suspicion);
-      if (this.findings.all.length > 0) return;
+    const wanted = groups.flatMap(({ requests }) => requests);
+    this.#requests = wanted.length;
+    this.#first.expect(wanted);
+    const onlyReads = ({ requests }: Group): number => Number(requests.every(({ isQuery }) => isQuery));
+    const queue = groups.toSorted((a, b) => onlyReads(a) - onlyReads(b));
+    const hasRules = idle.survey.options.rules.length > 0;
+    const known = new Map<Group, Basics>();
+    for (const group of queue) {
+      if (onlyReads(group) === 1) await this.#first.raceBatch();
+      const basics = await lane.checked(() => basicsOfGroup(group));
+      known.set(group, basics);
+      queue.push(...basics.further);
+      const { habits } = basics;
+      if (hasRules)
+        await lane.checked(() => tryRulesAtRest(({ trial, isCold }) => lane.play({ plan: planFor(trial, habits), nth: 0, isCold })));
+      // The findings of rules come from the first round, and may explain those of races.
+      if (!hasRules || this.#options.spent !== undefined) await this.#first.add(basics, queue.length > 1);
     }
+    await this.#first.raceBatch();
+    return known;
   }
 
-  async #firstError(profile: Profile, known: Knowledge): Promise<TrialResult | undefined> {
-    // A second instance costs a start. It is worth that if a hold also stops the other request, on a connection that both use.
-    const knowledge: Knowledge = profile.touches.some(isMultiplexed) ? known : { ...known, instances: 1 };
-    for (const planned of interleavings(profile, profile).slice(0, PREVIEW.trials)) {
-      const summary = await new TrialRunner(this.#lane, knowledge).run(planned);
-      this.#ofPreview.add(summary);
-      const error = summary.suspicions.find((one) => levelOf(one) === 'error');
-      if (error !== undefined) return error;
-    }
-    return undefined;
+  /** Confirms all that waits, once this part of the budget has passed. */
+  async #confirmAfter(part: number): Promise<void> {
+    if ((this.#options.spent?.() ?? 0) < part) return;
+    await this.#first.confirmSuspects();
+    await this.#scopes.confirmWarnings();
   }
 
-  async #rounds(whole: Study, confirming: Confirming): Promise<void> {
-    const { skip } = whole.survey.options;
-    if (skip.length > 0) this.#tally.notTried.add(`${skip.join(', ')}, because of 'skip'`);
-    const rounds = ROUNDS.map((round) => (skip.includes(round.option ?? '') ? { ...round, option: undefined, plan: () => [] } : round));
-    const plan = async (
-      round: Round,
-      observe: Planning['observe'],
-    ): Promise<{ plannedTrials: readonly PlannedTrial[]; notes: TrialSummary }> => {
-      const notes: TrialSummary = { suspicions: [], counts: [], untested: [], excuses: [], leads: [], notTried: [] };
-      const plannedTrials = await round.plan({
-        ...whole,
-        leads: this.#leads,
-        triples: this.#options.triples,
-        random: randomOf(this.#options.seed),
-        observe,
+  /** @param observes false for an estimate, which plays nothing */
+  async #plan(round: (typeof ROUNDS)[number], observes: boolean): Promise<Plan> {
+    const notes = noNotes();
+    const { triples, seed } = this.#options;
+    const triplesUpTo = (groups: number): number => Math.ceil((triples * groups) / this.#studied.length);
+    // The app starts before the data of a request is loaded.
+    const scopes = round.option === 'start' ? this.#studied.slice(0, 1) : this.#studied;
+    const plannedTrials: PlannedTrial[] = [];
+    for (const [at, scope] of scopes.entries()) {
+      const runner = new TrialRunner(this.#lane, scope.knowledge);
+      const own = await round.plan({
+        ...scope.study,
+        leads: this.#leads.filter((lead) => this.#scopes.of(lead) === scope),
+        triples: triplesUpTo(at + 1) - triplesUpTo(at),
+        random: randomOf(seed),
+        observe: async (trial) => (observes ? (await runner.play({ trial })).observation : undefined),
         count: (name, added) => void notes.counts.push(...Array<string>(added).fill(name)),
         notTried: (what) => void notes.notTried.push(what),
       });
-      return { plannedTrials, notes };
-    };
-    const { share } = this.#options;
-    const sizes = await Promise.all(
-      rounds.map(async (round) => (await plan(round, () => Promise.resolve(undefined))).plannedTrials.length),
-    );
-    const estimates = sizes.map((size) => Math.ceil(size * (share?.fraction ?? 1)));
-    this.#total = estimates.reduce((sum, count) => sum + count, 0);
+      for (const planned of own) plannedTrials.push(planned);
+    }
+    return { plannedTrials, notes };
+  }
 
-    for (const [at, round] of rounds.entries()) {
-      const runner = new TrialRunner(this.#lane, confirming.knowledge);
-      const { plannedTrials, notes } = await this.#lane.checked(() =>
-        plan(round, async (trial) => (await runner.play({ trial })).observation),
-      );
+  async #stages(skip: readonly string[], visits: Visits): Promise<readonly Stage[]> {
+    const stageOf = async (round: (typeof ROUNDS)[number]): Promise<Stage> => ({
+      option: round.option,
+      estimate: Math.ceil((await this.#plan(round, false)).plannedTrials.length * (this.#options.share?.fraction ?? 1)),
+      plan: () => this.#lane.checked(() => this.#plan(round, true)),
+    });
+    const visitOf = (host: Confirming): Stage => ({
+      estimate: 0,
+      plan: async () => {
+        const { pairs, plannedTrials } = await visits.plan(host.study);
+        const notTried = host === this.#studied.at(-1) ? [...visits.notTried] : [];
+        return { plannedTrials, notes: { ...noNotes(), counts: Array<string>(pairs).fill('pairs'), notTried } };
+      },
+    });
+    const rounds = ROUNDS.map((round) => (skip.includes(round.option ?? '') ? { ...round, option: undefined, plan: () => [] } : round));
+    const stages = await Promise.all(rounds.map(stageOf));
+    return this.#studied.length === 1 ? stages : stages.toSpliced(PAIRS + 1, 0, ...this.#studied.map(visitOf));
+  }
+
+  async #play({ idle: { survey } }: Surveyed, stages: readonly Stage[]): Promise<void> {
+    const study = { survey, profiles: this.#studied.flatMap((scope) => scope.study.profiles) };
+    const state = { lane: this.#lane, scopes: this.#scopes, study, onPassed: (summary: TrialSummary) => this.#count(summary) };
+    this.#total = stages.reduce((sum, { estimate }) => sum + estimate, 0);
+    for (const [nth, stage] of stages.entries()) {
+      await this.#confirmAfter(LATE);
+      const { plannedTrials, notes } = await stage.plan();
       this.#tally.add(notes);
       const doneBefore = this.#done;
-      const state = { lane: this.#lane, study: whole, knowledge: confirming.knowledge };
-      const own = (await share?.select({ ...state, nth: at, plannedTrials, onPassed: (summary) => this.#count(summary) })) ?? plannedTrials;
-      this.#total += this.#done - doneBefore + own.length - (estimates[at] ?? 0);
-      this.findings.round = at;
-      await this.#round(own, confirming);
-      if (round.option !== undefined) this.#tally.count(round.option, 0);
+      const own = (await this.#options.share?.select({ ...state, nth, plannedTrials })) ?? plannedTrials;
+      this.#total += this.#done - doneBefore + own.length - stage.estimate;
+      this.findings.round = nth;
+      await this.#round(own);
+      if (nth === FIRST_RACES) this.#first.end();
+      if (stage.option !== undefined) this.#tally.count(stage.option, 0);
     }
   }
 
@@ -227,14 +252,16 @@ export class Explorer {
     if (!isBorrowed) this.#tally.add(summary);
   }
 
-  async #round(plannedTrials: readonly PlannedTrial[], confirming: Confirming): Promise<void> {
+  async #round(plannedTrials: readonly PlannedTrial[]): Promise<void> {
     const lastOfPair = new Map(plannedTrials.map((planned) => [pairOf(planned), planned]));
     const waiting = new Map<string, readonly TrialResult[]>();
     let at = 0;
-    for await (const summary of this.#results(plannedTrials, confirming)) {
+    for await (const summary of this.#results(plannedTrials)) {
       const planned = plannedTrials[at++] as PlannedTrial;
+      const confirming = this.#scopes.of(planned);
       this.#options.share?.onResult?.(planned, summary);
       this.#count(summary, this.#options.share?.isBorrowed?.(planned));
+      if (this.findings.round <= FIRST_RACES) this.#first.note(planned, summary);
       this.#leads.push(...summary.leads);
       if (summary.suspicions.length === 0 && this.#options.share?.isSuspected?.(planned) === true) await confirming.considerCold(planned);
 
@@ -249,13 +276,14 @@ export class Explorer {
         await confirming.consider(suspicion);
         this.#unconfirmed.delete(suspicion);
       }
+      await this.#confirmAfter(LATE);
     }
   }
 
   /** In the order of the trials. */
-  async *#results(plannedTrials: readonly PlannedTrial[], confirming: Confirming): AsyncGenerator<TrialSummary> {
+  async *#results(plannedTrials: readonly PlannedTrial[]): AsyncGenerator<TrialSummary> {
     const [own = [], ...parts] = chunksOf(plannedTrials, LANE_SIZE);
-    const { knowledge } = confirming;
+    const knowledge = this.#scopes.knowledge();
     const atStart = new Lane(this.#lane.runs).learnFrom(this.#lane);
     const running: Promise<{ lane: Lane; results: readonly TrialSummary[] }>[] = [];
     const inOwnLane = async (part: readonly PlannedTrial[]): (typeof running)[number] => {
@@ -272,7 +300,7 @@ export class Explorer {
     };
 
     fillUpTo(this.#options.workers - 1);
-    for (const batch of chunksOf(own, BATCH_SIZE)) yield* await runAll(this.#lane, confirming.knowledge, batch);
+    for (const batch of chunksOf(own, BATCH_SIZE)) yield* await runAll(this.#lane, this.#scopes.knowledge(), batch);
     while (running.length + parts.length > 0) {
       await this.#lane.rest();
       fillUpTo(this.#options.workers);

@@ -1,7 +1,7 @@
 /** What a search has tried, left out and excused so far. */
 import type { Participant, RacesReport, RuleChecks } from '../../../../reports/races/races-report.js';
 import type { Caveat } from '../../../../src/core/run.js';
-import { groupedBy } from '../../../../src/races/judge/paths.js';
+import { groupedBy, unique } from '../../../../src/races/judge/paths.js';
 import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';
 import { kindOf } from '../../../../src/races/sources.js';
 import { labelOfCounter } from '../../../../src/races/stores/lookup.js';
@@ -9,10 +9,14 @@ import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
 import { EVERY_REQUEST } from '../running/app-memory.js';
 import type { Lane } from '../running/lane.js';
 import type { Study } from '../study/study.js';
+import type { Confirming } from './confirming.js';
 import { joinedChecks } from './declared-rules.js';
 import type { TrialSummary } from './trial-runner.js';
 
 export type Explored = Pick<RacesReport, 'tried' | 'rules' | 'participants' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'>;
+
+const firstOfEach = <T>(all: readonly T[], keyOf: (one: T) => string): readonly T[] =>
+  [...groupedBy(all, keyOf).values()].flatMap((same) => same.slice(0, 1));
 
 function notComparedIn({ profiles, habits, skipped }: Study, rules: Rules, unmatched: readonly string[]): readonly string[] {
   const { volatile, names, ignored, times } = rules;
@@ -75,10 +79,22 @@ export class Tally {
     for (const excuse of excuses) this.#excuses.set(excuse.what, { ...excuse, trials: (this.#excuses.get(excuse.what)?.trials ?? 0) + 1 });
   }
 
-  /** @param study undefined if the search was stopped before the end of that */
-  report(lane: Lane, study: Study | undefined, rules: Rules | undefined): Explored {
+  /** @param scopes none if the search was stopped before the end of a study */
+  report(lane: Lane, scopes: readonly Pick<Confirming, 'study' | 'knowledge'>[]): Explored {
     const { counts, caveats, ignored } = lane.runs;
-    const { profiles = [], notes = [], notTried = [], skipped = [] } = study ?? {};
+    const studies = scopes.map(({ study }) => study);
+    const profiles = firstOfEach(
+      studies.flatMap((study) => study.profiles),
+      ({ name }) => name,
+    );
+    const skipped = firstOfEach(
+      studies.flatMap((study) => study.skipped),
+      ({ what }) => what,
+    );
+    const ofStudies = firstOfEach(
+      studies.flatMap((study) => study.caveats),
+      ({ id }) => id,
+    );
     const repeated = profiles.filter((one) => one.isRepeated && !one.hasIdempotencyKey && !one.isRetried).map(({ name }) => name);
     // A count of 0 would say that the kind did not apply.
     const kinds = Object.fromEntries(Object.entries(this.#kinds).filter(([name, trials]) => trials > 0 || !this.#untested.has(name)));
@@ -86,15 +102,15 @@ export class Tally {
       tried: { requests: profiles.length, ...this.#counts, kinds, runs: counts.cold + counts.warm, warmRuns: counts.warm },
       ...(this.#rules.length > 0 && { rules: this.#rules }),
       participants: joinedParticipants([...profiles.map(({ name }) => ({ name, trials: {} })), ...this.#participants]),
-      notTried: [...notTried, ...this.notTried],
-      notCompared: study === undefined ? [] : notComparedIn(study, rules ?? study.rules, ignored.unmatched),
+      notTried: unique([...studies.flatMap(({ notTried }) => notTried), ...this.notTried]),
+      notCompared: unique(scopes.flatMap(({ study, knowledge }) => notComparedIn(study, knowledge.comparer.rules, ignored.unmatched))),
       excuses: [...this.#excuses.values(), ...skipped],
       notes: [
         ...(repeated.length === 0 ? [] : [`A retry after a lost response does these twice: ${repeated.join(', ')}`]),
-        ...notes,
+        ...unique(studies.flatMap(({ notes }) => notes)),
         ...notesOnSpeed(lane),
       ],
-      caveats: [...caveats.all(), ...(study?.caveats ?? []), ...this.#littleTested(), ...this.#littleChecked()].map(({ id, text }) => ({
+      caveats: [...caveats.all(), ...ofStudies, ...this.#littleTested(), ...this.#littleChecked()].map(({ id, text }) => ({
         id,
         text,
       })),

@@ -28,6 +28,8 @@ export interface Knowledge {
   readonly samples: ReadonlyMap<string, number>;
   /** The causes of the findings about declared rules. */
   readonly breaches?: readonly BreachCause[];
+  /** Whether the trials will be planned again. */
+  readonly keepsRuns?: true;
 }
 
 /** What one planned trial has led to. */
@@ -89,7 +91,8 @@ export class TrialRunner {
   }
 
   play({ trial, nth = 0, faults, isCold }: Omit<PlannedTrial, 'profiles'>): Promise<RunResult> {
-    return this.#lane.play({ plan: sampleOf(planFor(trial, this.#knowledge.habits), nth), nth, faults, isCold });
+    const { habits, keepsRuns } = this.#knowledge;
+    return this.#lane.play({ plan: sampleOf(planFor(trial, habits), nth), nth, faults, isCold, isKept: keepsRuns });
   }
 
   async run(first: PlannedTrial): Promise<TrialSummary> {

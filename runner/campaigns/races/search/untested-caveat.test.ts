@@ -6,7 +6,7 @@ import { Tally } from './tally.js';
 function caveatsAfter(counts: string[], untested: string[]) {
   const tally = new Tally();
   tally.add({ suspicions: [], counts, untested, excuses: [], leads: [], notTried: [], participants: [] });
-  return tally.report(new Lane(new Runs({} as never)), undefined, undefined).caveats.map(({ id }) => id);
+  return tally.report(new Lane(new Runs({} as never)), []).caveats.map(({ id }) => id);
 }
 
 test('a kind gets a caveat if half of its trials have tested nothing', () => {

@@ -28,7 +28,7 @@ export async function identityOf(file: string, flags: Pick<ExplorerOptions, 'see
 }
 
 /** The same code may send other statements in another environment. */
-export function behaviorOf({ profiles }: Study): string {
+export function behaviorOf({ profiles }: Pick<Study, 'profiles'>): string {
   return digestOfData(profiles.map(({ name, result }) => [name, result.status, result.messages.map(({ signature }) => signature)]));
 }
 

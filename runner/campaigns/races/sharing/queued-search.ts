@@ -10,7 +10,7 @@ import { expiryAfter } from '../../queue/terms.js';
 import { type QueuePlace, RedisQueue, type Task, type Wording } from '../../queue/redis-queue.js';
 import { keyOf } from '../findings.js';
 import { Lane } from '../running/lane.js';
-import { chunksOf, runAll } from '../search/explorer.js';
+import { chunksOf, runAll } from '../search/scopes.js';
 import type { TrialSummary } from '../search/trial-runner.js';
 import { behaviorOf, digestOfData, firstDifference, type Identity, SAME_SEARCH } from './identity.js';
 import type { PlannedRound, Share } from './share.js';
@@ -161,7 +161,7 @@ export class QueuedSearch implements Share {
       const batch = job && batches.get(job.name);
       if (job !== undefined && this.#entries.has(job.name)) await queue.end(job);
       else if (job !== undefined && batch !== undefined) {
-        await this.#send(job.name, await runAll(lane, round.knowledge, batch), lane);
+        await this.#send(job.name, await runAll(lane, round.scopes.knowledge(), batch), lane);
         await queue.end(job);
       } else {
         // The job is of a later round, or others have all the batches.

@@ -5,16 +5,18 @@
 import type { PlannedTrial } from '../../../../src/races/trials/planned-trial.js';
 import type { FindingsObserver } from '../findings.js';
 import type { Lane } from '../running/lane.js';
-import type { Knowledge, TrialSummary } from '../search/trial-runner.js';
+import type { Scopes } from '../search/scopes.js';
+import type { TrialSummary } from '../search/trial-runner.js';
 import type { Study } from '../study/study.js';
 
 export interface SearchState {
   readonly lane: Lane;
-  readonly study: Study;
-  readonly knowledge: Knowledge;
+  readonly scopes: Scopes;
 }
 
 export interface PlannedRound extends SearchState {
+  /** With the profiles of all requests, whatever their data. */
+  readonly study: Pick<Study, 'profiles' | 'survey'>;
   /** From 0. */
   readonly nth: number;
   readonly plannedTrials: readonly PlannedTrial[];

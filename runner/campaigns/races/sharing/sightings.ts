@@ -51,7 +51,8 @@ function covers({ routes, ...earlier }: Likeness, { routes: laterRoutes, ...late
   return canonical(earlier) === canonical(later) && routes.every((route) => laterRoutes.includes(route));
 }
 
-async function confirmedAlone(suspicion: TrialResult, { lane, study, knowledge }: SearchState): Promise<Found | undefined> {
+async function confirmedAlone(suspicion: TrialResult, { lane, scopes }: SearchState): Promise<Found | undefined> {
+  const { study, knowledge } = scopes.of(suspicion.planned);
   const findings = new Findings();
   const confirming = new Confirming(lane, study, findings, () => Promise.resolve());
   confirming.knowledge = knowledge;

@@ -6,7 +6,7 @@ import { type Fact, factsIn } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import { changesBetween, isAppended } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
-import { unique } from '../../../../src/races/judge/paths.js';
+import { groupedBy, unique } from '../../../../src/races/judge/paths.js';
 import { isSuccess, statusOf } from '../../../../src/races/judge/statuses.js';
 import { consultedBy, type RequestFacts, type Survey } from '../../../../src/races/observation.js';
 import { isCall } from '../../../../src/races/sources.js';
@@ -21,11 +21,22 @@ import { leftOut } from './failing.js';
 import { awaitLateWork, warmedUp } from './late-work.js';
 import { rolesOfFiles } from './log-files.js';
 import { backgroundOf } from './polling.js';
-import { type Alone, FIRST_HABITS, type Idle, isDoneAtResponse, Studying } from './studying.js';
+import { type Alone, FIRST_HABITS, hasEarlier, type Idle, isDoneAtResponse, Studying } from './studying.js';
 
 const READS_MAX = 30;
 const EARLY_REQUESTS_MAX = 6;
 
+/** Requests that begin on the same data. */
+export interface Group extends Pick<Habits, 'data' | 'after'> {
+  readonly requests: readonly RequestFacts[];
+}
+
+/** What all groups have in common. */
+export interface Surveyed extends Pick<Basics, 'idle' | 'habits' | 'isPartial'> {
+  readonly groups: readonly Group[];
+}
+
+/** Of one group. */
 export interface Basics {
   readonly idle: Idle;
   readonly habits: Habits;
@@ -33,6 +44,12 @@ export interface Basics {
   readonly plain: Comparer;
   /** Those that succeed alone, and the GETs that may succeed later. */
   readonly requests: readonly Alone[];
+  /** Requests that are not studied with these, but use the same stores. */
+  readonly elsewhere: readonly Alone[];
+  /** The names of those that cannot be used. */
+  readonly failing: readonly string[];
+  /** Those that may do more after earlier requests of their HAR file. */
+  readonly further: readonly Group[];
   /** Whether `--only` has left some out. */
   readonly isPartial: boolean;
   readonly notTried: readonly string[];
@@ -45,13 +62,27 @@ function checkNames(owner: string, what: string, given: readonly string[], known
   if (unknown !== undefined) throw new UsageError(`${owner}: there is no ${what} '${unknown}'; choose from ${known.join(', ')}`);
 }
 
-function wantedOf({ requests, options }: Survey, only: readonly string[]): readonly RequestFacts[] {
+function groupsOf({ requests, options }: Survey, only: readonly string[]): readonly Group[] {
   const names = requests.map(({ name }) => name);
   checkNames('--only', 'request', only, names);
   checkNames("'events'", 'request', options.events.flat(), names);
   checkNames("'retried'", 'request', options.retried, names);
   checkNames("'skip'", 'kind of trial', options.skip, OPTIONAL_KINDS);
-  return requests.filter(({ name, method }) => only.length === 0 || only.includes(name) || method === 'GET');
+  const divided = options.events.find((events) => new Set(events.map((name) => requests[names.indexOf(name)]?.data)).size > 1);
+  if (divided !== undefined) throw new UsageError(`'events': ${divided.join(', ')} have different 'data'; give them the same files`);
+
+  const isNamed = ({ name }: RequestFacts): boolean => only.length === 0 || only.includes(name);
+  const wanted = requests.filter((request) => isNamed(request) || request.method === 'GET');
+  const groups = [...groupedBy(wanted, ({ data }) => JSON.stringify([data])).values()].filter((some) => some.some(isNamed));
+  return groups.length === 0 ? [{ requests: [] }] : groups.map((some) => ({ requests: some, data: some[0]?.data }));
+}
+
+function afterEarlier(requests: readonly RequestFacts[], { data }: Group): readonly Group[] {
+  return [...groupedBy(requests, ({ earlier = [] }) => JSON.stringify(earlier[0])).values()].map((some) => ({
+    requests: some.map((request) => ({ ...request, earlier: request.earlier?.slice(1) })),
+    data,
+    after: some[0]?.earlier?.[0],
+  }));
 }
 
 const mayBeRead = ({ request, result }: Alone): boolean => request.method === 'GET' && (isSuccess(result) || result.status === 404);
@@ -83,26 +114,32 @@ async function onlyReads(studying: Studying, one: Alone, base: readonly Fact[], 
   });
 }
 
-/** Throws UsageError if the service does not start, or one of the user's own requests fails alone. @param only names of requests; all if empty */
-export async function basicsOf(lane: Lane, only: readonly string[], onSurvey: (requests: number) => void): Promise<Basics> {
+/** Throws UsageError if the service does not start. @param only names of requests; all if empty */
+export async function surveyOf(lane: Lane, only: readonly string[]): Promise<Surveyed> {
   const studying = new Studying(lane, FIRST_HABITS);
   const idle = await warmedUp(studying);
   const { survey } = idle;
-  const wanted = wantedOf(survey, only);
-  onSurvey(wanted.length);
   studying.learn({ ...backgroundOf(survey, idle.steps), isBeforeSurvey: false, hasSetup: survey.options.hasSetup });
+  return { idle, habits: studying.habits, groups: groupsOf(survey, only), isPartial: only.length > 0 };
+}
+
+/** Throws UsageError if one of the user's own requests fails alone, or its data cannot be loaded. */
+export async function basicsOf(lane: Lane, { idle, habits, isPartial }: Surveyed, group: Group): Promise<Basics> {
+  const { requests: wanted, data, after } = group;
+  const studying = new Studying(lane, { ...habits, ...(data !== undefined && { data }), ...(after !== undefined && { after }) });
+  const { survey } = idle;
+  // The runs below would each fail after a start of their own.
+  if (data !== undefined) await studying.serial([]);
   const occasional = await studying.learnShared(wanted, idle);
 
   const caveats = await awaitLateWork(studying, wanted, idle, occasional);
   const { state: base } = await studying.serial([]);
   const all = await Promise.all(wanted.map((request) => firstAlone(studying, request)));
-  const notTried = [
-    ...survey.unusable,
-    ...leftOut(
-      all.filter((one) => !works(one)),
-      survey,
-    ),
-  ];
+  const doesNothing = ({ request, result, state }: Alone): boolean =>
+    !isSuccess(result) || (!request.isQuery && idle.comparer.differing(base, state).length === 0);
+  const postponed = all.filter((one) => hasEarlier(one) && doesNothing(one)).map(({ request }) => request);
+  const failing = all.filter((one) => !works(one) && !hasEarlier(one));
+  const notTried = [...survey.unusable, ...leftOut(failing, survey)];
   const requests = all.filter(works);
 
   const areReads = await Promise.all(requests.map((one) => onlyReads(studying, one, base, idle.comparer)));
@@ -124,5 +161,16 @@ export async function basicsOf(lane: Lane, only: readonly string[], onSurvey: (r
   await Promise.all(early.flatMap(({ request: { name } }) => [studying.run(serialOf([name])), studying.run(serialOf([name, name]))]));
 
   const plain = new Comparer({ ...idle.comparer.rules, ...(await rolesOfFiles(studying, requests, idle.comparer)) });
-  return { idle, habits: studying.habits, plain, requests, isPartial: only.length > 0, notTried, caveats };
+  return {
+    idle,
+    habits: studying.habits,
+    plain,
+    requests,
+    elsewhere: [],
+    failing: failing.map(({ request }) => request.name),
+    further: afterEarlier(postponed, group),
+    isPartial,
+    notTried,
+    caveats,
+  };
 }

@@ -17,10 +17,10 @@ export const withoutEffect = ({ request, result }: Pick<Alone, 'request' | 'resu
   text: `${responseText({ request, result })}, but changes nothing that is compared. Check that it reaches its handler. If its state is in memory, add a GET that shows it.`,
 });
 
-/** Returns why each imported request is not tried, and each event that follows another. Throws UsageError for any other request. */
+/** Returns why each is not tried that is imported, has its own data or follows another event. Throws UsageError for any other request. */
 export function leftOut(failing: readonly Alone[], { rejectedInSetup, portAdvice, options }: Survey): readonly string[] {
   const following = options.events.flatMap((events) => events.slice(1));
-  const own = failing.filter(({ request }) => !request.isImported && !following.includes(request.name));
+  const own = failing.filter(({ request }) => !request.isImported && request.data === undefined && !following.includes(request.name));
   const [first] = own;
   if (first === undefined) return failing.map((one) => `${responseText(one)} when it is sent alone`);
   const lines = [

@@ -45,7 +45,7 @@ import { type Fresh, referenceOf, startFresh } from './fresh.js';
 import { lateWorkId } from './late-work.js';
 import { hasSeveralCommits, runsWithoutWork } from './rejections.js';
 import { withScheduledCells } from './scheduled.js';
-import { type Alone, type Idle, Studying } from './studying.js';
+import { type Alone, hasEarlier, type Idle, Studying } from './studying.js';
 
 /** Runs of each request twice in turn, from which generated values are learned at first. */
 const FIRST_SAMPLES = 3;
@@ -81,7 +81,7 @@ export const hasEffects = ({ result, steps }: Alone): boolean =>
   result.messages.some(({ commits }) => commits) || steps.some(({ kind }) => kind === 'disk');
 
 /** A GET may find nothing until another request has made it. */
-function isEverFound({ request, result }: Alone, all: readonly Alone[]): boolean {
+export function isEverFound({ request, result }: Alone, all: readonly Alone[]): boolean {
   const responses = all.flatMap(({ state }) => factsIn(state, readSource(request.name)));
   return isSuccess(result) || responses.some(([, response]) => isSuccess(response as { status: number }));
 }
@@ -133,13 +133,16 @@ interface Usage {
   readonly isConsulted: (source: string) => boolean;
 }
 
-async function usageOf(studying: Studying, { idle: { survey }, isPartial }: Basics, all: readonly Studied[]): Promise<Usage> {
+async function usageOf(studying: Studying, { idle: { survey }, isPartial, elsewhere }: Basics, all: readonly Studied[]): Promise<Usage> {
+  const dataOf = ({ data, earlier }: RequestFacts): Partial<Habits> => ({ data, after: earlier?.[0] });
   const sendOther = async (request: RequestFacts): Promise<Usage['everyOne']> => {
-    const { results = [] } = (await studying.run(serialOf([request.name]))).observation ?? {};
+    const { results = [] } = (await studying.run(serialOf([request.name]), { habits: dataOf(request) })).observation ?? {};
     return results.filter(isSuccess).map((result) => ({ request, result }));
   };
-  const others = isPartial ? survey.requests.filter(({ name }) => !all.some(({ request }) => request.name === name)) : [];
-  const everyOne = [...all, ...(await Promise.all(others.map(sendOther))).flat()];
+  const isAmong = (some: readonly Alone[], { name }: RequestFacts): boolean => some.some(({ request }) => request.name === name);
+  const known = [...all, ...elsewhere.filter(({ request, result }) => isSuccess(result) && !isAmong(all, request))];
+  const others = isPartial ? survey.requests.filter((request) => !isAmong(known, request)) : [];
+  const everyOne = [...known, ...(await Promise.all(others.map(sendOther))).flat()];
   const consulted = consultedBy([...everyOne.flatMap(({ result }) => result.messages), ...all.flatMap(({ again }) => again.messages)]);
   return { everyOne, isConsulted: (source) => consulted.has(source) || polledIn(survey).includes(source) };
 }
@@ -212,9 +215,14 @@ function profilesOf(
 
 function caveatsOf(all: readonly Studied[], { caveats }: Basics): readonly Caveat[] {
   const mustWrite = ({ request }: Alone): boolean => !request.isQuery && !caveats.some(({ id }) => id === lateWorkId(request.name));
-  const ineffective = all.filter((one) => mustWrite(one) && one.first.length === 0 && !one.result.messages.some(({ isWrite }) => isWrite));
+  const ineffective = all.filter(
+    (one) => mustWrite(one) && !hasEarlier(one) && one.first.length === 0 && !one.result.messages.some(({ isWrite }) => isWrite),
+  );
   return [...caveats, ...ineffective.map(withoutEffect)];
 }
+
+export const noRequest = (notTried: readonly string[]): UsageError =>
+  new UsageError(["the description has no request that can be used; add some to 'requests'", ...notTried].join('\n  '));
 
 /**
  * Throws UsageError if no request can be used.
@@ -233,10 +241,9 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
     Promise.all(requests.map(({ request }) => studying.alone(request, { isCold: acting.includes(request.name) }))),
   ]);
   const found = alone.filter((one) => isEverFound(one, alone));
-  const missing = basics.isPartial || preview !== undefined ? [] : alone.filter((one) => !found.includes(one));
+  const missing = basics.isPartial || preview !== undefined ? [] : alone.filter((one) => !found.includes(one) && !hasEarlier(one));
   const notTried = [...basics.notTried, ...leftOut(missing, idle.survey)];
-  if (found.length === 0)
-    throw new UsageError(["the description has no request that can be used; add some to 'requests'", ...notTried].join('\n  '));
+  if (found.length === 0) throw noRequest(notTried);
   const sampled = await Promise.all(
     found.map(async (one) => ({ ...one, twice: await samplesOf(studying, [one.request.name, one.request.name]) })),
   );
@@ -265,7 +272,7 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
   );
   const profiles = profilesOf(all, reads, idle, { ...usage, records }, (state) => effectsBetween(bases[0].state, state, comparer));
   const rules = { ...origins, caches, records, polled: polledIn(idle.survey), bestEffort: idle.survey.options.bestEffort };
-  const acted = basics.requests.filter(({ request }) => !request.isQuery);
+  const acted = [...basics.requests, ...basics.elsewhere].filter(({ request }) => !request.isQuery);
   return {
     habits: studying.habits,
     rules: preview === undefined ? await withScheduledCells(studying, profiles, rules) : rules,

@@ -4,6 +4,7 @@ import type { Fact } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import { differingPaths } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
+import { setEpoch } from '../../../../src/races/judge/epoch.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import {
   type AppStep,
@@ -47,6 +48,9 @@ export interface Alone extends RunResult {
   readonly result: Result;
   readonly state: readonly Fact[];
 }
+
+/** Whether it gets another chance after earlier requests of its HAR file. */
+export const hasEarlier = ({ request }: Alone): boolean => (request.earlier ?? []).length > 0;
 
 export interface How extends Partial<Pick<PlannedRun, 'nth' | 'isCold'>> {
   readonly habits?: Partial<Habits>;
@@ -117,6 +121,7 @@ export class Studying {
   async idle(): Promise<Idle> {
     const played = await this.run(SURVEY);
     const survey = observationOf(played, 'without any request').survey as Survey;
+    setEpoch(survey.options.date);
     const restless = restlessIn(survey);
     const comparer = new Comparer({ ...restless, dataFiles: [], ignored: [...restless.ignored, ...survey.options.ignore] });
     const unprompted = survey.messages.filter(({ isStep }) => isStep);

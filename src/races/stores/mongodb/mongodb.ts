@@ -1,11 +1,14 @@
 /** MongoDB as a store: each document is a fact. */
 import type { HostHandle } from '../../../core/hosts.js';
+import { isObject } from '../../../core/values.js';
 import { lockstepOf, startFrom } from '../../../servers/lockstep/host.js';
 import type { Lockstep } from '../../../servers/lockstep/lockstep.js';
+import { batchOf, type Reply } from '../../../servers/mongodb/commands.js';
 import { isView, ttlIndexesOf } from '../../../servers/mongodb/definition.js';
 import { MONGODB, mongodbProtocol, withoutIds } from '../../../servers/mongodb/protocol.js';
 import type { Image, MongodbRelay } from '../../../servers/mongodb/relay/contract.js';
 import type { MongodbMethods } from '../../../servers/mongodb/server.js';
+import { parseJson } from '../../../text/text-file.js';
 import type { Operation } from '../../../wire/protocol.js';
 import { type Access, ANY } from '../../access.js';
 import type { Fact } from '../../facts.js';
@@ -104,6 +107,18 @@ class MongodbStore implements Store<Image> {
     this.#server.ask('restore', image === this.#given ? null : image);
     this.#server.steps++;
     this.#given = image;
+  }
+
+  load(json: string): void {
+    const given = parseJson(json);
+    if (!isObject(given) || Array.isArray(given) || !Object.values(given).every(Array.isArray))
+      throw new Error('it must look like { "users": [{ "name": "ann" }] }');
+    const listed = this.#host.command<Reply>({ listCollections: 1, nameOnly: true, filter: { type: 'collection' } });
+    const names = batchOf(listed).map(({ name }) => String(name));
+    for (const name of names.filter((one) => !one.startsWith('system.')))
+      this.#host.command({ delete: name, deletes: [{ q: {}, limit: 0 }] });
+    for (const [name, documents] of Object.entries(given as Readonly<Record<string, readonly object[]>>))
+      if (documents.length > 0) this.#host.command({ insert: name, documents, bypassDocumentValidation: true });
   }
 
   image(): Image {

@@ -4,6 +4,7 @@ import { lockstepOf, startFrom } from '../../../servers/lockstep/host.js';
 import type { Lockstep } from '../../../servers/lockstep/lockstep.js';
 import type { Image, Layout, MysqlRelay, WholeContents } from '../../../servers/mysql/contract.js';
 import { MYSQL, mysqlProtocol } from '../../../servers/mysql/protocol.js';
+import type { MysqlMethods } from '../../../servers/mysql/server.js';
 import { standardSql } from '../../../servers/mysql/sql-text.js';
 import type { Operation, Pause } from '../../../wire/protocol.js';
 import { identifiersIn } from '../../../wire/sql.js';
@@ -20,6 +21,10 @@ import { REMEDIES } from './remedies.js';
 const NO_CATALOG: Catalog = { sources: [], indirect: [], triggering: [], guarded: [] };
 /** Such a statement may write each table that it names. */
 const WRITES_JOINED = /^(?:update\b(?:(?!\bset\b).)*(?:,|\bjoin\b)|delete\b(?:(?!\bwhere\b).)*(?:,|\bjoin\b))/i;
+const TABLES =
+  "select table_name as name from information_schema.tables where table_schema = database() and table_type = 'BASE TABLE' order by 1";
+const TRIGGERS_OF_ROWS =
+  "select trigger_name as name from information_schema.triggers where trigger_schema = database() and event_manipulation <> 'UPDATE' order by 1";
 
 class MysqlStore implements Store<Image> {
   readonly #host: HostHandle<unknown>;
@@ -84,6 +89,15 @@ class MysqlStore implements Store<Image> {
 
   restore(image: Image): void {
     this.#server.ask('restore', image);
+  }
+
+  load(sql: string): void {
+    const server = this.#host as HostHandle<unknown> & MysqlMethods;
+    const [trigger] = server.query<{ name: string }>(TRIGGERS_OF_ROWS);
+    if (trigger !== undefined) throw new Error(`MySQL cannot turn off the trigger ${trigger.name}, which would change the rows`);
+    const emptying = server.query<{ name: string }>(TABLES).map(({ name }) => `delete from \`${name.replaceAll('`', '``')}\`;`);
+    server.query(['set foreign_key_checks = 0;', ...emptying, sql].join('\n'));
+    server.query('set foreign_key_checks = 1');
   }
 
   image(): Image {

@@ -23,7 +23,7 @@ import { type Census, PagedTables } from './paged-tables.js';
 import { withBossJob } from './pg-boss.js';
 import { POSTGRES, postgresProtocol } from './protocol.js';
 import { rowsOf, rowsOfNewTables } from './rows.js';
-import { restoreDatabase, saveDatabase, type SavedDatabase } from './snapshot.js';
+import { loadRows, restoreDatabase, saveDatabase, type SavedDatabase } from './snapshot.js';
 import { Views } from './views.js';
 
 const CURRENT_TRANSACTION = 'select txid_current() % 4294967296 as id';
@@ -89,6 +89,10 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
 
   restore(databases: readonly SavedDatabase[]): void {
     for (const saved of databases) restoreDatabase(this.#server, saved, this.#pagedIn(saved.layout));
+  }
+
+  load(sql: string): void {
+    loadRows(queryIn(this.#server, MAIN_DATABASE), sql);
   }
 
   image(): FileTree | undefined {

@@ -2,7 +2,7 @@
 import type { PostgresMethods } from '../../../servers/postgres/server.js';
 import { literal } from '../../../servers/postgres/direct-session.js';
 import { groupedBy } from '../../judge/paths.js';
-import { hashOf, type Layout, populatedIn, queryIn, type Table } from './layout.js';
+import { hashOf, type Layout, populatedIn, queryIn, relationsIn, type Table } from './layout.js';
 import { BY_TID, type Page, type PagedTables, type Pages, rowsOfPage, selectIn } from './paged-tables.js';
 import { type Query, runPrepared } from './prepared.js';
 
@@ -108,4 +108,15 @@ export function restoreDatabase(server: PostgresMethods, { layout, pages, tables
   const corrections = [...paged.read()].map(([table, present]) => correcting(query, table, present, wanted.get(table) ?? []));
   query([WITHOUT_TRIGGERS, ...changed.map(({ sql }) => sql), ...corrections, sequences].join('\n'));
   paged.noteRestored(pages);
+}
+
+/** Replaces the rows of all tables by those that the SQL inserts. */
+export function loadRows(query: Query, sql: string): void {
+  const relations = relationsIn(query);
+  const emptying = relations.filter(({ isView }) => !isView).map(({ from }) => `delete from ${from};`);
+  const refreshing = relations.filter((one) => one.isView && one.isPopulated).map(({ path }) => `refresh materialized view ${path};`);
+  query([WITHOUT_TRIGGERS, ...emptying].join('\n'));
+  query(sql);
+  // A dump clears the search path.
+  query(['reset search_path;', ...refreshing].join('\n'));
 }

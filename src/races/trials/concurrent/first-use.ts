@@ -61,6 +61,8 @@ async function racesOf({ profile, point, write }: FirstUse, search: Planning): P
 }
 
 export async function onFirstUse(search: Planning): Promise<readonly Race[]> {
+  // Such data does not come from the setup.
+  if ((search.habits.data ?? search.habits.after) !== undefined) return [];
   const all = oneOfEachHandler(search.profiles).flatMap((profile) => firstUseOf(profile, search));
   const byPoint = [...groupedBy(all, ({ point }) => point).values()].slice(0, POINTS_MAX);
   const races: Race[] = [];

@@ -47,7 +47,7 @@ async function atLimits(search: Planning): Promise<readonly Race[]> {
   return limited.flatMap(({ profile, successes }) => interleavings(profile, profile, Array<string>(successes - 1).fill(profile.name)));
 }
 
-function withOthers(search: Planning): readonly Race[] {
+export function withOthers(search: Planning): readonly Race[] {
   const { profiles } = search;
   const pairs = profiles.flatMap((a, at) => profiles.slice(at + 1).map((b) => [a, b] as const));
   const meeting = pairs.filter(([a, b]) => conflict(a, b));

@@ -2,7 +2,7 @@
  * Watches a service for periodic jobs, over a month. It stops only at the dates at which one is likely: those of the service's long timers, and
  * round times for schedulers that poll the clock.
  */
-import { EPOCH_MS } from '../../judge/time-values.js';
+import { epochMs } from '../../judge/epoch.js';
 import type { Message, Observation } from '../../observation.js';
 import { LONG_TIMER_MS } from '../../service/long-timers.js';
 import { LEAD_MS } from '../../service/settling.js';
@@ -12,7 +12,7 @@ import { DAY_MS } from '../../sources.js';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
-/** Runs begin on the first of January, so this covers the first of February. */
+/** Covers the first of the next month. */
 export const HORIZON_DAYS = 32;
 /** Messages with less time between them belong to one run of a job. */
 const PAUSE_MS = 150;
@@ -22,8 +22,19 @@ const MESSAGES_MAX = 600;
 const STOPS_PER_LENGTH = 2;
 const TIMER_STOPS_MAX = 24;
 
-const MAIN_STOPS_MS = [...[5, 20, 60].map((minutes) => minutes * MINUTE_MS), ...[1, 8, 31].map((days) => days * DAY_MS)];
-const HOURS_MS = Array.from({ length: 22 }, (_, at) => (at + 2) * HOUR_MS);
+/** The round dates after the beginning of a run. */
+function stopsAfter(beginMs: number): { readonly main: readonly number[]; readonly hours: readonly number[] } {
+  const hourMs = Math.ceil(beginMs / HOUR_MS) * HOUR_MS;
+  const day = new Date(beginMs - (beginMs % DAY_MS));
+  return {
+    main: [
+      ...[5, 20, 60].map((minutes) => hourMs + minutes * MINUTE_MS),
+      ...[1, 8].map((days) => day.getTime() + days * DAY_MS),
+      Date.UTC(day.getUTCFullYear(), day.getUTCMonth() + 1),
+    ],
+    hours: Array.from({ length: 22 }, (_, at) => hourMs + (at + 2) * HOUR_MS),
+  };
+}
 
 export interface Watched extends Observation {
   /** The steps of each run of a job, with `atMs` in `Date.now()`. */
@@ -54,15 +65,16 @@ export async function watch({ tap, service }: TrialStage): Promise<Watched> {
   const lengthOf = ({ lengthMs }: { readonly lengthMs: number }): number => Math.round(lengthMs / MINUTE_MS);
   const isNew = (length: number): boolean =>
     timerStops.length < TIMER_STOPS_MAX && timerStops.filter((one) => one === length).length < STOPS_PER_LENGTH;
+  const { main, hours } = stopsAfter(epochMs());
   let hasSkippedHours = false;
   for (;;) {
     const nowMs = Date.now();
     const isOverBudget = seen.length >= MESSAGES_MAX;
-    hasSkippedHours ||= isOverBudget && nowMs < EPOCH_MS + (HOURS_MS.at(-1) ?? 0);
-    const round = [...MAIN_STOPS_MS, ...(isOverBudget ? [] : HOURS_MS)].map((ms) => EPOCH_MS + ms).filter((ms) => ms > nowMs);
+    hasSkippedHours ||= isOverBudget && nowMs < (hours.at(-1) ?? 0);
+    const round = [...main, ...(isOverBudget ? [] : hours)].filter((ms) => ms > nowMs);
     const timer = tap.longTimers.due.find((one) => one.dateMs > nowMs && isNew(lengthOf(one)));
     const dateMs = Math.min(...round, timer?.dateMs ?? Number.POSITIVE_INFINITY);
-    if (dateMs > EPOCH_MS + HORIZON_DAYS * DAY_MS) break;
+    if (dateMs > epochMs() + HORIZON_DAYS * DAY_MS) break;
     if (dateMs === timer?.dateMs) timerStops.push(lengthOf(timer));
 
     service.hosts.skipTo(dateMs - LEAD_MS);
@@ -71,7 +83,7 @@ export async function watch({ tap, service }: TrialStage): Promise<Watched> {
     const overdueMs = tap.longTimers.catchUp(Date.now());
     await sleep(Math.max(overdueMs, dateMs - Date.now()) + LEAD_MS);
     // A skip does not move a timer of 30 s, so that needs its whole time. A scheduler that polls every second has come already.
-    const isPolling = seen.length - sentBefore > MESSAGES_MAX / MAIN_STOPS_MS.length;
+    const isPolling = seen.length - sentBefore > MESSAGES_MAX / main.length;
     if (round.includes(dateMs) && !isPolling) await sleep(LONG_TIMER_MS - LEAD_MS);
   }
   const ticks = ticksOf(seen.map(({ message, atMs }) => ({ ...message, atMs })));

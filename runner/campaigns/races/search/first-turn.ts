@@ -1,0 +1,193 @@
+/**
+ * Each route meets itself in a few trials, after a short study of that route alone. Such a study learns no records of attempts, so only errors
+ * without a rejection are confirmed at once. The rounds judge these trials again, and take their runs from the lane.
+ */
+import { conflict, joined } from '../../../../src/races/access.js';
+import { isRejected } from '../../../../src/races/judge/statuses.js';
+import type { RequestFacts } from '../../../../src/races/observation.js';
+import type { Profile } from '../../../../src/races/profile.js';
+import { isMultiplexed } from '../../../../src/races/stores/lookup.js';
+import { likeliestOfEachRoute } from '../../../../src/races/trials/concurrent/likelihood.js';
+import { interleavings } from '../../../../src/races/trials/concurrent/pairs.js';
+import { levelOf, type PlannedTrial, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
+import { keyOf } from '../findings.js';
+import type { Lane } from '../running/lane.js';
+import type { Basics } from '../study/basics.js';
+import { hasEffects, study, type Study } from '../study/study.js';
+import type { Alone } from '../study/studying.js';
+import type { Confirming } from './confirming.js';
+import type { Scopes } from './scopes.js';
+import { Tally } from './tally.js';
+import { type Knowledge, TrialRunner, type TrialSummary } from './trial-runner.js';
+
+/** With no more writing requests, the whole study is as quick. */
+const FEW_REQUESTS = 3;
+const TRIALS_MAX = 6;
+/** The GETs that show the state of a route. */
+const READS_MAX = 2;
+/** Cold runs end the running service, so the studies of several routes share its next start. The first batches are smaller. */
+const BATCH_SIZE_MAX = 8;
+
+/** What the study of one route needs. */
+interface Route {
+  readonly basics: Basics;
+  /** Its own request, and the GETs that fill caches. */
+  readonly requests: readonly Alone[];
+}
+
+interface Raced {
+  readonly summaries: ReadonlyMap<string, TrialSummary>;
+  readonly suspicions: readonly TrialResult[];
+}
+
+/** Every run sends these GETs, so a first look takes few: those that fill caches, and the first that read what the request writes. */
+function readsFor({ result }: Alone, gets: readonly Alone[]): readonly string[] {
+  const shows = (get: Alone): boolean => conflict(joined(result.messages), joined(get.result.messages));
+  const closest = gets.toSorted((a, b) => Number(shows(b)) - Number(shows(a))).slice(0, READS_MAX);
+  return gets.filter((get) => hasEffects(get) || closest.includes(get)).map(({ request }) => request.name);
+}
+
+const othersThanReads = ({ requests, habits }: Basics): readonly Alone[] =>
+  requests.filter((one) => !habits.reads.includes(one.request.name));
+
+function routesIn(basics: Basics): readonly Route[] {
+  const writers = othersThanReads(basics);
+  const gets = basics.requests.filter((one) => !writers.includes(one));
+  const acting = writers.filter((one) => hasEffects(one) || !one.request.isQuery);
+  return likeliestOfEachRoute(acting.map((one) => ({ ...one, route: one.request.route }))).map((likely) => ({
+    basics: { ...basics, habits: { ...basics.habits, reads: readsFor(likely, gets) } },
+    requests: [likely, ...gets.filter(hasEffects)],
+  }));
+}
+
+const isError = (suspicion: TrialResult): boolean => levelOf(suspicion) === 'error';
+
+export class FirstTurn {
+  /** Of its trials, and of the other trials until the first round of races has ended. */
+  readonly tally = new Tally();
+  readonly scopes: Confirming[] = [];
+  readonly #lane: Lane;
+  readonly #scopes: Scopes;
+  readonly #afterRoute: () => Promise<void>;
+  readonly #counted = new Set<string>();
+  readonly #racedRoutes = new Set<string>();
+  readonly #known: Alone[] = [];
+  readonly #waiting: Route[] = [];
+  /** Those with a suspicion that it could not confirm. */
+  readonly #suspected: Route[] = [];
+  /** The requests that may write, and have not failed alone. */
+  #expected: readonly RequestFacts[] = [];
+  #hasGroups = false;
+
+  constructor(lane: Lane, scopes: Scopes, afterRoute: () => Promise<void>) {
+    this.#lane = lane;
+    this.#scopes = scopes;
+    this.#afterRoute = afterRoute;
+  }
+
+  get suspects(): readonly string[] {
+    return this.#suspected.flatMap(({ requests }) => requests[0]?.request.name ?? []);
+  }
+
+  /** The requests whose route has not met itself. */
+  get unraced(): readonly string[] {
+    return this.#expected.filter(({ route }) => !this.#racedRoutes.has(route)).map(({ name }) => name);
+  }
+
+  expect(requests: readonly RequestFacts[]): void {
+    this.#expected = requests.filter(({ isQuery }) => !isQuery);
+  }
+
+  /** Takes the routes of one group of requests, and races them once they fill a batch. */
+  async add(basics: Basics, hasGroups: boolean): Promise<void> {
+    this.#hasGroups = hasGroups;
+    this.#known.push(...basics.requests);
+    this.#expected = this.#expected.filter(({ name }) => !basics.failing.includes(name));
+    for (const what of basics.notTried) this.tally.notTried.add(what);
+    if (hasGroups || othersThanReads(basics).length > FEW_REQUESTS) this.#waiting.push(...routesIn(basics));
+    while (this.#waiting.length >= this.#batchSize) await this.raceBatch();
+  }
+
+  async raceBatch(): Promise<void> {
+    const lane = this.#lane;
+    const routes = this.#waiting.splice(0, this.#batchSize);
+    if (routes.length === 0) return;
+    const studies = await lane.checked(() => Promise.all(routes.map(({ basics, requests }) => study(lane, basics, requests))));
+    for (const [at, route] of routes.entries()) {
+      const scope = this.#open(studies[at] as Study);
+      const { profiles } = scope.study;
+      // A second instance costs a start. It is worth that if a hold also stops the other request, on a connection that both use.
+      const needsTwo = profiles[0]?.touches.some(isMultiplexed) === true;
+      const { summaries, suspicions } = await this.#race(scope, needsTwo ? scope.knowledge : { ...scope.knowledge, instances: 1 });
+      this.scopes.push(scope);
+      this.tally.count('pairs', 1);
+      for (const [key, summary] of summaries) this.#count(key, summary, profiles[0] as Profile);
+
+      const error = suspicions.find(isError);
+      const isPlain = error?.planned.trial.instances === 1 && error.observation?.results.some(isRejected) !== true;
+      if (suspicions.length > 0) this.#suspected.push(route);
+      if (isPlain) {
+        await scope.consider(error);
+        this.#suspected.pop();
+      }
+      await this.#afterRoute();
+    }
+  }
+
+  /** For a budget that may end before the rounds come to these routes. Each gets the study that `--only` would make. */
+  async confirmSuspects(): Promise<void> {
+    const lane = this.#lane;
+    for (const { basics, requests } of [...this.#suspected]) {
+      const scope = this.#open(await lane.checked(() => study(lane, { ...basics, requests, elsewhere: this.#known, isPartial: true })));
+      for (const suspicion of (await this.#race(scope, scope.knowledge)).suspicions) await scope.consider(suspicion);
+      await this.#scopes.confirmWarnings();
+      this.#suspected.shift();
+    }
+  }
+
+  /** Takes a trial of the rounds up to the first one of races. */
+  note(planned: PlannedTrial, summary: TrialSummary): void {
+    if (planned.trial.kind === 'concurrent') this.#count(keyOf(planned), summary, planned.profiles[0] as Profile);
+    else this.tally.add(summary);
+  }
+
+  /** Call it when the rounds have repeated all its trials. */
+  end(): void {
+    this.#expected = [];
+    this.#suspected.length = 0;
+    this.scopes.length = 0;
+  }
+
+  get #batchSize(): number {
+    return Math.min(BATCH_SIZE_MAX, this.scopes.length + 1);
+  }
+
+  #open(known: Study): Confirming {
+    // A request of a later group may act on any data.
+    return this.#scopes.open(this.#hasGroups ? { ...known, actedOn: [...known.actedOn, ...known.survey.collections] } : known);
+  }
+
+  #count(key: string, summary: TrialSummary, { route }: Profile): void {
+    this.#racedRoutes.add(route);
+    if (!this.#counted.has(key)) this.tally.add(summary);
+    this.#counted.add(key);
+  }
+
+  /** Ends at the first error. */
+  #race({ study: { profiles } }: Confirming, knowledge: Knowledge): Promise<Raced> {
+    const profile = profiles[0] as Profile;
+    const runner = new TrialRunner(this.#lane, { ...knowledge, keepsRuns: true });
+    return this.#lane.checked(async () => {
+      const summaries = new Map<string, TrialSummary>();
+      const suspicions: TrialResult[] = [];
+      for (const planned of interleavings(profile, profile).slice(0, TRIALS_MAX)) {
+        const summary = await runner.run(planned);
+        summaries.set(keyOf(planned), summary);
+        // Serial runs must meet a rule before a race does, or the race would be blamed.
+        suspicions.push(...summary.suspicions.filter((one) => one.planned.trial.rule === undefined));
+        if (suspicions.some(isError)) break;
+      }
+      return { summaries, suspicions };
+    });
+  }
+}
