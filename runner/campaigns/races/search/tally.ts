@@ -126,7 +126,7 @@ export class Tally {
       .filter(({ trials, unchecked }) => unchecked >= trials)
       .map(({ name, trials, unchecked, why }) => ({
         id: `races/unchecked/${name}`,
-        text: `The rule '${name}' could not be checked in ${unchecked} of ${unchecked + trials} trials: ${why}. Let it read the stores directly.`,
+        text: `The rule '${name}' could not be checked in ${unchecked} of ${unchecked + trials} trials${why === undefined ? '' : `: ${why}`}. Let it read the stores directly.`,
       }));
   }
 
