@@ -49,6 +49,7 @@ test('a rule may read its stores, and not change them', () => {
   expect(rowsOfQuery("select * from jobs where kind = 'delete from';", {}, stores)).toEqual([{ n: 1 }]);
   expect(() => stores['cache']?.command('INCR', 'a')).toThrow('a rule may only read');
   expect(() => stores['cache']?.command({ delete: 'users' })).toThrow('a rule may only read');
+  expect(() => stores['cache']?.command({ aggregate: 'users', pipeline: [{ $out: 'copy' }] })).toThrow('a rule may only read');
   expect(() => rowsOfQuery('with d as (delete from jobs returning 1) select * from d', {}, stores)).toThrow('a rule may only read');
 });
 

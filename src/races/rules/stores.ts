@@ -9,10 +9,12 @@ type Method = (first: unknown, ...rest: readonly unknown[]) => unknown;
 
 const METHODS = ['query', 'command', 'find'] as const;
 const WRITES_IN_MONGODB = /^(?:insert|update|delete|findAndModify|bulkWrite|create\w*|drop\w*|renameCollection)$/i;
+const WRITING_STAGE = /\{"\$(?:out|merge)":/;
 
 function isWrite(method: (typeof METHODS)[number], first: unknown): boolean {
   if (method === 'find') return false;
-  if (typeof first !== 'string') return WRITES_IN_MONGODB.test(Object.keys(first ?? {})[0] ?? '');
+  if (typeof first !== 'string')
+    return WRITES_IN_MONGODB.test(Object.keys(first ?? {})[0] ?? '') || WRITING_STAGE.test(JSON.stringify(first ?? {}));
   if (method === 'command') return writesInRedis(first);
   const { isWrite: changesRows, changesSchema } = sqlOperation('SQL', first);
   return changesRows || changesSchema === true;

@@ -33,7 +33,7 @@ const REMEDIES = {
 } as const;
 
 const WITH_CALL =
-  'A call to another service cannot join a transaction. Store all data and a record of the call in one step, and send the call from there with an idempotency key until it succeeds (an outbox).';
+  'A call to another service cannot join a transaction. Store all data and a record of the call in one step, and send the call from there with an idempotency key until it succeeds (an outbox). Or let a start or a sweep mark interrupted work as failed.';
 
 /** For a service that has an outbox or a queue already. */
 const WITH_JOB =
