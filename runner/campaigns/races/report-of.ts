@@ -91,7 +91,8 @@ export function reportOf(searched: Searched, saved: readonly Saved[], accepted: 
     ...(failOn !== undefined && { failOn }),
     findings,
     ...explored,
-    notTried: [...notTried, ...missing],
+    // A summary shows only the first few.
+    notTried: [...missing, ...notTried],
     notes: [...notes, ...unmatched],
     unmatched,
     acceptedFile: acceptedPathOf(file),

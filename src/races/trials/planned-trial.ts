@@ -126,7 +126,8 @@ export interface Planning {
   observe(trial: Trial): Promise<Observation | undefined>;
   /** Adds to a count of the summary. */
   count(name: string, added: number): void;
-  notTried(what: string): void;
+  /** @param names take the place of `%s`, together with those of the requests on other data */
+  notTried(what: string, names?: readonly string[]): void;
 }
 
 /** What a follow-up may use. */

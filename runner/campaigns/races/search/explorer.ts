@@ -147,9 +147,9 @@ export class Explorer {
     const waiting = [...this.#unconfirmed, ...this.findings.waiting].flatMap(({ planned }) => planned.profiles.map(({ name }) => name));
     const suspects = unique([...first.suspects, ...waiting]);
     const notTried = [
-      ...explored.notTried,
       ...(first.unraced.length === 0 ? [] : [`any race of ${first.unraced.join(', ')}`]),
       ...(suspects.length === 0 ? [] : [`the confirmation of suspicions about ${suspects.join(', ')}`]),
+      ...explored.notTried,
     ];
     return { ...explored, notTried };
   }
@@ -194,6 +194,7 @@ export class Explorer {
     // The app starts before the data of a request is loaded.
     const scopes = round.option === 'start' ? this.#studied.slice(0, 1) : this.#studied;
     const plannedTrials: PlannedTrial[] = [];
+    const leftOut = new Map<string, readonly string[]>();
     for (const [at, scope] of scopes.entries()) {
       const runner = new TrialRunner(this.#lane, scope.knowledge);
       const own = await round.plan({
@@ -203,10 +204,11 @@ export class Explorer {
         random: randomOf(seed),
         observe: async (trial) => (observes ? (await runner.play({ trial })).observation : undefined),
         count: (name, added) => void notes.counts.push(...Array<string>(added).fill(name)),
-        notTried: (what) => void notes.notTried.push(what),
+        notTried: (what, names = []) => void leftOut.set(what, [...(leftOut.get(what) ?? []), ...names]),
       });
       for (const planned of own) plannedTrials.push(planned);
     }
+    for (const [what, names] of leftOut) notes.notTried.push(names.length === 0 ? what : what.replace('%s', () => names.join(', ')));
     return { plannedTrials, notes };
   }
 

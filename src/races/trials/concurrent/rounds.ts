@@ -41,7 +41,7 @@ async function atLimits(search: Planning): Promise<readonly Race[]> {
   const found = await Promise.all(counted.map(async (profile) => ({ profile, successes: await successesOf(profile, search) })));
 
   const unlimited = found.filter(({ successes }) => successes === 0).map(({ profile }) => profile.name);
-  if (unlimited.length > 0) search.notTried(`a limit of ${unlimited.join(', ')}: none shows within ${REPEATS_MAX} repetitions`);
+  if (unlimited.length > 0) search.notTried(`a limit of %s: none shows within ${REPEATS_MAX} repetitions`, unlimited);
   const limited = found.filter(({ successes }) => successes > 1);
   search.count('limits', limited.length);
   return limited.flatMap(({ profile, successes }) => interleavings(profile, profile, Array<string>(successes - 1).fill(profile.name)));
