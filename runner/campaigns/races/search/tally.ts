@@ -1,7 +1,7 @@
 /** What a search has tried, left out and excused so far. */
 import type { Participant, RacesReport, RuleChecks } from '../../../../reports/races/races-report.js';
 import type { Caveat } from '../../../../src/core/run.js';
-import { groupedBy, unique } from '../../../../src/races/judge/paths.js';
+import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';
 import { kindOf } from '../../../../src/races/sources.js';
 import { labelOfCounter } from '../../../../src/races/stores/lookup.js';
@@ -14,6 +14,8 @@ import { joinedChecks } from './declared-rules.js';
 import type { TrialSummary } from './trial-runner.js';
 
 export type Explored = Pick<RacesReport, 'tried' | 'rules' | 'participants' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'>;
+
+const distinct = (lines: readonly string[]): readonly string[] => [...new Set(lines)];
 
 const firstOfEach = <T>(all: readonly T[], keyOf: (one: T) => string): readonly T[] =>
   [...groupedBy(all, keyOf).values()].flatMap((same) => same.slice(0, 1));
@@ -31,7 +33,7 @@ function notComparedIn({ profiles, habits, skipped }: Study, rules: Rules, unmat
     ...(times?.jittered ?? []).map((path) => `${path} (within a day)`),
     ...records.filter((path) => !ignored.includes(path)).map((path) => `${path} (after a rejection or interruption)`),
   ];
-  return [...new Set(all)];
+  return all;
 }
 
 function notesOnSpeed({ memory: { cold } }: Lane): readonly string[] {
@@ -102,12 +104,12 @@ export class Tally {
       tried: { requests: profiles.length, ...this.#counts, kinds, runs: counts.cold + counts.warm, warmRuns: counts.warm },
       ...(this.#rules.length > 0 && { rules: this.#rules }),
       participants: joinedParticipants([...profiles.map(({ name }) => ({ name, trials: {} })), ...this.#participants]),
-      notTried: unique([...studies.flatMap(({ notTried }) => notTried), ...this.notTried]),
-      notCompared: unique(scopes.flatMap(({ study, knowledge }) => notComparedIn(study, knowledge.comparer.rules, ignored.unmatched))),
+      notTried: distinct([...studies.flatMap(({ notTried }) => notTried), ...this.notTried]),
+      notCompared: distinct(scopes.flatMap(({ study, knowledge }) => notComparedIn(study, knowledge.comparer.rules, ignored.unmatched))),
       excuses: [...this.#excuses.values(), ...skipped],
       notes: [
         ...(repeated.length === 0 ? [] : [`A retry after a lost response does these twice: ${repeated.join(', ')}`]),
-        ...unique(studies.flatMap(({ notes }) => notes)),
+        ...distinct(studies.flatMap(({ notes }) => notes)),
         ...notesOnSpeed(lane),
       ],
       caveats: [...caveats.all(), ...ofStudies, ...this.#littleTested(), ...this.#littleChecked()].map(({ id, text }) => ({
