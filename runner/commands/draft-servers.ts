@@ -68,6 +68,10 @@ const SMTP: Server = {
   urlOf: (host) => `smtp://${host}`,
 };
 
+export const isDatabase = (server: Server): boolean => DATABASES.includes(server);
+
+export const serverNamed = (maker: 'postgres' | 'mongodb'): Server => DATABASES.find((server) => server.maker === maker) as Server;
+
 export const serversOf = (packages: ReadonlySet<string>): readonly Server[] =>
   [...DATABASES, REDIS, SMTP].filter(({ clients }) => clients.some((name) => packages.has(name)));
 
@@ -83,8 +87,7 @@ const SECRET = /SECRET|SALT|PEPPER|(?:^|_)(?:KEYS?|TOKEN)$/;
 const MADE_UP_SECRET = 'made-up-for-simulations-00000000';
 
 /** The first database is the host `db`, and any other server has the name of its function. */
-export const hostOf = (server: Server, all: readonly Server[]): string =>
-  server === all[0] && DATABASES.includes(server) ? 'db' : server.maker;
+export const hostOf = (server: Server, all: readonly Server[]): string => (server === all[0] && isDatabase(server) ? 'db' : server.maker);
 
 function valueOf(name: string, server: Server, host: string): string | undefined {
   if (IS_URL.test(name)) return server.urlOf(host);

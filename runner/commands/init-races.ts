@@ -25,8 +25,8 @@ export interface FirstRaces {
 }
 
 /** As a literal in single quotes. */
-const quoted = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`;
-const near = (path: string): string => quoted(`./${path.replaceAll(sep, '/')}`);
+export const quoted = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`;
+export const near = (path: string): string => quoted(`./${path.replaceAll(sep, '/')}`);
 
 function requestLines(routes: readonly Route[]): readonly string[] {
   if (routes.length === 0) return ["    // order: ['POST', '/orders', { sku: 'mug' }],", "    // stock: ['GET', '/products/mug'],"];
@@ -36,7 +36,7 @@ function requestLines(routes: readonly Route[]): readonly string[] {
   );
 }
 
-const listOf = (items: readonly string[]): string => `[${items.map(quoted).join(', ')}]`;
+export const listOf = (items: readonly string[]): string => `[${items.map(quoted).join(', ')}]`;
 
 function objectOf(values: Readonly<Record<string, string>>): string {
   const fields = Object.entries(values).map(([name, value]) => `${/^\d/.test(name) ? quoted(name) : name}: ${quoted(value)}`);
@@ -44,7 +44,7 @@ function objectOf(values: Readonly<Record<string, string>>): string {
 }
 
 /** Throws UsageError if there is none. @param entry empty for the program of the script `start` */
-function appOf(project: string, entry: string): ScriptProgram {
+export function appOf(project: string, entry: string): ScriptProgram {
   const started = startPrograms(project);
   if (entry === '') {
     if (started[0] !== undefined) return started[0];
@@ -57,6 +57,9 @@ function appOf(project: string, entry: string): ScriptProgram {
   return started.find((one) => realpathSync(one.path) === realpathSync(path)) ?? { path, args: [], env: {} };
 }
 
+export const descriptionName = ({ path }: ScriptProgram): string =>
+  `${basename(path, extname(path))}.races.${path.endsWith('ts') ? 'ts' : 'js'}`;
+
 function sqlFilesIn(project: string): string | undefined {
   const hasSql = (path: string): boolean =>
     path.endsWith('.sql') || readdirSync(join(project, path), { recursive: true }).some((name) => String(name).endsWith('.sql'));
@@ -65,7 +68,7 @@ function sqlFilesIn(project: string): string | undefined {
 }
 
 /** The value of the option `schema` of the main database. */
-function schemaOf(project: string, server: Server): string | undefined {
+export function schemaOf(project: string, server: Server): string | undefined {
   const migration = migrationProgram(project);
   if (migration === undefined) {
     const files = server.hasSql ? sqlFilesIn(project) : undefined;
@@ -138,9 +141,8 @@ export function firstRaces(project: string, entry: string): FirstRaces {
     '});',
     '',
   ];
-  const ending = extname(app.path);
   return {
-    path: `${basename(app.path, ending)}.races.${ending.endsWith('ts') ? 'ts' : 'js'}`,
+    path: descriptionName(app),
     text: lines.join('\n'),
     needsPglite: servers.some(({ maker }) => maker === 'postgres'),
     binaries: serverBinaries(packages),

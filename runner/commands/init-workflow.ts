@@ -20,6 +20,10 @@ const NODE_MAJOR = Number.parseInt(process.versions.node, 10);
 /** Node 25 and later come without it. `--force` replaces the `yarn` that the runner has installed. */
 const COREPACK = NODE_MAJOR < 25 ? 'corepack enable' : 'npm install --global --force corepack && corepack enable';
 
+const BEFORE_RECORDING = `      # Start the database of your tests here, and set their variables, as the job that runs them does.
+      # The recording and the findings hold rows and tokens, so nothing is uploaded.
+`;
+
 const NPM: PackageManager = { lock: 'package-lock.json', install: 'npm ci', add: ['npm', 'install', '--save-dev'] };
 const MANAGERS: readonly PackageManager[] = [
   NPM,
@@ -81,6 +85,8 @@ export interface Job {
   readonly command: string;
   /** The real servers that it needs. */
   readonly binaries: readonly ServerBinary[];
+  /** The command that records the description first. Such a job uploads and caches nothing, since that would hold rows and tokens. */
+  readonly recording?: string;
 }
 
 export const stormJob = (binaries: readonly ServerBinary[] = []): Job => ({
@@ -131,7 +137,7 @@ export function workflowOf(
   const paths = cachePaths(fromRoot(project), fromRoot(installIn), manager);
   const lock = globOf(posix.join(fromRoot(installIn), manager.lock));
   const key = `kelpie-dst-${name}-\${{ hashFiles(${expressionString(lock)}) }}-`;
-  const text = `# ${job.comment}
+  const start = `# ${job.comment}
 name: ${name}
 on: [push, pull_request]
 
@@ -149,14 +155,17 @@ jobs:
           # Programs that use fetch have other traces on another major version.
           node-version: ${NODE_MAJOR}
       - run: ${manager.install}${workingIn(installIn)}${serverSteps(job)}
-      # Prepared databases and compiled modules. This must follow the installation, which may delete node_modules.
+`;
+  const run = (command: string): string => `      - run: ${yamlText(command)}${workingIn(project)}\n`;
+  if (job.recording !== undefined)
+    return { path: pathOf(name, root), text: start + BEFORE_RECORDING + run(job.recording) + run(job.command) };
+  const text = `${start}      # Prepared databases and compiled modules. This must follow the installation, which may delete node_modules.
       - uses: actions/cache/restore@v5
         with:
           path: ${paths}
           key: ${yamlOf(`${key}\${{ github.sha }}`)}
           restore-keys: ${yamlOf(key)}
-      - run: ${yamlText(job.command)}${workingIn(project)}
-      - uses: actions/cache/save@v5
+${run(job.command)}      - uses: actions/cache/save@v5
         if: \${{ !cancelled() }}
         with:
           path: ${paths}

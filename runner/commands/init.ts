@@ -1,12 +1,13 @@
 /** `init`: a first simulation, its test, a config and a CI workflow in the user's project. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import type { InferredOptionTypes } from 'yargs';
 import { decodeText, parseJson } from '../../src/text/text-file.js';
 import { unwritten } from '../files/write-whole.js';
 import { printText } from '../output/print.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Command } from './command.js';
-import { pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
+import { flagWords, pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
 import { CONFIG_NAMES } from '../cases/config-file.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { findProgram, installationOf, type ServerBinary } from '../../src/servers/lockstep/programs.js';
@@ -14,7 +15,9 @@ import { INSTALL } from '../../src/servers/postgres/binary/builds.js';
 import { once } from './flags.js';
 import { missingText, type Source } from './init-missing.js';
 import { serverBinaries } from './draft-servers.js';
-import { firstRaces } from './init-races.js';
+import { type FirstRaces, firstRaces } from './init-races.js';
+import { interruptible } from './interrupt.js';
+import { ignoreInGit, record } from '../recording/record.js';
 import { type Job, racesJob, type Repository, repositoryOf, stormJob, workflowOf } from './init-workflow.js';
 import { WORKLOAD_FILES, WORKLOAD_PATH } from './init-workload.js';
 import { servicePackages } from './service-packages.js';
@@ -57,6 +60,9 @@ Jest cannot run sim/counter.test.ts. Add "/sim/" to its testPathIgnorePatterns, 
 as in node_modules/kelpie-dst/docs/simulations/test-runners.md.
 `;
 
+const RECORDED_ADVICE = `The description and its data hold rows and tokens, so .gitignore now lists them.
+The workflow records again at each commit. Add the database of your tests to it.`;
+
 interface Manifest {
   readonly version?: string;
   readonly dependencies?: Readonly<Record<string, string>>;
@@ -72,10 +78,16 @@ const INIT_FLAGS = {
     // Without a value, it is empty.
     coerce: (value: string | readonly string[] | undefined) => (value === '' ? value : once('races')(value)),
   },
+  record: {
+    type: 'string',
+    requiresArg: true,
+    describe: "With --races: run this test command, such as 'npm test', and describe its requests with the rows that they ran on",
+    coerce: once('record'),
+  },
   workload: { type: 'boolean', describe: 'Write a workload for a distributed system instead of the first simulation and its test' },
 } as const;
 
-export const initCommand: Command<{ folder: string; races: string | undefined; workload: boolean | undefined }> = {
+export const initCommand: Command<InferredOptionTypes<typeof INIT_FLAGS> & { readonly folder: string }> = {
   flags: INIT_FLAGS,
   builder: (yargs) =>
     yargs
@@ -84,10 +96,14 @@ export const initCommand: Command<{ folder: string; races: string | undefined; w
       .example('$0 init', 'in the project itself')
       .example('$0 init --races', "to look for races in what 'npm start' runs")
       .example('$0 init --races ./server.ts', 'or in the service with this entry module')
+      .example('$0 init --races --record "npm test"', 'with the requests of your tests')
       .example('$0 init --workload', 'to test a guarantee of several nodes'),
-  handler: async ({ folder, races, workload = false }) => {
+  handler: async ({ folder, races, record: tests, workload = false }) => {
     if (workload && races !== undefined) throw new UsageError('--workload and --races write different files; run init once with each');
-    printText(races === undefined ? init(folder, workload) : await initRaces(folder, races));
+    if (tests !== undefined && (races === undefined || tests.trim() === ''))
+      throw new UsageError('--record needs --races and a command, as in: init --races --record "npm test"');
+    if (races === undefined) printText(init(folder, workload));
+    else printText(await (tests === undefined ? initDraft(folder, races) : initRecorded(folder, races, tests)));
   },
 };
 
@@ -143,12 +159,29 @@ function preparationOf(folder: string, job: Job, workflow: string, packages: rea
 
 const indented = (commands: readonly string[]): string => commands.map((one) => `  ${one}\n`).join('');
 
-async function initRaces(directory: string, entry: string): Promise<string> {
+function initDraft(directory: string, entry: string): Promise<string> {
+  manifestOf(directory);
+  const draft = firstRaces(resolve(directory), entry);
+  return initRaces(directory, draft, racesJob(draft.path, draft.binaries), 'Complete its requests, and try it');
+}
+
+async function initRecorded(directory: string, entry: string, tests: string): Promise<string> {
+  manifestOf(directory);
+  const project = resolve(directory);
+  const recorded = await interruptible((signal) => record(project, entry, tests, signal));
+  ignoreInGit(project, recorded.path);
+  for (const [path, text] of recorded.files) write(join(directory, path), text);
+  const recording = toolCommand('init', ...flagWords('races', recorded.entry), ...flagWords('record', tests));
+  const job = racesJob(recorded.pathInClone, recorded.binaries);
+  const next = `${RECORDED_ADVICE}\n\nTry it`;
+  return `${recorded.summary}\n${await initRaces(directory, recorded, { ...job, workflow: `${job.workflow}-recorded`, recording }, next)}`;
+}
+
+/** @param next introduces the commands */
+async function initRaces(directory: string, { path, text, needsPglite, binaries }: FirstRaces, job: Job, next: string): Promise<string> {
   const installed = packagesOf(directory);
   const project = resolve(directory);
-  const { path, text, needsPglite, binaries } = firstRaces(project, entry);
   const advice = path.endsWith('.ts') ? buildAdvice(directory, JSON.stringify(path)) : '';
-  const job = racesJob(path, binaries);
   const workflow = workflowOf(project, repositoryOf(project), job);
   const files = [
     { path, text },
@@ -162,7 +195,7 @@ async function initRaces(directory: string, entry: string): Promise<string> {
     ...(await Promise.all(binaries.map(installCommands))).flat(),
     toolCommand('races', `./${path}`),
   ];
-  return `${lines.join('')}${advice}${preparation.missing}\nComplete its requests, and try it:\n${indented(commands)}`;
+  return `${lines.join('')}${advice}${preparation.missing}\n${next}:\n${indented(commands)}`;
 }
 
 function init(folder: string, isWorkload: boolean): string {

@@ -1,0 +1,131 @@
+/**
+ * Recognizes connections to databases by their first bytes. The first statement of a request waits while the recorder reads the rows on that
+ * same connection. So it needs no password, finds the database of each test worker, and sees the rows of a test that will be rolled back.
+ */
+import { type OnReadOpts, Socket } from 'node:net';
+import { TOO_LARGE_FILE } from '../journal.js';
+import { MongodbSession } from './mongodb.js';
+import { PostgresSession } from './postgres.js';
+import type { Progress, Recorder } from './recorder.js';
+import type { Send, Session } from './session.js';
+
+const HEAD_BYTES = 5;
+
+type Write = (this: Socket, ...args: unknown[]) => boolean;
+
+/** While the rows are read, what the app sends on any connection. */
+let held: (() => void)[] | undefined;
+
+/** The app gets what the filter returns. A socket with the option `onread`, as postgres.js opens it, has a callback in place of its stream. */
+function filterInput(socket: Socket, filter: (chunk: Buffer) => Buffer): void {
+  const push = socket.push.bind(socket);
+  socket.push = (chunk: Buffer | null) => {
+    const passed = chunk && filter(chunk);
+    return passed?.length === 0 || push(passed);
+  };
+  const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === 'kBufferCb');
+  const onRead = key && (Reflect.get(socket, key) as OnReadOpts['callback'] | null);
+  if (!onRead) return;
+  Reflect.set(socket, key, (length: number, buffer: Uint8Array): boolean => {
+    const passed = filter(Buffer.from(buffer.subarray(0, length)));
+    let wantsMore = true;
+    for (let at = 0; at < passed.length; at += buffer.length) wantsMore = onRead.call(socket, passed.copy(buffer, 0, at), buffer);
+    return wantsMore;
+  });
+}
+
+/** Passes the server's messages on to the app, except the replies to the returned function. */
+function divertReplies(socket: Socket, session: Session, write: Write): Send {
+  let own: { readonly messages: Buffer[]; resolve(messages: readonly Buffer[]): void; reject(error: Error): void } | undefined;
+  let input: Buffer = Buffer.alloc(0);
+  let parts: Buffer[] = [];
+  let missing = 0;
+  filterInput(socket, (chunk) => {
+    parts.push(chunk);
+    missing -= chunk.length;
+    if (missing > 0) return Buffer.alloc(0);
+    input = Buffer.concat([input, ...parts]);
+    parts = [];
+    const forApp: Buffer[] = [];
+    while (input.length >= HEAD_BYTES) {
+      const length = Math.max(HEAD_BYTES, session.lengthOf(input));
+      missing = length - input.length;
+      if (missing > 0) break;
+      const message = input.subarray(0, length);
+      input = input.subarray(length);
+      const role = own === undefined ? 'for the app' : session.roleOf(message);
+      if (role === 'for the app') {
+        session.onReceived(message);
+        forApp.push(message);
+      } else own?.messages.push(message);
+      if (role !== 'last') continue;
+      own?.resolve(own.messages);
+      own = undefined;
+    }
+    return Buffer.concat(forApp);
+  });
+  const closed = new Error('the connection was closed');
+  socket.once('close', () => own?.reject(closed));
+  return (message) =>
+    new Promise((resolve, reject) => {
+      if (!socket.writable) return reject(closed);
+      own = { messages: [], resolve, reject };
+      write.call(socket, message);
+    });
+}
+
+async function readFor(requests: readonly Progress[], session: Session, send: Send): Promise<void> {
+  const result = await session.read(send).then(
+    (state) => ({ state }),
+    (error: Error) => ({ problem: `its rows could not be read: ${error.message}` }),
+  );
+  for (const progress of requests) Object.assign(progress, result);
+  const waiting = held ?? [];
+  held = undefined;
+  for (const proceed of waiting) proceed();
+}
+
+function follow(socket: Socket, session: Session, write: Write, recorder: Recorder): void {
+  const send = divertReplies(socket, session, write);
+  const onStatement = (): void => {
+    for (const { databases } of recorder.open) databases.add(`${session.database.maker} ${session.database.name}`);
+    const unread = [...recorder.open].filter(({ state, problem }) => (state ?? problem) === undefined);
+    if (unread.length === 0 || recorder.has(TOO_LARGE_FILE)) return;
+    if (session.isIdle) {
+      held = [];
+      void readFor(unread, session, send);
+    } else for (const progress of unread) progress.problem = 'its connection was busy when it began';
+  };
+  const ownWrite = (...args: unknown[]): boolean => {
+    const [chunk] = args;
+    const bytes = ArrayBuffer.isView(chunk) ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength) : Buffer.from(String(chunk));
+    if (held === undefined && session.isStatement(bytes)) onStatement();
+    if (held !== undefined) return held.push(() => ownWrite(...args)) > 0;
+    session.onSent(bytes);
+    return write.apply(socket, args);
+  };
+  const end = socket.end.bind(socket) as (...args: unknown[]) => Socket;
+  const ownEnd = (...args: unknown[]): Socket => {
+    if (held === undefined) return end(...args);
+    held.push(() => ownEnd(...args));
+    return socket;
+  };
+  Object.assign(socket, { write: ownWrite, end: ownEnd });
+}
+
+export function watchConnections(recorder: Recorder): void {
+  const seen = new WeakSet<Socket>();
+  const write = Reflect.get(Socket.prototype, 'write') as Write;
+  Socket.prototype.write = function (this: Socket, ...args: unknown[]): boolean {
+    const [chunk] = args;
+    if (!seen.has(this)) {
+      const bytes = ArrayBuffer.isView(chunk) ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength) : Buffer.alloc(0);
+      if (!PostgresSession.asksForTls(bytes)) seen.add(this);
+      const Kind = [PostgresSession, MongodbSession].find((one) => one.beginsWith(bytes));
+      // Only this field of Node has the name that the app has connected to.
+      const host = (Reflect.get(this, '_host') as string | null) ?? this.remoteAddress ?? 'localhost';
+      if (Kind !== undefined) follow(this, new Kind({ host, port: this.remotePort ?? 0 }, recorder, bytes), write, recorder);
+    }
+    return write.apply(this, args);
+  };
+}

@@ -1,0 +1,22 @@
+/** Contract: a session follows one connection of the app to a database, and can read the data through it. */
+import type { Database, State } from '../journal.js';
+
+/** Sends a message of the recorder. Resolves to the messages of its reply, which the app never sees. */
+export type Send = (message: Buffer) => Promise<readonly Buffer[]>;
+
+export interface Session {
+  readonly database: Database;
+  /** Whether the server owes the app no reply. */
+  readonly isIdle: boolean;
+  /** The length of the server's message that these bytes begin with. There are at least five. */
+  lengthOf(bytes: Buffer): number;
+  /** Whether the app begins to use the data with these bytes, as opposed to logging in or leaving. */
+  isStatement(bytes: Buffer): boolean;
+  onSent(bytes: Buffer): void;
+  onReceived(message: Buffer): void;
+  /** What a message is that arrives while the recorder waits for its reply. */
+  roleOf(message: Buffer): 'part' | 'last' | 'for the app';
+  read(send: Send): Promise<State>;
+}
+
+export type Address = Pick<Database, 'host' | 'port'>;
