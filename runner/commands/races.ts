@@ -9,6 +9,8 @@ import { EXIT } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { messageOf } from '../../src/core/values.js';
 import { isRacesScenario } from '../../src/races/scenario.js';
+import { writeConfirmation } from '../campaigns/races/confirmation/confirmation.js';
+import type { Found } from '../campaigns/races/findings.js';
 import { showProgress } from '../campaigns/races/progress.js';
 import { EXIT_OF_VERDICT } from '../campaigns/races/report-of.js';
 import { Reporting, writeReport } from '../campaigns/races/reporting.js';
@@ -50,6 +52,11 @@ const RACES_FLAGS = {
     type: 'boolean',
     default: false,
     describe: 'Add every finding to the file of accepted findings, so that later searches fail only on new ones',
+  },
+  confirm: {
+    type: 'boolean',
+    default: false,
+    describe: 'For each race between requests, write a script that repeats it on your real server and database',
   },
   cold: { type: 'boolean', default: false, describe: 'Start the app again for every trial, instead of restoring its data' },
   shard: {
@@ -176,6 +183,25 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
   }
 }
 
+const printLine = (line: string): void => printText(`${line}\n`);
+
+async function confirmAll(
+  findings: readonly Found[],
+  { project, reporting }: Search,
+  print: typeof printLine,
+  signal: AbortSignal,
+): Promise<void> {
+  const threads = new Threads({ ...project.workers, workers: 1, signal });
+  try {
+    for (const found of findings) {
+      const { saved } = reporting.savedOf(found).finding;
+      if (saved !== undefined) print(await writeConfirmation(found, saved, (order) => threads.execute(order, () => undefined)));
+    }
+  } finally {
+    await threads.end();
+  }
+}
+
 async function search(args: RacesArguments, parts: Search, signal: AbortSignal): Promise<RacesReport> {
   const { settings, project, reporting, spent, shard, queued } = parts;
   const colour = wantsColour(args.color, process.stdout, process.env);
@@ -220,6 +246,8 @@ async function search(args: RacesArguments, parts: Search, signal: AbortSignal):
     ending.abort();
     await threads.end();
   }
+  if (args.confirm && !signal.aborted)
+    await reporting.writes.attempt(confirmAll(explorer.ordered(), parts, args.json ? printError : printLine, signal));
   if (args['accept-all'] && signal.aborted) printError(`${NOTHING_ACCEPTED}, because the command was interrupted`);
   else if (args['accept-all']) await reporting.acceptAll(explorer.findings.all);
   return reportNow(stoppedBecause);

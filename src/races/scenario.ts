@@ -24,6 +24,7 @@ import { hostStarter } from '../simulation-api/host-starter.js';
 import { Checks } from '../simulation-api/running-checks.js';
 import { objectionText } from './comparison.js';
 import { checkDefinition, type RacesDefinition } from './definition.js';
+import { type ExportedTrial, exportTrial } from './exported-trial.js';
 import type { Habits } from './habits.js';
 import { Comparer } from './judge/comparer.js';
 import { epochMs, setEpoch, USUAL_EPOCH_MS } from './judge/epoch.js';
@@ -65,6 +66,7 @@ export interface Observed extends Played {
   readonly run: Run;
   /** Why the description is wrong or the service did not start. */
   readonly mistake: string | undefined;
+  readonly exported?: ExportedTrial;
 }
 
 export interface WarmPlayed extends Played {
@@ -102,6 +104,8 @@ interface Prepared {
 export interface RacesScenario extends Scenario<Parts> {
   /** Runs a case without judging it. With `next`, the run is warm: it starts the service, and plays the plans that it gets. */
   observe(run: Case, options: Pick<SimulateOptions, 'faults'> & Watching, next?: NextPlan): Promise<Observed>;
+  /** Runs a case until its trial would begin. The result has `exported`. */
+  export(run: Case, options: Pick<SimulateOptions, 'faults'> & Watching): Promise<Observed>;
   /** What the last run of this thread has shown. */
   observedIn(simulated: Simulated): Observed;
   /** Saves `prepareCase` the serial runs of this case. */
@@ -156,7 +160,8 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
   const ignored = checkDefinition(definition);
   const base = simulation(ID, { timeoutMs: TIMEOUT_MS }, () => undefined);
   /** Of the run in this thread. */
-  let current: { playing?: Playing; mistake?: string } = {};
+  let current: { playing?: Playing; mistake?: string; exported?: ExportedTrial } = {};
+  let isExporting = false;
   let nextPlan: NextPlan | undefined;
   let known: { readonly key: string; readonly baselines: readonly Baseline[] } | undefined;
   let prepared: Prepared | undefined;
@@ -188,6 +193,11 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     const service = new Service(described, surroundings, habits.usesSnapshot ? prepared?.snapshot : undefined);
     const playing = new Playing(new TrialStage(service, platform));
     current.playing = playing;
+    if (nextPlan === undefined && isExporting) {
+      await playing.stage.open(plan.trial);
+      current.exported = await exportTrial(service, plan.trial);
+      return undefined;
+    }
     if (nextPlan === undefined) return playing.play(plan);
 
     await playing.stage.begin(1);
@@ -292,11 +302,15 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
         prepared.answers = next === NO_PLANS ? serverAnswers() : 'warm';
       return scenario.observedIn(simulated);
     },
+    export(run, options) {
+      isExporting = true;
+      return scenario.observe(run, options).finally(() => (isExporting = false));
+    },
     observedIn({ run, badInput }) {
-      const { playing, mistake } = current;
+      const { playing, mistake, exported } = current;
       // It would keep the whole service in memory.
       current = {};
-      return { ...(playing?.played ?? NOT_PLAYED), run, mistake: badInput ?? mistake };
+      return { ...(playing?.played ?? NOT_PLAYED), run, mistake: badInput ?? mistake, ...(exported && { exported }) };
     },
     assume(run, baselines) {
       known = { key: keyOf(run), baselines };

@@ -21,6 +21,8 @@ export interface Order {
   readonly hidesRetry?: boolean;
   /** With this, the run is warm: it goes on with the plans that it gets there. */
   readonly channel?: ChannelAddress;
+  /** The run ends where its trial would begin, with the data and the requests. */
+  readonly isExport?: true;
 }
 
 export interface Recorded extends Observed {
@@ -29,12 +31,13 @@ export interface Recorded extends Observed {
 }
 
 export async function carryOut(
-  { run, baselines, sources, hidesRetry, channel }: Order,
+  { run, baselines, sources, hidesRetry, channel, isExport }: Order,
   catalogue: Catalogue,
   watching: Watching,
 ): Promise<Recorded | Refusal> {
   const scenario = catalogue.scenarios.find(isRacesScenario);
   if (scenario === undefined) return 'the file describes no races';
+  if (isExport === true) return scenario.export(run, { ...watching, faults: catalogue.faults });
   if (baselines !== undefined) {
     scenario.assume(run, baselines);
     const recorded = await simulateCase(run, catalogue, { ...watching, record: true });

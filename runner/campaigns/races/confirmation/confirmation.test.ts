@@ -1,0 +1,31 @@
+import { spawnSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { projectWith } from '../../../../src/node/loader/fixtures/projects.js';
+import { MONGODB } from '../../../../src/servers/mongodb/protocol.js';
+import { POSTGRES } from '../../../../src/races/stores/postgres/protocol.js';
+import { cellsIn } from './confirmation.js';
+import { scriptOf } from './script.js';
+
+test('watches the cells of a finding that are in the database', () => {
+  expect(
+    cellsIn(['shop/Or"ders', 'users.cart.items[].n', 'call POST bank/pay'], ['shop/Or"ders', 'users', 'call POST bank/pay'], POSTGRES),
+  ).toEqual([
+    { name: 'shop/Or"ders', table: '"shop"."Or""ders"', field: [] },
+    { name: 'users.cart.items[].n', table: '"users"', field: ['cart', 'items'] },
+  ]);
+  expect(cellsIn(['collection posts.likes'], ['collection posts'], MONGODB)).toMatchObject([{ table: 'posts', field: ['likes'] }]);
+});
+
+// The project has no driver, so a script that passes its checks still connects to nothing.
+test.each([
+  ['--url http://localhost --database postgres://localhost/a', /--overwrite names/],
+  ['--url http://shop.invalid --database postgres://localhost/a --overwrite a', /"shop.invalid" is not local/],
+  ['--url http://localhost --database postgres://localhost/a?host=db.invalid --overwrite a', /"db.invalid" is not local/],
+  ['--url http://localhost --database postgres://localhost/a --overwrite a --times 1e9', /--times must be/],
+])('a script refuses %s', (flags, message) => {
+  const text = "*/ '`${process.exit(7)}`\n\u2028process.exit(7)";
+  const race = { id: text, date: '', instances: 1, requests: [], cells: [], countsErrors: false };
+  const cwd = projectWith({ 'a.mjs': scriptOf(race, { product: POSTGRES, rows: [text] }) });
+  const { status, stderr } = spawnSync(process.execPath, ['a.mjs', ...flags.split(' ')], { cwd, encoding: 'utf8' });
+  expect([status, stderr]).toEqual([2, expect.stringMatching(message)]);
+});

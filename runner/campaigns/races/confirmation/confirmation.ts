@@ -1,0 +1,59 @@
+/** `races --confirm`: for each race between requests, a script that repeats it on the user's real server. */
+import { pathWord, shellCommand } from '../../../../reports/shell-command.js';
+import { printable } from '../../../../reports/text.js';
+import { MONGODB } from '../../../../src/servers/mongodb/protocol.js';
+import type { ExportedData } from '../../../../src/races/exported-trial.js';
+import { caseOf, planOf } from '../../../../src/races/scenario.js';
+import { isToStore, storeKindNamed, storeKindOf } from '../../../../src/races/stores/lookup.js';
+import { writeResult } from '../../../files/write-whole.js';
+import type { Found } from '../findings.js';
+import type { Order, Recorded } from '../running/order.js';
+import { type Cell, scriptOf } from './script.js';
+
+type Execute = (order: Order) => Promise<Recorded>;
+type Refusal = string;
+
+const quotedName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
+
+/** Those of the finding that are in the database. A table alone stands for its number of rows. */
+export function cellsIn(paths: readonly string[], sources: readonly string[], product: ExportedData['product']): readonly Cell[] {
+  const stored = sources.filter((source) => storeKindOf(source)?.prefix === storeKindNamed(product)?.prefix);
+  return paths.flatMap((path) => {
+    const source = stored.findLast((one) => path === one || path.startsWith(`${one}.`));
+    if (source === undefined) return [];
+    const table = product === MONGODB ? source.replace(/^\S+ /, '') : source.split('/').map(quotedName).join('.');
+    return [{ name: path, table, field: path.slice(source.length).replace(/\[.*/s, '').split('.').slice(1) }];
+  });
+}
+
+async function textOf({ finding, recorded, cause }: Found, execute: Execute): Promise<{ readonly script: string } | Refusal> {
+  const { trial, habits } = planOf(recorded.run.case.workload);
+  if (trial.kind !== 'concurrent') return 'it is no race between requests';
+  if (cause.rule !== undefined) return 'a script cannot check a declared rule';
+  const { exported, mistake } = await execute({ run: caseOf({ trial, habits }, Number(recorded.run.case.seed)), isExport: true });
+  if (exported === undefined) return `its data could not be read: ${mistake}`;
+
+  const { databases, requests, date } = exported;
+  const [data] = databases;
+  const results = recorded.observation?.results ?? [];
+  const other = results.flatMap(({ messages }) => messages).find((one) => isToStore(one) && one.protocol !== data?.product);
+  if (other !== undefined) return `its requests use ${other.protocol}, and a script loads only PostgreSQL or MongoDB`;
+  if (data === undefined || databases.length > 1) return 'a script needs exactly one host with PostgreSQL or MongoDB';
+
+  const cells = cellsIn(cause.site?.allCells ?? cause.site?.cells ?? [], cause.sources, data.product);
+  const statuses = finding.outcomes.map((outcome) => String(outcome.statuses.toSorted()));
+  const showsInStatuses = statuses.indexOf(statuses.at(-1) ?? '') === statuses.length - 1;
+  if (cells.length === 0 && !showsInStatuses)
+    return `a script compares only statuses and the database, and this shows in ${cause.sources.join(', ') || 'the body of a response'}`;
+  const countsErrors = cells.length === 0 && results.some(({ status }) => status >= 500);
+  return { script: scriptOf({ id: finding.id, date, instances: trial.instances, requests, cells, countsErrors }, data) };
+}
+
+/** Resolves to a line for the user. Throws UsageError. @param path that of the saved case */
+export async function writeConfirmation(found: Found, path: string, execute: Execute): Promise<string> {
+  const made = await textOf(found, execute);
+  if (typeof made === 'string') return printable(`${found.finding.id} has no script: ${made}`);
+  const file = path.replace(/\.json$/, '.confirm.mjs');
+  await writeResult(file, 'script', made.script);
+  return `${printable(found.finding.id)}: ${shellCommand(['node', pathWord(file)])} --url URL --database URL --overwrite NAME`;
+}

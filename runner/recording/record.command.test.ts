@@ -1,0 +1,95 @@
+/** From a project's tests to a confirmed race, on the real PostgreSQL of KELPIE_DST_REAL_POSTGRES. It creates and drops a database there. */
+// @module-tag slow
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import pg from 'pg';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { UserProject } from '../fixtures/user-project.js';
+
+const REAL = process.env['KELPIE_DST_REAL_POSTGRES'];
+const NAME = `recorded_${process.pid}`;
+const url = REAL?.replace(/[^/]*$/, NAME);
+const TABLES = 'create table products (id int generated always as identity, name text, likes int)';
+
+const FILES = {
+  'package.json': '{ "type": "module", "dependencies": { "pg": "8" } }',
+  'app.js': `import express from 'express'; import pg from 'pg';
+    export const db = new pg.Client(process.env.DATABASE_URL);
+    await db.connect();
+    export const app = express().delete('/products/:id', (request, response) => response.status(403).end());
+    app.post('/products/:id/like', async ({ params: { id } }, response) => {
+      const { rows: [{ likes }] } = await db.query('select likes from products where id = $1', [id]);
+      await new Promise((resolve) => setTimeout(resolve, 30));
+      await db.query(\`update products set likes = \${process.env.FIXED ? 'likes' : likes} + 1 where id = $1\`, [id]);
+      response.end();
+    });`,
+  'server.js': "import { app } from './app.js'; const server = app.listen(0, '127.0.0.1', () => console.log(server.address().port));",
+  'suite.js': `import assert from 'node:assert'; import { once } from 'node:events'; import { app, db } from './app.js';
+    const server = app.listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const send = (method, path) => fetch(\`http://127.0.0.1:\${server.address().port}\${path}\`, { method });
+    await db.query('drop table if exists products; ${TABLES}');
+    await db.query('begin');
+    await db.query('insert into products (name, likes) select $1, 3 from generate_series(1, $2)', ["it's \\\\ a\\nmug", process.argv[2] ?? 1]);
+    await send('POST', '/products/1/like');
+    await send('DELETE', '/products/1');
+    assert.equal((await db.query('select likes from products where id = 1')).rows[0].likes, 4);
+    await db.query('rollback; drop table products');
+    console.log('the suite has passed');
+    process.exit();`,
+};
+
+async function run(connectionString: string | undefined, sql: string) {
+  const client = new pg.Client({ connectionString });
+  await client.connect();
+  await client.query(sql);
+  await client.end();
+}
+
+function projectOf(files = {}) {
+  const project = new UserProject({ ...FILES, ...files });
+  onTestFinished(() => project.remove());
+  const record = (tests: string) =>
+    project.shell(`UNREAD=hidden DATABASE_URL=${url} kelpie-dst init --races server.js --record '${tests}'`);
+  return { project, record };
+}
+
+describe.skipIf(REAL === undefined)('with a real PostgreSQL', () => {
+  beforeAll(() => run(REAL, `create database ${NAME}`));
+  afterAll(() => run(REAL, `drop database ${NAME} with (force)`));
+
+  test('a test in a transaction is recorded, and its race is found and confirmed', async () => {
+    const { project, record } = projectOf();
+    const { code, output } = record('NODE_OPTIONS= node suite.js');
+    expect([code, output]).toEqual([0, expect.stringMatching(/has passed[^]*DELETE \/products\/:id: the tests got only 403/)]);
+    expect(project.read('server.races.js')).not.toContain('hidden');
+    expect(project.shell('git init -q && git status --short').output).not.toMatch(/races\.js|kelpie-dst/);
+    expect(project.read('.github/workflows/races-server-recorded.yml')).not.toMatch(/upload-artifact|cache/);
+
+    const searched = project.shell('kelpie-dst races server.races.js --workers 1 --triples 0 --fail-fast --confirm').output;
+    const [script] = /node \S+lost-update\S+\.confirm\.mjs/.exec(searched) ?? [searched];
+    await run(url, TABLES);
+    const confirm = async (FIXED: string) => {
+      const server = spawn(process.execPath, ['server.js'], { cwd: project.directory, env: { DATABASE_URL: url, FIXED } });
+      onTestFinished(() => void server.kill());
+      const port = Number(await once(server.stdout, 'data'));
+      return project.shell(`${script} --url http://127.0.0.1:${port} --database ${url} --times 5 --overwrite ${NAME}`);
+    };
+    expect(await confirm('')).toEqual({
+      code: 1,
+      output: expect.stringMatching(/"products.likes"\n +together: 4\n +in turn: +5\nConfirmed/),
+    });
+    expect(await confirm('yes')).toEqual({ code: 0, output: expect.stringContaining('Not seen in 5 tries') });
+    const misnamed = project.shell(`${script} --url http://127.0.0.1 --database ${url} --overwrite other`);
+    expect(misnamed).toEqual({ code: 2, output: expect.stringContaining('nothing was changed') });
+  });
+
+  test('refuses a large database and a suite without requests, and does without pg_dump', () => {
+    const { project, record } = projectOf({ 'server.races.js': 'mine', 'schema.sql': TABLES });
+    expect(record('node suite.js 20001')).toEqual({ code: 2, output: expect.stringContaining('has more than 20000 rows') });
+    expect(record('exit 3')).toEqual({ code: 2, output: expect.stringContaining('ended with 3, and sent no request') });
+    expect(record(`PATH= ${process.execPath} suite.js`).output).toContain('pg_dump is not installed');
+    expect(project.read('server-2.races.js')).toContain("schema: { files: './schema.sql' }");
+    expect(project.read('server.races.js')).toBe('mine');
+  });
+});
