@@ -24,7 +24,7 @@ test.each([
   ['--url http://localhost --database postgres://localhost/a --overwrite a --times 1e9', /--times must be/],
 ])('a script refuses %s', (flags, message) => {
   const text = "*/ '`${process.exit(7)}`\n\u2028process.exit(7)";
-  const race = { id: text, date: '', instances: 1, requests: [], cells: [], countsErrors: false };
+  const race = { id: text, date: '', instances: 1, requests: [], cells: [], rejections: [] };
   const cwd = projectWith({ 'a.mjs': scriptOf(race, { product: POSTGRES, rows: [text] }) });
   const { status, stderr } = spawnSync(process.execPath, ['a.mjs', ...flags.split(' ')], { cwd, encoding: 'utf8' });
   expect([status, stderr]).toEqual([2, expect.stringMatching(message)]);

@@ -45,8 +45,9 @@ async function textOf({ finding, recorded, cause }: Found, execute: Execute): Pr
   const showsInStatuses = statuses.indexOf(statuses.at(-1) ?? '') === statuses.length - 1;
   if (cells.length === 0 && !showsInStatuses)
     return `a script compares only statuses and the database, and this shows in ${cause.sources.join(', ') || 'the body of a response'}`;
-  const countsErrors = cells.length === 0 && results.some(({ status }) => status >= 500);
-  return { script: scriptOf({ id: finding.id, date, instances: trial.instances, requests, cells, countsErrors }, data) };
+  const isOfStatus = cells.length === 0 || finding.kind === 'unhandled conflict';
+  const rejections = results.map(({ status }) => status).filter((status) => isOfStatus && status >= 400);
+  return { script: scriptOf({ id: finding.id, date, instances: trial.instances, requests, cells, rejections }, data) };
 }
 
 /** Resolves to a line for the user. Throws UsageError. @param path that of the saved case */

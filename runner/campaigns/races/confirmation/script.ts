@@ -18,8 +18,8 @@ export interface Race {
   readonly instances: number;
   readonly requests: readonly ExportedRequest[];
   readonly cells: readonly Cell[];
-  /** Whether a status from 500 is what is wrong. */
-  readonly countsErrors: boolean;
+  /** The finding is about these statuses, so one of them is wrong unless the requests also get it in turn. */
+  readonly rejections: readonly number[];
 }
 
 const HEAD = `// Repeats a race on a real server. It REPLACES THE DATA of the database, and the server makes its usual calls to other services.
@@ -117,11 +117,11 @@ for (const at of varying) console.log(\`\${show(race.cells[at].name)} differs be
 if (race.instances > flags.url.length) console.log('This race was found on two instances. Start a second one, and give --url twice.');
 
 const compared = [...race.cells.keys()].filter((at) => !varying.has(at));
-const hasError = ({ statuses }) => race.countsErrors && statuses.some((status) => status >= 500);
+const isOdd = (status) => race.rejections.includes(status) && !serial.some(({ statuses }) => statuses.includes(status));
 let wrong = 0;
 for (let nth = 0; nth < times; nth++) {
   const outcome = await play([all]);
-  const peers = serial.filter((other) => other.successes === outcome.successes && hasError(other) >= hasError(outcome));
+  const peers = outcome.statuses.some(isOdd) ? [] : serial.filter((other) => other.successes === outcome.successes);
   if (peers.some((other) => compared.every((at) => show(other.cells[at]) === show(outcome.cells[at]))) || wrong++ > 0) continue;
   const right = peers.length > 0 ? peers : serial.filter(({ statuses }) => !statuses.includes(null));
   const line = (name, valueOf) => console.log(\`\${name}\\n  together: \${valueOf(outcome)}\\n  in turn:  \${[...new Set(right.map(valueOf))].join('  or  ')}\`);
