@@ -1,4 +1,4 @@
-/** Requests with data of their own, the date, and the first turn of each route. */
+/** Requests with data of their own and a date. */
 // @module-tag slow
 import { afterAll, describe, expect, test } from 'vitest';
 import { OPTIONAL_KINDS } from '../../../src/races/trials/lookup.js';

@@ -12,6 +12,7 @@ const project = new UserProject({
     const write = process.stderr.write.bind(process.stderr);
     process.stderr.write = (text, ...rest) => {
       if (String(text).startsWith(process.env.PHASE)) performance.now = () => now() + 7_200_000;
+      if (String(text).startsWith(process.env.LATE_PHASE)) performance.now = () => now() + 2_700_000;
       return write(text, ...rest);
     };
     const every = setInterval;
@@ -44,6 +45,15 @@ test.each([
   expect(stdout).toMatch(rest);
   expect(code).toBe(3);
   expect(report().verdict).toBe('unknown');
+});
+
+test('a budget that ends with the study leaves each route raced, and the warnings confirmed', { tags: 'full' }, async () => {
+  const env = { LATE_PHASE: 'studying', PHASE: 'racing', NODE_OPTIONS: '--require ./jump.cjs' };
+  await start(project, `${SEARCH} --budget 1h`, env).ended;
+  const { findings, notTried } = report();
+  expect(findings.map(({ id }) => id)).toEqual(expect.arrayContaining(['lost-update/sell', 'read-after-the-write/ticket']));
+  expect(notTried.join('\n')).toMatch(/budget was used up/);
+  expect(notTried.join('\n')).not.toMatch(/any race of|confirmation/);
 });
 
 test('Ctrl-C leaves a report, after a line of progress for each phase', async () => {
