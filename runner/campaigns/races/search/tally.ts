@@ -9,9 +9,8 @@ import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
 import { EVERY_REQUEST } from '../running/app-memory.js';
 import type { Lane } from '../running/lane.js';
 import type { Study } from '../study/study.js';
-import type { Confirming } from './confirming.js';
 import { joinedChecks } from './declared-rules.js';
-import type { TrialSummary } from './trial-runner.js';
+import type { Knowledge, TrialSummary } from './trial-runner.js';
 
 export type Explored = Pick<RacesReport, 'tried' | 'rules' | 'participants' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'>;
 
@@ -82,7 +81,7 @@ export class Tally {
   }
 
   /** @param scopes none if the search was stopped before the end of a study */
-  report(lane: Lane, scopes: readonly Pick<Confirming, 'study' | 'knowledge'>[]): Explored {
+  report(lane: Lane, scopes: readonly { readonly study: Study; readonly knowledge: Knowledge }[]): Explored {
     const { counts, caveats, ignored } = lane.runs;
     const studies = scopes.map(({ study }) => study);
     const profiles = firstOfEach(
