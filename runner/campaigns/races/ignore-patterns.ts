@@ -4,6 +4,12 @@ import type { Fact } from '../../../src/races/facts.js';
 import { matcherOf, nodesIn } from '../../../src/races/judge/paths.js';
 import { type Observation, responseFacts, type Survey } from '../../../src/races/observation.js';
 
+/** Users write `sync:*` for what reports call `redis sync:*`. */
+function withKind(pattern: string, paths: readonly string[]): string | undefined {
+  const kinds = new Set(paths.flatMap((path) => /^\w+ /.exec(path) ?? []));
+  return [...kinds].map((kind) => kind + pattern).find((candidate) => paths.some(matcherOf([candidate])));
+}
+
 export class IgnorePatterns {
   #unmatched: readonly string[] = [];
   #options: Survey['options'] | undefined;
@@ -38,7 +44,8 @@ export class IgnorePatterns {
 
   notes(): readonly string[] {
     return this.#unmatched.map((pattern) => {
-      const near = nearest(pattern, [...this.#paths]);
+      const paths = [...this.#paths];
+      const near = withKind(pattern, paths) ?? nearest(pattern, paths);
       const remedy = near === '' ? 'remove it, or write it as findings print it' : `did you mean ${near}?`;
       const option = this.#options?.ignore.includes(pattern) === true ? 'ignore' : 'bestEffort';
       return `'${pattern}' in '${option}' matched nothing in any run; ${remedy}`;
