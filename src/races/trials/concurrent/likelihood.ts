@@ -25,6 +25,6 @@ function likelihoodOf({ result: { messages } }: Candidate): number {
 /** A finding is named after the first request of its route, so that one stands for the others. */
 export function likeliestOfEachRoute<T extends Candidate>(candidates: readonly T[]): readonly T[] {
   const routes = [...groupedBy(candidates, ({ route }) => route).values()];
-  const ranked = routes.map((some) => ({ first: some[0] as T, likelihood: Math.max(...some.map(likelihoodOf)) }));
+  const ranked = routes.map((some) => ({ first: some[0], likelihood: Math.max(...some.map(likelihoodOf)) }));
   return ranked.sort((a, b) => b.likelihood - a.likelihood).map(({ first }) => first);
 }
