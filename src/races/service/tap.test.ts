@@ -17,7 +17,13 @@ function tappedApp(habits = {}) {
   tap.apps.push('app');
   tap.stores.set('db', { protocol: postgresProtocol, accessOf: () => ({ reads: new Set(), writes: new Set(['reports']) }) });
   const connection = { remote: { node: 'db' }, send: nothing, end: nothing, close: nothing, reset: nothing };
-  const app = { node: 'app', ambient: { after: nothing }, isAlive: () => true, tcp: { connect: () => connection, listen: nothing } };
+  const app = {
+    node: 'app',
+    ambient: { after: nothing },
+    step: () => undefined,
+    isAlive: () => true,
+    tcp: { connect: () => connection, listen: nothing },
+  };
   tap.attach(app as never);
   const handler = { data: (_bytes: Buffer) => undefined, failed: nothing };
   const { send } = app.tcp.connect('app', 'db', handler);
