@@ -9,6 +9,8 @@ const HEAD_LENGTH = 5;
 const CUT_LENGTH_MIN = 9;
 const PART_LENGTH_MIN = 16;
 const FILTER_SIZE = 1 << 16;
+/** It may be cut. An encrypted one has five parts, of which the second may be empty. */
+const JWT = /eyJ[\w-]+(?:\.{1,2}[\w-]+){1,4}/y;
 
 const inJson = (text: string): string => JSON.stringify(text).slice(1, -1);
 const isGenerated = (text: string): boolean => /.[A-Z]|\d/.test(text);
@@ -74,6 +76,13 @@ function matchedLength(spelling: string, text: string, at: number): number {
   return isCut ? length : 0;
 }
 
+/** JWTs of one issuer begin alike, so the beginning of a known one also matches the others. Their rest must not stay readable. */
+function withRestOfJwt(length: number, text: string, at: number): number {
+  if (text.slice(at, at + length).split('.').length > 2) return length;
+  JWT.lastIndex = at;
+  return Math.max(length, JWT.exec(text)?.[0].length ?? 0);
+}
+
 export class SecretFinder {
   readonly #byHead = new Map<string, Set<string>>();
   /** Rules out most positions without making a substring. */
@@ -92,8 +101,9 @@ export class SecretFinder {
     let result = '';
     let copied = 0;
     for (let at = 0; at + HEAD_LENGTH <= text.length; at++) {
-      const length = this.#filter[slotAt(text, at)] === 1 ? this.#longestAt(text, at) : 0;
-      if (length === 0) continue;
+      const matched = this.#filter[slotAt(text, at)] === 1 ? this.#longestAt(text, at) : 0;
+      if (matched === 0) continue;
+      const length = withRestOfJwt(matched, text, at);
       result += text.slice(copied, at) + mask(text.slice(at, at + length), text, at);
       copied = at + length;
       at = copied - 1;

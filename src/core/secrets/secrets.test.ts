@@ -73,3 +73,13 @@ test('a case refers to the variable, and names it where it is missing', () => {
   expect(withoutReferences(caseWith('***{BOT_TOKEN}'), 'a.json')).toEqual(caseWith(KEY));
   expect(() => withoutReferences(caseWith('***{OTHER_TOKEN}'), 'a.json')).toThrow(/a\.json needs .* OTHER_TOKEN/);
 });
+
+const HEADER = 'eyJhbGciOiJIUzI1NiJ9';
+const KNOWN_JWT = `${HEADER}.eyJpZCI6MX0.c2lnbmF0dXJlMQ`;
+
+test.each([
+  [`{"token":"${HEADER}.eyJpZCI6Mn0.b3RoZXI-c2ln"}`, '{"token":"***"}'],
+  [`Bearer ${HEADER}.eyJpZCI6Mn0.b3Ro... was sent`, 'Bearer ***... was sent'],
+  [`${HEADER}..aXY.Y2lwaGVy.dGFn.`, '***.'],
+  [`/files/${KNOWN_JWT}.json`, '/files/***.json'],
+])('a JWT that begins like a known one is masked whole: %s', (text, expected) => expect(maskedBy(KNOWN_JWT, text)).toBe(expected));
