@@ -40,12 +40,34 @@ const OF_POSTGRES = `async function connect(url) {
   };
 }`;
 
-const OF_MONGODB = `async function connect(url) {
-  const { MongoClient, BSON } = require('mongodb');
-  const db = (await MongoClient.connect(url, flags['allow-remote'] ? {} : { directConnection: true })).db();
+const OF_MONGODB = `// The drivers of Mongoose 5 and 6 cannot read Extended JSON.
+function parseWith({ Binary, BSONRegExp, Decimal128, Double, Int32, Long, ObjectId }, text) {
+  const makers = {
+    $oid: (hex) => new ObjectId(hex),
+    $date: (ms) => new Date(ms.toNumber()),
+    $numberInt: (digits) => new Int32(Number(digits)),
+    $numberLong: (digits) => Long.fromString(digits),
+    $numberDouble: (digits) => new Double(Number(digits)),
+    $numberDecimal: (digits) => Decimal128.fromString(digits),
+    $binary: ({ base64, subType }) => new Binary(Buffer.from(base64, 'base64'), parseInt(subType, 16)),
+    $regularExpression: ({ pattern, options }) => new BSONRegExp(pattern, options),
+  };
+  return JSON.parse(text, (_name, value) => {
+    const [type = ''] = value?.constructor === Object ? Object.keys(value) : [];
+    if (/^\\$(timestamp|code|symbol|minKey|maxKey)$/.test(type)) throw new Error(\`loading a \${type} needs version 5 of mongodb; nothing was changed\`);
+    return Object.hasOwn(makers, type) ? makers[type](value[type]) : value;
+  });
+}
+
+async function connect(url) {
+  const driver = require('mongodb');
+  const { MongoClient, BSON } = driver;
+  const collections = BSON?.EJSON ? BSON.EJSON.parse(rows.join(''), { relaxed: false }) : parseWith(driver, rows.join(''));
+  const options = { ...(!BSON && { useUnifiedTopology: true }), ...(!flags['allow-remote'] && { directConnection: true }) };
+  const db = (await MongoClient.connect(url, options)).db();
   async function load() {
-    for (const { name } of await db.listCollections({ type: 'collection', name: /^(?!system\\.)/ }).toArray()) await db.collection(name).deleteMany();
-    for (const [name, documents] of Object.entries(BSON.EJSON.parse(rows.join(''), { relaxed: false })))
+    for (const { name } of await db.listCollections({ type: 'collection', name: /^(?!system\\.)/ }).toArray()) await db.collection(name).deleteMany({});
+    for (const [name, documents] of Object.entries(collections))
       if (documents.length > 0) await db.collection(name).insertMany(documents, { bypassDocumentValidation: true });
   }
   return { name: db.databaseName, load, read: (name) => db.collection(name).find().toArray() };
@@ -67,7 +89,8 @@ if (!flags.url || !flags.database || !flags.overwrite) throw new Error(\`\${USAG
 if (!(Number.isInteger(times) && times >= 1 && times <= 1000)) throw new Error('--times must be a whole number from 1 to 1000');
 for (const address of flags['allow-remote'] ? [] : [...flags.url, flags.database]) {
   const url = URL.canParse(address) ? new URL(address) : undefined;
-  const remote = [url?.hostname ?? '', ...(url?.searchParams.getAll('host') ?? [])].find((host) => !/^(localhost|127(\\.\\d+){3}|\\[::1\\])$/.test(host));
+  const inQuery = [...(url?.searchParams ?? [])].filter(([name]) => /^(proxy)?host$/i.test(name)).map(([, host]) => host);
+  const remote = [url?.hostname ?? '', ...inQuery].find((host) => !/^(localhost|127(\\.\\d+){3}|\\[::1\\])$/.test(host));
   if (remote !== undefined) throw new Error(\`the host \${show(remote)} is not local; give URLs with localhost, or add --allow-remote\`);
 }
 const db = await connect(flags.database);
