@@ -22,6 +22,8 @@ import { type Job, racesJob, type Repository, repositoryOf, stormJob, workflowOf
 import { WORKLOAD_FILES, WORKLOAD_PATH } from './init-workload.js';
 import { servicePackages } from './service-packages.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
+import { noteSecrets } from '../../src/core/secrets/known-secrets.js';
+import { masked } from '../../reports/credentials.js';
 
 const SIMULATION = `import { type HostContext, simulation } from 'kelpie-dst';
 
@@ -62,6 +64,8 @@ as in node_modules/kelpie-dst/docs/simulations/test-runners.md.
 
 const RECORDED_ADVICE = `The description and its data hold rows and tokens, so .gitignore now lists them.
 The workflow records again at each commit. Add the database of your tests to it.`;
+
+const MASKED_ADVICE = '\nIts test command has *** in place of each credential. Take those from the secrets of your repository.';
 
 interface Manifest {
   readonly version?: string;
@@ -171,9 +175,12 @@ async function initRecorded(directory: string, entry: string, tests: string): Pr
   const recorded = await interruptible((signal) => record(project, entry, tests, signal));
   ignoreInGit(project, recorded.path);
   for (const [path, text] of recorded.files) write(join(directory, path), text);
-  const recording = toolCommand('init', ...flagWords('races', recorded.entry), ...flagWords('record', tests));
+  // The workflow goes into Git.
+  noteSecrets('', tests);
+  const shown = masked(` ${tests}`).slice(1);
+  const recording = toolCommand('init', ...flagWords('races', recorded.entry), ...flagWords('record', shown));
   const job = racesJob(recorded.pathInClone, recorded.binaries);
-  const next = `${RECORDED_ADVICE}\n\nTry it`;
+  const next = `${RECORDED_ADVICE}${shown === tests ? '' : MASKED_ADVICE}\n\nTry it`;
   return `${recorded.summary}\n${await initRaces(directory, recorded, { ...job, workflow: `${job.workflow}-recorded`, recording }, next)}`;
 }
 

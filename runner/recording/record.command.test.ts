@@ -60,11 +60,11 @@ describe.skipIf(REAL === undefined)('with a real PostgreSQL', () => {
 
   test('a test in a transaction is recorded, and its race is found and confirmed', async () => {
     const { project, record } = projectOf();
-    const { code, output } = record('NODE_OPTIONS= node suite.js');
+    const { code, output } = record('API_TOKEN=short DB_PASS=madeUp4Tests NODE_OPTIONS= node suite.js');
     expect([code, output]).toEqual([0, expect.stringMatching(/has passed[^]*DELETE \/products\/:id: the tests got only 403/)]);
     expect(project.read('server.races.js')).not.toContain('hidden');
     expect(project.shell('git init -q && git status --short').output).not.toMatch(/races\.js|kelpie-dst/);
-    expect(project.read('.github/workflows/races-server-recorded.yml')).not.toMatch(/upload-artifact|cache/);
+    expect(project.read('.github/workflows/races-server-recorded.yml')).not.toMatch(/upload-artifact|cache|short|madeUp/);
 
     const searched = project.shell('kelpie-dst races server.races.js --workers 1 --triples 0 --fail-fast --confirm').output;
     const [script] = /node \S+lost-update\S+\.confirm\.mjs/.exec(searched) ?? [searched];
@@ -82,6 +82,29 @@ describe.skipIf(REAL === undefined)('with a real PostgreSQL', () => {
     expect(await confirm('yes')).toEqual({ code: 0, output: expect.stringContaining('Not seen in 5 tries') });
     const misnamed = project.shell(`${script} --url http://127.0.0.1 --database ${url} --overwrite other`);
     expect(misnamed).toEqual({ code: 2, output: expect.stringContaining('nothing was changed') });
+  });
+
+  test('a request that begins during the transaction of another does not disturb it', () => {
+    const { record } = projectOf({
+      'overlap.js': `import { once } from 'node:events'; import { app, db } from './app.js';
+        const send = (path) => fetch(\`http://127.0.0.1:\${server.address().port}\${path}\`, { method: 'POST' });
+        app.post('/inner', (request, response) => app.emit('inner', response));
+        app.post('/outer', async (request, response) => {
+          await db.query('begin');
+          const sent = send('/inner');
+          const [inner] = await once(app, 'inner');
+          console.log(await db.query('set transaction isolation level serializable').then(() => 'undisturbed', String));
+          await db.query('rollback');
+          inner.end();
+          await sent;
+          response.end();
+        });
+        const server = app.listen(0, '127.0.0.1');
+        await once(server, 'listening');
+        await send('/outer');
+        process.exit();`,
+    });
+    expect(record('node overlap.js').output).toMatch(/undisturbed[^]*POST \/inner: its connection was busy/);
   });
 
   test('refuses a large database and a suite without requests, and does without pg_dump', () => {

@@ -87,11 +87,16 @@ async function readFor(requests: readonly Progress[], session: Session, send: Se
 
 function follow(socket: Socket, session: Session, write: Write, recorder: Recorder): void {
   const send = divertReplies(socket, session, write);
+  /** The requests that were in progress when the transaction began. */
+  let owners: readonly Progress[] = [];
   const onStatement = (): void => {
+    if (!session.isInTransaction) owners = [...recorder.open];
     for (const { databases } of recorder.open) databases.add(`${session.database.maker} ${session.database.name}`);
     const unread = [...recorder.open].filter(({ state, problem }) => (state ?? problem) === undefined);
     if (unread.length === 0 || recorder.has(TOO_LARGE_FILE)) return;
-    if (session.isIdle) {
+    // A read would fix the snapshot of another request's transaction, and make its SET TRANSACTION fail.
+    const isTaken = session.isInTransaction && owners.some((owner) => recorder.open.has(owner));
+    if (session.isIdle && !isTaken) {
       held = [];
       void readFor(unread, session, send);
     } else for (const progress of unread) progress.problem = 'its connection was busy when it began';

@@ -29,6 +29,8 @@ export class MongodbSession implements Session {
   database: Database;
   /** From the reply to the handshake on, since a driver takes a connection from its pool for one command at a time. */
   isIdle = false;
+  /** A transaction belongs to a session, which the recorder's commands do not name. */
+  readonly isInTransaction = false;
   readonly #recorder: Recorder;
 
   constructor(address: Address, recorder: Recorder) {

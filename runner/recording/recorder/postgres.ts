@@ -1,5 +1,6 @@
 /** Follows a connection to PostgreSQL, and reads its rows as INSERT statements. */
 import { execFile } from 'node:child_process';
+import { unescape } from 'node:querystring';
 import { type Columns, COLUMNS_QUERY, insertsQuery, SEQUENCES_QUERY } from '../../../src/races/stores/postgres/inserts.js';
 import { DATA_BYTES_MAX, type Database, ROWS_MAX, type State } from '../journal.js';
 import { hashOf, type Recorder } from './recorder.js';
@@ -44,7 +45,7 @@ function passwordIn(env: NodeJS.ProcessEnv, user: string, { host, port }: Addres
   const urls = Object.values(env).flatMap((value = '') => (value.startsWith('postgres') && URL.canParse(value) ? [new URL(value)] : []));
   const url = urls.find((one) => one.username === encodeURIComponent(user) && one.hostname === host && Number(one.port || 5_432) === port);
   const named = Object.keys(env).find((name) => /^(?:DB|DATABASE|POSTGRES|PG)_PASS(?:WORD)?$/.test(name));
-  return url?.password ? decodeURIComponent(url.password) : (env['PGPASSWORD'] ?? env[named ?? '']);
+  return url?.password ? unescape(url.password) : (env['PGPASSWORD'] ?? env[named ?? '']);
 }
 
 export class PostgresSession implements Session {
@@ -77,6 +78,10 @@ export class PostgresSession implements Session {
 
   get isIdle(): boolean {
     return this.#owed === 0 && !this.#isUnsynced;
+  }
+
+  get isInTransaction(): boolean {
+    return this.#status !== 'I';
   }
 
   lengthOf(bytes: Buffer): number {

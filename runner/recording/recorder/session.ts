@@ -8,6 +8,8 @@ export interface Session {
   readonly database: Database;
   /** Whether the server owes the app no reply. */
   readonly isIdle: boolean;
+  /** Whether the recorder's statements would become a part of a transaction of the app. */
+  readonly isInTransaction: boolean;
   /** The length of the server's message that these bytes begin with. There are at least five. */
   lengthOf(bytes: Buffer): number;
   /** Whether the app begins to use the data with these bytes, as opposed to logging in or leaving. */
