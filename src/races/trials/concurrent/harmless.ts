@@ -4,7 +4,7 @@
  * Suppose two logouts both find the session, delete it, and respond with 204. In turn, the second gets 404. But each client wanted the session
  * gone, and it is. Two uses of a one-time code look alike, and must stay an error. What sets them apart is that a code is redeemed for something.
  */
-import { factsIn, sourcesOf } from '../../facts.js';
+import { factsIn, jobStateOf, sourcesOf } from '../../facts.js';
 import { type Change, isAppended } from '../../judge/changes.js';
 import { Judge } from '../../judge/judge.js';
 import { shapeOfLeaf } from '../../judge/masked.js';
@@ -13,6 +13,7 @@ import { isAccepted, statusOf } from '../../judge/statuses.js';
 import { type Outcome, responseFacts } from '../../observation.js';
 import type { SentTwice } from '../../profile.js';
 import { isKept, isRead } from '../../sources.js';
+import { storeKindOf } from '../../stores/lookup.js';
 import { isAuditEntry } from '../../tolerances/attempts.js';
 
 const SAYS_IT_REMOVES = /log.?out|sign.?out|revoke/i;
@@ -40,7 +41,11 @@ function handsOutNothing(sent: SentTwice, work: readonly Change[]): boolean {
 /** The sources in which a request only notes that it has done its other work. */
 export function auditsOf(sent: SentTwice, isConsulted: (source: string) => boolean): readonly string[] {
   const kept = sent.first.filter(({ source }) => isKept(source));
-  const audits = kept.filter((change) => isAppended(change) && !isConsulted(change.source) && isAuditEntry(sent, change));
+  // A job, or an item of a list in Redis, waits for a worker that the description may lack.
+  const mayBeQueue = (source: string): boolean =>
+    storeKindOf(source)?.isMultiplexed === true || factsIn(sent.state, source).some((fact) => jobStateOf(fact) !== undefined);
+  const unread = kept.filter(({ source }) => !isConsulted(source) && !mayBeQueue(source));
+  const audits = unread.filter((change) => isAppended(change) && isAuditEntry(sent, change));
   return audits.length < kept.length ? audits.map(({ source }) => source) : [];
 }
 
