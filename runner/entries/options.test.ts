@@ -20,7 +20,7 @@ import * as real from './real.js';
 import * as vitest from './vitest.js';
 import { ignoredIn } from '../../src/core/ignored-input.js';
 
-const { defineConfig, defineFault, defineInvariant, defineScenario, draw, loadSpec, postgres, redis, simulate, simulation } = library;
+const { defineConfig, defineFault, defineInvariant, defineScenario, draw, loadSpec, postgres, redis, simulate, simulation, smtp } = library;
 const { actorModel, kelpieSimulation } = actorSimulation;
 const { simTest } = vitest;
 
@@ -274,6 +274,16 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
         }).finished;
       }),
     changes: { port: 7_000, schema: 'create table t (id int)' },
+  },
+  smtp: {
+    observe: (options) =>
+      outcomeOf(async (sim) => {
+        sim.host('mail', smtp(options));
+        await sim.sleep(100);
+        const greeting = () => new Promise((resolve) => net.connect(587, 'mail').once('data', resolve).on('error', resolve).unref());
+        return sim.host('client', () => Promise.race([greeting(), sim.sleep(1_000)]).then(String)).finished;
+      }),
+    changes: { port: 7_000 },
   },
   draw: {
     observe: (options) => draw(1, plain, options),

@@ -124,7 +124,7 @@ test('the jobs that a restarted app begins after random delays are no partial wr
 });
 
 function racesOfSummary(name: string, parts: object) {
-  const description = JSON.stringify({ app: './summary.js', instances: 1, skip: ['job'], ...parts });
+  const description = JSON.stringify({ app: './summary.js', instances: 1, skip: ['job', 'drop'], ...parts });
   project.write({ [name]: `import { redis } from 'kelpie-dst'; export default { ...${description}, hosts: { redis: redis() } };` });
   return races(`${name} --workers 1`);
 }

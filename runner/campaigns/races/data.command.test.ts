@@ -64,7 +64,7 @@ test('requests race on their own data, and in pairs where one succeeds on that o
   const { findings, notTried } = JSON.parse(project.read('out/report.json'));
   // Both lost updates are in the same lines.
   expect(findings).toMatchObject([{ id: 'lost-update/add', alsoWith: ['fill', 'keep'] }]);
-  expect(notTried.join('\n')).toMatch(/2 of the pairs of requests with different data[^]*gone .* gets 404/);
+  expect(notTried.join('\n')).toMatch(/gone .* gets 404[^]*2 of the pairs of requests with different data/);
   expect(project.shell('npx kelpie-dst replay out/app-lost-update-add.json').code).toBe(1);
 });
 

@@ -50,7 +50,7 @@ describe.skipIf(!hasServer)('a saved case', () => {
   test('shows the lines of the user through Mongoose, and replays without a server', () => {
     const project = projectOf('session');
     const { output } = search(project, '1', '--fail-fast');
-    expect(output).toMatch(/act +payments\.insertOne\(.* -> 1 document inserted +\(app\.js:\d+\)/);
+    expect(output.replace(/\n {5,}/g, ' ')).toMatch(/act +payments\.insertOne\(.* -> 1 document inserted +\(app\.js:\d+\)/);
     const [replay] = /npx kelpie-dst replay \S+/.exec(output) ?? [];
     const replayed = project.shell(`BUG=1 KELPIE_DST_MONGOD=/nowhere/mongod ${replay}`);
     expect([replayed.code, replayed.output]).toEqual([1, expect.stringContaining('reproduced:')]);

@@ -53,6 +53,11 @@ const OF_DESCRIPTION: Cases = {
   skip: [['burst'], /burst, because of 'skip'/],
   instances: [1, /"onTwoInstances":0/],
   settleMs: [100, /later than trials wait/, { requests: { one: ['POST', '/one'], late: ['POST', '/late'] } }],
+  rules: [{ never: { always: 'select 1' } }, /rule 'never'/],
+  drainMs: [-1, /'drainMs' must be/],
+  diskBytes: [-1, /'diskBytes' must be/],
+  date: ['soon', /'date' must be/],
+  data: [{ nobody: { db: './a.sql' } }, /nobody/],
   strict: [true, /because 'strict' is set/, { unknown: 1 }],
 };
 const OF_CHECK: Cases = {
