@@ -47,7 +47,7 @@ function serve(socket: net.Socket, accept: (mail: ReceivedMail) => void): void {
  * A program for a host that accepts every login and every mail over SMTP. Throws UsageError for a wrong option.
  * @example
  * const mail = sim.host('mail', smtp());
- * await sim.eventually('a mail arrives', () => mail.mails().length > 0);
+ * await sim.eventually('a mail arrives', () => mail.mails().length > 0, { withinMs: 60_000 });
  */
 export function smtp(options: SmtpOptions = {}): ServerProgram<SmtpMethods> {
   const { port } = options;
