@@ -165,6 +165,18 @@ export interface Observation extends Outcome {
   readonly ownCaveats?: readonly string[];
 }
 
+/** The fields that the plans of released versions now get, and did not get then. */
+const LATER_FIELDS: readonly string[] = ['replies', 'setsCookie', 'timersMs', 'blaming', 'hasWaited', 'passesOn'];
+
+const withoutLaterFields = (record: object): object =>
+  Object.fromEntries(Object.entries(record).filter(([name]) => !LATER_FIELDS.includes(name)));
+
+/** A case of a real server finds its saved verdict by a digest of this, which must therefore stay the same in every version. */
+export function asKeyed(observation: Observation): object {
+  const { results, retry } = observation;
+  return { ...withoutLaterFields(observation), results: results.map(withoutLaterFields), ...(retry && { retry: asKeyed(retry) }) };
+}
+
 /** The results of its requests, and then those of their retries. */
 export const withRetries = (observation: Observation | undefined): readonly Result[] => [
   ...(observation?.results ?? []),

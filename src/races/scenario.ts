@@ -31,7 +31,7 @@ import { epochMs, setEpoch, USUAL_EPOCH_MS } from './judge/epoch.js';
 import { Judge } from './judge/judge.js';
 import { withLearned } from './judge/learning.js';
 import type { Rules } from './judge/rules.js';
-import type { Baseline, Observation } from './observation.js';
+import { asKeyed, type Baseline, type Observation } from './observation.js';
 import { type Plan, PLAN, sampleOf } from './plan.js';
 import { NOT_PLAYED, type Played, Playing } from './service/playing.js';
 import { Service, type Snapshot } from './service/service.js';
@@ -227,7 +227,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
   /** A case file has no answers of a real server for its serial runs. It has their verdict on the one outcome that it was saved with. */
   function objectionNow(plan: Plan, rules: Rules, observation: Observation): string | undefined {
     const { realServers } = currentProcess('races');
-    const key = (): string => keyOfAnswer(JSON.stringify([plan, observation]));
+    const key = (): string => keyOfAnswer(JSON.stringify([plan, asKeyed(observation)]));
     if (withoutServer !== undefined) {
       const saved = unguarded(() => savedAnswer(key()));
       if (saved === undefined) realServers.abort(withoutServer);
