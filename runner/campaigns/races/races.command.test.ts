@@ -55,10 +55,14 @@ const project = new UserProject({
 });
 afterAll(() => project.remove());
 
+/** These services catch no error of Redis, so a long outage rightly gives that warning. `dependencies.test.ts` is about it. */
+const isNoExit = ({ kind }: { kind: string }): boolean => kind !== 'exit on a lost connection';
+
 function races(flags: string, env = '') {
   const { code, output } = project.shell(`${env} npx kelpie-dst races ${flags} --json`);
   expect(output).toMatch(/^\{/);
-  return { code, ...JSON.parse(output) };
+  const report = JSON.parse(output);
+  return { code, ...report, findings: report.findings.filter(isNoExit) };
 }
 const describing = (fields: string) => project.write({ 'small.races.js': `export default { app: './small.js', ${fields} };` });
 const COUNTS = "requests: { add: ['POST', '/'], count: ['GET', '/'] }";
