@@ -2,6 +2,7 @@
 // @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
+import { withoutExits } from './fixtures/exits.js';
 
 const project = new UserProject({
   'polls.js': `import http from 'node:http'; import { Redis } from 'ioredis';
@@ -12,7 +13,8 @@ const project = new UserProject({
     const add = async (key) => redis.set(key, Number(await redis.get(key)) + 1);
     http.createServer(({ url }, response) => (last = last.then(() => add(url)).then(() => response.end()))).listen(80);`,
   'polls.races.js': `import { redis } from 'kelpie-dst';
-    export default { app: './polls.js', hosts: { redis: redis() }, requests: { a: ['POST', '/a'], b: ['POST', '/b'], c: ['POST', '/c'] } };`,
+    export default { app: './polls.js', skip: ['drop'],
+      hosts: { redis: redis() }, requests: { a: ['POST', '/a'], b: ['POST', '/b'], c: ['POST', '/c'] } };`,
   'jobs.js': `import http from 'node:http'; import { Redis } from 'ioredis';
     const redis = new Redis({ host: 'redis' });
     const jobs = new Redis({ host: 'redis' });
@@ -91,7 +93,7 @@ const project = new UserProject({
 });
 afterAll(() => project.remove());
 
-const races = (flags: string) => JSON.parse(project.shell(`npx kelpie-dst races ${flags} --triples 0 --json`).output);
+const races = (flags: string) => withoutExits(JSON.parse(project.shell(`npx kelpie-dst races ${flags} --triples 0 --json`).output));
 const idsOf = ({ findings }) => findings.map(({ id }) => id);
 
 test('trials on two instances of an app that polls are warm, and find what cold ones find', { tags: 'full' }, () => {
@@ -124,7 +126,7 @@ test('the jobs that a restarted app begins after random delays are no partial wr
 });
 
 function racesOfSummary(name: string, parts: object) {
-  const description = JSON.stringify({ app: './summary.js', instances: 1, skip: ['job', 'drop'], ...parts });
+  const description = JSON.stringify({ app: './summary.js', instances: 1, skip: ['job'], ...parts });
   project.write({ [name]: `import { redis } from 'kelpie-dst'; export default { ...${description}, hosts: { redis: redis() } };` });
   return races(`${name} --workers 1`);
 }

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
+import { withoutExits } from './fixtures/exits.js';
 
 const DESK = `import http from 'node:http';
 import { defineRaces, redis } from 'kelpie-dst';
@@ -55,14 +56,10 @@ const project = new UserProject({
 });
 afterAll(() => project.remove());
 
-/** These services catch no error of Redis, so a long outage rightly gives that warning. `dependencies.test.ts` is about it. */
-const isNoExit = ({ kind }: { kind: string }): boolean => kind !== 'exit on a lost connection';
-
 function races(flags: string, env = '') {
   const { code, output } = project.shell(`${env} npx kelpie-dst races ${flags} --json`);
   expect(output).toMatch(/^\{/);
-  const report = JSON.parse(output);
-  return { code, ...report, findings: report.findings.filter(isNoExit) };
+  return { code, ...withoutExits(JSON.parse(output)) };
 }
 const describing = (fields: string) => project.write({ 'small.races.js': `export default { app: './small.js', ${fields} };` });
 const COUNTS = "requests: { add: ['POST', '/'], count: ['GET', '/'] }";
@@ -77,7 +74,7 @@ describe('a service with bugs', () => {
     expect(report.findings.map(({ id }: { id: string }) => id)).toEqual(ids);
     expect(report.code).toBe(1);
     expect(finding('lost-update/take').how).toContain('on a second instance');
-    expect(project.read('.kelpie-dst/races/junit.xml')).toContain('tests="6" failures="5"');
+    expect(project.read('.kelpie-dst/races/junit.xml')).toContain('tests="7" failures="5"');
   });
 
   test('names a second instance only for a race that needs one, and gives a remedy for Redis', { tags: 'full' }, () => {
