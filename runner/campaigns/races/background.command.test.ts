@@ -100,7 +100,8 @@ test('trials on two instances of an app that polls are warm, and find what cold 
   const warm = races('polls.races.js --workers 1');
   expect(idsOf(warm)).toEqual(['lost-update/a', 'lost-update/b', 'lost-update/c']);
   expect(warm.findings[0].how).toContain('on a second instance');
-  expect(warm.tried.runs - warm.tried.warmRuns).toBeLessThan(25);
+  // The confirmation of each race takes new starts, to let the service settle.
+  expect(warm.tried.runs - warm.tried.warmRuns).toBeLessThan(30);
   expect(idsOf(races('polls.races.js --workers 1 --cold'))).toEqual(idsOf(warm));
 });
 
