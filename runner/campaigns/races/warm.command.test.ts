@@ -2,6 +2,7 @@
 // @module-tag slow
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
+import { withoutExits } from './fixtures/exits.js';
 
 const project = new UserProject({
   'app.js': `import http from 'node:http'; import { Redis } from 'ioredis';
@@ -53,7 +54,8 @@ const project = new UserProject({
 });
 afterAll(() => project.remove());
 
-const races = (flags: string) => ({ ...JSON.parse(project.shell(`npx kelpie-dst races ${flags} --triples 0 --json`).output), wallMs: 0 });
+const races = (flags: string) =>
+  withoutExits({ ...JSON.parse(project.shell(`npx kelpie-dst races ${flags} --triples 0 --json`).output), wallMs: 0 });
 const coldNotes = ({ notes }) => notes.filter((note) => note.includes(' the app again')).sort();
 const idsOf = ({ findings }) => findings.map(({ id }) => id);
 
