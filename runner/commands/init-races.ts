@@ -36,7 +36,7 @@ function requestLines(routes: readonly Route[]): readonly string[] {
   );
 }
 
-export const listOf = (items: readonly string[]): string => `[${items.map(quoted).join(', ')}]`;
+const listOf = (items: readonly string[]): string => `[${items.map(quoted).join(', ')}]`;
 
 function objectOf(values: Readonly<Record<string, string>>): string {
   const fields = Object.entries(values).map(([name, value]) => `${/^\d/.test(name) ? quoted(name) : name}: ${quoted(value)}`);
@@ -113,6 +113,18 @@ function envLines(project: string, app: ScriptProgram, servers: readonly Server[
   ];
 }
 
+/** With which a drafted and a recorded description both begin. */
+export function openingLines(project: string, app: ScriptProgram, servers: readonly Server[]): readonly string[] {
+  return [
+    `import { ${['defineRaces', ...servers.map(({ maker }) => maker)].join(', ')} } from 'kelpie-dst';`,
+    '',
+    'export default defineRaces({',
+    `  app: ${near(relative(project, app.path))},`,
+    ...(app.args.length === 0 ? [] : [`  args: ${listOf(app.args)},`]),
+    '  strict: true,',
+  ];
+}
+
 /** Throws UsageError if the entry module does not exist. @param entry empty for the program of the script `start` */
 export function firstRaces(project: string, entry: string): FirstRaces {
   const app = appOf(project, entry);
@@ -120,12 +132,7 @@ export function firstRaces(project: string, entry: string): FirstRaces {
   const servers = serversOf(packages);
   const openapi = DOCUMENTS.find((path) => existsSync(join(project, path)));
   const lines = [
-    `import { ${['defineRaces', ...servers.map(({ maker }) => maker)].join(', ')} } from 'kelpie-dst';`,
-    '',
-    'export default defineRaces({',
-    `  app: ${near(relative(project, app.path))},`,
-    ...(app.args.length === 0 ? [] : [`  args: ${listOf(app.args)},`]),
-    '  strict: true,',
+    ...openingLines(project, app, servers),
     ...hostLines(project, servers),
     ...envLines(project, app, servers),
     '  // Requests that make the data which the others need. A function can pass ids and tokens on.',

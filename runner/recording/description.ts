@@ -1,9 +1,9 @@
 /** The description of a recording, and the files of its data. */
 import { existsSync, readFileSync } from 'node:fs';
-import { extname, join, relative } from 'node:path';
+import { extname, join } from 'node:path';
 import { printable } from '../../reports/text.js';
 import { hostOf, type Server } from '../commands/draft-servers.js';
-import { listOf, near, quoted, schemaOf } from '../commands/init-races.js';
+import { near, openingLines, quoted, schemaOf } from '../commands/init-races.js';
 import type { ScriptProgram } from '../commands/project-scripts.js';
 import type { Example, Examples } from './examples.js';
 import type { Database, Exchange } from './journal.js';
@@ -117,12 +117,7 @@ export function describe(recording: Recording): Described {
   const env = Object.entries(recordedVariables(recorded, recording.variables, database, servers));
   const lines = [
     '// Recorded from the tests. Git ignores this file and its data, since they hold rows, tokens and variables of the tests.',
-    `import { ${['defineRaces', ...servers.map(({ maker }) => maker)].join(', ')} } from 'kelpie-dst';`,
-    '',
-    'export default defineRaces({',
-    `  app: ${near(relative(project, app.path))},`,
-    ...(app.args.length === 0 ? [] : [`  args: ${listOf(app.args)},`]),
-    '  strict: true,',
+    ...openingLines(project, app, servers),
     `  date: '${new Date(recording.dateMs).toISOString().replace('.000', '')}',`,
     ...(schema.advice === undefined ? [] : [`  ${comment(schema.advice)}`]),
     ...block('hosts', [
