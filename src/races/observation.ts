@@ -177,6 +177,11 @@ export function asKeyed(observation: Observation): object {
   return { ...withoutLaterFields(observation), results: results.map(withoutLaterFields), ...(retry && { retry: asKeyed(retry) }) };
 }
 
+export const withoutSources = <T extends Outcome>(outcome: T, sources: readonly string[]): T => ({
+  ...outcome,
+  state: outcome.state.filter(([source]) => !sources.includes(source)),
+});
+
 /** The results of its requests, and then those of their retries. */
 export const withRetries = (observation: Observation | undefined): readonly Result[] => [
   ...(observation?.results ?? []),

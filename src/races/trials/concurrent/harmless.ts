@@ -10,7 +10,7 @@ import { Judge } from '../../judge/judge.js';
 import { shapeOfLeaf } from '../../judge/masked.js';
 import { type Leaf, leavesIn, unique } from '../../judge/paths.js';
 import { isAccepted, statusOf } from '../../judge/statuses.js';
-import { type Outcome, responseFacts } from '../../observation.js';
+import { type Outcome, responseFacts, withoutSources } from '../../observation.js';
 import type { SentTwice } from '../../profile.js';
 import { isKept, isRead } from '../../sources.js';
 import { storeKindOf } from '../../stores/lookup.js';
@@ -84,7 +84,7 @@ export function withoutFurtherAudits<T extends Outcome>(
       audits.includes(source) && serials.every(({ state }) => factsIn(state, source).length < factsIn(outcome.state, source).length),
   );
   if (further.length === 0) return undefined;
-  const without = <One extends Outcome>(one: One): One => ({ ...one, state: one.state.filter(([source]) => !further.includes(source)) });
+  const without = <One extends Outcome>(one: One): One => withoutSources(one, further);
   const baselines = judge.baselines.map(({ serial, outcomes }) => ({ serial, outcomes: outcomes.map(without) }));
   return { outcome: without(outcome), judge: new Judge(judge.comparer, baselines) };
 }

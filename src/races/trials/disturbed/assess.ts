@@ -5,7 +5,7 @@
 import { type Fact, jobStateOf, sourcesOf } from '../../facts.js';
 import { Judge } from '../../judge/judge.js';
 import { isAccepted } from '../../judge/statuses.js';
-import type { Outcome, Result } from '../../observation.js';
+import { type Outcome, type Result, withoutSources } from '../../observation.js';
 import type { Profile } from '../../profile.js';
 import { isCall, isKept } from '../../sources.js';
 import { isToStore } from '../../stores/lookup.js';
@@ -104,10 +104,7 @@ export function withoutExpiring(judge: Judge, waitedMs: number): { judge: Judge;
   const serials = judge.baselines.flatMap(({ outcomes }) => outcomes);
   const expires = ([, , traits]: Fact): boolean => (traits?.ttlMs ?? Number.POSITIVE_INFINITY) <= waitedMs;
   const sources = sourcesOf(serials.flatMap(({ state }) => state.filter(expires)));
-  const without = <T extends Outcome>(outcome: T): T => ({
-    ...outcome,
-    state: outcome.state.filter(([source]) => !sources.includes(source)),
-  });
+  const without = <T extends Outcome>(outcome: T): T => withoutSources(outcome, sources);
   const baselines = judge.baselines.map(({ serial, outcomes }) => ({ serial, outcomes: outcomes.map(without) }));
   return { judge: new Judge(judge.comparer, baselines), without };
 }

@@ -5,7 +5,7 @@ import { Judge } from '../../judge/judge.js';
 import { isWithin } from '../../judge/paths.js';
 import { recordsOf } from '../../judge/rules.js';
 import { isAccepted, isConflict, statusOf } from '../../judge/statuses.js';
-import type { Observation, Outcome, Result } from '../../observation.js';
+import { type Observation, type Outcome, type Result, withoutSources } from '../../observation.js';
 import { isCall, isKept, isRead } from '../../sources.js';
 import { inTurn, type Serial } from '../../trial.js';
 import type { Assessment, Objection, Problem } from '../planned-trial.js';
@@ -36,7 +36,7 @@ export const INTERRUPTION_PROBLEMS = {
 
 const PROBLEMS = INTERRUPTION_PROBLEMS;
 
-/** The client was told of a success, and the stores show nothing of it. */
+/** The response was a success, and the stores show nothing of it. */
 export const OF_MISSING_WORK: readonly Problem[] = [PROBLEMS.lostAfterResponse, PROBLEMS.unstoredAfterCalls, PROBLEMS.leftToNextRequest];
 
 export function neverOnceAndTwice({ kind, before, sent, recoveryMs, settlesMs, worker }: Retried): Baselines {
@@ -198,7 +198,7 @@ export function assessInterruption(trial: Retried, { retry, ...first }: Observat
 
   // Serial runs never show this failure, so they cannot show where the service records it.
   const sources = judge.unwrittenIn(retry.state).filter((source) => factsIn(base, source).length === 0);
-  const without = (outcome: Outcome): Outcome => ({ ...outcome, state: outcome.state.filter(([source]) => !sources.includes(source)) });
+  const without = (outcome: Outcome): Outcome => withoutSources(outcome, sources);
   const rest = new RetryCheck(judge, without(first), without(retry), trial).assess();
   if (rest.objection?.problem.level === 'error') return { objection, excuses };
   return { objection: { ...objection, problem: PROBLEMS.recordedFailure, sources }, excuses: [...excuses, ...rest.excuses] };
