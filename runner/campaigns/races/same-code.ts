@@ -44,24 +44,27 @@ export interface Located {
   readonly code?: string | undefined;
 }
 
-function joined([first, ...others]: readonly RaceFinding[]): readonly RaceFinding[] {
-  if (first === undefined || others.length === 0) return first === undefined ? [] : [first];
+function joined(first: RaceFinding, others: readonly RaceFinding[]): RaceFinding {
+  if (others.length === 0) return first;
   const all = [first, ...others];
   const names = unique(all.flatMap(({ requests, alsoWith }) => [...requests, ...alsoWith]));
   const [accepted] = all.flatMap((one) => one.accepted ?? []);
-  return [
-    {
-      ...first,
-      count: all.reduce((sum, { count }) => sum + count, 0),
-      alsoWith: names.filter((name) => !first.requests.includes(name)),
-      sameAs: others.map(({ id }) => id),
-      ...(accepted !== undefined && { accepted }),
-    },
-  ];
+  return {
+    ...first,
+    count: all.reduce((sum, { count }) => sum + count, 0),
+    alsoWith: names.filter((name) => !first.requests.includes(name)),
+    sameAs: others.map(({ id }) => id),
+    ...(accepted !== undefined && { accepted }),
+  };
 }
 
 /** The first finding with some code stands for the later ones. The id of any of them accepts it. */
 export function oneOfEachCode(all: readonly Located[]): readonly RaceFinding[] {
   const groups = groupedBy(all, ({ code, finding }) => code ?? finding.id);
-  return [...groups.values()].flatMap((same) => joined(same.map(({ finding }) => finding)));
+  return [...groups.values()].map(([first, ...others]) =>
+    joined(
+      first.finding,
+      others.map(({ finding }) => finding),
+    ),
+  );
 }

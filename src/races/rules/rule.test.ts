@@ -67,7 +67,9 @@ test('a query needs one SQL server', () => {
 test('work that a second check is spared comes from memory, unless a store has the copy', () => {
   const step = (signature: string, reads: string, writes: string[] = []) =>
     ({ protocol: 'Redis', isStep: true, signature, reads: new Set([reads]), writes: new Set(writes) }) as never;
-  const [load, lookUp, fill] = [step('get price', 'price'), step('get copy', 'copy'), step('set copy', 'copy', ['copy'])];
+  const load = step('get price', 'price');
+  const lookUp = step('get copy', 'copy');
+  const fill = step('set copy', 'copy', ['copy']);
   expect(isCachedInMemory([load], [])).toBe(true);
   expect(isCachedInMemory([load], [load])).toBe(false);
   expect(isCachedInMemory([lookUp, load, fill], [lookUp])).toBe(false);

@@ -81,7 +81,8 @@ process.on('uncaughtException', (error) => {
   process.exit(2);
 });
 
-const [one, list] = [{ type: 'string' }, { type: 'string', multiple: true }];
+const one = { type: 'string' };
+const list = { type: 'string', multiple: true };
 const options = { url: list, header: list, database: one, overwrite: one, times: one, 'allow-remote': { type: 'boolean' } };
 const flags = parseArgs({ options }).values;
 const times = Number(flags.times ?? 20);
@@ -129,7 +130,8 @@ const ordersOf = (left) => [[], ...left.flatMap((first) => ordersOf(left.filter(
 const serial = [];
 const varying = new Set();
 for (const order of ordersOf(all)) {
-  const [outcome, again] = [await play(order), await play(order)];
+  const outcome = await play(order);
+  const again = await play(order);
   outcome.cells.forEach((cell, at) => show(cell) === show(again.cells[at]) || varying.add(at));
   serial.push(outcome, again);
 }

@@ -91,6 +91,7 @@ function recordedFailureIn({ state, results }: Outcome, before: Before, judge: J
 /** Undefined also if the trial has not read the state at its interruption. */
 export function recordedFailureOf(observation: Observation, judge: Judge): RecordedFailure | undefined {
   const { results, interrupted } = observation;
-  const [never, once] = [[], results].map((done) => judge.outcomesOf(done)[0]);
+  const [never] = judge.outcomesOf([]);
+  const [once] = judge.outcomesOf(results);
   return interrupted && never && once && recordedFailureIn(observation, { interrupted, never, once }, judge);
 }
