@@ -160,7 +160,7 @@ describe('programs', () => {
 const flagsIn = (text: string, pattern: RegExp): readonly string[] =>
   [...text.matchAll(pattern)].map(([, flag = '']) => flag.replace(/^--no-/, '--'));
 
-/** The flags in the reference, by command. */
+/** The flags in the reference, by command. All commands have those of the program. */
 const described: ReadonlyMap<string, readonly string[]> = new Map(
   read('docs/reference/commands.md')
     .split(/^## /m)
@@ -170,7 +170,9 @@ const described: ReadonlyMap<string, readonly string[]> = new Map(
 test('commands on the pages and in the workflows have flags that exist', () => {
   const unknown = [...pages, '.github/workflows/ci.yml', '.github/workflows/nightly.yml'].flatMap((path) =>
     [...read(path).matchAll(/kelpie-dst ((?:spec )?[a-z-]+)([^`\n]*)/g)].flatMap(([call, command = '', rest]) =>
-      flagsIn(rest ?? '', /(--[\w-]+)/g).some((flag) => described.get(command)?.includes(flag) !== true) ? [`${path}: ${call}`] : [],
+      flagsIn(rest ?? '', /(--[\w-]+)/g).some((flag) => ![command, 'kelpie-dst'].some((name) => described.get(name)?.includes(flag)))
+        ? [`${path}: ${call}`]
+        : [],
     ),
   );
   expect(unknown).toEqual([]);

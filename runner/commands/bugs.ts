@@ -25,7 +25,7 @@ import { idsOf } from '../../src/core/invariant.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 import { flagWords, toolCommand } from '../../reports/shell-command.js';
 import type { KnownBug } from '../../src/core/known-bug.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
@@ -84,15 +84,27 @@ const BUGS_FLAGS = {
 
 type BugsArguments = InferredOptionTypes<typeof BUGS_FLAGS> & { ids: string[] | undefined };
 
+const BUGS_HELP: Help<keyof typeof BUGS_FLAGS> = {
+  groups: {
+    Storms: ['seeds', 'runs', 'default-storm', 'storms', 'from', 'scenario', 'workers'],
+    Bugs: ['gate', 'specs-only'],
+    Output: ['out', 'json'],
+  },
+  common: ['seeds', 'default-storm', 'storms', 'out', 'json'],
+  examples: [
+    ['bugs racy-claim', 'five storms against one bug'],
+    ['bugs --default-storm 1000', 'what a storm of 1000 seeds finds'],
+    ['bugs --out detection.md', 'the table of all bugs'],
+  ],
+};
+
 export const bugsCommand: Command<BugsArguments> = {
   flags: BUGS_FLAGS,
+  help: BUGS_HELP,
   builder: (yargs) =>
     yargs
       .positional('ids', { type: 'string', array: true, describe: "Known bugs to try; all of 'list bugs' by default" })
-      .options(BUGS_FLAGS)
-      .example('$0 bugs racy-claim', 'five storms against one bug')
-      .example('$0 bugs --default-storm 1000', 'what a storm of 1000 seeds finds')
-      .example('$0 bugs --out detection.md', 'the table of all bugs'),
+      .options(BUGS_FLAGS),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => bugs(args, signal));
   },

@@ -26,7 +26,7 @@ import { printJson, printText } from '../output/print.js';
 import { pageAssets } from '../pages/failure-file.js';
 import { HTML_FLAG, JSON_FLAG, once, oneOf, pageText, wholeNumber } from './flags.js';
 import { refuseOtherFlags, TIMED_FLAGS, type TimedCheck, timedCheckOf } from './timed-flags.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 
 const STEPS_DEFAULT = 5_000_000;
 const STEPS_MAX = 1_000_000_000;
@@ -55,8 +55,23 @@ const CHECK_HISTORY_FLAGS = {
 
 type CheckHistoryArguments = InferredOptionTypes<typeof CHECK_HISTORY_FLAGS> & { files: readonly string[] };
 
+const CHECK_HISTORY_HELP: Help<keyof typeof CHECK_HISTORY_FLAGS> = {
+  needs: 'a file with a recorded history, or - for standard input',
+  groups: {
+    'What to check': ['model', 'consistency', 'initial', 'steps'],
+    'Locks and rate limits': ['permits', 'lease-ms', 'limit', 'window-ms', 'window', 'time-unit', 'clock-error-ms'],
+    Output: ['html', 'json'],
+  },
+  common: ['model', 'consistency', 'html', 'json'],
+  examples: [
+    ['check-history history.edn --model cas', 'a register with compare-and-set'],
+    ['check-history history.jsonl --model kv', 'a key-value store'],
+  ],
+};
+
 export const checkHistoryCommand: Command<CheckHistoryArguments> = {
   flags: CHECK_HISTORY_FLAGS,
+  help: CHECK_HISTORY_HELP,
   builder: (yargs) =>
     yargs
       .positional('files', {
@@ -65,9 +80,7 @@ export const checkHistoryCommand: Command<CheckHistoryArguments> = {
         demandOption: true,
         describe: 'History file, plain or .gz; - reads standard input. Several files are joined by time',
       })
-      .options(CHECK_HISTORY_FLAGS)
-      .example('$0 check-history history.edn --model cas', 'the history of a register with compare-and-set')
-      .example('$0 check-history history.jsonl --model kv --json', 'the history of a key-value store, with the verdict as JSON'),
+      .options(CHECK_HISTORY_FLAGS),
   handler: async (args) => {
     process.exitCode = await check(args);
   },

@@ -42,8 +42,8 @@ describe('help', () => {
     const { code, stdout, stderr } = kelpie('--help');
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(stdout).toContain('kelpie-dst run');
-    expect(stdout).toContain('kelpie-dst list <catalogue>');
-    expect(stdout).toContain('Exit codes: 0 no bug found, 1 bug found, 2 wrong usage or environment, 3 undecided, 130 interrupted.');
+    expect(stdout).toMatch(/^Set up +init /m);
+    expect(stdout).toContain('Exit codes: 0 passed; 1 a check failed');
   });
 
   test.each(['run', 'list'])('of %s has an example', (command) => {
@@ -54,7 +54,7 @@ describe('help', () => {
   });
 
   test('has no former names of flags, and no types', () => {
-    expect(kelpie('run', '--help').stdout).not.toMatch(/--twin|--potency|\[string\]/);
+    expect(kelpie('run', '--help-all').stdout).not.toMatch(/--twin|--potency|\[string\]/);
   });
 
   test('is the same in every language', () => {
@@ -112,7 +112,7 @@ describe('bad input gives exit code 2 and a message on stderr that names the inp
     ],
     [['run', '--trace', '.'], "the trace cannot be written to '.'"],
     [['run', '--seed', 'abc', '--json'], "'abc' is not a seed"],
-    [['list'], 'Not enough non-option arguments'],
+    [['list'], 'list needs one of scenarios, faults, invariants, specs, bugs'],
     [['list', 'fault'], "there is no catalogue 'fault'; did you mean 'faults'?", 'scenarios, faults, invariants, specs, bugs'],
     [['list', 'faults', '--jsn'], "did you mean '--json'?"],
   ])('%j', { tags: 'full' }, (args, ...texts) => {
@@ -271,18 +271,13 @@ describe('list', () => {
         readonly id: string;
         readonly summary: string;
         readonly spec?: string;
-        readonly core?: boolean;
-        readonly fired?: number;
-        readonly hadEffect?: number;
       };
       const rows = JSON.parse(kelpie('list', name, '--json').stdout) as readonly Row[];
       expect(rows.length).toBeGreaterThan(0);
       const lines = stdout.trimEnd().split('\n');
       expect(lines.map((line) => line.split(/ {2,}/))).toEqual(
-        rows.map(({ id, summary, spec, core, fired, hadEffect }) => [
+        rows.map(({ id, summary, spec }) => [
           id,
-          ...(core === true ? ['core'] : []),
-          ...(fired === undefined ? [] : [`fired ${fired}`, `hadEffect ${hadEffect}`]),
           summary,
           ...((name === 'bugs' || name === 'invariants') && spec !== undefined ? [spec] : []),
         ]),

@@ -8,16 +8,28 @@ import { nodeConfigWarnings } from './doctor/node-configs.js';
 import { COLOUR_FLAG, JSON_FLAG, wantsColour } from './flags.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { ownStream } from '../output/program-output.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 
 const DOCTOR_FLAGS = {
   json: JSON_FLAG,
   color: COLOUR_FLAG,
 } as const;
 
+const DOCTOR_HELP: Help<keyof typeof DOCTOR_FLAGS> = {
+  groups: {
+    Output: ['json', 'color'],
+  },
+  common: ['json'],
+  examples: [
+    ['doctor', 'one line for each program that kelpie-dst needs or can use'],
+    ['doctor --json', 'the same, for a script'],
+  ],
+};
+
 export const doctorCommand: Command<InferredOptionTypes<typeof DOCTOR_FLAGS>> = {
   flags: DOCTOR_FLAGS,
-  builder: (yargs) => yargs.options(DOCTOR_FLAGS).example('$0 doctor', 'one line for each program that kelpie-dst needs or can use'),
+  help: DOCTOR_HELP,
+  builder: (yargs) => yargs.options(DOCTOR_FLAGS),
   handler: async ({ json, color }) => {
     const findings = await examine(thisHost);
     const ok = findings.every(({ found, required }) => found || !required);

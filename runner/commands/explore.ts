@@ -18,18 +18,29 @@ import { interruptible } from './interrupt.js';
 import { probeWritable } from '../files/write-whole.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 import { openOneWithNotice } from './built-in-notice.js';
 import type { ExploreReport } from '../campaigns/explore/search.js';
 
+const EXPLORE_HELP: Help<keyof typeof EXPLORE_FLAGS> = {
+  groups: {
+    'What to run': ['scenario', 'bug', 'runs', 'workers'],
+    Schedules: ['depth', 'faults'],
+    'Crash points': ['crash-points', 'action', 'occurrences', 'pairs', 'seed'],
+    Output: ['out', 'json', 'color'],
+  },
+  common: ['scenario', 'runs', 'depth', 'crash-points', 'out', 'json'],
+  examples: [
+    ['explore --scenario kv-state-atomicity', 'checks Kelpie up to the default bound'],
+    ['explore --crash-points', 'disturbs each server before each of its steps'],
+    ['explore --scenario single-activation-race --bug racy-claim', 'finds the race, and saves it for replay'],
+  ],
+};
+
 export const exploreCommand: Command<ExploreArguments> = {
   flags: EXPLORE_FLAGS,
-  builder: (yargs) =>
-    yargs
-      .options(EXPLORE_FLAGS)
-      .example('$0 explore --scenario kv-state-atomicity', 'checks Kelpie up to the default bound')
-      .example('$0 explore --scenario single-activation-race --bug racy-claim', 'finds the race, and saves it for replay')
-      .example('$0 explore --crash-points', 'kills, pauses and isolates each server before each of its steps'),
+  help: EXPLORE_HELP,
+  builder: (yargs) => yargs.options(EXPLORE_FLAGS),
   handler: async (args) => {
     checkMode(args);
     process.exitCode = await interruptible((signal) => (args['crash-points'] ? exploreCrashPoints : exploreSchedules)(args, signal));

@@ -54,6 +54,13 @@ export function runsAsked(text: string, scenarios: number, excluded: Readonly<Re
   return wholeNumber('runs', text, scenarios, RUNS_MAX);
 }
 
+export const PROFILE_FLAG = {
+  type: 'string',
+  describe:
+    "Mix of faults: none, calm (a few), swarm (different for each seed), all, beyond-budget (more than the system must survive); the scenario's by default",
+  coerce: once('profile'),
+} as const;
+
 export const JSON_FLAG = { type: 'boolean', default: false, describe: 'Print only one JSON document on stdout' } as const;
 
 export const HTML_FLAG = {

@@ -6,7 +6,7 @@ import { decodeText, parseJson } from '../../src/text/text-file.js';
 import { unwritten } from '../files/write-whole.js';
 import { printText } from '../output/print.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 import { flagWords, pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
 import { CONFIG_NAMES } from '../cases/config-file.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
@@ -91,17 +91,27 @@ const INIT_FLAGS = {
   workload: { type: 'boolean', describe: 'Write a workload for a distributed system instead of the first simulation and its test' },
 } as const;
 
+const INIT_HELP: Help<keyof typeof INIT_FLAGS> = {
+  groups: {
+    'What to write': ['workload', 'races', 'record'],
+  },
+  common: ['workload', 'races', 'record'],
+  examples: [
+    ['init', 'in the project itself'],
+    ['init --workload', 'to test a guarantee of several nodes'],
+    ['init --races', "to look for races in what 'npm start' runs"],
+    ['init --races ./server.ts', 'or in the service with this entry module'],
+    ['init --races --record "npm test"', 'with the requests of your tests'],
+  ],
+};
+
 export const initCommand: Command<InferredOptionTypes<typeof INIT_FLAGS> & { readonly folder: string }> = {
   flags: INIT_FLAGS,
+  help: INIT_HELP,
   builder: (yargs) =>
     yargs
       .positional('folder', { type: 'string', default: '.', describe: 'Directory of the project, which has its package.json' })
-      .options(INIT_FLAGS)
-      .example('$0 init', 'in the project itself')
-      .example('$0 init --races', "to look for races in what 'npm start' runs")
-      .example('$0 init --races ./server.ts', 'or in the service with this entry module')
-      .example('$0 init --races --record "npm test"', 'with the requests of your tests')
-      .example('$0 init --workload', 'to test a guarantee of several nodes'),
+      .options(INIT_FLAGS),
   handler: async ({ folder, races, record: tests, workload = false }) => {
     if (workload && races !== undefined) throw new UsageError('--workload and --races write different files; run init once with each');
     if (tests !== undefined && (races === undefined || tests.trim() === ''))

@@ -7,7 +7,7 @@ import { readSpecs } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printError, printJson, printText } from '../output/print.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
 import { DEFAULT_SCENARIO } from '../cases/built-in.js';
 import { configFile } from '../cases/config-file.js';
@@ -20,16 +20,11 @@ interface Row {
   readonly spec?: string;
   /** For scenarios in a project without a config: a file, or `built-in`. */
   readonly origin?: string | undefined;
-  readonly core?: boolean;
-  /** In how many seeds of the last check it fired, and in how many of a few it mattered. */
-  readonly fired?: number;
-  readonly hadEffect?: number;
 }
 
 /** What a line shows. */
 const COLUMNS: Readonly<Record<string, readonly (keyof Row)[]>> = {
   bugs: ['id', 'summary', 'spec'],
-  faults: ['id', 'core', 'fired', 'hadEffect', 'summary'],
   invariants: ['id', 'summary', 'spec'],
 };
 const COLUMNS_DEFAULT: readonly (keyof Row)[] = ['id', 'summary'];
@@ -47,7 +42,7 @@ const CATALOGUES: Readonly<Record<string, (catalogue: Catalogue) => readonly Row
       beyondBudget,
       // Written into cases by `explore`, never drawn, so it has no figures.
       scripted,
-      // A fault that was added since has no figures until the next check.
+      // In how many seeds of the last check it fired, and in how many of a few it mattered. A fault that was added since has no figures.
       ...(checked[id] ?? { fired: 0, hadEffect: 0 }),
     })),
   invariants: ({ invariants }) =>
@@ -79,13 +74,23 @@ interface ListArguments {
   readonly json: boolean;
 }
 
+const LIST_HELP: Help<keyof typeof LIST_FLAGS> = {
+  needs: `one of ${Object.keys(CATALOGUES).join(', ')}`,
+  groups: {
+    Output: ['json'],
+  },
+  common: ['json'],
+  examples: [
+    ['list scenarios', 'what --scenario takes'],
+    ['list invariants', 'what runs are checked against'],
+  ],
+};
+
 export const listCommand: Command<ListArguments> = {
   flags: LIST_FLAGS,
+  help: LIST_HELP,
   builder: (yargs) =>
-    yargs
-      .positional('catalogue', { type: 'string', demandOption: true, describe: Object.keys(CATALOGUES).join(', ') })
-      .options(LIST_FLAGS)
-      .example('$0 list faults', 'one fault per line'),
+    yargs.positional('catalogue', { type: 'string', demandOption: true, describe: Object.keys(CATALOGUES).join(', ') }).options(LIST_FLAGS),
   handler: async (args) => {
     const print = args.json ? printJson : printText;
     print(textOf(await rowsOf(args), args));
@@ -132,15 +137,8 @@ async function rowsOf({ catalogue: name, json }: ListArguments): Promise<readonl
   );
 }
 
-/** A number or a yes needs the name of its column to be read. */
-function cell(column: string, value: Row[keyof Row]): string {
-  if (typeof value === 'number') return `${column} ${value}`;
-  if (typeof value === 'boolean') return value ? column : '';
-  return value ?? '';
-}
-
 function table(rows: readonly Row[], columns: readonly (keyof Row)[]): string {
-  const cells = rows.map((row) => columns.map((column) => cell(column, row[column])));
+  const cells = rows.map((row) => columns.map((column) => row[column] ?? ''));
   const widths = columns.map((_, at) => Math.max(0, ...cells.map((texts) => texts[at]?.length ?? 0)));
   return cells
     .map(

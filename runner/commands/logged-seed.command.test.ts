@@ -77,7 +77,8 @@ test('a fault that neither the scenario of a seed nor the cluster can have runs 
 });
 
 test('the examples with a known bug show what the help promises', () => {
-  const example = (command: string) => new RegExp(`kelpie-dst (${command} .*--bug racy-claim)`).exec(kelpie(`${command} --help`).output)[1];
+  const example = (command: string) =>
+    new RegExp(`kelpie-dst (${command} .*--bug racy-claim)`).exec(kelpie(`${command} --help-all`).output)[1];
   const { code, output } = kelpie(example('run'));
   expect(code).toBe(1);
   expect(output).toContain('Violated: An actor is active in one place.');

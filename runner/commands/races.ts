@@ -25,7 +25,7 @@ import { checkQueueName, redisAddress } from '../campaigns/queue/redis-address.j
 import { isModulePath } from '../cases/bundle.js';
 import { openProject, type Project } from '../cases/project.js';
 import { printError, printJson, printText } from '../output/print.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 import { parseDuration } from './duration.js';
 import { COLOUR_FLAG, JSON_FLAG, once, shardOf, wantsColour, wholeNumber, WORKERS_FLAG, workersOf } from './flags.js';
 import { withInterruptWatch } from './interrupt-watch.js';
@@ -39,7 +39,11 @@ const NUMBER_MAX = 2 ** 40;
 
 const RACES_FLAGS = {
   only: { type: 'string', array: true, requiresArg: true, describe: 'Race only this request, and those with GET; may be repeated' },
-  seed: { type: 'string', describe: 'Decides what the service generates, and the triples; 0 by default', coerce: once('seed') },
+  seed: {
+    type: 'string',
+    describe: 'Decides what the service generates, and which trials have three requests; 0 by default',
+    coerce: once('seed'),
+  },
   triples: { type: 'string', describe: `How many trials have three requests; ${TRIPLES_DEFAULT} by default`, coerce: once('triples') },
   budget: { type: 'string', describe: 'Wall time, such as 5m, after which no more runs begin', coerce: once('budget') },
   'fail-fast': { type: 'boolean', default: false, describe: 'Stop at the first error that is not accepted' },
@@ -82,8 +86,27 @@ const RACES_FLAGS = {
 
 type RacesArguments = InferredOptionTypes<typeof RACES_FLAGS> & { readonly file: string };
 
+const RACES_HELP: Help<keyof typeof RACES_FLAGS> = {
+  needs: "a module that describes your service; 'kelpie-dst init --races' writes one",
+  groups: {
+    'What to try': ['only', 'seed', 'triples', 'cold'],
+    Time: ['budget', 'fail-fast', 'workers'],
+    Findings: ['accept-all', 'confirm', 'fail-on'],
+    'Several machines': ['shard', 'queue', 'queue-name'],
+    Output: ['out', 'json', 'color'],
+  },
+  common: ['only', 'budget', 'accept-all', 'confirm', 'out', 'json'],
+  examples: [
+    ['races ./shop.races.js', 'conflicting requests, and crash points'],
+    ['races ./shop.races.js --only withdraw', 'one request, after a fix'],
+    ['races ./shop.races.js --accept-all', "accept today's findings"],
+    ['races ./shop.races.js --shard 2/4 --out races-2', 'on the second of four machines'],
+  ],
+};
+
 export const racesCommand: Command<RacesArguments> = {
   flags: RACES_FLAGS,
+  help: RACES_HELP,
   builder: (yargs) =>
     yargs
       .positional('file', {
@@ -91,11 +114,7 @@ export const racesCommand: Command<RacesArguments> = {
         demandOption: true,
         describe: "A module that exports a description; 'init --races' writes one",
       })
-      .options(RACES_FLAGS)
-      .example('$0 races ./shop.races.js', 'conflicting requests, and crash points')
-      .example('$0 races ./shop.races.js --only withdraw', 'one request, after a fix')
-      .example('$0 races ./shop.races.js --accept-all', "accept today's findings")
-      .example('$0 races ./shop.races.js --shard 2/4 --out races-2', 'on the second of four machines'),
+      .options(RACES_FLAGS),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => races(args, signal));
   },

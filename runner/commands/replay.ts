@@ -29,7 +29,7 @@ import { withTrace } from '../runs/with-trace.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printError, printJson, printText } from '../output/print.js';
 import { terminalReporter } from '../output/printable-reporters.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 import { flagWords, pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
 import { DEBUG_FLAGS, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
 import { debugRun } from '../runs/debug-run.js';
@@ -49,8 +49,25 @@ const REPLAY_FLAGS = {
 
 type ReplayArguments = InferredOptionTypes<typeof REPLAY_FLAGS> & { readonly what: string };
 
+const REPLAY_HELP: Help<keyof typeof REPLAY_FLAGS> = {
+  needs: "a case file of 'storm --out', or a seed",
+  groups: {
+    'With a seed': ['scenario', 'bug'],
+    Checks: ['tlc', 'tlc-jar'],
+    Debugging: ['logs', 'when', 'debug', 'at', 'debug-port'],
+    Output: ['html', 'verbose', 'json', 'color'],
+  },
+  common: ['scenario', 'tlc', 'logs', 'debug', 'html', 'json'],
+  examples: [
+    ['replay found/failures/01-total.json', 'whether it still fails'],
+    ['replay 7 --scenario ./bank.sim.ts', 'whether seed 7 fails the same way twice'],
+    ['replay case.json --debug --at 110', 'pause a debugger at event 110'],
+  ],
+};
+
 export const replayCommand: Command<ReplayArguments> = {
   flags: REPLAY_FLAGS,
+  help: REPLAY_HELP,
   builder: (yargs) =>
     yargs
       .positional('what', {
@@ -58,10 +75,7 @@ export const replayCommand: Command<ReplayArguments> = {
         demandOption: true,
         describe: "A case file of 'storm --out', or a seed (then it runs twice, and must do the same)",
       })
-      .options(REPLAY_FLAGS)
-      .example('$0 replay found/failures/01-total.json', 'whether it still fails')
-      .example('$0 replay case.json --debug --at 110', 'pause a debugger at event 110')
-      .example('$0 replay 7 --scenario ./bank.sim.ts', 'whether seed 7 fails the same way twice'),
+      .options(REPLAY_FLAGS),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => replay(args, signal));
   },

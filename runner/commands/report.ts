@@ -20,7 +20,7 @@ import { writeReports } from '../campaigns/storm/write-reports.js';
 import { printError, printJson, printText } from '../output/print.js';
 import { printableStorm } from '../output/printable-reporters.js';
 import { writeStormPage } from '../pages/storm-file.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 import { LaterErrors } from '../files/later-errors.js';
 
 const REPORT_FLAGS = {
@@ -42,8 +42,23 @@ const REPORT_FLAGS = {
 
 type ReportArguments = InferredOptionTypes<typeof REPORT_FLAGS> & { readonly folders: readonly string[] };
 
+const REPORT_HELP: Help<keyof typeof REPORT_FLAGS> = {
+  needs: "a directory of 'storm --out', or those of 'races --shard'",
+  groups: {
+    Input: ['scenario'],
+    Output: ['out', 'verbose', 'json', 'color'],
+  },
+  common: ['out', 'verbose', 'json'],
+  examples: [
+    ['report found', 'even if the storm was killed'],
+    ['report storm-1 storm-2 --out whole', 'two shards as one storm'],
+    ['report races-1 races-2 --out whole', "two shards of 'races' as one search"],
+  ],
+};
+
 export const reportCommand: Command<ReportArguments> = {
   flags: REPORT_FLAGS,
+  help: REPORT_HELP,
   builder: (yargs) =>
     yargs
       .positional('folders', {
@@ -52,10 +67,7 @@ export const reportCommand: Command<ReportArguments> = {
         demandOption: true,
         describe: "Directories of 'storm --out', or of 'races --shard'",
       })
-      .options(REPORT_FLAGS)
-      .example('$0 report found', 'even if the storm was killed')
-      .example('$0 report storm-1 storm-2 storm-3 --out whole', 'three shards as one storm')
-      .example('$0 report races-1 races-2 --out whole', "two shards of 'races' as one search"),
+      .options(REPORT_FLAGS),
   handler: async (args) => {
     process.exitCode = await (args.folders.some(hasShard) ? reportRaces(args) : report(args));
   },

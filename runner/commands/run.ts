@@ -10,7 +10,19 @@ import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import { findProject, loadProject, namedBy, type Project } from '../cases/project.js';
 import { DRAWN_STRATEGIES } from '../cases/draw.js';
 import { parseDuration } from './duration.js';
-import { COLOUR_FLAG, formerName, HTML_FLAG, JSON_FLAG, once, oneOf, pageText, VERBOSE_FLAG, wantsColour, WHEN_FLAG } from './flags.js';
+import {
+  COLOUR_FLAG,
+  formerName,
+  HTML_FLAG,
+  JSON_FLAG,
+  once,
+  oneOf,
+  pageText,
+  PROFILE_FLAG,
+  VERBOSE_FLAG,
+  wantsColour,
+  WHEN_FLAG,
+} from './flags.js';
 import { interruptible } from './interrupt.js';
 import { type CaseOutcome, drawAndRun, runCase } from '../runs/run-case.js';
 import { HANG_TIMEOUT_MS } from '../runs/stall.js';
@@ -21,7 +33,7 @@ import { TraceFile } from '../runs/trace-file.js';
 import { withTrace } from '../runs/with-trace.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import { printError, printJson, printText } from '../output/print.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 import { flagWords, toolCommand } from '../../reports/shell-command.js';
 import type { Explainer } from '../campaigns/explain/explain-run.js';
 import { DEBUG_FLAGS, type Debugging, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
@@ -38,16 +50,17 @@ const RUN_FLAGS = {
     coerce: once('scenario'),
   },
   seed: { type: 'string', describe: 'Integer from 0, or a 40-digit git hash; random by default', coerce: once('seed') },
-  profile: {
-    type: 'string',
-    describe: `Fault profile: ${PROFILES.join(', ')}; by default the scenario's faults`,
-    coerce: once('profile'),
-  },
+  profile: PROFILE_FLAG,
   fault: { type: 'string', array: true, requiresArg: true, describe: "Only these faults ('list faults'); may be repeated" },
-  strategy: { type: 'string', describe: `Schedule: ${DRAWN_STRATEGIES.join(', ')}; by default the seed decides`, coerce: once('strategy') },
+  strategy: {
+    type: 'string',
+    describe:
+      'Order of simultaneous events: random, pct (by priorities that rarely change), pos (samples the orders of conflicting events); by default the seed decides',
+    coerce: once('strategy'),
+  },
   'sim-time': {
     type: 'string',
-    describe: 'Length of the chaos phase in simulated time, such as 60s; by default the seed decides',
+    describe: 'How long faults occur, in simulated time, such as 60s; by default the seed decides',
     coerce: once('sim-time'),
   },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
@@ -81,17 +94,29 @@ const RUN_FLAGS = {
 
 type RunArguments = InferredOptionTypes<typeof RUN_FLAGS>;
 
+const RUN_HELP: Help<keyof typeof RUN_FLAGS> = {
+  groups: {
+    'What to run': ['scenario', 'seed', 'bug'],
+    Faults: ['fault', 'profile', 'sim-time', 'strategy'],
+    Checks: ['tlc', 'tlc-jar', 'check-determinism', 'hang-timeout'],
+    Debugging: ['logs', 'fault-effects', 'when', 'debug', 'at', 'debug-port'],
+    Output: ['html', 'trace', 'verbose', 'json', 'color'],
+  },
+  common: ['scenario', 'seed', 'bug', 'tlc', 'html', 'verbose', 'json'],
+  examples: [
+    ['run --seed 42', 'Kelpie under faults, with invariants and specs'],
+    ['run --seed 42 --tlc', 'and have TLC confirm the run'],
+    ['run --scenario ./bank.sim.ts --seed 7', 'one seed of your simulation'],
+    ['run --seed 7 --fault crash/kill', 'with this fault only'],
+    ['run --seed 7 --debug --at 110', 'pause a debugger at event 110'],
+    ['run --seed 460 --bug racy-claim', 'a known bug: an actor gets two owners'],
+  ],
+};
+
 export const runCommand: Command<RunArguments> = {
   flags: RUN_FLAGS,
-  builder: (yargs) =>
-    yargs
-      .options(RUN_FLAGS)
-      .example('$0 run --seed 42', 'Kelpie under faults, against invariants and specs')
-      .example('$0 run --seed 42 --tlc', 'and have TLC confirm the run')
-      .example('$0 run --scenario ./bank.sim.ts --seed 7', 'one seed of your simulation')
-      .example('$0 run --seed 7 --fault crash/kill', 'with this fault only')
-      .example('$0 run --seed 7 --debug --at 110', 'pause a debugger at event 110')
-      .example('$0 run --seed 460 --bug racy-claim', 'a known bug: an actor gets two owners'),
+  help: RUN_HELP,
+  builder: (yargs) => yargs.options(RUN_FLAGS),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => run(args, signal));
   },

@@ -36,7 +36,7 @@ import { FailureFile } from '../pages/failure-file.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import { terminalReporter } from '../output/printable-reporters.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 import { flagWords, pathWord, toolCommand } from '../../reports/shell-command.js';
 import { openOneWithNotice } from './built-in-notice.js';
 import { moduleFor, replayCommandOf } from '../cases/case-module.js';
@@ -68,14 +68,27 @@ const SHRINK_FLAGS = {
 
 type ShrinkArguments = InferredOptionTypes<typeof SHRINK_FLAGS> & { readonly what: string };
 
+const SHRINK_HELP: Help<keyof typeof SHRINK_FLAGS> = {
+  needs: "a case file of 'storm --out', or a seed that fails",
+  groups: {
+    'With a seed': ['scenario', 'bug'],
+    Time: ['budget', 'runs', 'workers'],
+    Output: ['out', 'html', 'when', 'verbose', 'json', 'color'],
+  },
+  common: ['scenario', 'bug', 'budget', 'out', 'html', 'json'],
+  examples: [
+    ['shrink found/failures/01-total.json', 'writes 01-total.min.json beside it'],
+    ['shrink 460 --bug racy-claim', 'a seed with a known bug'],
+  ],
+};
+
 export const shrinkCommand: Command<ShrinkArguments> = {
   flags: SHRINK_FLAGS,
+  help: SHRINK_HELP,
   builder: (yargs) =>
     yargs
       .positional('what', { type: 'string', demandOption: true, describe: "A case file of 'storm --out', or a seed that fails" })
-      .options(SHRINK_FLAGS)
-      .example('$0 shrink found/failures/01-conservation.json', 'writes 01-conservation.min.json beside it')
-      .example('$0 shrink 460 --bug racy-claim', 'a seed with a known bug'),
+      .options(SHRINK_FLAGS),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => shrinkWhat(args, signal));
   },

@@ -1,11 +1,12 @@
 /** `spec coverage`: shows how much of each spec a storm visits, and what it never reaches. */
-import type { CommandModule, InferredOptionTypes } from 'yargs';
+import type { InferredOptionTypes } from 'yargs';
 import { EXIT } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
 import { openProject } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { leastVisited, type VisitedWhere } from '../spec-checking/conformance/unreached.js';
 import { VisitCounts } from '../spec-checking/conformance/visits.js';
+import type { Help, NamedCommand } from './command.js';
 import { JSON_FLAG, WORKERS_FLAG, once, wholeNumber, workersOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
@@ -29,7 +30,7 @@ const SEEDS_MAX = 100_000_000;
 const STATES_SHOWN_MAX = 2;
 const VALUES_SHOWN_MAX = 6;
 
-export const COVERAGE_FLAGS = {
+const COVERAGE_FLAGS = {
   scenario: {
     type: 'string',
     array: true,
@@ -44,15 +45,27 @@ export const COVERAGE_FLAGS = {
 
 type CoverageArguments = InferredOptionTypes<typeof COVERAGE_FLAGS> & { names: string[] | undefined };
 
-export const specCoverageCommand: CommandModule<object, CoverageArguments> = {
+const COVERAGE_HELP: Help<keyof typeof COVERAGE_FLAGS> = {
+  groups: {
+    'What to run': ['scenario', 'seeds', 'from', 'workers'],
+    Output: ['json'],
+  },
+  common: ['scenario', 'seeds', 'json'],
+  examples: [
+    ['spec coverage --seeds 1000', 'a thousand seeds of the whole cluster'],
+    ['spec coverage wal --json', 'with every state that no run visited'],
+  ],
+};
+
+export const specCoverageCommand: NamedCommand<CoverageArguments> = {
   command: 'coverage [names..]',
   describe: 'Run a storm, and show how much of each spec it visits and what it never reaches',
+  flags: COVERAGE_FLAGS,
+  help: COVERAGE_HELP,
   builder: (yargs) =>
     yargs
       .positional('names', { type: 'string', array: true, describe: 'Specs, such as KelpieWAL or wal; all by default' })
-      .options(COVERAGE_FLAGS)
-      .example('$0 spec coverage --seeds 1000', 'coverage by a thousand seeds of the whole cluster')
-      .example('$0 spec coverage wal --json', 'coverage of the write-ahead log, with every state that no run visited'),
+      .options(COVERAGE_FLAGS),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => coverage(args, signal));
   },

@@ -1,5 +1,5 @@
 /** `spec replay`: plays the counterexample of a bug in a spec, with the runtime that has the same bug and with the correct one. */
-import type { CommandModule, InferredOptionTypes } from 'yargs';
+import type { InferredOptionTypes } from 'yargs';
 import { EXIT, type Violation } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
 import { nearest } from '../../src/core/nearest.js';
@@ -10,6 +10,7 @@ import { shortName, specsNamed } from '../spec-checking/model-checkers/check-all
 import { DEFAULT_BOUNDS } from '../spec-checking/model-checkers/model-checker.js';
 import { readSpecs, type Spec, type SpecConfig } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import type { Help, NamedCommand } from './command.js';
 import { JSON_FLAG } from './flags.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
@@ -19,22 +20,34 @@ import type { Catalogue } from '../../src/core/catalogue.js';
 import type { CounterexamplePlayer } from '../../src/core/counterexample.js';
 import { loadBuiltIn } from '../cases/built-in.js';
 
-export const REPLAY_SPEC_FLAGS = {
+const REPLAY_SPEC_FLAGS = {
   json: JSON_FLAG,
 } as const;
 
 type Arguments = InferredOptionTypes<typeof REPLAY_SPEC_FLAGS> & { module: string | undefined; bug: string | undefined };
 
-export const specReplayCommand: CommandModule<object, Arguments> = {
+const REPLAY_SPEC_HELP: Help<keyof typeof REPLAY_SPEC_FLAGS> = {
+  needs: "a spec; 'kelpie-dst list specs' shows them",
+  groups: {
+    Output: ['json'],
+  },
+  common: ['json'],
+  examples: [
+    ['spec replay single-activation RacyClaim', 'two nodes claim one actor, step by step'],
+    ['spec replay KelpieWAL NoReplay --json', 'all steps, events and violations'],
+  ],
+};
+
+export const specReplayCommand: NamedCommand<Arguments> = {
   command: 'replay <module> [bug]',
   describe: 'Play the counterexample of a bug with the runtime that has the same bug, and with the correct runtime',
+  flags: REPLAY_SPEC_FLAGS,
+  help: REPLAY_SPEC_HELP,
   builder: (yargs) =>
     yargs
       .positional('module', { type: 'string', describe: 'Spec, such as KelpieWAL or wal' })
       .positional('bug', { type: 'string', describe: 'Bug in one of its configurations, such as RacyClaim' })
-      .options(REPLAY_SPEC_FLAGS)
-      .example('$0 spec replay single-activation RacyClaim', 'two nodes claim one actor, step by step as the model checker found it')
-      .example('$0 spec replay KelpieWAL NoReplay --json', 'all steps, events and violations as one document'),
+      .options(REPLAY_SPEC_FLAGS),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => replay(args, signal));
   },

@@ -1,12 +1,13 @@
 /** `spec trace`: checks a saved run against the specs, as TLA+ trace modules, with one model checker or both. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { CommandModule, InferredOptionTypes } from 'yargs';
+import type { InferredOptionTypes } from 'yargs';
 import { EXIT, type Violation } from '../../src/core/run.js';
 import { InvariantChecker } from '../../src/sim/trace/invariant-checker.js';
 import { counted, printable } from '../../reports/text.js';
 import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
 import { nearest } from '../../src/core/nearest.js';
+import type { Help, NamedCommand } from './command.js';
 import { formerName, JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { checkTrace } from '../spec-checking/traces/check-trace.js';
@@ -30,7 +31,7 @@ import type { Mapping } from '../../src/core/mapping.js';
 import type { Invariant } from '../../src/core/invariant.js';
 import { TraceSecrets } from '../spec-checking/traces/trace-secrets.js';
 
-export const TRACE_FLAGS = {
+const TRACE_FLAGS = {
   scenario: {
     type: 'string',
     describe: 'File or id of the simulation that made the trace; by default the one with a spec of your own',
@@ -51,22 +52,33 @@ export const TRACE_FLAGS = {
 
 type Arguments = InferredOptionTypes<typeof TRACE_FLAGS> & { file: string | undefined };
 
-export const specTraceCommand: CommandModule<object, Arguments> = {
+const TRACE_HELP: Help<keyof typeof TRACE_FLAGS> = {
+  needs: "a trace of 'run --trace FILE', or a case file",
+  groups: {
+    'What to check': ['module', 'instance', 'scenario'],
+    'Model checker': ['engine', 'tlc-jar'],
+    Output: ['out', 'json'],
+  },
+  common: ['module', 'engine', 'out', 'json'],
+  examples: [
+    ['spec trace run.jsonl', 'every instance of every spec'],
+    ['spec trace found/failures/01-total.json', 'the first step that the specs do not allow'],
+    ['spec trace run.jsonl --module wal --engine both', 'the write-ahead log, with both engines'],
+  ],
+};
+
+export const specTraceCommand: NamedCommand<Arguments> = {
   command: 'trace <file>',
   describe: 'Check a saved run against the specs, step by step, as TLA+ trace modules',
+  flags: TRACE_FLAGS,
+  help: TRACE_HELP,
   builder: (yargs) =>
     yargs
       .positional('file', {
         type: 'string',
         describe: "Trace that 'run --trace FILE' wrote, or case file of 'storm --out' or 'shrink', which is run again",
       })
-      .options(TRACE_FLAGS)
-      .example('$0 spec trace run.jsonl', 'check every instance of every spec with the embedded engine')
-      .example('$0 spec trace found/failures/01-conservation.json', 'find the first step of a failing run that its specs do not allow')
-      .example(
-        '$0 spec trace run.jsonl --module wal --engine both --out modules',
-        'check the write-ahead log with both engines, and write the trace modules',
-      ),
+      .options(TRACE_FLAGS),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => trace(args, signal));
   },

@@ -1,5 +1,5 @@
 /** `spec`: checks the TLA+ specs, and installs TLC. */
-import type { CommandModule, InferredOptionTypes } from 'yargs';
+import type { InferredOptionTypes } from 'yargs';
 import { EXIT } from '../../src/core/run.js';
 import { counted, printableLines } from '../../reports/text.js';
 import { parseDuration } from './duration.js';
@@ -15,13 +15,13 @@ import { readModel, specOf } from '../spec-checking/model-checkers/model-file.js
 import { libraryOf } from '../spec-checking/model-checkers/tla-library.js';
 import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { COVERAGE_FLAGS, specCoverageCommand } from './spec-coverage.js';
+import { specCoverageCommand } from './spec-coverage.js';
 import { specsAsked } from './spec-names.js';
-import { REPLAY_SPEC_FLAGS, specReplayCommand } from './spec-replay.js';
-import { specTraceCommand, TRACE_FLAGS } from './spec-trace.js';
+import { specReplayCommand } from './spec-replay.js';
+import { specTraceCommand } from './spec-trace.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
-import type { Command } from './command.js';
+import type { Command, Help, NamedCommand } from './command.js';
 
 const CHECK_FLAGS = {
   engine: {
@@ -56,14 +56,28 @@ const INSTALL_FLAGS = {
   json: JSON_FLAG,
 } as const;
 
-const SPEC_FLAGS = { ...CHECK_FLAGS, ...INSTALL_FLAGS, ...TRACE_FLAGS, ...REPLAY_SPEC_FLAGS, ...COVERAGE_FLAGS };
-
 type CheckArguments = InferredOptionTypes<typeof CHECK_FLAGS> & { names: string[] | undefined };
 type InstallArguments = InferredOptionTypes<typeof INSTALL_FLAGS>;
 
-const checkCommand: CommandModule<object, CheckArguments> = {
+const CHECK_HELP: Help<keyof typeof CHECK_FLAGS> = {
+  groups: {
+    'Model checker': ['engine', 'tlc-jar', 'timeout'],
+    'Your own module': ['config', 'library'],
+    Output: ['counterexamples', 'json'],
+  },
+  common: ['engine', 'timeout', 'config', 'json'],
+  examples: [
+    ['spec check wal', 'the write-ahead log and its known bugs'],
+    ['spec check --engine both', 'all specs, and compare the two engines'],
+    ['spec check Lock.tla --config Lock-3.cfg', 'a module of your own'],
+  ],
+};
+
+const checkCommand: NamedCommand<CheckArguments> = {
   command: 'check [names..]',
   describe: 'Check that the invariants of each spec hold, and that each known bug violates its invariant',
+  flags: CHECK_FLAGS,
+  help: CHECK_HELP,
   builder: (yargs) =>
     yargs
       .positional('names', {
@@ -71,38 +85,45 @@ const checkCommand: CommandModule<object, CheckArguments> = {
         array: true,
         describe: 'Specs, such as KelpieWAL or wal, or a file of your own, such as Lock.tla; all specs by default',
       })
-      .options(CHECK_FLAGS)
-      .example('$0 spec check wal', 'check the write-ahead log and its known bugs with the embedded engine')
-      .example('$0 spec check Lock.tla --config Lock-3.cfg', 'check a module of your own')
-      .example('$0 spec check --engine both', 'check everything with both engines, and compare their results'),
+      .options(CHECK_FLAGS),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => environmentIsUsage(() => check(args, signal)));
   },
 };
 
-const installCommand: CommandModule<object, InstallArguments> = {
+const INSTALL_HELP: Help<keyof typeof INSTALL_FLAGS> = {
+  groups: {
+    Input: ['from'],
+    Output: ['json'],
+  },
+  common: ['from', 'json'],
+  examples: [
+    ['spec install-tlc', `download it from ${new URL(TLC_RELEASE.url).host}`],
+    ['spec install-tlc --from tla2tools.jar', 'install it from a file, whose digest must match'],
+  ],
+};
+
+const installCommand: NamedCommand<InstallArguments> = {
   command: 'install-tlc',
   describe: `Install TLC ${TLC_RELEASE.version}, the reference model checker (it needs Java)`,
-  builder: (yargs) =>
-    yargs
-      .options(INSTALL_FLAGS)
-      .example('$0 spec install-tlc', `download it from ${new URL(TLC_RELEASE.url).host}`)
-      .example('$0 spec install-tlc --from tla2tools.jar', 'install it from a file, whose digest must match'),
+  flags: INSTALL_FLAGS,
+  help: INSTALL_HELP,
+  builder: (yargs) => yargs.options(INSTALL_FLAGS),
   handler: (args) => interruptible((signal) => environmentIsUsage(() => install(args, signal))),
 };
 
 export const specCommand: Command = {
-  flags: SPEC_FLAGS,
-  builder: (yargs) =>
-    yargs
-      .command(checkCommand)
-      .command(specCoverageCommand)
-      .command(specTraceCommand)
-      .command(specReplayCommand)
-      .command(installCommand)
-      .demandCommand(1, 'no command of spec is given')
-      .strict(),
-  // yargs requires a handler, but `demandCommand` always asks for a subcommand.
+  flags: {},
+  help: {
+    groups: {},
+    common: [],
+    examples: [
+      ['spec check wal', 'check the spec of the write-ahead log'],
+      ['spec trace --help', 'the flags of one command'],
+    ],
+  },
+  subcommands: [checkCommand, specCoverageCommand, specTraceCommand, specReplayCommand, installCommand],
+  builder: (yargs) => yargs,
   handler: () => {},
 };
 

@@ -11,6 +11,7 @@ import type { Project } from '../cases/project.js';
 import {
   COLOUR_FLAG,
   JSON_FLAG,
+  PROFILE_FLAG,
   RUNS_FLAG,
   runsAsked,
   STORM_VERBOSE_FLAG,
@@ -98,11 +99,7 @@ export const STORM_FLAGS = {
     default: false,
     describe: `Write the code coverage of the runs to lcov.info in --out or ${COVERAGE_DIRECTORY}, and list the catch blocks that no seed reached`,
   },
-  profile: {
-    type: 'string',
-    describe: `Fault profile: ${PROFILES.join(', ')}; by default the scenario's faults`,
-    coerce: once('profile'),
-  },
+  profile: PROFILE_FLAG,
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
   verbose: STORM_VERBOSE_FLAG,
   json: JSON_FLAG,

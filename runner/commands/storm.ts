@@ -43,7 +43,7 @@ import { WatchedPool } from '../runs/watched-pool.js';
 import { printError, printJson, printText } from '../output/print.js';
 import { printableStorm } from '../output/printable-reporters.js';
 import { ownStream } from '../output/program-output.js';
-import type { Command } from './command.js';
+import type { Command, Help } from './command.js';
 import { openWithNotice, printBuiltInNotice } from './built-in-notice.js';
 import { replayCommandOf } from '../cases/case-module.js';
 import type { Stopped } from '../campaigns/storm/storm-options.js';
@@ -65,16 +65,28 @@ const SHOW_EVERY_MS = 1_000;
 const EXAMINING_NOTICE_MS = 10_000;
 const EXAMINING = 'Running failures again to find the faults that they need; --reruns 0 leaves that out.';
 
+const STORM_HELP: Help<keyof typeof STORM_FLAGS> = {
+  groups: {
+    'What to run': ['scenario', 'all', 'seeds', 'runs', 'from', 'from-git', 'profile', 'bug', 'guided'],
+    Time: ['budget', 'fail-fast', 'workers', 'reruns', 'shrink', 'resume'],
+    Checks: ['tlc', 'tlc-jar', 'check-determinism', 'coverage'],
+    'Several machines': ['shard', 'queue', 'queue-name'],
+    Output: ['out', 'verbose', 'json', 'color'],
+  },
+  common: ['scenario', 'seeds', 'budget', 'fail-fast', 'tlc', 'out', 'json'],
+  examples: [
+    ['storm --seeds 1000 --tlc', 'all of Kelpie, and TLC on a sample of the runs'],
+    ['storm --seeds 200 --out found', 'keep and shrink the failures'],
+    ['storm --scenario ./bank.sim.ts', 'your simulation'],
+    ['storm --from-git', 'other seeds for each commit, for CI'],
+    ['storm --queue redis://redis.lan:6379', 'one storm on several machines'],
+  ],
+};
+
 export const stormCommand: Command<StormArguments> = {
   flags: STORM_FLAGS,
-  builder: (yargs) =>
-    yargs
-      .options(STORM_FLAGS)
-      .example('$0 storm --seeds 1000 --tlc', 'all of Kelpie, and TLC on a sample of the runs')
-      .example('$0 storm --seeds 200', '200 seeds of each simulation')
-      .example('$0 storm --scenario ./bank.sim.ts --out found', 'keep and shrink its failures')
-      .example('$0 storm --from-git', 'other seeds for each commit, for CI')
-      .example('$0 storm --queue redis://redis.lan:6379', 'one storm on several machines'),
+  help: STORM_HELP,
+  builder: (yargs) => yargs.options(STORM_FLAGS),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => storm(args, signal));
   },

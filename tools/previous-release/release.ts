@@ -54,6 +54,21 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     file: CLI,
+    test: 'help of the command lists the subcommands and the exit codes',
+    corrected: 'The help said that exit code 1 means a bug, although the verdict `unknown` gives it too.',
+  },
+  {
+    file: CLI,
+    test: 'bad input gives exit code 2 and a message on stderr that names the input and the remedy: ["list"]',
+    unpromised: 'The wording of an error, which now says what can be listed.',
+  },
+  {
+    file: CLI,
+    test: 'list faults prints one line for each entry, and the same as JSON',
+    unpromised: 'The columns of a list on the terminal. Its JSON has the same fields.',
+  },
+  {
+    file: CLI,
     test: 'run prints the seed, the case, the verdict and the command that runs it again',
     unpromised: 'The first line of the terminal report, which now names the version too.',
   },
