@@ -1,6 +1,6 @@
 /**
  * Written by `npm run faults:check` from 1000 default seeds of a scenario. `fired`: seeds in which the fault fired. `hadEffect`: how many of the
- * first of these runs differ without it. `docs/reports/faults.md` has the complete table.
+ * first of these runs differ without it.
  */
 export const checked: Readonly<Record<string, { readonly fired: number; readonly hadEffect: number }>> = {
   'clock/drift': { fired: 79, hadEffect: 5 },
@@ -157,3 +157,5 @@ export const checked: Readonly<Record<string, { readonly fired: number; readonly
   'service/tool-fail': { fired: 5, hadEffect: 5 },
   'service/truncated-stream': { fired: 13, hadEffect: 5 },
 };
+
+export const CHECKED_SEEDS = 1000;

@@ -1,9 +1,7 @@
 /**
- * `npm run faults:check [-- SEEDS]`: checks over default seeds that each fault has an effect. Writes `docs/reports/faults.md` and
+ * `npm run faults:check [-- SEEDS]`: checks over default seeds that each fault has an effect. Prints the figures, and writes
  * `faults/checked.ts`.
  */
-import { mkdir } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { writeWhole } from '../runner/files/write-whole.js';
 import { find } from '../runner/cases/catalogue.js';
@@ -24,15 +22,9 @@ const scenarios = SCENARIOS.map((id) => find('scenario', catalogue.scenarios, id
 const checks = await checkEachFault(catalogue.faults, scenarios, seeds, (seed, scenario) => {
   if ((seed + 1) % PROGRESS_EVERY === 0) console.log(`${scenario}: ${seed + 1} of ${seeds} seeds`);
 });
-const written = {
-  [fileURLToPath(new URL('../../docs/reports/faults.md', import.meta.url))]: faultTable(checks, seeds),
-  [fileURLToPath(new URL('../../faults/checked.ts', import.meta.url))]: faultFigures(checks, seeds),
-};
-for (const [path, text] of Object.entries(written)) {
-  await mkdir(dirname(path), { recursive: true });
-  await writeWhole(path, text);
-}
+await writeWhole(fileURLToPath(new URL('../../faults/checked.ts', import.meta.url)), faultFigures(checks, seeds));
+console.log(faultTable(checks, seeds));
 const inert = checks.filter(isInert);
 for (const check of inert) console.error(whyInert(check));
-console.log(`${checks.length} faults checked over ${seeds} seeds; docs/reports/faults.md and faults/checked.ts are written`);
+console.log(`${checks.length} faults checked over ${seeds} seeds; faults/checked.ts is written, so run npm run reference`);
 process.exitCode = inert.length === 0 ? 0 : 1;

@@ -139,22 +139,24 @@ async function effectsOf(
   return { run: simulated.run, effects: effects.digest() };
 }
 
-/** Source text of `faults/checked.ts`, which `list faults` reads. */
+/** Source text of `faults/checked.ts`, which `list faults` and the manual's list of faults read. */
 export function faultFigures(checks: readonly FaultCheck[], seeds: number): string {
   const rows = [...checks].sort((a, b) => (a.id < b.id ? -1 : 1));
   return [
     '/**',
     ` * Written by \`npm run faults:check\` from ${seeds} default seeds of a scenario. \`fired\`: seeds in which the fault fired. \`hadEffect\`: how many of the`,
-    ' * first of these runs differ without it. `docs/reports/faults.md` has the complete table.',
+    ' * first of these runs differ without it.',
     ' */',
     'export const checked: Readonly<Record<string, { readonly fired: number; readonly hadEffect: number }>> = {',
     ...rows.map(({ id, seedsFired, hadEffect }) => `  '${id}': { fired: ${seedsFired}, hadEffect: ${hadEffect} },`),
     '};',
     '',
+    `export const CHECKED_SEEDS = ${seeds};`,
+    '',
   ].join('\n');
 }
 
-/** Text of `docs/reports/faults.md`. */
+/** All figures, as `npm run faults:check` prints them. */
 export function faultTable(checks: readonly FaultCheck[], seeds: number): string {
   const rows = [...checks]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
@@ -165,9 +167,7 @@ export function faultTable(checks: readonly FaultCheck[], seeds: number): string
     );
   const inert = checks.filter(isInert).map(({ id }) => id);
   return [
-    '# Effects of the faults',
-    '',
-    `Written by \`npm run faults:check\` from ${counted(seeds, 'default seed')} of each scenario, beginning with seed 0. *seeds fired*: seeds in which the`,
+    `Measured over ${counted(seeds, 'default seed')} of each scenario, beginning with seed 0. *seeds fired*: seeds in which the`,
     'fault acted at least once. *had effect*: some of these runs were repeated with the fault disabled, which means that it begins and heals but does nothing.',
     'The column shows how many of them differed.',
     '',

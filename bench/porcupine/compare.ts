@@ -1,5 +1,5 @@
 /**
- * `npm run bench:porcupine -- CHECKOUT` prints the table of docs/reference/histories.md. Porcupine and the search of this project get the same
+ * `npm run bench:porcupine -- CHECKOUT` prints the table of docs/reports/speed.md. Porcupine and the search of this project get the same
  * operations in turn, each in a new process, and must give the same verdicts. Failed operations and reads without a response are left out.
  * Times include all threads. Porcupine is stopped after 3 s, and such a run is not repeated. It needs Go, and Linux or macOS.
  */

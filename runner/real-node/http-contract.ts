@@ -1,4 +1,4 @@
-/** What kelpie-http.md promises about the form of responses and streams, whatever the request was. */
+/** What docs/kelpie/http.md promises about the form of responses and streams, whatever the request was. */
 import { type Fields, isFields } from '../../invariants/requests/request.js';
 import type { TraceValue } from '../../src/core/ports.js';
 

@@ -60,24 +60,23 @@ test('each score says what it leaves out, and a verdict on a mutant that was kil
   expect(plainScore(tallyOf([], verdicts))).toBeNull();
 });
 
-test('the page has a row for each file, for each killer and for each survivor, with the verdict on it', () => {
+test('the page has a row for each directory, for each killer and for each survivor, with the verdict on it', () => {
   const keys = new Map([
     ['src/kelpie/registry.ts', ['r1']],
+    ['src/kelpie/ownership/claims.ts', ['o1']],
     ['src/kelpie/ownership/lease-judge.ts', ['k1', 'k2', 'k3', 's1', 's2', 's3', 'u1', 'n1', 'z1']],
   ]);
   const page = mutantsPage({ digests, keys, verdicts, results: [...results, killed('k2', 'liveness', 9), killed('k3', 'liveness', 1)] });
   expect(page).toContain(
-    '8 mutants of 10 were drawn (one in 2 from seed 5040). The storm killed 3. 3 survived, of\n' +
+    '8 mutants of 11 were drawn (one in 2 from seed 5040). The storm killed 3. 3 survived, of\n' +
       'which 1 left the trace of every run unchanged. No run reached the code of 1. Not compiled, and therefore ignored: 1. A mutant takes\n' +
       '10 s on average, on one worker of the machine that wrote this page.\n\n',
   );
   expect(page).toContain('- 42 % (15–75) of all mutants are killed by the storm');
   expect(page).toContain('- 60 % (23–89) without the 1 equivalent ones and the 1 that change only');
   expect(page).toContain('- 80 % (37–97) of these, if the 1 that unit tests kill count too.');
-  expect(page).toContain(
-    '| `src/kelpie/ownership/lease-judge.ts` | 9 | 8 | 1 | 7 | 3 | 3 | 1 | 42 % (15–75) | 60 % (23–89) | 80 % (37–97) |',
-  );
-  expect(page).toContain('| `src/kelpie/registry.ts` | 1 | 0 | 0 | 0 | 0 | 0 | 0 | - | - | - |');
+  expect(page).toContain('| `src/kelpie/ownership` | 10 | 8 | 1 | 7 | 3 | 3 | 1 | 42 % (15–75) | 60 % (23–89) | 80 % (37–97) |');
+  expect(page).toContain('| `src/kelpie` | 1 | 0 | 0 | 0 | 0 | 0 | 0 | - | - | - |');
   expect(page).toMatch(/\| liveness \| 2 \| 1 \|\n\| single-activation \| 1 \| 3 \|/);
   expect(page).toContain('| `s1` | ownership/lease-judge.ts:12 | `a \\|\\| b` | `true` | 42 | 0 | equivalent: both are the same |');
   expect(page).toContain('| `u1` | ownership/lease-judge.ts:12 | `a \\|\\| b` | `true` | 0 | 0 |  |');

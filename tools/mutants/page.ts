@@ -1,4 +1,5 @@
 /** Writes `docs/reports/mutants.md`: how many mutants a storm finds, and which survive. */
+import { dirname } from 'node:path/posix';
 import { counted } from '../../reports/text.js';
 import { median } from '../../runner/campaigns/median.js';
 import { isDrawn, type Sample } from './mutant.js';
@@ -15,7 +16,7 @@ export interface PageInput {
   readonly verdicts: readonly MutantVerdict[];
 }
 
-/** Counts of one file, or of all files. */
+/** Counts of one directory, or of all files. */
 export interface MutantTally {
   /** Mutants that do not compile. They are not run. */
   readonly refused: number;
@@ -114,7 +115,7 @@ export function mutantsPage({ keys, results, digests, verdicts }: PageInput): st
     '# Mutants of the runtime',
     '',
     'Written by `npm run mutants`; do not edit. The verdicts of [verdicts.ts](../../tools/mutants/verdicts.ts) are model-labelled. Stryker changes one place of a',
-    `critical file at a time. A storm of ${runs.join(' or ') || 'no'} runs over all scenarios, with invariants and conformance checks, must find the change.`,
+    `[critical file](../../tools/mutants/critical.ts) at a time. A storm of ${runs.join(' or ') || 'no'} runs over all scenarios, with invariants and conformance checks, must find the change.`,
     'A survivor is either equivalent, or shows a gap in invariants and workloads.',
     '',
     `${counted(drawn.length, 'mutant')} of ${total} ${drawn.length === 1 ? 'was' : 'were'} drawn (${drawText(finishedSamples({ keys, results }))}). The storm killed ${all.killed}. ${all.survived} survived, of`,
@@ -140,13 +141,15 @@ export function mutantsPage({ keys, results, digests, verdicts }: PageInput): st
       ? '- no survivor is known to be killed by unit tests; `--tests` tries them.'
       : `- ${withInterval(scorePart.tests(all))} of these, if the ${all.read['unit-tests']} that unit tests kill count too.`,
     '',
-    '| file | mutants | drawn | do not compile | run | killed | survived | not reached | score | without equivalent | with unit tests |',
+    '| directory | mutants | drawn | do not compile | run | killed | survived | not reached | score | without equivalent | with unit tests |',
     '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |',
-    ...files.map((file) => {
-      const own = drawn.filter((result) => result.file === file);
+    // A sample has too few mutants for a score of each file.
+    ...[...new Set(files.map((file) => dirname(file)))].map((directory) => {
+      const own = drawn.filter(({ file }) => dirname(file) === directory);
+      const mutants = [...keys].flatMap(([file, some]) => (dirname(file) === directory ? some : [])).length;
       const tally = tallyOf(own, verdicts);
       const { refused, run, killed, survived, unreached } = tally;
-      const cells = [`\`${file}\``, keys.get(file)?.length ?? 0, own.length, refused, run, killed, survived, unreached];
+      const cells = [`\`${directory}\``, mutants, own.length, refused, run, killed, survived, unreached];
       return row([...cells, ...[scorePart.plain, scorePart.invariants, scorePart.tests].map((part) => withInterval(part(tally)))]);
     }),
     '',

@@ -1,51 +1,54 @@
 /** The pages about Kelpie: its catalogue, and the settings of a node. */
 import { join } from 'node:path';
-import { ALARM_ROWS } from '../../invariants/alarms/alarms-match-troubles.js';
-import type { Side } from '../../invariants/settings/promises.js';
+import { ALARM_ROWS, alarmsMatchTroubles } from '../../invariants/alarms/alarms-match-troubles.js';
 import { DIRECTIONS, PROMISES, settingsAreKept } from '../../invariants/settings/settings-are-kept.js';
 import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
 import { catalogue } from '../../runner/real-node/built-in-catalogue.js';
+import type { Invariant } from '../../src/core/invariant.js';
 import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
 import { kelpieConfig } from '../../src/kelpie/settings/config.js';
 import { exportsOf } from './exports.js';
 import { code, GENERATED, table } from './markdown.js';
 
-function checksOf(side: Side): string {
-  if ('unchecked' in side) return `not checked. ${side.unchecked}`;
-  return 'checkedBy' in side
-    ? `see ${code(side.checkedBy)}`
-    : side.map(({ what, unit }) => (unit === 'count' ? `has ${what}` : what)).join('; ');
-}
+/** The directions of settings that no invariant checks, each with its reason. */
+const uncheckedSettings = (): readonly string[] =>
+  Object.entries(PROMISES).flatMap(([setting, sides]) =>
+    DIRECTIONS.flatMap((direction) => {
+      const side = sides[direction];
+      const bound = direction === 'atMost' ? 'an upper' : 'a lower';
+      return 'unchecked' in side ? [`- ${code(setting)} as ${bound} bound. ${side.unchecked}`] : [];
+    }),
+  );
+
+const ownIdsOf = ({ rows }: Pick<Invariant, 'rows'>): readonly string[] =>
+  table(
+    ['Id', 'Statement'],
+    Object.entries(rows?.statements ?? {}).map(([id, statement]) => [code(id), statement]),
+  );
 
 const rowsOfTables = (): readonly string[] => [
   '### Settings',
   '',
-  '`settings-are-kept` bounds how long a node does these things, or how many it has. Some rows report one of these ids instead:',
+  '`settings-are-kept` checks [each setting](../../invariants/settings/) as an upper and as a lower bound. Some of its rules report these ids instead:',
   '',
-  ...table(
-    ['Id', 'Statement'],
-    Object.entries(settingsAreKept.rows?.statements ?? {}).map(([id, statement]) => [code(id), statement]),
-  ),
-  ...table(
-    ['Setting', 'At most', 'At least'],
-    Object.entries(PROMISES).map(([setting, sides]) => [code(setting), ...DIRECTIONS.map((direction) => checksOf(sides[direction]))]),
-  ),
+  ...ownIdsOf(settingsAreKept),
+  'These bounds are not checked:',
+  '',
+  ...uncheckedSettings(),
+  '',
   '### Alarms and reactions',
   '',
-  '`alarms-match-troubles` compares what nodes conclude with what the simulator has done.',
+  `\`alarms-match-troubles\` has [${ALARM_ROWS.length} rules](../../invariants/alarms/) that compare what nodes conclude with what the simulator has done. Some report these ids instead:`,
   '',
-  ...table(
-    ['Row', 'Own id'],
-    ALARM_ROWS.map(({ id, statement }) => [statement, id === undefined ? '' : code(id)]),
-  ),
+  ...ownIdsOf(alarmsMatchTroubles),
 ];
 
 export function cataloguePage(): string {
-  const { scenarios, invariants, bugs } = catalogue;
+  const { scenarios, invariants } = catalogue;
   return [
-    '# Scenarios, invariants, specs and known bugs of Kelpie',
+    '# Scenarios, invariants and specs of Kelpie',
     '',
-    `${GENERATED} \`kelpie-dst list\` prints the same.`,
+    `${GENERATED} \`kelpie-dst list\` prints the same. [Detection](../reports/detection.md) lists the known bugs.`,
     '',
     '## Scenarios',
     '',
@@ -56,8 +59,8 @@ export function cataloguePage(): string {
     '## Invariants',
     '',
     ...table(
-      ['Invariant', 'Statement', 'Kind', 'Operator of a spec'],
-      invariants.map(({ id, statement, kind, spec = '' }) => [code(id), statement, kind, spec]),
+      ['Invariant', 'Statement', 'Operator of a spec'],
+      invariants.map(({ id, statement, kind, spec = '' }) => [kind === 'always' ? code(id) : `${code(id)} (${kind})`, statement, spec]),
     ),
     ...rowsOfTables(),
     '## Specs',
@@ -65,12 +68,6 @@ export function cataloguePage(): string {
     ...table(
       ['Spec', 'Subject'],
       readSpecs().map(({ module, summary }) => [code(module), summary]),
-    ),
-    '## Known bugs',
-    '',
-    ...table(
-      ['Bug', 'Description'],
-      bugs.map(({ id, summary }) => [code(id), summary]),
     ),
   ].join('\n');
 }

@@ -1,6 +1,7 @@
 /** The generated pages of `docs/reference/`: the exports of the package, its commands, the faults of simulations, and Kelpie's parts. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { CHECKED_SEEDS, checked } from '../../faults/checked.js';
 import { faults } from '../../faults/index.js';
 import { whyNotOffered } from '../../runner/cases/draw.js';
 import { FAMILIES, type Fault } from '../../src/core/fault.js';
@@ -75,6 +76,22 @@ function conditionOf(fault: Fault): string {
   return fault.onlyByName === true ? '. Only when named' : '';
 }
 
+function measuredEffects(): readonly string[] {
+  const all = Object.entries(checked);
+  const fired = all.filter(([, figures]) => figures.fired > 0);
+  const effective = fired.filter(([, { hadEffect }]) => hadEffect > 0);
+  const others = all.filter(([, figures]) => figures.fired === 0).map(([id]) => `\`${id}\``);
+  return [
+    '## Measured effects',
+    '',
+    `\`npm run faults:check\` runs the first ${CHECKED_SEEDS} seeds of Kelpie's scenarios. For each fault, it repeats up to five runs with that fault disabled, or up to 60 until one differs.`,
+    `Of ${all.length} faults, ${fired.length} fired, and ${effective.length} changed a run. \`kelpie-dst list faults --json\` has the figures of each.`,
+    '',
+    `The command fails if a fault that these seeds can generate never fires or changes nothing. It has no figures for ${others.join(', ')}.`,
+    '',
+  ];
+}
+
 function faultsPage(): string {
   const general = faults.filter((fault) => whyNotOffered(fault, SIMULATION, 'swarm') === undefined);
   const effectsOf = ({ effects = [] }: Fault): string => effects.map((effect) => `\`${effect}\``).join(', ');
@@ -104,6 +121,7 @@ function faultsPage(): string {
         ? []
         : [`## ${family}`, '', '| Fault | Description | Effects | Parameters |', '| --- | --- | --- | --- |', ...own.map(rowOf), ''];
     }),
+    ...measuredEffects(),
   ].join('\n');
 }
 
