@@ -1,4 +1,5 @@
 /** The Database contract on a real FoundationDB, which `FDB_CLUSTER_FILE` names. `.github/workflows/foundationdb.yml` sets one up. */
+import { spawnSync } from 'node:child_process';
 import { beforeAll, test } from 'vitest';
 import { databaseContract } from '../fixtures/database-contract.js';
 import { type Transaction, transact } from '../core/ports.js';
@@ -22,6 +23,12 @@ async function onCluster<T>(clusterFile: string, body: (transaction: Transaction
   }
 }
 
+/** Only a client of 7.1 refuses API version 720. A process can choose a version only once, so another one asks. */
+function clientRelease(): '7.1' | '7.3' {
+  const { status } = spawnSync(process.execPath, ['-e', "require('foundationdb').setAPIVersion(720)"]);
+  return status === 0 ? '7.3' : '7.1';
+}
+
 const clusterFile = process.env['FDB_CLUSTER_FILE'];
 if (clusterFile === undefined) {
   test.skip('FoundationDB keeps the Database contract (FDB_CLUSTER_FILE is not set, so there is no cluster to test on)', () => undefined);
@@ -38,6 +45,7 @@ if (clusterFile === undefined) {
   databaseContract('FoundationDB', {
     testMillisMax: TEST_MILLIS_MAX,
     countsClearedKeys: true,
+    release: clientRelease(),
     make: async () => {
       await clear();
       const database = await openFoundationDatabase({ clusterFile });
