@@ -6,7 +6,7 @@ import { fullOnly } from '../../src/fixtures/effort.js';
 import { COVERED_PROJECT, expectEqualCoverage } from '../coverage/fixtures/covered-project.js';
 import { npm, UserProject } from '../fixtures/user-project.js';
 
-const { peerDependencies, devDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
+const { dependencies, optionalDependencies, peerDependencies, devDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
 const PGLITE = '@electric-sql/pglite';
 const oldest = (name: string): string => [...peerDependencies[name].replace('>=', '').split('.'), 0, 0].slice(0, 3).join('.');
 
@@ -56,6 +56,27 @@ describe.each([
     expect(storm('racy')).toEqual({ code: 1, output: expect.stringContaining('a deposit is lost') });
     expect(storm('locked')).toEqual({ code: 0, output: expect.not.stringContaining('one session') });
   });
+});
+
+test('exactly the pinned dependencies have a reason in install.md', () => {
+  const rows = /^\| Pinned \|[^]*?\n\n/m.exec(readFileSync('docs/start/install.md', 'utf8'))?.[0] ?? '';
+  const explained = rows.match(/(?<=`)[@\w][^` ]*(?=`)/g) ?? [];
+  const pinned = Object.entries({ ...dependencies, ...optionalDependencies }).filter(([, version]) => /^\d/.test(String(version)));
+  expect(explained.toSorted()).toEqual(pinned.map(([name]) => name).toSorted());
+});
+
+test('it installs from releases that are 14 days old, and the newest of each range give the same traces', { tags: 'full' }, () => {
+  const project = new UserProject();
+  onTestFinished(() => project.remove());
+  const hashes = () =>
+    ['kelpie-cluster', 'kelpie-node'].map(
+      (scenario) => /hash (\w+)/.exec(project.shell(`npx kelpie-dst run --scenario ${scenario} --seed 42`).output)?.[1],
+    );
+  const ofLockFile = hashes();
+  // What `min-release-age=14` does, also in versions of npm that lack it.
+  project.install([`--before=${new Date(Date.now() - 14 * 86_400_000).toISOString()}`]);
+  expect(ofLockFile).not.toContain(undefined);
+  expect(hashes()).toEqual(ofLockFile);
 });
 
 test('a search with one session is no pass', { tags: 'full' }, () => {
