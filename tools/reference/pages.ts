@@ -8,8 +8,8 @@ import { FAMILIES, type Fault } from '../../src/core/fault.js';
 import { EFFECT_WORDS, FAULT_EFFECTS } from '../../src/core/fault-effects.js';
 import type { Budget } from '../../src/core/seams.js';
 import { randomOf } from '../../src/sim/random.js';
+import { apiPage } from './api.js';
 import { commandsPage } from './commands.js';
-import { type Export, exportsOf } from './exports.js';
 import { cataloguePage, settingsPage } from './kelpie.js';
 import { GENERATED } from './markdown.js';
 
@@ -24,37 +24,6 @@ const ROOMY: Budget = {
   chaosMicros: 60_000_000,
   steps: { all: 100, replicas: 1, rare: { send: 1, receive: 1, disk: 1, timer: 1, statement: 1 } },
 };
-
-const block = (code: string): readonly string[] => ['```ts', code, '```', ''];
-
-/** Throws for a value without a description or an example. */
-function entryOf({ name, isValue, text, example, isDeprecated, declaration }: Export): readonly string[] {
-  if (isValue && !isDeprecated && (text === '' || example === undefined))
-    throw new Error(`the export ${name} needs a TSDoc comment with an @example`);
-  return [
-    `### \`${name}\``,
-    '',
-    ...(text === '' ? [] : [text, '']),
-    ...block(declaration),
-    ...(example === undefined ? [] : ['Example:', '', ...block(example)]),
-  ];
-}
-
-function exportsPage(specifier: string, declarations: string): string {
-  const all = [...exportsOf(declarations).values()].sort((a, b) => (a.name.toLowerCase() < b.name.toLowerCase() ? -1 : 1));
-  const sections: readonly (readonly [string, readonly Export[]])[] = [
-    ['Functions, classes and constants', all.filter(({ isValue, isDeprecated }) => isValue && !isDeprecated)],
-    ['Types', all.filter(({ isValue, isDeprecated }) => !isValue && !isDeprecated)],
-    ['Former names', all.filter(({ isDeprecated }) => isDeprecated)],
-  ];
-  return [
-    `# \`${specifier}\``,
-    '',
-    GENERATED,
-    '',
-    ...sections.flatMap(([title, some]) => (some.length === 0 ? [] : [`## ${title}`, '', ...some.flatMap(entryOf)])),
-  ].join('\n');
-}
 
 /** A fault says what a parameter must be when it is given a wrong one. */
 function parametersOf(fault: Fault): string {
@@ -140,7 +109,7 @@ export function entriesOf(root: string): readonly { readonly specifier: string; 
 export const referencePages = (root: string): ReadonlyMap<string, string> =>
   new Map([
     ...entriesOf(root).map(
-      ({ specifier, declarations }) => [`${specifier.replaceAll('/', '-')}.md`, exportsPage(specifier, declarations)] as const,
+      ({ specifier, declarations }) => [`${specifier.replaceAll('/', '-')}.md`, apiPage(root, specifier, declarations)] as const,
     ),
     ['commands.md', commandsPage(root)],
     ['faults.md', faultsPage()],
