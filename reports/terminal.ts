@@ -5,6 +5,7 @@
 import { Chalk, type ChalkInstance } from 'chalk';
 import type { Case, FaultDraw, Run, SpecReport } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
+import { isOfSimulation } from '../src/core/scenario-mode.js';
 import { crossCheckLines } from './cross-check.js';
 import { eventLog } from './event-log.js';
 import { explain } from './explain.js';
@@ -51,7 +52,7 @@ function openingLines(run: Case, paint: ChalkInstance, origin?: Origin): string[
   const label = labels(paint);
   const drawn = described(run.faults).map((line, at) => (run.faults[at]?.dormant === undefined ? line : `${line}  (dormant)`));
   // A simulation that lists its faults has this profile too, so the name would mislead.
-  const isListed = 'hosts' in workload && run.profile === 'swarm';
+  const isListed = isOfSimulation(run) && run.profile === 'swarm';
   const knobs = Object.entries(run.knobs).map(([name, value]) => `${name}=${value}`);
   const buggifyPoints = Object.entries(run.choices ?? {}).map(([point, oneIn]) => `${point} 1 in ${oneIn}`);
   const version = origin === undefined ? '' : `  ${paint.dim(`(${originText(origin)})`)}`;

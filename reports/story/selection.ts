@@ -5,6 +5,7 @@
 import type { Micros } from '../../src/core/ports.js';
 import type { Run, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { isOfSimulation } from '../../src/core/scenario-mode.js';
 import { type FaultStart, hasFired } from '../fault-starts.js';
 import { dataOf, distinct, doerOf, fieldOf, type Happening, Happenings, isTrouble, patternOf, rootOf, wordsOf } from './happenings.js';
 import { barsOf, type InFlight, inFlightAt, partsOf, type Transaction } from './in-flight.js';
@@ -45,7 +46,7 @@ export interface Known {
 /** Whether the failure is a check of a simulation, or its end. Others come with subjects or witnesses, which say where to begin. */
 export const isOfTraffic = ({ case: run, violations: [violation] }: Run, trace: readonly TraceEvent[]): boolean =>
   trace.length > 0 &&
-  'hosts' in run.workload &&
+  isOfSimulation(run) &&
   (violation === undefined || trace[violation.event]?.body.type === 'check.failed') &&
   !trace.some(({ meaning }) => meaning?.subject !== undefined);
 

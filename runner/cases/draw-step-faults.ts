@@ -4,6 +4,7 @@ import { actionOfFault, EFFECT_OF_ACTION, faultOfAction, STEP_ACTIONS } from '..
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Case, FaultDraw, Profile } from '../../src/core/run.js';
 import type { Budget } from '../../src/core/seams.js';
+import { modeOf } from '../../src/core/scenario-mode.js';
 import type { DrawableScenario, DrawOptions } from './case.js';
 import { effectLimitsIn, withServersFor } from './draw-effects.js';
 
@@ -34,7 +35,7 @@ export function withStepFaults(
   const unchanged = (): Pick<Case, 'faults' | 'chaosMicros'> => ({ faults: atTimes(), chaosMicros: budget.chaosMicros });
   const { id } = rareSteps;
   const isPossible = budget.nodes.length > 0 && rareSteps.allowed?.(budget) !== false && faults.some((fault) => fault.id === id);
-  if (scenario.isOpenEnded !== true || !isPossible) return unchanged();
+  if (!modeOf(scenario).isDiscovered || !isPossible) return unchanged();
   const isNamed = only?.includes(id) === true;
   const actions = isNamed ? undefined : only?.flatMap((one) => actionOfFault(one) ?? []);
   const isWanted = actions === undefined ? profile === 'swarm' || profile === 'beyond-budget' : actions.length > 0;

@@ -6,6 +6,7 @@ import type { Mapping } from '../../src/core/mapping.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { isObject } from '../../src/core/values.js';
+import { modeOf } from '../../src/core/scenario-mode.js';
 import { prepareHere } from '../testing/run-here.js';
 import { loadBuiltIn, ownPartsOf } from './built-in.js';
 import { applyStrictness, type Config } from './config.js';
@@ -74,7 +75,7 @@ async function exportsOf(
       // Modules that keep their state from run to run must have the same runs behind them in every thread.
       await prepareHere(one, own && discoveredFor(JSON.stringify([modules.map((module) => module.url), one.id])));
       const { mappings, events } = await ownPartsOf(one, resolve(path));
-      const loaded = one.startsHosts === true ? await loadedSpecsIn(exported) : [];
+      const loaded = modeOf(one).takesProjectChecks ? await loadedSpecsIn(exported) : [];
       const scenario = Object.assign(currentScenario<Scenario>(one), { mappings: [...mappings, ...loaded], events });
       scenarios.push(own === undefined ? scenario : withOwnModules(scenario, own));
     }
@@ -136,7 +137,7 @@ export async function partsOf({ modules, withBuiltIn }: ProjectModules): Promise
   // Assigned, because a copy would lose what a simulation has learnt of itself.
   const own = scenarios.map((scenario) =>
     Object.assign(scenario, {
-      invariants: scenario.startsHosts === true ? [...new Set([...scenario.invariants, ...invariants])] : scenario.invariants,
+      invariants: modeOf(scenario).takesProjectChecks ? [...new Set([...scenario.invariants, ...invariants])] : scenario.invariants,
       mappings: [
         ...(scenario.mappings ?? []),
         ...specs.filter(([, ids]) => ids?.includes(scenario.id) !== false).map(([mapping]) => mapping),

@@ -20,6 +20,7 @@ import { cpuMs } from '../runs/stall.js';
 import { prepareHere, rerunHere, runHere } from './run-here.js';
 import { WORK_PER_SECOND, WorkBudget } from '../runs/work.js';
 import { differenceOf } from '../../src/core/printed-output.js';
+import { modeOf } from '../../src/core/scenario-mode.js';
 import type { Shrunk } from '../campaigns/shrink/shrinking.js';
 
 export interface SeedOptions {
@@ -135,7 +136,7 @@ export async function checkSeeds(
   await prepareHere(scenario);
   const drawing = drawOptions(options.faults);
   const named = options.faults ?? scenario.faults;
-  const asleep = new Set(scenario.isOpenEnded === true && typeof named === 'object' ? named : []);
+  const asleep = new Set(modeOf(scenario).isDiscovered && typeof named === 'object' ? named : []);
   for (const [index, entry] of seeds.entries()) {
     signal?.throwIfAborted();
     const file = isCaseFile(entry) ? entry : undefined;

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import type { Scenario } from '../../src/core/scenario.js';
 import { messageOf } from '../../src/core/values.js';
+import { modeOf } from '../../src/core/scenario-mode.js';
 import { applyStrictness, type Config } from '../cases/config.js';
 import { configFile } from '../cases/config-file.js';
 import { inTurn } from './run-here.js';
@@ -37,7 +38,7 @@ const nameOf = ({ module }: { readonly module: string }): string => basename(mod
 function missingChecks({ invariants = [], specs = [] }: Config, scenario: Scenario): string[] {
   const ownInvariants = scenario.invariants.map(({ id }) => id);
   const ownSpecs = [...(scenario.specs ?? []), ...(scenario.mappings ?? [])].map(nameOf);
-  const dueInvariants = scenario.startsHosts === true ? invariants.map(({ id }) => id) : [];
+  const dueInvariants = modeOf(scenario).takesProjectChecks ? invariants.map(({ id }) => id) : [];
   const dueSpecs = specs.filter(({ scenarios }) => scenarios?.includes(scenario.id) !== false).map(nameOf);
   return [
     ...dueInvariants.filter((id) => !ownInvariants.includes(id)).map((id) => `the invariant '${id}'`),

@@ -15,6 +15,7 @@ import { workloadOf } from '../cases/draw.js';
 import { moduleFor, replayCommandOf } from '../cases/case-module.js';
 import { expectedOf, verdictOf } from '../runs/case-verdict.js';
 import { messageOf } from '../../src/core/values.js';
+import { modeOf } from '../../src/core/scenario-mode.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
 
 const HASH_LENGTH = 8;
@@ -30,7 +31,7 @@ const unfit = (file: string, why: string): UsageError =>
 function whyUnfit(run: Case, scenario: Scenario): string | undefined {
   if (run.scenario !== scenario.id) return `it belongs to '${run.scenario}', and the test runs '${scenario.id}'`;
   if (run.bug !== undefined) return `it needs the known bug '${run.bug}', which only the commands can build in`;
-  if (scenario.isOpenEnded === true) {
+  if (modeOf(scenario).isDiscovered) {
     const now = scenario.budget(workloadOf(run.seed, scenario).workload, run.chaosMicros).nodes;
     const gone = scenario.budget(run.workload, run.chaosMicros).nodes.find((node) => !now.includes(node));
     if (gone !== undefined) return `it has the server '${gone}', and the simulation has ${now.join(', ') || 'none'}`;

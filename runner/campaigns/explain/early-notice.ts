@@ -1,6 +1,7 @@
 /** Tells the user of a failure and its command while the report is being made, if that takes seconds. */
 import { earlyNotice } from '../../../reports/plain-log.js';
 import type { Run } from '../../../src/core/run.js';
+import { isOfSimulation } from '../../../src/core/scenario-mode.js';
 import { printError } from '../../output/print.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { startBusyClock } from '../../runs/run-limit.js';
@@ -19,8 +20,7 @@ export function printEarlyNotice(run: Run, command: string): void {
 
 /** Call it before the first rerun, and its result after the last. */
 export function noticeIfSlow({ run, completed, work = 0 }: CaseOutcome, command: string): () => void {
-  const isOfSimulation = 'hosts' in run.case.workload;
-  if (run.verdict === 'pass' || !completed || !isOfSimulation) return () => {};
+  if (run.verdict === 'pass' || !completed || !isOfSimulation(run.case)) return () => {};
   if (work >= SLOW_RUN_WORK) {
     printEarlyNotice(run, command);
     return () => {};

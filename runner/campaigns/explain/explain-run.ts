@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os';
 import { isServerError } from '../../../src/core/real-servers.js';
 import type { Case, Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
+import { isOfSimulation } from '../../../src/core/scenario-mode.js';
 import { type FaultStart, faultStartsIn } from '../../../reports/fault-starts.js';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation, FaultImpact } from '../../../reports/explanation.js';
@@ -41,7 +42,7 @@ export async function explainRun(
   const rerun = pool.rerunner(run.case);
   const runs = new Budgeted(rerun);
   const isTold = run.verdict !== 'pass' && isOfTraffic(run, trace);
-  const hasBudget = run.verdict !== 'pass' && 'hosts' in run.case.workload;
+  const hasBudget = run.verdict !== 'pass' && isOfSimulation(run.case);
   const told = isTold ? await explainByReruns(outcome, runs) : undefined;
   const findings = hasBudget && !isTold ? await explainFaults(outcome, runs) : {};
   // One run for each kind of fault is too slow for large programs, unless the user asks for it.

@@ -5,6 +5,7 @@
 import type { Fault } from '../../../src/core/fault.js';
 import type { Micros, Random } from '../../../src/core/ports.js';
 import type { Case, FaultDraw } from '../../../src/core/run.js';
+import { modeOf } from '../../../src/core/scenario-mode.js';
 import { type DrawableScenario, draw, limitsOf } from '../../cases/draw.js';
 import type { Prefix } from './corpus.js';
 
@@ -35,7 +36,7 @@ export function branchOf(prefix: Prefix, random: Random, material: Material): Ca
   if (added.length === 0) return undefined;
   const parent = prefix.case;
   // The chaos phase of a simulation ends with its workload anyway.
-  const chaosMicros = Math.max(parent.chaosMicros, scenario.isOpenEnded === true ? prefix.atMicros + donor.chaosMicros : 0);
+  const chaosMicros = Math.max(parent.chaosMicros, modeOf(scenario).isDiscovered ? prefix.atMicros + donor.chaosMicros : 0);
   return { ...parent, faults: [...kept, ...added], chaosMicros, limits: limitsOf(chaosMicros, scenario.convergenceMicros) };
 }
 

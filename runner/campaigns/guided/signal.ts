@@ -7,6 +7,7 @@ import type { Case, Run } from '../../../src/core/run.js';
 import type { GoalPredicate, Scenario } from '../../../src/core/scenario.js';
 import type { Step } from '../../../src/core/steps.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
+import { modeOf } from '../../../src/core/scenario-mode.js';
 import type { SimulateOptions } from '../../../src/sim/simulate-options.js';
 
 export const FEATURE_KINDS = ['goal', 'step', 'pair'] as const;
@@ -50,7 +51,7 @@ export class SignalWatch {
 
   constructor(scenario: Scenario, { workload, chaosMicros }: Case) {
     this.#servers = new Set(scenario.budget(workload, chaosMicros).nodes);
-    const declared = scenario.isOpenEnded === true ? [] : Object.entries(scenario.sometimes ?? {});
+    const declared = modeOf(scenario).learnsGoals ? [] : Object.entries(scenario.sometimes ?? {});
     this.#goals = declared.map(([name, goal]) => [name, 'watch' in goal ? goal.watch() : goal]);
   }
 

@@ -4,6 +4,7 @@ import type { Fault } from '../../../src/core/fault.js';
 import { operationKindOf, type Scenario, serverIds } from '../../../src/core/scenario.js';
 import type { TraceValue } from '../../../src/core/ports.js';
 import type { Case, FaultDraw, Operation, Workload } from '../../../src/core/run.js';
+import { modeOf } from '../../../src/core/scenario-mode.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import type { Minimiser } from './minimiser.js';
 import { PARTS_IN_DETAIL_MAX, partsOf, withOtherSeeds } from './necessity.js';
@@ -125,7 +126,8 @@ function redirected(operations: readonly Operation[], gone: readonly TraceValue[
 /** Fewer nodes and clients, and fewer entities that they work on, such as accounts. */
 const smallerWorld: Pass = (minimiser, { scenario }) =>
   minimiser.takeAll(function* (best) {
-    if (scenario.startsHosts === true && scenario.leadsPhases !== true) return;
+    const { caseSetsClients, serversStartedBy } = modeOf(scenario);
+    if (!caseSetsClients) return;
     const { workload } = best;
     const smaller = (change: Readonly<Record<string, Workload[string]>>): Case => ({ ...best, workload: { ...workload, ...change } });
     for (let clients = 1; clients < workload.clients; clients++) {
@@ -133,7 +135,7 @@ const smallerWorld: Pass = (minimiser, { scenario }) =>
       yield smaller({ clients, operations });
     }
     // The program decides which servers there are, not the case.
-    if (scenario.startsHosts === true) return;
+    if (serversStartedBy === 'scenario') return;
     const [first = '', ...others] = serverIds(workload);
     for (let nodes = 1; nodes < workload.nodes; nodes++) {
       yield smaller({ nodes, operations: redirected(workload.operations, others.slice(nodes - 1), first) });

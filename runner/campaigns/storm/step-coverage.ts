@@ -6,6 +6,7 @@ import type { Case } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Step, StepAddress } from '../../../src/core/steps.js';
 import type { TraceListener } from '../../../src/core/trace.js';
+import { modeOf } from '../../../src/core/scenario-mode.js';
 
 const KINDS = ['seen', 'crashed', 'paused', 'isolated'] as const;
 type Kind = (typeof KINDS)[number];
@@ -33,7 +34,8 @@ export class StepWatch {
     if (!faults.some(({ id, before }) => id === rareSteps.id || before !== undefined)) return undefined;
     const { nodes } = scenario.budget(workload, chaosMicros);
     const seen = new Map(nodes.map((node) => [node, new Set<string>()]));
-    let isOpenToFaults = scenario.leadsPhases !== true;
+    const isLedByClient = modeOf(scenario).phasesLedBy === 'client';
+    let isOpenToFaults = !isLedByClient;
     return {
       onStep: (step) => {
         const labels = seen.get(step.host);
@@ -43,7 +45,7 @@ export class StepWatch {
       },
       listener: ({ body }) => {
         // No fault can act in the setup or the final reads of a workload.
-        if (scenario.leadsPhases === true && body.type === 'phase' && 'phase' in body) isOpenToFaults = body.phase === 'chaos';
+        if (isLedByClient && body.type === 'phase' && 'phase' in body) isOpenToFaults = body.phase === 'chaos';
       },
     };
   }

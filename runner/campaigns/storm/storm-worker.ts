@@ -13,6 +13,7 @@ import type { BatchProgressBuffers } from '../../runs/batch-progress.js';
 import { resultOf, type SeedResult } from './seed-result.js';
 import { StepWatch } from './step-coverage.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
+import { modeOf } from '../../../src/core/scenario-mode.js';
 import type { Counts } from '../../coverage/counts.js';
 
 export interface BatchOrder {
@@ -83,7 +84,7 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
     if (signal !== undefined) signals.set(position, signal);
     visits.addRun(position, simulated.conformance.coverage());
     const { sometimes } = simulated.run;
-    const missed = scenario.isOpenEnded === true ? { missed: Object.keys(sometimes).filter((name) => sometimes[name] === 0) } : {};
+    const missed = modeOf(scenario).learnsGoals ? { missed: Object.keys(sometimes).filter((name) => sometimes[name] === 0) } : {};
     const steps = stepWatch.sightings(simulated.run.case);
     results.push({
       ...resultOf(simulated.run, position),

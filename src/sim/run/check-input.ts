@@ -6,6 +6,7 @@ import { UsageError } from '../../core/usage-error.js';
 import type { SimulateOptions } from '../simulate-options.js';
 import type { Budget } from '../../core/seams.js';
 import { type Ignored, ignoredIn, refuseIfStrict } from '../../core/ignored-input.js';
+import { modeOf } from '../../core/scenario-mode.js';
 
 const isWhole = (value: unknown, min: number): value is number => Number.isSafeInteger(value) && (value as number) >= min;
 
@@ -43,7 +44,7 @@ export function checkInput(run: Case, scenario: RunnableScenario, faults: readon
 
 /** Throws UsageError for a budget with servers that the workload does not have. */
 export function checkBudget(run: Case, scenario: RunnableScenario, nodes: readonly string[]): void {
-  if (scenario.startsHosts === true) return;
+  if (modeOf(scenario).serversStartedBy === 'scenario') return;
   const servers = Array.from({ length: run.workload.nodes }, (_, index) => `n${index + 1}`);
   if (nodes.length === servers.length && nodes.every((node) => servers.includes(node))) return;
   throw new UsageError(

@@ -3,6 +3,7 @@ import type { Micros, NodeId, Platform } from '../../core/ports.js';
 import type { Case, Caveat, Limits, Operation, Verdict } from '../../core/run.js';
 import type { PhaseControl, RunnableScenario, Stage } from '../../core/scenario.js';
 import type { Budget } from '../../core/seams.js';
+import { modeOf } from '../../core/scenario-mode.js';
 import type { HostControl } from '../hosts/hosts.js';
 import type { Machine } from '../hosts/machine.js';
 import type { FaultPlan } from '../injection/fault-plan.js';
@@ -45,6 +46,7 @@ export interface RunParts<Parts> {
 export class Phases<Parts> {
   readonly #kernel: Kernel;
   readonly #scenario: RunnableScenario<Parts>;
+  readonly #isLedByClient: boolean;
   readonly #parts: RunParts<Parts>;
   readonly #busyClients = new Set<NodeId>();
   /** Callbacks that have only looked for convergence. */
@@ -55,6 +57,7 @@ export class Phases<Parts> {
   constructor(kernel: Kernel, scenario: RunnableScenario<Parts>, parts: RunParts<Parts>) {
     this.#kernel = kernel;
     this.#scenario = scenario;
+    this.#isLedByClient = modeOf(scenario).phasesLedBy === 'client';
     this.#parts = parts;
   }
 
@@ -67,7 +70,7 @@ export class Phases<Parts> {
     for (const machine of this.#parts.servers) machine.boot('start');
     const { setUp } = this.#scenario;
     const begin = (): void => void this.#kernel.after(0, undefined, 'chaos', () => this.chaos());
-    if (this.#scenario.leadsPhases === true) this.#startClient(1, this.#parts.run.workload.operations);
+    if (this.#isLedByClient) this.#startClient(1, this.#parts.run.workload.operations);
     else if (setUp === undefined) begin();
     else this.#parts.asClient(OBSERVER, 'set up', (platform) => setUp.call(this.#scenario, platform, this.#parts.stage), begin);
     this.#parts.calendar.limit(this.#scenario.convergenceMicros, 'setup bound', () => {
@@ -79,7 +82,7 @@ export class Phases<Parts> {
     this.#enter('chaos');
     this.#parts.plan.begin(this.#parts.world(), this.#parts.budget.clients, this.#parts.run.effectLimits);
     const { clients, operations } = this.#parts.run.workload;
-    for (let client = 1; client <= clients && this.#scenario.leadsPhases !== true; client++) {
+    for (let client = 1; client <= clients && !this.#isLedByClient; client++) {
       const own = operations.filter((operation) => operation.client === client);
       this.#startClient(client, own);
     }
@@ -101,7 +104,7 @@ export class Phases<Parts> {
   heal(): void {
     if (this.#phase !== 'chaos') return;
     this.#enter('heal');
-    const mayWakeLate = this.#busyClients.size > 0 && this.#scenario.leadsPhases !== true;
+    const mayWakeLate = this.#busyClients.size > 0 && !this.#isLedByClient;
     this.#parts.plan.healAll(mayWakeLate ? this.#scenario.convergenceMicros / 2 : 0);
     for (const machine of this.#parts.servers) {
       if (machine.process?.paused === true) resume(this.#kernel, machine);

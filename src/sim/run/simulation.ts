@@ -38,10 +38,12 @@ import type { Simulated, SimulateOptions, Tracking } from '../simulate-options.j
 import type { Watching } from '../../core/watching.js';
 import { BuggifyPoints } from '../injection/buggify-points.js';
 import { listenForIgnored } from '../../core/ignored-input.js';
+import { modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
 
 export class Simulation<Parts> {
   readonly #case: Case;
   readonly #scenario: RunnableScenario<Parts>;
+  readonly #mode: ScenarioMode;
   readonly #options: SimulateOptions<Parts> & Tracking;
   readonly #random: Random;
   readonly #kernel: Kernel;
@@ -83,6 +85,7 @@ export class Simulation<Parts> {
     this.#case = run;
     this.#options = options;
     this.#scenario = scenario;
+    this.#mode = modeOf(scenario);
     const { redraw } = options;
     const isRedrawn = redraw === undefined ? undefined : (): boolean => this.#now() > redraw.afterMicros;
     const random = redraw === undefined || isRedrawn === undefined ? randomOf(run.seed) : redrawnRandomOf(run.seed, isRedrawn, redraw.nth);
@@ -167,7 +170,7 @@ export class Simulation<Parts> {
       parts: options.parts ?? scenario.parts,
       hosts: this.#hosts,
       calendar: this.#calendar,
-      ...(scenario.leadsPhases === true && {
+      ...(this.#mode.phasesLedBy === 'client' && {
         phases: phaseControl(this.#kernel, { chaos: () => this.#phases.chaos(), heal: () => this.#phases.heal() }),
       }),
       callbacks: () => this.#kernel.eventsRun - this.#phases.looks,
@@ -195,7 +198,7 @@ export class Simulation<Parts> {
       decide: (verdict, reason) => this.#decide(verdict, reason),
     });
     // Hosts that the scenario starts itself do not exist yet.
-    for (const node of scenario.startsHosts === true ? [] : this.#budget.nodes) {
+    for (const node of this.#mode.serversStartedBy === 'scenario' ? [] : this.#budget.nodes) {
       this.#servers.push(this.#machine(node, (platform, variant) => scenario.serve(platform, this.#stageOf(variant)), machines));
       this.#hosts.supervise(node, scenario.restart ?? 'never');
     }
@@ -300,7 +303,7 @@ export class Simulation<Parts> {
       // Clients end by themselves, and a host that the scenario is just starting has not gone down.
       isExcused: (machine) =>
         this.#scenario.clientHosts?.includes(machine.node) === true ||
-        (this.#scenario.startsHosts === true && this.#hosts.isStarting(machine)),
+        (this.#mode.serversStartedBy === 'scenario' && this.#hosts.isStarting(machine)),
       withinBudget: this.#withinBudget,
       variants: this.#scenario.variants ?? {},
       role: (name) => this.#convergence?.role?.(name),
@@ -314,7 +317,7 @@ export class Simulation<Parts> {
     this.#convergence?.observe(event);
     this.#goals.observe(event);
     this.#calendar.notify(event);
-    if (this.#scenario.isOpenEnded === true) this.#learn(event);
+    if (this.#mode.learnsGoals) this.#learn(event);
     this.#invariants.observe(event);
     this.#options.conformance?.observe(event);
     if (this.#isEndedByViolation() || this.#options.endsAt?.(event) === true) this.#kernel.stop();
@@ -346,7 +349,7 @@ export class Simulation<Parts> {
     const machine = new Machine({
       node,
       hardware: on?.hardware,
-      hasEventLoop: this.#scenario.startsHosts === true,
+      hasEventLoop: this.#mode.serversStartedBy === 'scenario',
       kernel: this.#kernel,
       network: this.#network,
       cluster: this.#cluster,
@@ -357,12 +360,7 @@ export class Simulation<Parts> {
       environment: this.#scenario.environment,
       random: random.fork(node),
       program,
-      logs:
-        this.#scenario.startsHosts === true || this.#scenario.keepsLogs === true
-          ? this.#options.prints === true
-            ? 'kept and printed'
-            : 'kept'
-          : 'printed',
+      logs: this.#mode.keepsLogs ? (this.#options.prints === true ? 'kept and printed' : 'kept') : 'printed',
       output: this.#output,
       unfinishedLine: this.#options.record === true ? (text) => this.#recording?.keepUnfinishedLine(node, text) : undefined,
       serviceKind: () => this.#hosts.serviceKind(node),

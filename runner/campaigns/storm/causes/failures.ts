@@ -10,11 +10,12 @@ import {
   listedGroups,
 } from '../../../../reports/failure-groups.js';
 import type { Catalogue } from '../../../../src/core/catalogue.js';
+import { hostsOf } from '../../../../src/core/scenario-mode.js';
 import { caseAt, type Plan } from '../plan.js';
 import type { Failure, SeedResult } from '../seed-result.js';
 import type { Acceptance } from './acceptance.js';
 import { type Examination, type Examined, groupIdOf, kindIdOf, type Needs } from './causes.js';
-import { hostsOf, kindOfSignature } from './kind.js';
+import { kindOfSignature } from './kind.js';
 import { effectsOf } from './needs.js';
 
 /** Seeds that the report names for one group; `count` counts all of them. */

@@ -2,7 +2,8 @@
 import { createHash } from 'node:crypto';
 import { masked } from '../../../../reports/credentials.js';
 import { FINDING_KINDS } from '../../../../src/checkers/weak/weak-checker.js';
-import type { Case, Run } from '../../../../src/core/run.js';
+import type { Run } from '../../../../src/core/run.js';
+import { hostsOf } from '../../../../src/core/scenario-mode.js';
 import { THROWN_AT } from '../../../runs/signature.js';
 import { userLine } from '../../../runs/source-lines.js';
 import { slug } from '../slug.js';
@@ -24,9 +25,6 @@ const LABELLED_LIST = /(?<=s): \S+(?:, \S+)*$/;
 /** Values, and the words that come and go with the length of a list. */
 const NOT_FORM = /^(?:\p{L}|null|nil|undefined|nothing|true|false|NaN|and|or|to|only|more|other)$/u;
 const SINGULARS: Readonly<Record<string, string>> = { were: 'was', are: 'is', have: 'has', do: 'does' };
-
-export const hostsOf = ({ workload }: Case): readonly string[] =>
-  'hosts' in workload && Array.isArray(workload.hosts) ? workload.hosts.map(String) : [];
 
 export function kindOf({
   verdict,

@@ -7,11 +7,12 @@ import { allowsAnywhere } from '../../../../src/core/effect-limits.js';
 import type { Fault } from '../../../../src/core/fault.js';
 import { isFaultEffect, mainEffects, mildestFirst, SIDE_EFFECTS } from '../../../../src/core/fault-effects.js';
 import type { FaultDraw, Run } from '../../../../src/core/run.js';
+import { hostsOf } from '../../../../src/core/scenario-mode.js';
 import { type CaseVerdict, failsAlike, verdictOf } from '../../../runs/case-verdict.js';
 import type { Rerunner } from '../../../runs/reruns.js';
 import { WORK_PER_SECOND } from '../../../runs/work.js';
 import type { Examined, Needs } from './causes.js';
-import { hostsOf, withoutHosts } from './kind.js';
+import { withoutHosts } from './kind.js';
 
 /** Without a fault, a run may go on for much longer. One that does more work than this tells nothing. */
 const workMaxOf = ({ events }: Run): number => 10 * (events + WORK_PER_SECOND);
