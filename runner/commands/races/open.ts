@@ -1,0 +1,44 @@
+/** Loads the description for `races`, and opens its directory and its share of the trials. */
+import { withOptionalPackages } from '../../../src/core/optional-package.js';
+import { UsageError } from '../../../src/core/usage-error.js';
+import { isRacesScenario } from '../../../src/races/scenario.js';
+import { redisAddress } from '../../campaigns/queue/redis-address.js';
+import { Reporting } from '../../campaigns/races/reporting.js';
+import { type Identity, identityOf } from '../../campaigns/races/sharing/identity.js';
+import type { QueuedSearch } from '../../campaigns/races/sharing/queued-search.js';
+import { removeShard } from '../../campaigns/races/sharing/shard-file.js';
+import { Shard } from '../../campaigns/races/sharing/shard.js';
+import { isModulePath } from '../../cases/bundle.js';
+import { openProject, type Project } from '../../cases/project.js';
+import { workersOf } from '../flags.js';
+import { QUEUE_NAME_DEFAULT, type RacesArguments } from './flags.js';
+import type { Request } from './request.js';
+
+export interface Opened extends Request {
+  readonly project: Project;
+  readonly reporting: Reporting;
+  readonly shard: Shard | undefined;
+  readonly queued: QueuedSearch | undefined;
+}
+
+export async function open(request: Request): Promise<Opened> {
+  const { args, signal, begunMs, settings, shardNumber, failOn, out } = request;
+  // If this command fails, `report` must not take an earlier result for its own.
+  await removeShard(out);
+  const file = isModulePath(args.file) ? args.file : `./${args.file}`;
+  const project = await openProject([file]);
+  if (!project.scenarios.some(isRacesScenario))
+    throw new UsageError(`'${file}' describes no races; export default defineRaces({ app, hosts, requests })`);
+  const reporting = await Reporting.open({ file, seed: settings.seed, project, out, isPartial: args.only !== undefined, failOn, begunMs });
+
+  const shard = shardNumber && new Shard(shardNumber, await identityOf(file, settings), reporting);
+  const queued = args.queue === undefined ? undefined : await joinQueue(args.queue, args, await identityOf(file, settings), signal);
+  return { ...request, project, reporting, shard, queued };
+}
+
+async function joinQueue(queue: string, args: RacesArguments, identity: Identity, signal: AbortSignal): Promise<QueuedSearch> {
+  const place = { address: redisAddress(queue), name: args['queue-name'] ?? QUEUE_NAME_DEFAULT, signal };
+  // It takes long to load, so other searches do without it.
+  const loaded = await withOptionalPackages('--queue', () => import('../../campaigns/races/sharing/queued-search.js'));
+  return loaded.QueuedSearch.join(place, identity, workersOf(args.workers));
+}

@@ -1,0 +1,33 @@
+/** The flags of `replay`, and its help. */
+import type { InferredOptionTypes } from 'yargs';
+import { SEED_CASE_FLAGS } from '../../cases/seed-case.js';
+import type { Help } from '../command.js';
+import { DEBUG_FLAGS, LOGS_FLAG } from '../debug-flags.js';
+import { FAILURE_REPORT_FLAGS } from '../flags.js';
+import { tlcFlags } from '../tlc-flags.js';
+
+export const REPLAY_FLAGS = {
+  ...SEED_CASE_FLAGS,
+  ...FAILURE_REPORT_FLAGS,
+  ...tlcFlags('Have TLC confirm the steps of the run against the TLA+ specs; needs Java'),
+  logs: LOGS_FLAG,
+  ...DEBUG_FLAGS,
+} as const;
+
+export type ReplayArguments = InferredOptionTypes<typeof REPLAY_FLAGS> & { readonly what: string };
+
+export const REPLAY_HELP: Help<keyof typeof REPLAY_FLAGS> = {
+  needs: "a case file of 'storm --out', or a seed",
+  groups: {
+    'With a seed': ['scenario', 'bug'],
+    Checks: ['tlc', 'tlc-jar'],
+    Debugging: ['logs', 'when', 'debug', 'at', 'debug-port'],
+    Output: ['html', 'verbose', 'json', 'color'],
+  },
+  common: ['scenario', 'tlc', 'logs', 'debug', 'html', 'json'],
+  examples: [
+    ['replay found/failures/01-total.json', 'whether it still fails'],
+    ['replay 7 --scenario ./bank.sim.ts', 'whether seed 7 fails the same way twice'],
+    ['replay case.json --debug --at 110', 'pause a debugger at event 110'],
+  ],
+};

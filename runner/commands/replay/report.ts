@@ -1,0 +1,93 @@
+/** What `replay` prints and writes. */
+import { jsonDocument } from '../../../reports/json-document.js';
+import { originText, storedOriginText } from '../../../reports/origin.js';
+import type { RunReportInput } from '../../../reports/reporter.js';
+import type { TerminalOptions } from '../../../reports/terminal.js';
+import { printable } from '../../../reports/text.js';
+import { caseCode } from '../../cases/case-code.js';
+import { find } from '../../cases/catalogue.js';
+import { currentOrigin } from '../../files/current-origin.js';
+import { printJson, printText } from '../../output/print.js';
+import { terminalReporter } from '../../output/printable-reporters.js';
+import { judgedRun } from '../../runs/judged-run.js';
+import type { FirstDifference, Replayed } from '../../runs/replay.js';
+import { specStateOf } from '../../spec-checking/spec-state.js';
+import { pageText, wantsColour } from '../flags.js';
+import type { Request } from './request.js';
+import { type Explained, record } from './reruns.js';
+
+export async function writePage({ run, outcome, commands, tlc, explanation }: Explained, request: Request): Promise<void> {
+  const { page, before } = request;
+  if (page === undefined) return;
+  // A run that passes has not been recorded yet.
+  const recorded = !outcome.completed || outcome.trace.length > 0 ? outcome : await record(run, request);
+  const overview = outcome.overview && { overview: outcome.overview };
+  await page.write(
+    { outcome: recorded, ...commands, ...overview, ...(tlc && { tlc }), ...(explanation && { explanation }) },
+    before.project,
+  );
+}
+
+export async function printReport(explained: Explained, { args, before, page }: Request): Promise<void> {
+  const { run, outcome, replayed, commands, tlc, explanation } = explained;
+  const { catalogue } = before.project;
+  const input = {
+    ...outcome,
+    ...(tlc && { tlc }),
+    ...(explanation && { explanation }),
+    ...(await specStateOf(outcome, catalogue)),
+    ...commands,
+  };
+  const style = { colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose };
+  const code = outcome.run.verdict === 'pass' ? '' : caseCode(run, find('scenario', catalogue.scenarios, run.scenario));
+  if (args.json) printJson(documentOf(replayed, input));
+  else printText(`${textOf(replayed, input, style)}${code}${page === undefined ? '' : pageText(page.path)}`);
+}
+
+function documentOf({ outcome, explanation, recheck, differs, changedFiles, savedBy }: Replayed, ran: RunReportInput): string {
+  const document = {
+    outcome,
+    explanation,
+    origin: currentOrigin(),
+    ...(savedBy === undefined ? {} : { savedBy }),
+    ...(recheck === undefined ? {} : { recheck }),
+    ...(differs === undefined ? {} : { differs }),
+    ...(changedFiles === undefined ? {} : { changedFiles }),
+    ...judgedRun(ran),
+    ...(ran.overview === undefined ? {} : { overview: ran.overview }),
+    ...(ran.tlc === undefined ? {} : { tlc: ran.tlc }),
+    ...(ran.explanation === undefined ? {} : { explained: ran.explanation }),
+    reproduce: ran.reproduce,
+  };
+  return jsonDocument(document);
+}
+
+function textOf(replayed: Replayed, ran: RunReportInput, style: TerminalOptions): string {
+  const { outcome, explanation, recheck, differs, changedFiles, savedBy } = replayed;
+  const reporter = terminalReporter(style);
+  const changed = changedFiles === undefined ? '' : `Changed since the case was saved: ${printable(changedFiles.join(', '))}\n`;
+  return `${reporter.opening?.(ran.run.case) ?? ''}${reporter.report(ran)}\n${outcome}: ${printable(explanation)}\n${savedByText(savedBy)}${recheckText(recheck)}${changed}${differs === undefined ? '' : differenceText(differs)}`;
+}
+
+const savedByText = (savedBy: Replayed['savedBy']): string =>
+  savedBy === undefined
+    ? ''
+    : `The case was saved by ${printable(storedOriginText(savedBy ?? undefined))}, and this is ${originText(currentOrigin())}\n`;
+
+/** So many other failures are named. */
+const OTHERS_MAX = 3;
+
+function recheckText(recheck: Replayed['recheck']): string {
+  if (recheck === undefined) return '';
+  const tried = recheck.runs === 0 ? [] : [`Tried: ${recheck.tried}`];
+  const others = recheck.otherFailures.slice(0, OTHERS_MAX).map((other) => `Another failure showed there: ${other}`);
+  return [...tried, ...others].map((line) => `${printable(line)}\n`).join('');
+}
+
+const differenceText = ({ line, before, now }: FirstDifference): string =>
+  [
+    `The first event that differs is line ${line} of the saved log:`,
+    `  before  ${printable(before ?? 'the end')}`,
+    `  now     ${printable(now ?? 'the end')}`,
+    '',
+  ].join('\n');

@@ -1,0 +1,76 @@
+/** What `replay` is to repeat, and what that did before. */
+import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
+import type { Case } from '../../../src/core/run.js';
+import type { Commands } from '../../campaigns/recheck/recheck-case.js';
+import type { CaseFile } from '../../cases/case.js';
+import { namedBy, type Project } from '../../cases/project.js';
+import { readSavedCase } from '../../cases/saved-case.js';
+import { refuseSeedFlags, seedCase, seedFlagsOf } from '../../cases/seed-case.js';
+import { isWrittenAsSeed } from '../../cases/seed.js';
+import { FailureFile } from '../../pages/failure-file.js';
+import { type Expected, expectedOf, verdictOf } from '../../runs/case-verdict.js';
+import { runCase } from '../../runs/run-case.js';
+import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
+import type { CrossChecker } from '../../spec-checking/cross-check/cross-checker.js';
+import { openOneWithNotice } from '../built-in-notice.js';
+import { type Debugging, debuggingOf } from '../debug-flags.js';
+import { crossCheckerOf, wantsTlc } from '../tlc-flags.js';
+import type { ReplayArguments } from './flags.js';
+
+export interface Request {
+  readonly args: ReplayArguments;
+  readonly signal: AbortSignal;
+  readonly before: Before;
+  readonly debugging: Debugging | undefined;
+  /** With --tlc only. */
+  readonly checker: CrossChecker | undefined;
+  readonly page: FailureFile | undefined;
+}
+
+export async function requestOf(args: ReplayArguments, signal: AbortSignal): Promise<Request> {
+  const { what, scenario, bug, html, json } = args;
+  const debugging = debuggingOf(args);
+  const usesTlc = wantsTlc(args, debugging !== undefined);
+  const page = html === undefined ? undefined : await FailureFile.probe(html);
+  const before = await beforeOf(what, { scenario, bug, json }, signal);
+  const checker = usesTlc ? await crossCheckerOf(args, before.project.catalogue, [before.run.scenario], signal) : undefined;
+  return { args, signal, before, debugging, checker, page };
+}
+
+interface Before {
+  readonly project: Project;
+  readonly run: Case;
+  readonly expected: Expected;
+  readonly commands: Commands;
+  /** Absent for a seed. */
+  readonly file?: CaseFile;
+}
+
+async function beforeOf(what: string, flags: Pick<ReplayArguments, 'scenario' | 'bug' | 'json'>, signal: AbortSignal): Promise<Before> {
+  if (isWrittenAsSeed(what)) {
+    // A seed has nothing saved: what it does first is what it must do again.
+    const project = await openOneWithNotice(namedBy(flags), flags.json);
+    const run = seedCase(what, flags, project);
+    await exploreFirst(signal, project.catalogue);
+    const { run: first } = await runCase(run, { ...project.workers, signal });
+    const same = [what, ...seedFlagsOf(run, project)];
+    return {
+      project,
+      run,
+      expected: expectedOf(verdictOf(first)),
+      commands: { reproduce: toolCommand('replay', ...same), shrink: toolCommand('shrink', ...same) },
+    };
+  }
+  refuseSeedFlags(what, flags);
+  const { file, project } = await readSavedCase(what, flags.scenario);
+  const { case: run, expected } = file;
+  const same = [pathWord(what), ...flagWords('scenario', flags.scenario)];
+  const isSmall = what.endsWith('.min.json');
+  return {
+    project,
+    run,
+    expected,
+    file,
+    commands: { reproduce: toolCommand('replay', ...same), ...(isSmall ? {} : { shrink: toolCommand('shrink', ...same) }) },
+  };
+}

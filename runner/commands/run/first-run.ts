@@ -1,0 +1,81 @@
+/** The first run of the seed: in a worker that also generates its case, or under a debugger. */
+import type { Case } from '../../../src/core/run.js';
+import { UsageError } from '../../../src/core/usage-error.js';
+import { type AskedCase, drawAsked } from '../../cases/asked-case.js';
+import { loadProject, type Project } from '../../cases/project.js';
+import { refusedRunText } from '../../runs/refused-run.js';
+import { type CaseOutcome, drawAndRun, runCase } from '../../runs/run-case.js';
+import type { CrossChecker } from '../../spec-checking/cross-check/cross-checker.js';
+import { placeOfOne } from '../built-in-notice.js';
+import { type Debugging, printLogs } from '../debug-flags.js';
+import { crossCheckerOf } from '../tlc-flags.js';
+import type { Request } from './request.js';
+
+/** Loads the project when it is first needed: a run that passes needs it only in its own thread. */
+class LazyProject {
+  readonly #asked: AskedCase;
+  readonly #signal: AbortSignal;
+  #loading: Promise<Project> | undefined;
+
+  constructor(asked: AskedCase, signal: AbortSignal) {
+    this.#asked = asked;
+    this.#signal = signal;
+  }
+
+  get(): Promise<Project> {
+    this.#loading ??= this.#load();
+    return this.#loading;
+  }
+
+  async #load(): Promise<Project> {
+    const loaded = await loadProject(this.#asked.project);
+    await (await import('../../spec-checking/conformance/explore-first.js')).exploreFirst(this.#signal, loaded.catalogue);
+    return loaded;
+  }
+}
+
+export interface FirstRun {
+  readonly outcome: CaseOutcome;
+  readonly project: LazyProject;
+  /** With --tlc only. */
+  readonly checker?: CrossChecker | undefined;
+}
+
+/** Throws UsageError for a program that cannot be simulated. */
+export async function runOnce(request: Request): Promise<FirstRun> {
+  const { args, debugging } = request;
+  const first = await (debugging === undefined ? runInWorker(request) : runUnderDebugger(request, debugging));
+  const { run, trace, refusal } = first.outcome;
+  if (args.logs) printLogs(trace, args.json);
+  if (refusal !== undefined) throw new UsageError(refusedRunText(run, refusal));
+  return first;
+}
+
+const printOpening = (drawn: Case, { reporter, print }: Request): void => print(reporter.opening?.(drawn) ?? '');
+
+async function runUnderDebugger(request: Request, debugging: Debugging): Promise<FirstRun> {
+  const project = new LazyProject(request.asked, request.bounds.signal);
+  const loaded = await project.get();
+  const drawn = drawAsked(request.asked, loaded);
+  printOpening(drawn, request);
+  const { debugRun } = await import('../../runs/debug-run.js');
+  return { outcome: await debugRun(drawn, loaded.catalogue, debugging), project };
+}
+
+async function runInWorker(request: Request): Promise<FirstRun> {
+  const { args, asked, bounds, usesTlc, traceFile, page } = request;
+  const record = usesTlc || args.logs || traceFile !== undefined || page !== undefined;
+  const running = { ...bounds, prints: !args.logs, overview: true, record };
+  // Whether TLC can check the scenario must be known before the run.
+  const outcome = usesTlc ? undefined : await drawAndRun(asked, running, (drawn) => printOpening(drawn, request));
+  if (outcome !== undefined) return { outcome, project: new LazyProject(asked, bounds.signal) };
+  // If the worker could not generate the case, trying here shows the user why.
+  const placed = { ...asked, project: await placeOfOne(asked.project, args.json) };
+  // Before the graphs of specs are read or explored, so that a wrong name is refused at once.
+  const loaded = await loadProject(placed.project);
+  const drawn = drawAsked(placed, loaded);
+  const checker = await crossCheckerOf(args, loaded.catalogue, [drawn.scenario], bounds.signal);
+  printOpening(drawn, request);
+  const project = new LazyProject(placed, bounds.signal);
+  return { outcome: await runCase(drawn, { ...(await project.get()).workers, ...running }), project, checker };
+}

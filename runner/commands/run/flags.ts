@@ -1,0 +1,78 @@
+/** The flags of `run`, and its help. */
+import type { InferredOptionTypes } from 'yargs';
+import { HANG_TIMEOUT_MS } from '../../runs/stall.js';
+import type { Help } from '../command.js';
+import { DEBUG_FLAGS, LOGS_FLAG } from '../debug-flags.js';
+import { COLOUR_FLAG, formerName, HTML_FLAG, JSON_FLAG, once, PROFILE_FLAG, VERBOSE_FLAG, WHEN_FLAG } from '../flags.js';
+import { tlcFlags } from '../tlc-flags.js';
+
+export const RUN_FLAGS = {
+  scenario: {
+    type: 'string',
+    describe:
+      "A file that exports a simulation, or the id of a scenario ('list scenarios'); by default, the project's only simulation, or the seed chooses one of Kelpie's",
+    coerce: once('scenario'),
+  },
+  seed: { type: 'string', describe: 'Integer from 0, or a 40-digit git hash; random by default', coerce: once('seed') },
+  profile: PROFILE_FLAG,
+  fault: { type: 'string', array: true, requiresArg: true, describe: "Only these faults ('list faults'); may be repeated" },
+  strategy: {
+    type: 'string',
+    describe:
+      'Order of simultaneous events: random, pct (by priorities that rarely change), pos (samples the orders of conflicting events); by default the seed decides',
+    coerce: once('strategy'),
+  },
+  'sim-time': {
+    type: 'string',
+    describe: 'How long faults occur, in simulated time, such as 60s; by default the seed decides',
+    coerce: once('sim-time'),
+  },
+  bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
+  ...tlcFlags('Have TLC confirm the steps of the run against the TLA+ specs; needs Java'),
+  'check-determinism': {
+    alias: formerName('twin'),
+    type: 'boolean',
+    default: false,
+    describe: 'Run it again in another process, after other seeds, in another time zone and locale, and compare event by event',
+  },
+  'fault-effects': {
+    alias: formerName('potency'),
+    type: 'boolean',
+    default: false,
+    describe: 'Run it again without each fault that fired, and say which ones mattered',
+  },
+  trace: { type: 'string', describe: 'Write every event to this file, as JSON lines', coerce: once('trace') },
+  html: HTML_FLAG,
+  'hang-timeout': {
+    type: 'string',
+    describe: `CPU time without progress that counts as a hang; ${HANG_TIMEOUT_MS / 1_000}s by default`,
+    coerce: once('hang-timeout'),
+  },
+  when: WHEN_FLAG,
+  logs: LOGS_FLAG,
+  ...DEBUG_FLAGS,
+  verbose: VERBOSE_FLAG,
+  json: JSON_FLAG,
+  color: COLOUR_FLAG,
+} as const;
+
+export type RunArguments = InferredOptionTypes<typeof RUN_FLAGS>;
+
+export const RUN_HELP: Help<keyof typeof RUN_FLAGS> = {
+  groups: {
+    'What to run': ['scenario', 'seed', 'bug'],
+    Faults: ['fault', 'profile', 'sim-time', 'strategy'],
+    Checks: ['tlc', 'tlc-jar', 'check-determinism', 'hang-timeout'],
+    Debugging: ['logs', 'fault-effects', 'when', 'debug', 'at', 'debug-port'],
+    Output: ['html', 'trace', 'verbose', 'json', 'color'],
+  },
+  common: ['scenario', 'seed', 'bug', 'tlc', 'html', 'verbose', 'json'],
+  examples: [
+    ['run --seed 42', 'Kelpie under faults, with invariants and specs'],
+    ['run --seed 42 --tlc', 'and have TLC confirm the run'],
+    ['run --scenario ./bank.sim.ts --seed 7', 'one seed of your simulation'],
+    ['run --seed 7 --fault crash/kill', 'with this fault only'],
+    ['run --seed 7 --debug --at 110', 'pause a debugger at event 110'],
+    ['run --seed 460 --bug racy-claim', 'a known bug: an actor gets two owners'],
+  ],
+};

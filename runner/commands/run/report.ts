@@ -1,0 +1,57 @@
+/** What `run` prints and writes. A file that cannot be written does not hide the result: its error is thrown after the report. */
+import type { Explanation } from '../../../reports/explanation.js';
+import { currentOrigin } from '../../files/current-origin.js';
+import { errorOf } from '../../files/write-whole.js';
+import { printError, printText } from '../../output/print.js';
+import { pageText } from '../flags.js';
+import { exitCodeOf } from '../tlc-flags.js';
+import { shrinkCommandOf } from './next-commands.js';
+import type { Request } from './request.js';
+import type { Checked } from './reruns.js';
+
+/** Returns the error, if there is one. */
+export async function writeTrace({ outcome }: Checked, { traceFile }: Request): Promise<Error | undefined> {
+  return traceFile !== undefined && outcome.completed ? errorOf(traceFile.write(outcome.trace)) : undefined;
+}
+
+interface Result extends Checked {
+  readonly explanation: Explanation | undefined;
+  /** Why the trace is not written. */
+  readonly unwritten: Error | undefined;
+}
+
+/** Returns the exit code. */
+export async function report(result: Result, { args, traceFile, page, reporter, print }: Request): Promise<number> {
+  const { first, reproduce, simulated, equalIn, outcome, tlc, explanation, unwritten } = result;
+  const { overview, wallMs } = first.outcome;
+  const isFailure = simulated.run.verdict !== 'pass';
+  const shown = {
+    ...(overview && { overview }),
+    ...(tlc && { tlc }),
+    ...(isFailure && explanation !== undefined ? { explanation } : {}),
+    reproduce,
+    ...shrinkCommandOf(args, simulated.run),
+  };
+  const withoutPage = page === undefined ? undefined : await errorOf(page.write({ outcome, ...shown }, await first.project.get()));
+  print(
+    reporter.report({
+      ...outcome,
+      ...(isFailure
+        ? await (await import('../../spec-checking/spec-state.js')).specStateOf(outcome, (await first.project.get()).catalogue)
+        : {}),
+      ...shown,
+      origin: currentOrigin(),
+      wallMs,
+      ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),
+      ...(equalIn === undefined ? {} : { determinismCheck: equalIn }),
+      ...(args['fault-effects'] && explanation?.faultEffects !== undefined ? { faultEffects: explanation.faultEffects } : {}),
+    }),
+  );
+  if (page !== undefined && withoutPage === undefined && !args.json) printText(pageText(page.path));
+  if (traceFile !== undefined && !outcome.completed) {
+    printError(`${traceFile.path} is not written: the run did not come to its end, so its trace is lost`);
+  }
+  if (unwritten !== undefined) throw unwritten;
+  if (withoutPage !== undefined) throw withoutPage;
+  return exitCodeOf(outcome.run, tlc);
+}

@@ -1,0 +1,62 @@
+/** What the flags of `run` ask for, checked before anything runs. */
+import { json } from '../../../reports/json.js';
+import type { RunReporter } from '../../../reports/reporter.js';
+import { PROFILES } from '../../../src/core/run.js';
+import type { AskedCase } from '../../cases/asked-case.js';
+import { DRAWN_STRATEGIES } from '../../cases/draw.js';
+import { findProject, namedBy } from '../../cases/project.js';
+import { freshSeed, parseSeed } from '../../cases/seed.js';
+import { printJson, printText } from '../../output/print.js';
+import { terminalReporter } from '../../output/printable-reporters.js';
+import type { FailureFile } from '../../pages/failure-file.js';
+import { HANG_TIMEOUT_MS } from '../../runs/stall.js';
+import { TraceFile } from '../../runs/trace-file.js';
+import { noticeFallback } from '../built-in-notice.js';
+import { type Debugging, debuggingOf } from '../debug-flags.js';
+import { parseDuration } from '../duration.js';
+import { oneOf, wantsColour } from '../flags.js';
+import { wantsTlc } from '../tlc-flags.js';
+import type { RunArguments } from './flags.js';
+
+export interface Request {
+  readonly args: RunArguments;
+  readonly asked: AskedCase;
+  readonly bounds: { readonly hangTimeoutMs: number; readonly signal: AbortSignal };
+  readonly debugging: Debugging | undefined;
+  readonly usesTlc: boolean;
+  readonly traceFile: TraceFile | undefined;
+  readonly page: FailureFile | undefined;
+  readonly reporter: RunReporter;
+  readonly print: (text: string) => void;
+}
+
+export async function requestOf(args: RunArguments, signal: AbortSignal): Promise<Request> {
+  const asked = await askedCaseOf(args);
+  const hangTimeoutMs =
+    args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;
+  const debugging = debuggingOf(args);
+  const usesTlc = wantsTlc(args, debugging !== undefined);
+  const traceFile = args.trace === undefined ? undefined : await TraceFile.probe(args.trace);
+  const page = args.html === undefined ? undefined : await (await import('../../pages/failure-file.js')).FailureFile.probe(args.html);
+  noticeFallback(asked.project, args.json);
+  const reporter = args.json
+    ? json
+    : terminalReporter({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose });
+  const print = args.json ? printJson : printText;
+  return { args, asked, bounds: { hangTimeoutMs, signal }, debugging, usesTlc, traceFile, page, reporter, print };
+}
+
+/** Throws UsageError for a flag that is wrong, and for a module that does not compile. */
+async function askedCaseOf(args: RunArguments): Promise<AskedCase> {
+  return {
+    project: await findProject(namedBy(args)),
+    options: {
+      ...(args.profile === undefined ? {} : { profile: oneOf('profile', PROFILES, args.profile) }),
+      ...(args.fault === undefined ? {} : { only: args.fault }),
+      ...(args.strategy === undefined ? {} : { strategy: oneOf('strategy', DRAWN_STRATEGIES, args.strategy) }),
+      ...(args['sim-time'] === undefined ? {} : { chaosMicros: parseDuration('--sim-time', args['sim-time']) }),
+      ...(args.bug === undefined ? {} : { bug: args.bug }),
+    },
+    seed: args.seed === undefined ? freshSeed() : parseSeed(args.seed),
+  };
+}

@@ -1,0 +1,40 @@
+/** The flags of `shrink`, and its help. */
+import type { InferredOptionTypes } from 'yargs';
+import { SEED_CASE_FLAGS } from '../../cases/seed-case.js';
+import type { Help } from '../command.js';
+import { FAILURE_REPORT_FLAGS, once, WORKERS_FLAG } from '../flags.js';
+
+export const RUNS_DEFAULT = 1_500;
+
+export const SHRINK_FLAGS = {
+  ...SEED_CASE_FLAGS,
+  runs: { type: 'string', describe: `Cases to try at most; ${RUNS_DEFAULT} by default`, coerce: once('runs') },
+  budget: {
+    type: 'string',
+    describe: 'Wall time for the whole command, such as 2m; it takes the smallest case so far',
+    coerce: once('budget'),
+  },
+  workers: WORKERS_FLAG,
+  out: {
+    type: 'string',
+    describe: 'File for the small case; by default beside the input, or in this directory',
+    coerce: once('out'),
+  },
+  ...FAILURE_REPORT_FLAGS,
+} as const;
+
+export type ShrinkArguments = InferredOptionTypes<typeof SHRINK_FLAGS> & { readonly what: string };
+
+export const SHRINK_HELP: Help<keyof typeof SHRINK_FLAGS> = {
+  needs: "a case file of 'storm --out', or a seed that fails",
+  groups: {
+    'With a seed': ['scenario', 'bug'],
+    Time: ['budget', 'runs', 'workers'],
+    Output: ['out', 'html', 'when', 'verbose', 'json', 'color'],
+  },
+  common: ['scenario', 'bug', 'budget', 'out', 'html', 'json'],
+  examples: [
+    ['shrink found/failures/01-total.json', 'writes 01-total.min.json beside it'],
+    ['shrink 460 --bug racy-claim', 'a seed with a known bug'],
+  ],
+};

@@ -1,0 +1,78 @@
+/** What `shrink` is to make smaller, and within which bounds, checked before anything runs. */
+import { originText, storedOriginText } from '../../../reports/origin.js';
+import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
+import type { Case } from '../../../src/core/run.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import { UsageError } from '../../../src/core/usage-error.js';
+import { find } from '../../cases/catalogue.js';
+import { namedBy, type Project } from '../../cases/project.js';
+import { readSavedCase } from '../../cases/saved-case.js';
+import { refuseSeedFlags, seedCase } from '../../cases/seed-case.js';
+import { isWrittenAsSeed } from '../../cases/seed.js';
+import { currentOrigin } from '../../files/current-origin.js';
+import { probeWritable } from '../../files/write-whole.js';
+import { FailureFile } from '../../pages/failure-file.js';
+import { openOneWithNotice } from '../built-in-notice.js';
+import { parseDuration } from '../duration.js';
+import { wholeNumber, workersOf } from '../flags.js';
+import { RUNS_DEFAULT, type ShrinkArguments } from './flags.js';
+
+const RUNS_MAX = 1_000_000;
+
+export interface Request extends Given {
+  readonly args: ShrinkArguments;
+  readonly signal: AbortSignal;
+  readonly scenario: Scenario;
+  readonly workers: number;
+  readonly runsMax: number;
+  readonly budgetMs: number;
+  readonly page: FailureFile | undefined;
+}
+
+export async function requestOf(args: ShrinkArguments, signal: AbortSignal): Promise<Request> {
+  const given = await givenOf(args);
+  const scenario = find('scenario', given.project.catalogue.scenarios, given.run.scenario);
+  const workers = workersOf(args.workers);
+  const runsMax = args.runs === undefined ? RUNS_DEFAULT : wholeNumber('runs', args.runs, 1, RUNS_MAX);
+  const budgetMs = args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000;
+  await probeWritable(given.path, 'small case');
+  const page = args.html === undefined ? undefined : await FailureFile.probe(args.html);
+  return { ...given, args, signal, scenario, workers, runsMax, budgetMs, page };
+}
+
+interface Given {
+  readonly project: Project;
+  readonly run: Case;
+  /** The file for the small case. */
+  readonly path: string;
+  /** Flags that the user may have forgotten when the case passes. */
+  readonly flags: string;
+}
+
+async function givenOf({ what, scenario, bug, out, json }: ShrinkArguments): Promise<Given> {
+  if (isWrittenAsSeed(what)) {
+    const project = await openOneWithNotice(namedBy({ scenario, bug }), json);
+    const run = seedCase(what, { bug }, project);
+    const name = [run.scenario, ...(run.bug === undefined ? [] : [run.bug]), what].join('-');
+    const withBug = run.bug === undefined ? '' : ` with bug ${run.bug}`;
+    const belongs = `a seed fails only with the code that logged it, and this is ${originText(currentOrigin())}`;
+    return { project, run, path: out ?? `${name}.min.json`, flags: `${withBug}; ${belongs}` };
+  }
+  refuseSeedFlags(what, { scenario, bug });
+  const { file, project } = await readSavedCase(what, scenario);
+  if (file.expected.verdict === 'nondeterminism') {
+    throw new UsageError(
+      `'${what}' cannot be shrunk, because it fails only when two runs are compared; 'kelpie-dst replay' shows where they differ`,
+    );
+  }
+  const run = file.case;
+  return {
+    project,
+    run,
+    path: out ?? `${what.replace(/\.json$/, '')}.min.json`,
+    flags: `; the code or Node.js has changed since ${storedOriginText(file.origin)} saved it`,
+  };
+}
+
+export const commandOf = (name: 'shrink' | 'replay', { what, scenario, bug }: ShrinkArguments): string =>
+  toolCommand(name, isWrittenAsSeed(what) ? what : pathWord(what), ...flagWords('scenario', scenario), ...flagWords('bug', bug));

@@ -1,0 +1,101 @@
+/** The runs of `shrink`: the given case, the search for a smaller one, and the reruns that explain it. */
+import { explain } from '../../../reports/explain.js';
+import type { Explanation } from '../../../reports/explanation.js';
+import { counted, grouped } from '../../../reports/text.js';
+import { UsageError } from '../../../src/core/usage-error.js';
+import { printEarlyNotice } from '../../campaigns/explain/early-notice.js';
+import { explainRun, whenBudget } from '../../campaigns/explain/explain-run.js';
+import { deadlineAt, OutOfTime } from '../../campaigns/shrink/deadline.js';
+import { necessities, type Necessity } from '../../campaigns/shrink/necessity.js';
+import { shrink } from '../../campaigns/shrink/shrink.js';
+import type { Shrunk, Sizes } from '../../campaigns/shrink/shrinking.js';
+import type { CasePool } from '../../runs/case-pool.js';
+import { verdictOf } from '../../runs/case-verdict.js';
+import { type CaseOutcome, runCase } from '../../runs/run-case.js';
+import { commandOf, type Request } from './request.js';
+
+/** Recording the smallest case and reporting it takes at most about so many times as long as recording the given one. */
+const REPORT_FACTOR = 1.2;
+const OUT_OF_TIME =
+  "The time of --budget ran out before the reruns that explain the failure. 'kelpie-dst replay' does them for the saved case.";
+
+interface Failed {
+  readonly first: CaseOutcome;
+  /** With --budget. If no smaller case is found in time, the report then needs no further run. */
+  readonly isRecorded: boolean;
+  /** The time that the search must leave for the report. */
+  readonly reportMs: number;
+}
+
+/** Throws UsageError if the case passes. */
+export async function confirmFailure({ args, run, flags }: Request, pool: CasePool): Promise<Failed> {
+  const begunMs = performance.now();
+  const isRecorded = args.budget !== undefined;
+  const first = await pool.runHere(run, isRecorded);
+  const reportMs = REPORT_FACTOR * (performance.now() - begunMs);
+  if (verdictOf(first.run).verdict === 'pass') {
+    throw new UsageError(
+      `${args.what} passes, so there is nothing to shrink${flags}; 'kelpie-dst storm --out DIR' finds and saves failures`,
+    );
+  }
+  if (!args.json) printEarlyNotice(first.run, commandOf('replay', args));
+  return { first, isRecorded, reportMs };
+}
+
+export function findSmallest({ first, reportMs }: Failed, request: Request, pool: CasePool): Promise<Shrunk> {
+  const { args, run, project, scenario, runsMax, budgetMs, signal } = request;
+  return shrink(run, verdictOf(first.run), {
+    pool: pool.until(deadlineAt(budgetMs - reportMs)),
+    scenario,
+    faults: project.catalogue.faults,
+    bounds: { runs: runsMax },
+    signal,
+    ...(args.json ? {} : { onStep: printStep }),
+  });
+}
+
+function printStep(pass: string, sizes: Sizes, runs: number): void {
+  process.stderr.write(`${stepText(pass, sizes, runs)}\n`);
+}
+
+const stepText = (pass: string, { operations, faults, nodes, clients }: Sizes, runs: number): string =>
+  `${grouped(runs).padStart(6)} runs  ${counted(operations, 'operation')}, ${counted(faults, 'fault')}, ${counted(nodes, 'node')}, ${counted(clients, 'client')}  (${pass})`;
+
+export async function recordSmallest(
+  shrunk: Shrunk,
+  failed: Failed,
+  { run, project, signal }: Request,
+  pool: CasePool,
+): Promise<CaseOutcome> {
+  if (failed.isRecorded && shrunk.case === run) return failed.first;
+  // An interruption ends the runs of the pool, and the smallest case so far must still be recorded.
+  return (await unlessStopped(pool.record(shrunk.case), signal)) ?? runCase(shrunk.case, { ...project.workers, record: true });
+}
+
+export interface Explained {
+  readonly explanation: Explanation;
+  /** What happens without each part of the smallest case. */
+  readonly rows: readonly Necessity[];
+}
+
+export async function explainSmallest(shrunk: Shrunk, outcome: CaseOutcome, request: Request, pool: CasePool): Promise<Explained> {
+  const { args, scenario, budgetMs, signal } = request;
+  const explaining = pool.until(deadlineAt(budgetMs));
+  const explanation = (await unlessStopped(explainRun(outcome, explaining, { when: whenBudget(args.when), signal }), signal)) ?? {
+    ...explain(outcome.run, outcome.trace),
+    ...(signal.aborted ? {} : { outOfBudget: OUT_OF_TIME }),
+  };
+  // No rows of an incomplete table, because it would look complete.
+  const rows = (await unlessStopped(necessities(shrunk, explaining, scenario), signal)) ?? [];
+  return { explanation, rows };
+}
+
+/** Undefined after an interruption or the end of the budget. */
+async function unlessStopped<T>(result: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+  try {
+    return await result;
+  } catch (error) {
+    if (signal.aborted || error instanceof OutOfTime) return undefined;
+    throw error;
+  }
+}

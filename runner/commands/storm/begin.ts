@@ -1,0 +1,73 @@
+/** Where the results of a storm go: its directory, and the queue that it shares with other machines. */
+import { withOptionalPackages } from '../../../src/core/optional-package.js';
+import { UsageError } from '../../../src/core/usage-error.js';
+import { projectFolder } from '../../../src/node/loader/project-folder.js';
+import { projectDigests } from '../../campaigns/queue/code.js';
+import type { SharedStorm } from '../../campaigns/shared-storm/shared-storm.js';
+import { handIn } from '../../campaigns/shared-storm/sharing.js';
+import { batchSize } from '../../campaigns/storm/batches.js';
+import { Gathered } from '../../campaigns/storm/gathered.js';
+import type { Plan } from '../../campaigns/storm/plan.js';
+import { Store, type StoredBatch } from '../../campaigns/storm/store.js';
+import { printError } from '../../output/print.js';
+import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
+import { QUEUE_NAME_DEFAULT, type StormArguments } from './flags.js';
+import type { Request } from './request.js';
+
+export interface Joined extends Request {
+  readonly gathered: Gathered;
+  /** With --queue only. */
+  readonly shared: SharedStorm | undefined;
+}
+
+export async function joinIfShared(request: Request): Promise<Joined> {
+  const { args, plan, project, signal } = request;
+  const gathered = new Gathered(plan.scenarios);
+  if (args.queue === undefined) return { ...request, gathered, shared: undefined };
+  // It takes long to load, so other storms do without it.
+  const { joinStorm } = await withOptionalPackages('--queue', () => import('../../campaigns/shared-storm/join-storm.js'));
+  const shared = await joinStorm(args.queue, args['queue-name'] ?? QUEUE_NAME_DEFAULT, {
+    plan,
+    project: plan.scenarios.some((id) => project.moduleOf(id) !== undefined) ? projectFolder(process.cwd()) : undefined,
+    batch: batchSize(args['fail-fast']),
+    gathered,
+    signal,
+  });
+  return { ...request, gathered, shared };
+}
+
+export interface Begun extends Joined {
+  /** With --out only. */
+  readonly store: Store | undefined;
+  /** Aborts at an interruption, and when the queue is lost. */
+  readonly ends: AbortSignal;
+  /** The runs that a resumed or shared storm already had. */
+  readonly runsBefore: number;
+  readonly begunMs: number;
+}
+
+export async function beginOrResume(joined: Joined): Promise<Begun> {
+  const { args, plan, project, gathered, shared, signal } = joined;
+  const { tally } = gathered;
+  const kept: StoredBatch[] = [];
+  const store = await storeOf(args, plan, (batch) => {
+    gathered.add(batch.results, batch.visits);
+    if (batch.examination !== undefined) tally.failures.addExamination(batch.examination);
+    else if (shared !== undefined) kept.push(batch);
+  });
+  gathered.keepIn(store);
+  if (store?.caveat !== undefined) printError(`--resume: ${store.caveat.text}`);
+  await exploreFirst(signal, project.catalogue);
+  if (shared !== undefined) await handIn(kept, gathered, shared);
+  const ends = shared === undefined ? signal : AbortSignal.any([signal, shared.lost]);
+  return { ...joined, store, ends, runsBefore: tally.runs, begunMs: performance.now() };
+}
+
+async function storeOf(args: StormArguments, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<Store | undefined> {
+  if (args.out !== undefined) {
+    const digests = plan.modules === undefined ? {} : projectDigests(projectFolder(process.cwd()));
+    return args.resume ? Store.resume(args.out, plan, digests, onBatch) : Store.begin(args.out, plan, digests);
+  }
+  if (args.resume) throw new UsageError('--resume continues the storm in a directory; name it with --out');
+  return undefined;
+}

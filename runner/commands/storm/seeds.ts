@@ -1,0 +1,108 @@
+/** Runs the seeds of a storm, and gathers their results. */
+import { UsageError } from '../../../src/core/usage-error.js';
+import { GuidedBatches } from '../../campaigns/guided/guided-batches.js';
+import { saveGuidedFailures } from '../../campaigns/guided/guided-failures.js';
+import { stoppedOf } from '../../campaigns/shared-storm/sharing.js';
+import { batchSize } from '../../campaigns/storm/batches.js';
+import { acceptsSomeOf } from '../../campaigns/storm/causes/acceptance.js';
+import { kindIdOf } from '../../campaigns/storm/causes/causes.js';
+import { runsOf } from '../../campaigns/storm/plan.js';
+import { type ProgressView, progressView } from '../../campaigns/storm/progress-view.js';
+import type { Failure, SeedResult } from '../../campaigns/storm/seed-result.js';
+import type { Stopped, StormOptions } from '../../campaigns/storm/storm-options.js';
+import { runStorm } from '../../campaigns/storm/storm.js';
+import type { StormCoverage } from '../../coverage/storm-coverage.js';
+import { isOutOfSpace } from '../../files/write-whole.js';
+import type { WatchedPool } from '../../runs/watched-pool.js';
+import type { Visits } from '../../spec-checking/conformance/visits.js';
+import type { Begun } from './begin.js';
+import { CHECKED_ONE_IN } from './flags.js';
+
+const SHOW_EVERY_MS = 1_000;
+
+export interface Ran {
+  /** Undefined if every seed has run. */
+  readonly stopped: Stopped | undefined;
+  /** The error of a full disk. It ends the storm, but does not hide its failures. */
+  readonly unwritten: UsageError | undefined;
+  /** With --coverage only. */
+  readonly coverage: StormCoverage | undefined;
+}
+
+export async function runSeeds(storm: Begun, pool: WatchedPool): Promise<Ran> {
+  const { args, plan, gathered, shared, signal } = storm;
+  const { tally } = gathered;
+  const view = progressView(runsOf(plan), storm.runsBefore, process.stderr, args.json);
+  const coverage = args.coverage ? new (await import('../../coverage/storm-coverage.js')).StormCoverage() : undefined;
+  const showing = setInterval(() => view.update(tally.runs, tally.failed), SHOW_EVERY_MS);
+  try {
+    // A resumed storm may already have its first failure.
+    const own = mustStop(storm) ? 'fail-fast' : await runStorm(plan, optionsOf(storm, pool, view, coverage));
+    const stopped = shared === undefined ? own : await stoppedOf(shared, own, plan, gathered, signal);
+    return { stopped, unwritten: undefined, coverage };
+  } catch (error) {
+    if (!(error instanceof UsageError && isOutOfSpace(error)) || tally.failed === 0) throw error;
+    return { stopped: 'interrupted', unwritten: error, coverage };
+  } finally {
+    clearInterval(showing);
+    view.end();
+    gathered.seal();
+  }
+}
+
+/** Whether a failure of an accepted kind is accepted shows only when it is examined, after the last seed. */
+const isNew = ({ scenario, kind = '' }: Failure, { acceptance }: Begun): boolean =>
+  !acceptsSomeOf(acceptance.reasons, kindIdOf(scenario, kind));
+
+const mustStop = (storm: Begun): boolean =>
+  storm.args['fail-fast'] && storm.gathered.tally.failures.some((failure) => isNew(failure, storm));
+
+function optionsOf(storm: Begun, pool: WatchedPool, view: ProgressView, coverage: StormCoverage | undefined): StormOptions {
+  const { args, plan, project, gathered, shared, workers, budgetMs } = storm;
+  const { catalogue } = project;
+  const { done } = gathered;
+  const failFast = args['fail-fast'];
+  return {
+    ...project.workers,
+    catalogue,
+    workers,
+    pool,
+    signal: storm.ends,
+    failFast,
+    isNew: (failure) => isNew(failure, storm),
+    checkedOneIn: args['check-determinism'] ? 1 : CHECKED_ONE_IN,
+    done,
+    // With --fail-fast, a failure on another machine ends the storm here too.
+    ...(shared === undefined ? {} : { source: { take: (mayBegin) => shared.take(() => mayBegin() && !mustStop(storm)) } }),
+    ...(plan.guided === undefined ? {} : { source: new GuidedBatches(plan, catalogue, done, batchSize(failFast)) }),
+    ...(budgetMs === undefined ? {} : { budgetMs }),
+    ...(coverage === undefined ? {} : { onCodeCounts: (counts) => coverage.add(counts) }),
+    onResults: (batch, visits) => gather(batch, visits, storm, view),
+  };
+}
+
+async function gather(batch: readonly SeedResult[], visits: readonly Visits[], storm: Begun, view: ProgressView): Promise<void> {
+  const { args, plan, project, gathered, shared } = storm;
+  const { tally } = gathered;
+  const caveat = storm.store?.caveat;
+  const results = caveat === undefined ? batch : batch.map((one) => ({ ...one, caveats: [...(one.caveats ?? []), caveat] }));
+  try {
+    if (plan.guided !== undefined) await saveGuidedFailures(args.out ?? '', results, project);
+  } catch (error) {
+    // The report shows them, but a resumed storm must run them again to get their cases.
+    gathered.keepIn(undefined);
+    throw error;
+  } finally {
+    // Before they go to the Redis, so that losing it loses no results.
+    gathered.add(results, visits);
+  }
+  view.update(tally.runs, tally.failed);
+  if (shared === undefined) return;
+  try {
+    await shared.put(results, visits);
+  } finally {
+    // The shared log has the results of another machine if that one was first.
+    gathered.add(results, [], shared.machine);
+  }
+  if (mustStop(storm)) await shared.stop();
+}
