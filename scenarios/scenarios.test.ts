@@ -132,7 +132,9 @@ describe.each(scenarios.map((scenario) => [scenario.id, scenario] as const))('%s
       expect(JSON.parse(canonical(one))).toEqual(one);
       const { operations, clients } = one.workload;
       expect(operations.length).toBeGreaterThan(0);
-      expect(new Set(operations.map(({ op }) => op)).size).toBe(operations.length);
+      // A generated request has an idempotency key instead of an id, and repeats it on purpose.
+      const ids = operations.filter((operation) => !('request' in operation)).map(({ op }) => op);
+      expect(new Set(ids).size).toBe(ids.length);
       for (const { client, atMicros } of operations) {
         expect(client >= 1 && client <= clients && atMicros >= 0 && atMicros < one.chaosMicros).toBe(true);
       }
