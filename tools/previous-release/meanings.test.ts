@@ -1,23 +1,18 @@
 import { expect, test } from 'vitest';
-import { meaningsOfPage, problemsOfMeanings } from './meanings.js';
+import { meaningsOf, problemsOfMeanings } from './meanings.js';
 
-const PAGE = `### \`Options\`
-
-The options.
-
-\`\`\`ts
-interface Options {
+const DECLARATION = `interface Options {
     /** Rejects unknown options. */
     readonly strict?: boolean;
     wait(options: {
         readonly ms: number;
     }): void;
-}
-\`\`\`
-`;
+}`;
 
 function problemsAfter(from: string, to: string, listed: readonly string[] = []) {
-  const problems = problemsOfMeanings(meaningsOfPage(PAGE), meaningsOfPage(PAGE.replace(from, to)), listed);
+  const then = { name: 'Options', text: 'The options.', declaration: DECLARATION };
+  const now = { ...then, text: then.text.replace(from, to), declaration: DECLARATION.replace(from, to) };
+  const problems = problemsOfMeanings(meaningsOf([then]), meaningsOf([now]), listed);
   return problems.map((problem) => problem.split('\n')[0]);
 }
 
@@ -36,4 +31,4 @@ test('the list must name exactly what has changed', () => {
   expect(problemsAfter('', '', ['Options.wait'])).toEqual(['listed as changed, but is as it was: Options.wait']);
 });
 
-test('a reference without exports compares nothing', () => expect(problemsOfMeanings(new Map(), new Map(), [])).toHaveLength(1));
+test('a release without exports compares nothing', () => expect(problemsOfMeanings(new Map(), new Map(), [])).toHaveLength(1));

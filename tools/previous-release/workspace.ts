@@ -3,7 +3,7 @@
  * they were released, and find the package where they expect their own build.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
 import { modulesOf, writeModules, writtenPages } from '../reference/manual.js';
@@ -65,6 +65,17 @@ function extract({ root, commit, directory }: WorkspaceOptions): readonly string
   return listed.stdout.split('\0');
 }
 
+/** Git has no build, so this writes the declarations of the entries, and removes them again. */
+function releasedMeanings({ root, directory }: WorkspaceOptions, entries: readonly string[]): Meanings {
+  const compilerOptions = { noEmit: false, noCheck: true, declaration: true, emitDeclarationOnly: true, outDir: 'dist', rootDir: '.' };
+  const config = join(directory, 'tsconfig.declarations.json');
+  writeFileSync(config, JSON.stringify({ extends: './tsconfig.json', compilerOptions, files: entries, include: [] }));
+  execFileSync(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-p', config], { stdio: 'inherit' });
+  const meanings = meaningsIn(directory);
+  rmSync(join(directory, 'dist'), { recursive: true });
+  return meanings;
+}
+
 /** Throws UsageError if git lacks the commit. */
 export function makeWorkspace(options: WorkspaceOptions): Released {
   const { root, archive, directory } = options;
@@ -75,7 +86,8 @@ export function makeWorkspace(options: WorkspaceOptions): Released {
   const { exports } = JSON.parse(read('package.json')) as { readonly exports: Readonly<Record<string, { readonly default?: string }>> };
   const builtEntries = Object.values(exports).flatMap((entry) => entry.default ?? []);
   const entries = new Map(builtEntries.map((built) => [built.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts'), built]));
-  const meanings = meaningsIn(directory);
+  symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
+  const meanings = releasedMeanings(options, [...entries.keys()]);
   const pages = ['README.md', ...writtenPages(directory)];
   mkdirSync(join(directory, 'manual'));
   writeModules(
@@ -86,7 +98,6 @@ export function makeWorkspace(options: WorkspaceOptions): Released {
   execFileSync('tar', ['xzf', archive, '--strip-components=1'], { cwd: directory });
   for (const [source, built] of entries)
     writeFileSync(join(directory, source), `export * from '${posix.relative(posix.dirname(source), built)}';\n`);
-  symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   writeFileSync(join(directory, TSCONFIG), JSON.stringify(COMPILED));
   writeFileSync(join(directory, VITEST_CONFIG), `export default ${JSON.stringify({ test: TESTED })};\n`);
   return { tests: publicTests(sources, [...entries.keys()]), meanings };
