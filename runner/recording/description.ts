@@ -6,6 +6,7 @@ import { hostOf, type Server } from '../commands/draft-servers.js';
 import { near, openingLines, quoted, schemaOf } from '../commands/init-races.js';
 import type { ScriptProgram } from '../commands/project-scripts.js';
 import type { Example, Examples } from './examples.js';
+import { withSimulatedExtensions } from './extensions.js';
 import type { Database, Exchange } from './journal.js';
 import { recordedVariables } from './recorded-variables.js';
 
@@ -84,10 +85,16 @@ function schemaIn({ project, used, source, target }: Recording, { maker, name }:
   const texts = paths.filter(existsSync).map((path) => readFileSync(path, 'utf8'));
   // Mongoose creates collections and indexes while the tests run.
   const [fullest] = texts.sort((a, b) => b.length - a.length);
+  const recorded = (file: string, text: string, advice?: string): Schema => {
+    const path = join(target, file);
+    return { option: `{ files: ${near(path)} }`, file: [path, text], advice };
+  };
+  if (fullest !== undefined && maker === 'mongodb')
+    return recorded('schema.json', JSON.stringify({ database: name, ...(JSON.parse(fullest) as object) }, undefined, 2));
   if (fullest !== undefined) {
-    const path = join(target, maker === 'postgres' ? 'schema.sql' : 'schema.json');
-    const text = maker === 'postgres' ? fullest : JSON.stringify({ database: name, ...(JSON.parse(fullest) as object) }, undefined, 2);
-    return { option: `{ files: ${near(path)} }`, file: [path, text], advice: undefined };
+    const { sql, leftOut } = withSimulatedExtensions(fullest);
+    const advice = `The schema leaves out extensions that cannot be simulated: ${leftOut.join(', ')}. A table or a query that needs one will fail.`;
+    return recorded('schema.sql', sql, leftOut.length === 0 ? undefined : advice);
   }
   const option = schemaOf(project, server);
   const remedy =
