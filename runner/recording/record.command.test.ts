@@ -54,6 +54,16 @@ function projectOf(files = {}) {
   return { project, record };
 }
 
+test('a service on MySQL is refused before its tests run', () => {
+  const { record } = projectOf({
+    'package.json': '{ "type": "module", "dependencies": { "mysql2": "3" } }',
+    'server.js': "import mysql from 'mysql2/promise';",
+  });
+  const { code, output } = record('echo $((6 * 7)) tests');
+  expect([code, output]).toEqual([2, expect.stringContaining('but not MySQL; leave it out')]);
+  expect(output).not.toContain('42 tests');
+});
+
 describe.skipIf(REAL === undefined)('with a real PostgreSQL', () => {
   beforeAll(() => run(REAL, `create database ${NAME}`));
   afterAll(() => run(REAL, `drop database ${NAME} with (force)`));
