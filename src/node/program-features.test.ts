@@ -34,6 +34,17 @@ describe('a refusal', () => {
   });
 
   test.each([
+    ["require('legacy')", 'used process.binding in the package legacy, which'],
+    ["require('./own.cjs')", 'used process.binding, which'],
+  ])('names the package that has made the call: %s', async (main, text) => {
+    const binding = "try { process.binding('fs') } catch {}";
+    const { runs } = await runsOf(
+      join(projectWith({ 'main.cjs': main, 'own.cjs': binding, 'node_modules/legacy/index.js': binding }), 'main.cjs'),
+    );
+    expect(runs).toMatchObject([{ caveats: [{ text: expect.stringContaining(text) as string }] }]);
+  });
+
+  test.each([
     [probe, /child_process\.execSync, which cannot be simulated; only programs of Node can be started/],
     ["require('node:test')('adds', () => {})", /node:test, which cannot be simulated; call node:assert/],
     ["import('node:test').then(({ describe }) => describe.only('sums', () => {}))", /node:test, which cannot be simulated/],

@@ -4,6 +4,8 @@
  */
 import type { RunningProcess } from '../core/environment.js';
 import { refusalText } from '../core/refusal.js';
+import { framesBelow } from '../sim/guard/gate.js';
+import { authorOf, FRAMES_DEEP, PLATFORM, USER } from './call-sites.js';
 
 const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
   [
@@ -34,11 +36,19 @@ const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
 ];
 const OTHER_REMEDY = "replace the module that calls it with the option 'modules' of sim.host";
 
+/** Empty unless a package makes the current call. */
+function inPackage(): string {
+  const author = framesBelow(inPackage, FRAMES_DEEP)
+    .map(authorOf)
+    .find((one) => one !== PLATFORM);
+  return author === undefined || author === USER ? '' : ` in the package ${author}`;
+}
+
 export function refusalOf(process: RunningProcess, api: string): Error {
   const remedy = REMEDIES.find(([names]) => names.test(api))?.[1] ?? OTHER_REMEDY;
   process.caveat({
     id: `refused/${api}`,
-    text: `A program used ${api}, which cannot be simulated, and got an error. If it needs that: ${remedy}.`,
+    text: `A program used ${api}${inPackage()}, which cannot be simulated, and got an error. If it needs that: ${remedy}.`,
   });
   process.wasRefused();
   return Object.assign(new Error(refusalText(process.platform.node, api, remedy)), {
