@@ -1,6 +1,7 @@
 /** The option `data`: files with the rows or documents on which a request runs. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { ignoredField, reportIgnored } from '../core/ignored-input.js';
 import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
 import { loading } from '../sim/guard/gate.js';
@@ -17,12 +18,15 @@ interface DataFile {
 
 export class RequestData {
   readonly #entries: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** The names of the entries without a host. */
+  readonly #empty: readonly string[];
   readonly #directory: string;
   readonly #stores: ReadonlyMap<string, Store>;
 
   /** @param stores by the name of the host */
   constructor({ data = {} }: RacesDefinition, directory: string, stores: ReadonlyMap<string, Store>) {
     this.#entries = new Map(Object.entries(data).filter(([, files]) => Object.keys(files).length > 0));
+    this.#empty = Object.keys(data).filter((name) => !this.#entries.has(name));
     this.#directory = directory;
     this.#stores = stores;
   }
@@ -31,7 +35,9 @@ export class RequestData {
   assignedTo(requests: readonly RequestFacts[]): readonly RequestFacts[] {
     const names = requests.map(({ name }) => name);
     const unknown = [...this.#entries.keys()].find((name) => !names.includes(name));
-    if (unknown !== undefined) throw new UsageError(`'data': there is no request '${unknown}'; choose from ${names.join(', ')}`);
+    const noRequest = (name: string): string => `'data': there is no request '${name}'; choose from ${names.join(', ')}`;
+    if (unknown !== undefined) throw new UsageError(noRequest(unknown));
+    reportIgnored(this.#empty.filter((name) => !names.includes(name)).map((name) => ignoredField('data', name, noRequest(name))));
     const owners = new Map<string, string>();
     return requests.map((request) => {
       if (!this.#entries.has(request.name)) return request;
