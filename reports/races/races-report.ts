@@ -48,6 +48,8 @@ export interface RaceFinding {
 /** The numbers of trials and runs of a search. */
 export interface Tried {
   readonly requests: number;
+  /** The further requests, which fail alone or which the search has not reached. Absent if there are none. */
+  readonly requestsLeftOut?: number;
   readonly pairs: number;
   readonly interleavings: number;
   /** Among the interleavings. */

@@ -58,9 +58,11 @@ test('requests race on their own data, and in pairs where one succeeds on that o
   const { code, output } = search(
     'postgres',
     `requests: { keep: ['POST', '/1/keep'], fill: ['POST', '/1/fill'], add: ['POST', '/3/add'], gone: ['POST', '/4/add'] },
-    data: { keep: { db: './one.sql' }, fill: { db: './both.sql' }, add: { db: './three.sql' }, gone: { db: './one.sql' } }`,
+    data: { keep: { db: './one.sql' }, fill: { db: './both.sql' }, add: { db: './three.sql' }, gone: { db: './one.sql' }, ad: {} }`,
   );
   expect(code, output).toBe(1);
+  expect(output).toContain("'data': there is no request 'ad'");
+  expect(output).toContain('in 3 of 4 requests');
   const { findings, notTried } = JSON.parse(project.read('out/report.json'));
   // Both lost updates are in the same lines.
   expect(findings).toMatchObject([{ id: 'lost-update/add', alsoWith: ['fill', 'keep'] }]);

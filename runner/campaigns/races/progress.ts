@@ -11,12 +11,20 @@ const CLEAR_LINE = '\r\u001B[K';
 
 const roughly = (ms: number): string => (ms < 100_000 ? `${Math.ceil(ms / 1_000)} s` : `${Math.round(ms / 60_000)} min`);
 
+/** What a phase counts, if its total is known, and what its estimate covers. */
+const UNITS: Partial<Record<SearchProgress['phase'], string>> = { 'first round': 'route', racing: 'trial' };
+const ESTIMATES: Partial<Record<SearchProgress['phase'], string>> = {
+  'studying the requests': ' of the study',
+  'first round': ' of the round',
+};
+
 function progressText({ phase, done, total }: SearchProgress, runs: number, inPhaseMs: number, inAllMs: number): string {
-  const trials = phase === 'racing' ? [`${done} of ${counted(total, 'trial')}`] : [];
-  const ofWhat = phase === 'racing' ? '' : ' of the study';
+  const unit = UNITS[phase];
+  const share = unit === undefined ? [] : [`${done} of ${counted(total, unit)}`];
+  const ofWhat = ESTIMATES[phase] ?? '';
   const left =
     done >= DONE_MIN && done < total && inPhaseMs > 0 ? [`about ${roughly((inPhaseMs * (total - done)) / done)}${ofWhat} left`] : [];
-  return `${phase}: ${[...trials, `${counted(runs, 'run')} in ${roughly(inAllMs)}`, ...left].join(', ')}`;
+  return `${phase}: ${[...share, `${counted(runs, 'run')} in ${roughly(inAllMs)}`, ...left].join(', ')}`;
 }
 
 export interface RacesProgress {

@@ -49,7 +49,8 @@ test.each([
 
 test('a budget that ends with the study leaves each route raced, and the warnings confirmed', { tags: 'full' }, async () => {
   const env = { LATE_PHASE: 'studying', PHASE: 'racing', NODE_OPTIONS: '--require ./jump.cjs' };
-  await start(project, `${SEARCH} --budget 1h`, env).ended;
+  const { stderr } = await start(project, `${SEARCH} --budget 1h`, env).ended;
+  expect(stderr).toMatch(/^first round: \d+ of \d+ routes/m);
   const { findings, notTried } = report();
   expect(findings.map(({ id }) => id)).toEqual(expect.arrayContaining(['lost-update/sell', 'read-after-the-write/ticket']));
   expect(notTried.join('\n')).toMatch(/budget was used up/);

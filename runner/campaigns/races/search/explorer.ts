@@ -51,8 +51,8 @@ export interface ExplorerOptions {
 }
 
 export interface SearchProgress {
-  readonly phase: 'starting the app' | 'studying the requests' | 'racing';
-  /** Runs of the study, or planned trials. The total is an estimate. */
+  readonly phase: 'starting the app' | 'studying the requests' | 'first round' | 'racing';
+  /** Runs of the study, routes of the first round, or planned trials. The total is an estimate. */
   readonly done: number;
   readonly total: number;
 }
@@ -83,8 +83,11 @@ export class Explorer {
   readonly #leads: PlannedTrial[] = [];
   readonly #unconfirmed = new Set<TrialResult>();
   #requests: number | undefined;
+  /** Those of the description, or of `--only`. */
+  #named: readonly string[] = [];
   /** One for each group of requests with the same data, once all are studied. */
   #studied: readonly Confirming[] = [];
+  #isInFirstTurn = true;
   #done = 0;
   #total = 0;
 
@@ -100,6 +103,7 @@ export class Explorer {
   get progress(): SearchProgress {
     if (this.#studied.length > 0) return { phase: 'racing', done: this.#done, total: this.#total };
     if (this.#requests === undefined) return { phase: 'starting the app', done: 0, total: 0 };
+    if (this.#isInFirstTurn && this.#first.hasBegun) return { phase: 'first round', ...this.#first.progress };
     const { cold, warm } = this.#lane.runs.counts;
     return { phase: 'studying the requests', done: cold + warm, total: RUNS_PER_REQUEST * (this.#requests + 2) };
   }
@@ -109,9 +113,11 @@ export class Explorer {
     const lane = this.#lane;
     const { only, share } = this.#options;
     const surveyed = await lane.checked(() => surveyOf(lane, only));
+    this.#named = only.length > 0 ? unique(only) : surveyed.idle.survey.requests.map(({ name }) => name);
     // A result of the survey may have been dropped since, with all warm ones.
     const basics = async (group: Group): Promise<Basics> => basicsOf(lane, await surveyOf(lane, only), group);
     const known = await this.#firstTurn(surveyed, basics);
+    this.#isInFirstTurn = false;
     await this.#confirmAfter(LATE_FOR_STUDY);
 
     const { studies, notTried } = await studyGroups(lane, known, basics);
@@ -151,7 +157,8 @@ export class Explorer {
       ...(suspects.length === 0 ? [] : [`the confirmation of suspicions about ${suspects.join(', ')}`]),
       ...explored.notTried,
     ];
-    return { ...explored, notTried };
+    const requestsLeftOut = this.#named.filter((name) => !explored.participants?.some((one) => one.name === name)).length;
+    return { ...explored, tried: { ...explored.tried, ...(requestsLeftOut > 0 && { requestsLeftOut }) }, notTried };
   }
 
   /** Sends the requests of each group alone, and races its routes. Groups that only read come last. */

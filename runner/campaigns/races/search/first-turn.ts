@@ -94,6 +94,16 @@ export class FirstTurn {
     return this.#expected.filter(({ route }) => !this.#racedRoutes.has(route)).map(({ name }) => name);
   }
 
+  get hasBegun(): boolean {
+    return this.scopes.length > 0;
+  }
+
+  /** In routes. */
+  get progress(): { readonly done: number; readonly total: number } {
+    const routes = new Set([...this.#racedRoutes, ...this.#expected.map(({ route }) => route)]);
+    return { done: this.#racedRoutes.size, total: routes.size };
+  }
+
   expect(requests: readonly RequestFacts[]): void {
     this.#expected = requests.filter(({ isQuery }) => !isQuery);
   }

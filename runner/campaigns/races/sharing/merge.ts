@@ -79,14 +79,19 @@ export function mergedFindings(shards: Shards): readonly Saved[] {
 }
 
 function triedIn(shards: Shards): Tried {
-  const { kinds: _ofFirst, ...tried } = shards[0].searched.explored.tried;
+  const { kinds: _ofFirst, requestsLeftOut: _leftOutByFirst, ...tried } = shards[0].searched.explored.tried;
   for (const name of Object.keys(tried) as (keyof typeof tried)[]) {
     const counts = shards.map(({ searched }) => searched.explored.tried[name]);
     tried[name] = OF_THE_PLAN.includes(name) ? Math.max(...counts) : sum(counts);
   }
   const trialsOf = (kind: string): number => sum(shards.map(({ searched }) => searched.explored.tried.kinds[kind] ?? 0));
   const kinds = shards.flatMap(({ searched }) => Object.keys(searched.explored.tried.kinds));
-  return { ...tried, kinds: Object.fromEntries(kinds.map((kind) => [kind, trialsOf(kind)])) };
+  const requestsLeftOut = Math.min(...shards.map(({ searched }) => searched.explored.tried.requestsLeftOut ?? 0));
+  return {
+    ...tried,
+    ...(requestsLeftOut > 0 && { requestsLeftOut }),
+    kinds: Object.fromEntries(kinds.map((kind) => [kind, trialsOf(kind)])),
+  };
 }
 
 function excusesIn(all: Explored['excuses']): Explored['excuses'] {

@@ -8,7 +8,8 @@ const BODY_LENGTH_MAX = 300;
 function responseText({ request, result: { status, body } }: Pick<Alone, 'request' | 'result'>): string {
   const text = typeof body === 'string' ? body : JSON.stringify(body);
   const gets = status === 0 ? 'gets no response:' : `gets ${status}`;
-  return `${request.name} (${request.route}) ${gets} ${text.replace(/\s+/g, ' ').slice(0, BODY_LENGTH_MAX)}`.trimEnd();
+  const subject = request.name.startsWith(`${request.method} /`) ? request.name : `${request.name} (${request.route})`;
+  return `${subject} ${gets} ${text.replace(/\s+/g, ' ').slice(0, BODY_LENGTH_MAX)}`.trimEnd();
 }
 
 /** A redirect to a login page, or GraphQL's errors, have the status of a success. */
