@@ -160,22 +160,28 @@ export function rateLimitsOf(sent: SentTwice, rejection: WithoutWork | undefined
 }
 
 /**
- * Whether a new entry only names the work, as `{ action: 'purchase' }` does: it has a label from the code, and nothing refers to it.
- * With the amount of the purchase, or beside a stock that drops by one, it may be the order itself.
+ * Whether a new entry may be the work itself: something refers to it, it has the amount of the purchase, or a stock drops by one beside it.
  * @param changes those of the request that has added it
  */
-export function isAuditEntry(sent: SentTwice, { source, after }: Change, changes = sent.first): boolean {
+export function mayBeWork(sent: SentTwice, { source, after }: Change, changes = sent.first): boolean {
   const work = kept(changes).filter((change) => change.source !== source);
   const amounts = work.map((change) => Math.abs(growthOf(change) ?? 0)).filter((amount) => amount > 1);
   const columns = after.filter(({ path }) => path.lastIndexOf('.') === source.length);
   const hasAmount = columns.some(({ value }) => amounts.includes(Math.abs(Number(value))) || Number(value) < 0);
+  const takesItem = work.some((change) => growthOf(change) === -1);
+  return hasAmount || takesItem || isReferenced(sent, source);
+}
 
-  const data = sent.request.content + JSON.stringify(sent.state.flatMap(([own, value]) => (own === source ? [] : [value])));
-  const firstValues = sent.first.flatMap((change) => change.after.map(({ value }) => value));
+/**
+ * Whether a new entry only names the work with a label from the code, as `{ action: 'purchase' }` does.
+ * @param changes those of the request that has added it
+ */
+export function isAuditEntry(sent: SentTwice, change: Change, changes = sent.first): boolean {
+  const data = sent.request.content + JSON.stringify(sent.state.flatMap(([own, value]) => (own === change.source ? [] : [value])));
+  const firstValues = sent.first.flatMap(({ after }) => after.map(({ value }) => value));
   const isLabel = ({ value }: Leaf): boolean =>
     typeof value === 'string' && /^\D/.test(value) && firstValues.includes(value) && !data.includes(`"${value}"`);
-  const takesItem = work.some((change) => growthOf(change) === -1);
-  return !hasAmount && !takesItem && after.some(isLabel) && !isReferenced(sent, source);
+  return change.after.some(isLabel) && !mayBeWork(sent, change, changes);
 }
 
 function isCommittedApart(sent: SentTwice, source: string): boolean {

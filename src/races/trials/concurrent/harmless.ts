@@ -10,15 +10,16 @@ import { Judge } from '../../judge/judge.js';
 import { shapeOfLeaf } from '../../judge/masked.js';
 import { type Leaf, leavesIn, unique } from '../../judge/paths.js';
 import { isAccepted, statusOf } from '../../judge/statuses.js';
-import { type Outcome, responseFacts, withoutSources } from '../../observation.js';
+import { consultedBy, type Outcome, responseFacts, withoutSources } from '../../observation.js';
 import type { SentTwice } from '../../profile.js';
 import { isKept, isRead } from '../../sources.js';
 import { storeKindOf } from '../../stores/lookup.js';
-import { isAuditEntry } from '../../tolerances/attempts.js';
+import { isAuditEntry, mayBeWork } from '../../tolerances/attempts.js';
 
 const SAYS_IT_REMOVES = /log.?out|sign.?out|revoke/i;
 /** No experiment tells a code that is only checked off from a session that is only deleted. So these words keep the error. */
 const SAYS_IT_REDEEMS = /code|otp|pin\b|nonce|verif|confirm|redeem|consume|claim|lock|lease|book|reserv/i;
+const DELETION_EVENT = /^[a-z_.:]+[.:](?:delete|remove|restore)d?$/i;
 const WORDS = /^[a-z _.!-]*$/i;
 
 /** A flag, a time, or words such as `approved` that the code has and the request does not. */
@@ -38,14 +39,25 @@ function handsOutNothing(sent: SentTwice, work: readonly Change[]): boolean {
   return result.setsCookie !== true && leavesIn(responseFacts([result])).every((leaf) => isEcho(leaf) || isPhrase(leaf));
 }
 
+/**
+ * Whether a new entry has a label such as `project.delete`. A real audit log has a viewer or a job that reads it, and its labels are often the
+ * names of permissions too. What a GET or a job makes of a second entry is still compared.
+ */
+function notesDeletion(sent: SentTwice, change: Change): boolean {
+  const { request, result } = sent;
+  const isEvent = ({ value }: Leaf): boolean =>
+    typeof value === 'string' && DELETION_EVENT.test(value) && !(request.path + request.content).includes(value);
+  return change.after.some(isEvent) && !consultedBy(result.messages).has(change.source) && !mayBeWork(sent, change);
+}
+
 /** The sources in which a request only notes that it has done its other work. */
 export function auditsOf(sent: SentTwice, isConsulted: (source: string) => boolean): readonly string[] {
   const kept = sent.first.filter(({ source }) => isKept(source));
   // A job, or an item of a list in Redis, waits for a worker that the description may lack.
   const mayBeQueue = (source: string): boolean =>
     storeKindOf(source)?.isMultiplexed === true || factsIn(sent.state, source).some((fact) => jobStateOf(fact) !== undefined);
-  const unread = kept.filter(({ source }) => !isConsulted(source) && !mayBeQueue(source));
-  const audits = unread.filter((change) => isAppended(change) && isAuditEntry(sent, change));
+  const entries = kept.filter((change) => isAppended(change) && !mayBeQueue(change.source));
+  const audits = entries.filter((change) => notesDeletion(sent, change) || (!isConsulted(change.source) && isAuditEntry(sent, change)));
   return audits.length < kept.length ? audits.map(({ source }) => source) : [];
 }
 
