@@ -22,6 +22,38 @@ test('keeps for each route the success that writes most', () => {
   ]);
 });
 
+const ann = { cookie: 'sid=ann' };
+const ben = { cookie: 'sid=ben' };
+const later = { ...state, rows: 'b.sql' };
+
+test('keeps the request of a second user, on the rows of the first', () => {
+  const alone = sent('/classes/1/book', { headers: ann, state: { ...state, rows: 'small.sql', bytes: 1 } });
+  const full = [
+    sent('/classes/2/book', { headers: ann }),
+    sent('/me', { method: 'GET', headers: ann, writes: 0, state: later }),
+    sent('/classes/2/book', { headers: ben, status: 409, writes: 0, state: later }),
+  ];
+  const { used, routes, routesOfOneUser } = examplesOf([alone, ...full], []);
+  expect(used.map(({ name, url, headers, state: { rows } }) => [name, url, headers, rows])).toEqual([
+    ['POST /classes/:id/book', '/classes/2/book', ann, 'a.sql'],
+    ['POST /classes/:id/book as another user', '/classes/2/book', ben, 'a.sql'],
+    ['GET /me', '/me', ann, 'b.sql'],
+  ]);
+  expect([routes, routesOfOneUser]).toEqual([2, 0]);
+});
+
+test.each([
+  ['has no access', [sent('/book', { headers: token({ sub: 2 }), status: 403 })]],
+  ['has no credential', [sent('/book', { status: 400 })]],
+  ['is the first with a new token and key', [sent('/book', { headers: { ...token({ sub: 1, iat: 7 }), 'idempotency-key': 'b' } })]],
+  ['logs in after the first request', [sent('/login'), sent('/book', { headers: ben, status: 409 })]],
+  ['uses another database', [sent('/book', { headers: ben, status: 409, state: { ...state, database: { ...database, name: 'b' } } })]],
+])('a route has one user if the second %s', (_why, following) => {
+  const { used, routesOfOneUser } = examplesOf([sent('/book', { headers: token({ sub: 1, iat: 5 }) }), ...following], []);
+  expect(used.filter(({ url }) => url === '/book')).toHaveLength(1);
+  expect(routesOfOneUser).toBe(1);
+});
+
 test('gives a reason for each route that it cannot use', () => {
   const all = [
     sent('/v1/a'),

@@ -1,6 +1,7 @@
-/** Chooses one recorded request for each route, and a date at which their tokens are valid. */
+/** Chooses one recorded request for each route, perhaps with that of a second user, and a date at which their tokens are valid. */
 import { groupedBy } from '../../src/races/judge/paths.js';
 import type { Exchange, State } from './journal.js';
+import { otherUsersOf, userOf } from './other-users.js';
 
 const ID = /^(?:\d+|(?=.*\d)[\w-]{16,})$/;
 const JWT_PAYLOAD = /\beyJ[\w-]+\.(eyJ[\w-]+)\./g;
@@ -12,6 +13,10 @@ export type Example = Exchange & { readonly name: string; readonly state: State 
 export interface Examples {
   /** In the order of their paths. */
   readonly used: readonly Example[];
+  /** How many routes they have. */
+  readonly routes: number;
+  /** How many of the routes write as a user, and have no request of a second one. */
+  readonly routesOfOneUser: number;
   readonly unusable: readonly (readonly [route: string, reason: string])[];
   readonly dateMs: number;
 }
@@ -69,8 +74,8 @@ function bestOf<T>(candidates: readonly T[], examples: readonly Example[], fits:
 const schemaOf = ({ state }: Example): string => (state.database.maker === 'mongodb' ? '' : state.schema);
 
 /** A request that took a mock or a shortcut writes less than the others of its route. */
-const byMerit = (a: Example, b: Example): number =>
-  Number(a.overlaps) - Number(b.overlaps) || b.writes - a.writes || a.state.bytes - b.state.bytes || b.atMs - a.atMs;
+const byMerit = (a: Example, b: Example): number => Number(a.overlaps) - Number(b.overlaps) || b.writes - a.writes;
+const bySize = (a: Example, b: Example): number => a.state.bytes - b.state.bytes || b.atMs - a.atMs;
 
 function reasonOf(all: readonly Exchange[]): string {
   const successes = all.filter(({ status }) => status < 400);
@@ -84,21 +89,23 @@ export function examplesOf(exchanges: readonly Exchange[], known: Routes): Examp
   const schema = bestOf(complete.map(schemaOf), complete, (one, candidate) => schemaOf(one) === candidate);
   const fitting = complete.filter((one) => schemaOf(one) === schema);
 
-  const validity = new Map(fitting.map((one) => [one, validityOf(one)]));
-  const isValid = (one: Example, atMs: number): boolean => {
+  const validity = new Map<Exchange, Period>(named.map((one) => [one, validityOf(one)]));
+  const isValid = (one: Exchange, atMs: number): boolean => {
     const [fromMs = 0, toMs = 0] = validity.get(one) ?? [];
     return fromMs <= atMs && atMs + VALID_MS_MIN < toMs;
   };
   const seconds = fitting.map(({ atMs }) => Math.ceil(atMs / 1_000) * 1_000);
   const dateMs = bestOf(seconds, fitting, isValid) ?? 0;
 
-  const used: Example[] = [];
+  const others = new Map([...otherUsersOf(named)].filter(([, other]) => isValid(other, dateMs)));
+  const byUsers = (a: Example, b: Example): number => Number(others.has(b)) - Number(others.has(a));
+  const chosen: Example[] = [];
   const unusable: (readonly [string, string])[] = [];
   const pathFirst = (name: string): string => name.replace(/^(\S+) (.*)/s, '$2 $1');
   for (const [name, all] of [...groupedBy(named, (one) => one.name)].sort(([a], [b]) => (pathFirst(a) < pathFirst(b) ? -1 : 1))) {
     const own = fitting.filter((one) => one.name === name);
-    const [best] = own.filter((one) => isValid(one, dateMs)).sort(byMerit);
-    if (best !== undefined) used.push(best);
+    const [best] = own.filter((one) => isValid(one, dateMs)).sort((a, b) => byMerit(a, b) || byUsers(a, b) || bySize(a, b));
+    if (best !== undefined) chosen.push(best);
     else if (own.length > 0) unusable.push([name, 'its token is not valid for long enough at the date of the other requests']);
     else unusable.push([name, complete.some((one) => one.name === name) ? 'it ran on other tables than most routes' : reasonOf(all)]);
   }
@@ -106,5 +113,10 @@ export function examplesOf(exchanges: readonly Exchange[], known: Routes): Examp
   const isReached = ([method, pattern]: Routes[number]): boolean =>
     named.some((one) => one.method === method && endsLike(pattern, pathOf(one)));
   const unreached = known.filter((route) => !isReached(route)).map((route) => [route.join(' '), 'no test requests it'] as const);
-  return { used, unusable: [...unusable, ...unreached], dateMs };
+  const used = chosen.flatMap((one) => {
+    const other = others.get(one);
+    return other === undefined ? [one] : [one, { ...other, name: `${one.name} as another user`, state: one.state }];
+  });
+  const routesOfOneUser = chosen.filter((one) => one.writes > 0 && userOf(one) !== '' && !others.has(one)).length;
+  return { used, routes: chosen.length, routesOfOneUser, unusable: [...unusable, ...unreached], dateMs };
 }

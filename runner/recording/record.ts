@@ -53,6 +53,10 @@ function firstName(usual: string, isFree: (path: string) => boolean): string {
 
 const unusableText = ({ unusable }: Examples): string => unusable.map(([route, why]) => `  ${printable(`${route}: ${why}`)}\n`).join('');
 
+const oneUserText = ({ routesOfOneUser }: Examples): string =>
+  `Only one user is raced on ${counted(routesOfOneUser, 'route')}. For a bug that needs two, such as a last seat, let a test send the same request\n` +
+  'as a second user directly after the first, and record again.\n';
+
 function nothingUsable(command: string, { exchanges, ending }: Tested, examples: Examples): UsageError {
   const failure = ending === 0 ? '' : ` ended with ${ending}, and`;
   if (exchanges.length > 0)
@@ -84,8 +88,9 @@ export async function record(project: string, entry: string, command: string, si
     const path = firstName(descriptionName(app), (one) => !exists(one) && !exists(targetOf(one)));
     const { text, files, advice } = describe({ ...examples, project, app, servers, variables, source, target: targetOf(path) });
     const summary = [
-      `\nRecorded ${counted(examples.used.length, 'route')} from ${counted(tested.exchanges.length, 'request')}.\n`,
+      `\nRecorded ${counted(examples.routes, 'route')} from ${counted(tested.exchanges.length, 'request')}.\n`,
       tested.ending === 0 ? '' : `The tests ended with ${tested.ending}, so routes may be missing.\n`,
+      examples.routesOfOneUser === 0 ? '' : oneUserText(examples),
       examples.unusable.length === 0 ? '' : `Not used:\n${unusableText(examples)}`,
       advice === undefined ? '' : `${printable(advice)}\n`,
     ];
