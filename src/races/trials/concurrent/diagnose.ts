@@ -21,7 +21,7 @@ const REMEDIES = {
   'lost update':
     'Compute the new value in the store (set n = n + $1, INCRBY), lock the row when it is read (select ... for update), or write only if a version is unchanged.',
   'check then insert':
-    'Add a unique index and handle its violation, or use insert ... on conflict. A check before the insert cannot see a concurrent one.',
+    'Add a unique index and handle its violation, or use insert ... on conflict. A check before the insert cannot see a concurrent one. If it counts rows, first lock a row that both requests need (select ... for update).',
   'check then update':
     'Put the condition into the update (update ... where stock > 0) and check the row count, or lock the row when it is read (select ... for update).',
   'write skew':
