@@ -77,7 +77,7 @@ function nameOf(kind: string, directory: string, root: string): string {
   return name;
 }
 
-/** What a workflow runs. Its command writes to `found`. */
+/** What a workflow runs. Unless it records, its command writes to `found`. */
 export interface Job {
   readonly workflow: string;
   readonly name: string;
@@ -105,6 +105,12 @@ export const racesJob = (description: string, binaries: readonly ServerBinary[] 
   comment: 'Searches the service for races and partial writes at every commit. Each finding has a case that replays it.',
   command: toolCommand('races', `./${description}`, '--budget', '20m', '--out', 'found'),
 });
+
+/** It keeps the default directory for findings, which Git ignores like the recording. @param recording the command that writes the description */
+export function recordedRacesJob(description: string, binaries: readonly ServerBinary[], recording: string): Job {
+  const job = racesJob(description, binaries);
+  return { ...job, workflow: `${job.workflow}-recorded`, command: toolCommand('races', `./${description}`, '--budget', '20m'), recording };
+}
 
 /** Compiled modules, prepared databases and graphs of specs. The arguments are relative to the repository. */
 function cachePaths(project: string, installIn: string, manager: PackageManager): string {

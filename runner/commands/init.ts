@@ -18,7 +18,7 @@ import { serverBinaries } from './draft-servers.js';
 import { type FirstRaces, firstRaces } from './init-races.js';
 import { interruptible } from './interrupt.js';
 import { ignoreInGit, record } from '../recording/record.js';
-import { type Job, racesJob, type Repository, repositoryOf, stormJob, workflowOf } from './init-workflow.js';
+import { type Job, racesJob, recordedRacesJob, type Repository, repositoryOf, stormJob, workflowOf } from './init-workflow.js';
 import { WORKLOAD_FILES, WORKLOAD_PATH } from './init-workload.js';
 import { servicePackages } from './service-packages.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
@@ -189,9 +189,9 @@ async function initRecorded(directory: string, entry: string, tests: string): Pr
   noteSecrets('', tests);
   const shown = masked(` ${tests}`).slice(1);
   const recording = toolCommand('init', ...flagWords('races', recorded.entry), ...flagWords('record', shown));
-  const job = racesJob(recorded.pathInClone, recorded.binaries);
+  const job = recordedRacesJob(recorded.pathInClone, recorded.binaries, recording);
   const next = `${RECORDED_ADVICE}${shown === tests ? '' : MASKED_ADVICE}\n\nTry it`;
-  return `${recorded.summary}\n${await initRaces(directory, recorded, { ...job, workflow: `${job.workflow}-recorded`, recording }, next)}`;
+  return `${recorded.summary}\n${await initRaces(directory, recorded, job, next)}`;
 }
 
 /** @param next introduces the commands */
