@@ -31,7 +31,7 @@ export const STORM_FLAGS = {
   workers: WORKERS_FLAG,
   budget: {
     type: 'string',
-    describe: 'Wall time, such as 10m, after which the workers finish their current runs and stop',
+    describe: 'Wall time, such as 10m, after which no more seeds begin; failures are shrunk after it',
     coerce: once('budget'),
   },
   'fail-fast': { type: 'boolean', default: false, describe: 'Start no more seeds after the first failure that cannot be accepted' },
@@ -92,7 +92,7 @@ export const STORM_HELP: Help<keyof typeof STORM_FLAGS> = {
     'Several machines': ['shard', 'queue', 'queue-name'],
     Output: ['out', 'verbose', 'json', 'color'],
   },
-  common: ['scenario', 'seeds', 'budget', 'fail-fast', 'tlc', 'out', 'json'],
+  common: ['scenario', 'seeds', 'budget', 'fail-fast', 'shrink', 'tlc', 'out', 'json'],
   examples: [
     ['storm --seeds 1000 --tlc', 'all of Kelpie, and TLC on a sample of the runs'],
     ['storm --seeds 200 --out found', 'keep and shrink the failures'],

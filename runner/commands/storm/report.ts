@@ -16,7 +16,7 @@ import { saveFailures } from '../../campaigns/storm/save-failures.js';
 import { writeReports } from '../../campaigns/storm/write-reports.js';
 import { replayCommandOf } from '../../cases/case-module.js';
 import { currentOrigin } from '../../files/current-origin.js';
-import { printJson, printText } from '../../output/print.js';
+import { printError, printJson, printText } from '../../output/print.js';
 import { printableStorm } from '../../output/printable-reporters.js';
 import { ownStream } from '../../output/program-output.js';
 import { writeStormPage } from '../../pages/storm-file.js';
@@ -67,6 +67,8 @@ export async function printReport(report: StormReport, examined: Examined, { arg
   if (unwritten !== undefined) throw unwritten;
 }
 
+const SHRINKING = 'Shrinking the failures, which can take minutes; --no-shrink leaves that out.';
+
 /** With --out: writes the reports, and the smallest failure of each group. */
 export async function saveReport(report: StormReport, storm: Begun): Promise<void> {
   const { args, plan, project, acceptance, gathered, shared, store, workers, signal } = storm;
@@ -75,6 +77,7 @@ export async function saveReport(report: StormReport, storm: Begun): Promise<voi
   await writeReports(store.folder, report);
   const shrinkers = shared === undefined ? undefined : new Shrinkers(shared);
   const examples = gathered.tally.examples({ plan, catalogue, acceptance });
+  if (args.shrink && examples.length > 0 && !args.json && process.stderr.isTTY) printError(SHRINKING);
   const saved = await saveFailures(store.path('failures'), plan, examples, {
     ...project.workers,
     catalogue,
