@@ -6,7 +6,8 @@ import { dirname, join } from 'node:path';
 import { UsageError } from '../../../core/usage-error.js';
 
 export const PACKAGE = '@electric-sql/pglite';
-export const INSTALL = `npm install --save-dev --save-exact ${PACKAGE}@0.6.4`;
+/** The release that the project's own tests use. A newer one may be too young for a team's policy. */
+export const INSTALL = `npm install --save-dev --save-exact ${PACKAGE}@0.6.3`;
 
 /** The version for each SHA-256 of `pglite.wasm`. To add one, run the tests of this directory with it installed. */
 const KNOWN: Readonly<Record<string, string>> = {
