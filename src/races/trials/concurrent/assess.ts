@@ -14,7 +14,7 @@ export const RACE_PROBLEMS = {
   state: { level: 'error', says: 'left a state that no serial order leaves', label },
   status: { level: 'error', says: 'got statuses that no serial order gets', ...ofResponses },
   deletedTwice: { level: 'warning', says: 'got statuses that no serial order gets', ...ofResponses },
-  furtherEntry: { level: 'warning', says: 'left the right data, and a further entry that nothing reads', label, isDeclarable: true },
+  furtherEntry: { level: 'warning', says: 'left the right data, apart from a further entry', label, isDeclarable: true },
   noResponse: { level: 'error', says: 'got no response', ...ofResponses },
   body: { level: 'warning', says: 'got a body that fits no serial order', ...ofResponses },
   bodies: { level: 'warning', says: 'got bodies that each fit a serial order, but not the same one', isVague: true, ...ofResponses },

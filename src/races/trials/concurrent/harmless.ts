@@ -10,7 +10,7 @@ import { Judge } from '../../judge/judge.js';
 import { shapeOfLeaf } from '../../judge/masked.js';
 import { type Leaf, leavesIn, unique } from '../../judge/paths.js';
 import { isAccepted, statusOf } from '../../judge/statuses.js';
-import { consultedBy, type Outcome, responseFacts, withoutSources } from '../../observation.js';
+import { type Outcome, responseFacts, withoutSources } from '../../observation.js';
 import type { SentTwice } from '../../profile.js';
 import { isKept, isRead } from '../../sources.js';
 import { storeKindOf } from '../../stores/lookup.js';
@@ -44,10 +44,10 @@ function handsOutNothing(sent: SentTwice, work: readonly Change[]): boolean {
  * names of permissions too. What a GET or a job makes of a second entry is still compared.
  */
 function notesDeletion(sent: SentTwice, change: Change): boolean {
-  const { request, result } = sent;
+  const { path, content } = sent.request;
   const isEvent = ({ value }: Leaf): boolean =>
-    typeof value === 'string' && DELETION_EVENT.test(value) && !(request.path + request.content).includes(value);
-  return change.after.some(isEvent) && !consultedBy(result.messages).has(change.source) && !mayBeWork(sent, change);
+    typeof value === 'string' && DELETION_EVENT.test(value) && !(path + content).includes(value);
+  return change.after.some(isEvent) && !mayBeWork(sent, change);
 }
 
 /** The sources in which a request only notes that it has done its other work. */
