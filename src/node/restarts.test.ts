@@ -47,6 +47,13 @@ test('with strict, it is still a caveat, which names the option that fails the r
     expect(run).toMatchObject({ verdict: 'pass', caveats: [{ text: expect.stringContaining("'failsOnCrash: true'") }] });
 });
 
+test('where the test allows crashes, all errors have one caveat, which asks for no change', async () => {
+  const program = "setTimeout(() => { throw new Error(Date.now() % 8000 < 4000 ? 'early' : 'late') }, 4000)";
+  const [result] = await runsOf(program, { faults: [], failsOnCrash: false });
+  const uncaught = result.run.caveats.filter(({ id }) => id.startsWith('uncaught/'));
+  expect(uncaught).toEqual([{ id: 'uncaught/allowed', text: expect.not.stringContaining('failsOnCrash') }]);
+});
+
 test('with failsOnCrash, it fails the run', async () => {
   const failed = (await runsOf(THROWS, { failsOnCrash: true }, 4)).filter(crashesOf);
   expect(failed.length).toBeGreaterThan(0);

@@ -19,6 +19,12 @@ export const failedExit = (node: NodeId): Caveat => ({
   text: `The program of '${node}' exited with a code other than 0, which does not fail a run. If it should, assert on the value of its 'finished'.`,
 });
 
+/** The test expects such errors, so one caveat stands for all of them. */
+export const ALLOWED_CRASH: Caveat = {
+  id: 'uncaught/allowed',
+  text: "A program died of an uncaught error and was restarted, as the test allows. 'kelpie-dst run --logs' shows the errors of a seed.",
+};
+
 /** Words with digits are ports, ids or times. Without them, one error has one caveat in all runs of a storm. */
 function generalised(error: string): string {
   const [firstLine = ''] = error.split('\n');
