@@ -133,8 +133,8 @@ export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> ext
   /** Lets a host with the option `restart` die of an uncaught error. By default that fails the run. */
   readonly mayCrash?: boolean;
   /**
-   * After healing, an update must succeed at each node. Set it to false if only some node must take updates, such as a leader. The guarantees of
-   * 0.5.0 only give a caveat when it is left out; for the others it is true by default.
+   * After healing, an update must succeed at each node. Set it to false if only some node must take updates, such as a leader. It is true by
+   * default for `lock`, `jobs`, `rate-limit` and `unique-ids`. The other guarantees only give a caveat when it is left out.
    */
   readonly everyNode?: boolean;
   /** Nodes that get only reads. */
