@@ -5,6 +5,7 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { subjectOf } from '../meanings.js';
 import { plainWords, shownText, withError } from '../plain-events.js';
+import { type CutOff, cutOffNotes, unfinishedWords } from './cut-off.js';
 import { continuesOutput, type Output, outputOf } from './output.js';
 
 export type Kind =
@@ -107,9 +108,11 @@ export class Happenings {
   readonly #byIndex = new Map<number, Happening>();
   /** By the index of the client's `request` event. */
   readonly #handled = new Map<number, Happening>();
+  readonly #cutOff: ReadonlyMap<Note, CutOff>;
 
   constructor(trace: readonly TraceEvent[]) {
     this.trace = trace;
+    this.#cutOff = cutOffNotes(trace);
     for (const event of trace) {
       const closings = (event.observed?.closings ?? []).slice(0, CLOSINGS_PER_EVENT_MAX);
       const notes = (event.observed?.notes ?? []).slice(0, NOTES_PER_EVENT_MAX - closings.length - 1);
@@ -164,16 +167,17 @@ export class Happenings {
   #addNote(event: TraceEvent, note: Note, nth: number): void {
     const { at, node, words, source, reads = [], writes = [] } = note;
     const index = event.index + nth / NOTES_PER_EVENT_MAX;
+    const cutOff = this.#cutOff.get(note);
     this.#add(event, 'access', {
       index,
       at,
       host: node,
-      words: shownText(words),
+      words: shownText(cutOff === undefined ? words : unfinishedWords(note)),
       note,
       source,
       within: this.at(note.within),
       reads,
-      writes,
+      writes: cutOff?.hasEffect === false ? [] : writes,
     });
   }
 
@@ -225,7 +229,13 @@ export class Happenings {
     if (kind === undefined || (kind === 'other' && subjectOf(event) !== undefined)) return;
     const disk = fieldOf(event, 'disk');
     if (typeof disk === 'string') this.#add(event, kind, { host: disk, words: plainWords(event).replace(`${disk} `, '') });
+    else if (this.#cutsOff(event)) this.#add(event, kind, { words: `${plainWords(event)} takes effect` });
     else this.#add(event, kind, kind === 'lock-wait' ? { peer: hostIn(event, 'from') } : {});
+  }
+
+  /** Its sentence then ends with the operation, as in `before its sync of app/wal`. */
+  #cutsOff({ index, body }: TraceEvent): boolean {
+    return (body.type === 'fault' || body.type === 'kill') && [...this.#cutOff.values()].some(({ event }) => event === index);
   }
 
   #addHandled(event: TraceEvent): void {

@@ -1,6 +1,7 @@
 /** What a host was in the middle of at one moment: requests, transactions, unsynced writes, and the lines at which it waited. */
 import { isAbandoned } from '../../src/core/observed.js';
 import type { NodeId } from '../../src/core/ports.js';
+import { shownText } from '../plain-events.js';
 import { counted } from '../text.js';
 import { doerOf, fieldOf, type Happening, type Happenings } from './happenings.js';
 import type { StoryBar } from './story.js';
@@ -86,7 +87,7 @@ export function inFlightAt(index: number, host: NodeId | undefined, happenings: 
   for (const one of before.filter((each) => each.host === host)) {
     // A rename is durable with its directory, which it names last.
     if (one.note?.kind === 'sync') unsynced = unsynced.filter(({ writes }) => !one.writes.includes(writes.at(-1) ?? ''));
-    if (one.note?.kind === 'unsynced') unsynced.push(one);
+    if (one.note?.kind === 'unsynced' && one.writes.length > 0) unsynced.push(one);
     if (isDiskCrash(one)) unsynced = [];
   }
   // After a pause, or the kill of a mere process, the writes are still there, and naming them would blame the wrong line.
@@ -95,7 +96,7 @@ export function inFlightAt(index: number, host: NodeId | undefined, happenings: 
   return { requests, transactions, unsynced: mayBeLost ? unsynced : [] };
 }
 
-/** One sentence for each thing in flight. @param nameOf such as `request 2`. */
+/** One sentence for each thing in flight, beginning with the data that may be lost. @param nameOf such as `request 2`. */
 export function inFlightNotes(
   { requests, transactions, unsynced }: InFlight,
   strike: Happening,
@@ -111,9 +112,12 @@ export function inFlightNotes(
     const noun = done.some(({ event }) => 'pid' in event.body) ? 'statement' : 'command';
     return `, after ${counted(done.length, noun)}${committed === 0 ? '' : `; ${counted(committed, 'write')} outside of a transaction, already committed`}`;
   };
-  const files = [...new Set(unsynced.map(({ words, source }) => `${words}${source === undefined ? '' : ` (${source})`}`))];
+  const files = [
+    ...new Set(unsynced.map(({ note, source }) => `${shownText(note?.words ?? '')}${source === undefined ? '' : ` (${source})`}`)),
+  ];
   const lines = [...new Set((strike.event.observed?.awaiting ?? []).map(({ source }) => source))];
   return [
+    ...(files.length === 0 ? [] : [`not synced: ${files.slice(-NAMED_MAX).join('; ')}`]),
     ...requests
       .slice(-NAMED_MAX)
       .map(
@@ -126,7 +130,6 @@ export function inFlightNotes(
         ({ title, host, statements }) =>
           `open: ${title} of ${host}, after ${counted(statements.filter(({ index }) => index < strike.index).length, 'statement')}`,
       ),
-    ...(files.length === 0 ? [] : [`not synced: ${files.slice(-NAMED_MAX).join('; ')}`]),
     ...(lines.length === 0 ? [] : [`its code was waiting at ${lines.slice(-NAMED_MAX).join(', ')}`]),
   ];
 }

@@ -23,6 +23,8 @@ const RELATED_MAX = 40;
 const ID = /^(?=.*[a-z])(?=.*\d)[\w-]+$/i;
 /** A command that gives a key its TTL. */
 const EXPIRES = /\b(?:p?expire|p?setex|[EP]X)\b/i;
+/** Operations on files that can destroy data. */
+const DISCARDS = /^(?:renames|truncates|removes) /;
 /** Drivers ask these about the database itself. */
 const CATALOGUE = /^table (?:pg_|tables$|columns$)/;
 
@@ -254,7 +256,7 @@ export class Selection {
         statements.filter(({ index }) => index < strike.index).slice(this.loops === undefined ? -PARTS_MAX : -2),
         WEIGHT.inFlight,
       );
-    this.#weigh(unsynced.slice(-LATEST_MAX), WEIGHT.inFlight);
+    for (const write of unsynced.slice(-LATEST_MAX)) this.#weigh([write, ...this.#discardsAfter(write, strike)], WEIGHT.inFlight);
     // Without a request, what the host did last and does first afterwards is all that shows what the fault interrupted.
     const isOwnWork = (one: Happening): boolean =>
       (one.writes.length > 0 || one.kind === 'output') &&
@@ -276,6 +278,12 @@ export class Selection {
       ).slice(0, LATEST_MAX),
       weight - 1,
     );
+  }
+
+  /** A program that takes a write for durable goes on to give up the older copy of its data. */
+  #discardsAfter(write: Happening, strike: Happening): readonly Happening[] {
+    const between = this.#all.filter(({ host, index }) => host === write.host && index > write.index && index < strike.index);
+    return between.filter(({ note, words }) => note?.kind === 'unsynced' && DISCARDS.test(words)).slice(0, 2);
   }
 
   /** What the failure names: the first writes of a value, the steps that contain an id such as `order-7`, and the last output of a host. */

@@ -124,7 +124,9 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   skip: ({ micros }) => `lets ${roughly(micros)} pass`,
   boot: ({ reason }) => (reason === 'restart' ? 'starts again' : 'starts'),
   kill: ({ reason }) =>
-    reason === 'fault at a suspension point' ? 'is killed in the middle of its work' : `is killed: ${reason.replace(/^disk: killed /, '')}`,
+    reason === 'fault at a suspension point'
+      ? 'is killed in the middle of its work'
+      : `is killed: ${reason.replace(/^disk: killed |(?<=^power loss) \(.*\)$/, '')}`,
   stop: () => 'is asked to stop',
   exit: ({ code }) => (code === undefined ? 'has finished' : `exits with code ${code}`),
   crash: ({ error }) => `throws ${error}`,

@@ -293,6 +293,64 @@ test('a power loss names the writes that were not synced, and not those that wer
   expect(logsText(trace)).toMatch(/\d\.\d{6} s {2}app {2}nothing\n.* -- is killed: power loss.*\n.* -- starts again\n.* app {2}nothing\n$/);
 });
 
+test.each([
+  ['sync', 'writes to app/log (app.js:6)'],
+  ['truncate', 'renames app/next (app.js:4); writes to app/log (app.js:6)'],
+])('a power loss before a %s shows it as unfinished, and as having no effect', async (verb, unsynced) => {
+  const file = programs({
+    'app.js': `const fs = require('fs');
+      console.log('ready');
+      require('http').createServer((request, response) => {
+        fs.writeFileSync('next', 'state'); fs.renameSync('next', 'state');
+        const log = fs.openSync('log', 'a');
+        fs.writeSync(log, 'entry');
+        fs.${verb === 'sync' ? 'fsyncSync' : 'ftruncateSync'}(log);
+        response.end();
+      }).listen(80);`,
+  });
+  const { story } = await report(
+    async (sim) => {
+      await sim.host('app', file('app.js')).listening();
+      const hasResponse = await sim.host('client', () =>
+        fetch('http://app', { signal: AbortSignal.timeout(500) }).then(Boolean, () => false),
+      ).finished;
+      await sim.sleep(1_000);
+      sim.assert(hasResponse, 'no response');
+    },
+    [['app', verb, 'power-loss']],
+  );
+  expect(story).toMatch(new RegExp(`begins to ${verb} app/log, but does not finish .*\\n.*before its ${verb} of app/log takes effect`));
+  expect(story).not.toContain(`${verb}s app/log`);
+  expect(/not synced: .*/.exec(story)?.[0]).toContain(unsynced);
+});
+
+test('a write that was not synced comes with the rename and the truncation that relied on it', async () => {
+  const file = programs({
+    'app.js': `const fs = require('fs');
+      console.log(fs.existsSync('state') ? fs.readFileSync('state', 'utf8') : 'nothing');
+      const log = fs.openSync('log', 'a');
+      fs.writeFileSync('next', 'saved');
+      fs.renameSync('next', 'state');
+      fs.fsyncSync(fs.openSync('.', 'r'));
+      fs.ftruncateSync(log);
+      fs.fsyncSync(log);
+      for (const name of 'abcdefghij') fs.writeFileSync(name, 'other', { flush: true });
+      setInterval(() => undefined, 100);`,
+  });
+  const { story } = await report(
+    async (sim) => {
+      const app = sim.host('app', file('app.js'));
+      await sim.sleep(1_000);
+      sim.assert(
+        app.logs.slice(1).every((line) => line === 'saved'),
+        'it is lost',
+      );
+    },
+    [['app', 'timer', 'power-loss']],
+  );
+  expect(story).toMatch(/writes to app\/next .*\n.*renames app\/next .*\n.*truncates app\/log .*loses power/s);
+});
+
 test('a kill that loses no data does not name unsynced writes', async () => {
   const file = programs({
     'app.js': `require('fs').appendFileSync('starts', '.');
