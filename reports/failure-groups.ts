@@ -2,6 +2,7 @@
 import { ABSENCES, isAbsenceKind } from '../src/core/absence-kinds.js';
 import { EFFECT_WORDS, isFaultEffect, OUTAGES, severityOf } from '../src/core/fault-effects.js';
 import type { Seed, Verdict } from '../src/core/run.js';
+import { groupTitle } from './group-title.js';
 import { counted } from './text.js';
 
 export interface FailureRuns {
@@ -44,6 +45,8 @@ type Urgency = Pick<FailureCause, 'needs' | 'accepted'>;
 /** One entry of a summary. Its message, smallest run and command are those of its first cause. */
 export interface ListedGroup extends FailureRuns, Urgency {
   readonly message: string;
+  /** The message, for a reader. */
+  readonly title: string;
   readonly kind: FailureGroup;
   /** One, or all those of its kind that are outages and not accepted. None where only TLC disagrees. */
   readonly causes: readonly FailureCause[];
@@ -71,7 +74,7 @@ export function listedGroups(storm: {
   readonly chosenBySeed?: true;
   readonly scenarios: readonly { readonly id: string; readonly seeds: number }[];
 }): readonly ListedGroup[] {
-  const listed = storm.failures.flatMap((kind): ListedGroup[] => {
+  const listed = storm.failures.flatMap((kind): Omit<ListedGroup, 'title'>[] => {
     const among = storm.scenarios.filter(({ id }) => storm.chosenBySeed === true || id === kind.scenario);
     const runs = among.reduce((sum, { seeds }) => sum + seeds, 0);
     const { causes: all = [] } = kind;
@@ -86,7 +89,7 @@ export function listedGroups(storm: {
         return { ...first, message: first.message ?? kind.signature, count, seeds, kind, causes, runs };
       });
   });
-  return listed.sort(byUrgency);
+  return listed.sort(byUrgency).map((group) => ({ ...group, title: groupTitle(group.message) }));
 }
 
 function wordsOf(need: string): string {

@@ -17,9 +17,9 @@ export const github: StormReporter = {
       .filter(isOpen)
       .slice(0, ANNOTATIONS_MAX)
       .map((group) => {
-        const { kind, message, count, reproduce } = group;
+        const { kind, title, count, reproduce } = group;
         const details = [`${counted(count, 'failing seed')}${version}`, reproduce, ...causeLines(group)];
-        return annotation('error', `${kind.scenario}: ${message}`, details.join('\n'));
+        return annotation('error', `${kind.scenario}: ${title}`, details.join('\n'));
       });
     const missed = failsCoverage(storm) ? failingGapsOf(storm) : gapsOf(storm);
     if (missed.length > 0)

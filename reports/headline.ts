@@ -1,9 +1,15 @@
 /** A failure in one sentence. */
 import type { Run, Violation } from '../src/core/run.js';
+import { isOfSimulation } from '../src/core/scenario-mode.js';
+import { plainFinding } from './keyed-operations.js';
 import { printable } from './text.js';
 
-export function headlineOf({ violations, reason, verdict }: Run): string {
+const NOT_LINEARIZABLE = 'Violated: linearizability. A client got a result that no order of the operations can explain.';
+
+export function headlineOf({ violations, reason, verdict, case: run }: Run): string {
   const [violation] = violations;
+  // The statement of a simulation's history only names what the search has not found.
+  if (violation?.invariant === 'linearizability' && violation.history?.stuck !== undefined && isOfSimulation(run)) return NOT_LINEARIZABLE;
   if (violation !== undefined) return violationHeadline(violation);
   return printable((reason ?? verdict).split('\n')[0] ?? '');
 }
@@ -18,6 +24,7 @@ function violationHeadline({ invariant, statement, seen }: Violation): string {
 const VERBS = { lost: 'lacks', duplicated: 'repeats', unexpected: 'has' } as const;
 
 /** What was seen. The finding of a history knows no nodes, so this adds the one of its first value. */
-export function seenText({ seen, history, wrongValues: [wrong] = [] }: Violation): string {
-  return history === undefined || wrong?.node === undefined ? seen : `${wrong.node} ${VERBS[wrong.kind]} ${wrong.value} (${seen})`;
+export function seenText({ invariant, seen, history, wrongValues: [wrong] = [] }: Violation): string {
+  if (history === undefined || wrong?.node === undefined) return plainFinding(invariant, seen);
+  return `${wrong.node} ${VERBS[wrong.kind]} ${wrong.value} (${seen})`;
 }

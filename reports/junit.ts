@@ -45,7 +45,7 @@ function scenarioCases(storm: StormReport): TestCase[] {
 }
 
 const groupText = (group: ListedGroup): string =>
-  [group.message, ...causeLines(group), counted(group.count, 'seed'), group.reproduce].join('\n  ');
+  [group.title, ...causeLines(group), counted(group.count, 'seed'), group.reproduce].join('\n  ');
 
 function undecidedCases(storm: StormReport): TestCase[] {
   const message = whyUndecided(storm);

@@ -3,6 +3,7 @@ import { isLockWait } from '../src/core/observed.js';
 import { describing, meaningOf } from '../src/core/event-descriptions.js';
 import { type TraceEvent, WORLD_SENTENCES } from '../src/core/trace.js';
 import { maskedInEvent } from './credentials.js';
+import { plainFinding, plainOperations } from './keyed-operations.js';
 import { fieldsOf, printable } from './text.js';
 
 const WORLD_EVENTS = describing(WORLD_SENTENCES);
@@ -43,7 +44,12 @@ export function plainWords(event: TraceEvent): string {
     meaning?.sentence ??
     worldWords(event) ??
     `${body.type} ${fieldsOf(body, ['type'])}`.trimEnd();
-  return shownText(withError(sentence, event));
+  return shownText(withPlainOperations(withError(sentence, event), event));
+}
+
+function withPlainOperations(sentence: string, { body }: TraceEvent): string {
+  if (body.type === 'workload.call' || body.type === 'workload.result') return plainOperations(sentence);
+  return body.type === 'check.failed' ? plainFinding(Reflect.get(body, 'check'), sentence) : sentence;
 }
 
 /** Adds the text of the event's error, unless the sentence has it. A sentence may end with its beginning. */

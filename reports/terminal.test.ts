@@ -4,7 +4,7 @@ import type { Case, Run } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { json } from './json.js';
 import type { SpecState } from './reporter.js';
-import { terminal } from './terminal.js';
+import { fileReport, terminal } from './terminal.js';
 import { meaningOf } from '../src/core/event-descriptions.js';
 import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
 
@@ -223,6 +223,23 @@ describe('the report', () => {
     // Later events did not lead to the failure.
     expect(text).not.toContain('0.006000');
     expect(text).toContain('Faults active at that time:\n  network/loss#1  1 ms to 3 ms  rate=5/1000\n\nRun it again:');
+  });
+
+  test('in a file has what explains the failure first, and the details under a heading', () => {
+    const run = { ...broken, case: { ...drawn, knobs: {}, choices: {} } };
+    const [summary, details] = fileReport({ run, wallMs: 1, reproduce, trace }, '\nShrunk in 3 runs\n').split(/^--- Details.*/m);
+    expect(summary).toMatch(/^Violated: .*Run it again:.*Shrunk in 3 runs/s);
+    expect(summary).not.toMatch(/scheduled|limits|The events that led/);
+    expect(details).toMatch(/seed 42.*limits.*scheduled.*The events that led/s);
+    expect(details).not.toMatch(/knobs|buggify/);
+  });
+
+  test('of a history says in plain words what is wrong', () => {
+    const seen = 'ben: read ["x",null] = ["x",null] is impossible after ann: write ["x",1]';
+    const violation = { ...broken.violations[0], invariant: 'linearizability', seen, history: { operations: [], stuck: 0 } };
+    const text = reportOf({ ...broken, case: { ...drawn, workload: { ...drawn.workload, hosts: [] } }, violations: [violation] });
+    expect(text).toContain('Violated: linearizability. A client got a result that no order of the operations can explain.');
+    expect(text).toContain('ben: read x -> null is impossible after ann: write x 1');
   });
 
   test('of a violation counts the invariants that were not judged', () => {

@@ -28,6 +28,9 @@ const OF_THE_SIMULATOR = /^\s*at .*(?:\(node:|[\\/]src[\\/](?:sim|simulation-api
 /** What had not converged at the end, beside the first that the summary names. */
 const PENDING_MAX = 6;
 
+const DETAILS_HEADING = '--- Details: the settings of the simulator, its counters and its raw events. Few failures need them. ---';
+const NOT_GENERATED = /^ {2}(?:knobs|buggify) +none$/;
+
 export interface TerminalOptions {
   readonly colour: boolean;
   /** Prints everything that is known. */
@@ -43,6 +46,26 @@ export function terminal({ colour, verbose = false, origin }: TerminalOptions): 
     opening: (run) => joined(openingLines(run, paint, origin).slice(0, verbose ? undefined : 1)),
     report: (input) => joined(input.run.verdict === 'pass' ? passLines(input, paint, verbose) : failureLines(input, paint, verbose)),
   };
+}
+
+/**
+ * The report that a storm saves. What explains the failure comes first, and all else that is known under a heading of its own.
+ * @param shrinking what shrinking has found, if anything
+ */
+export function fileReport(input: RunReportInput, shrinking: string, origin?: Origin): string {
+  const { run, trace, specState, explanation = explain(run, trace) } = input;
+  const paint = new Chalk({ level: 0 });
+  const hasFailed = run.verdict !== 'pass';
+  const summary = hasFailed ? summaryLines({ ...input, explanation }, paint, true) : [verdictLine(run, paint)];
+  const details = [
+    '',
+    DETAILS_HEADING,
+    '',
+    ...openingLines(run.case, paint, origin).filter((line) => !NOT_GENERATED.test(line)),
+    ...statistics(input, paint),
+    ...(hasFailed ? detailLines(run, trace, explanation, specState) : []),
+  ];
+  return `${joined([...summary, ...closingLines(input, paint)]).trimStart()}${shrinking}${joined(details)}`;
 }
 
 const joined = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
@@ -88,17 +111,31 @@ function passLines(input: RunReportInput, paint: ChalkInstance, verbose: boolean
     ...caveatLines(input.run, labels(paint)),
     ...(verbose ? statistics(input, paint) : briefStatistics(input, labels(paint))),
     ...(input.overview === undefined ? [] : overviewLines(input.overview, paint, verbose)),
-    ...tlcLines(input, paint),
-    ...faultEffectLines(input),
-    ...endLines(input),
+    ...closingLines(input, paint),
   ];
 }
 
-/** First the failure in one sentence, then the few events that explain it. */
 function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: boolean): string[] {
-  const { run, trace, specState } = input;
+  const { run, trace, specState, explanation = explain(run, trace) } = input;
+  return [
+    ...summaryLines({ ...input, explanation }, paint, verbose),
+    ...(verbose
+      ? [...statistics(input, paint), ...detailLines(run, trace, explanation, specState)]
+      : [...checkedLines(input, labels(paint)), '  --verbose also prints the case, the statistics and more events']),
+    ...closingLines(input, paint),
+  ];
+}
+
+const closingLines = (input: RunReportInput, paint: ChalkInstance): string[] => [
+  ...tlcLines(input, paint),
+  ...faultEffectLines(input),
+  ...endLines(input),
+];
+
+/** First the failure in one sentence, then the few events that explain it. */
+function summaryLines(input: RunReportInput & { readonly explanation: Explanation }, paint: ChalkInstance, verbose: boolean): string[] {
+  const { run, trace, explanation } = input;
   const label = labels(paint);
-  const explanation = input.explanation ?? explain(run, trace);
   const [summary = '', ...details] = plainFailure(run);
   const faults = faultsSentence(explanation);
   const turning = turningSentence(explanation, trace);
@@ -123,12 +160,6 @@ function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: bool
     '',
     `${verdictLine(run, paint)}, ${clockTime(run.simMicros)} s simulated`,
     ...caveatLines(run, label),
-    ...(verbose
-      ? [...statistics(input, paint), ...detailLines(run, trace, explanation, specState)]
-      : [...checkedLines(input, label), '  --verbose also prints the case, the statistics and more events']),
-    ...tlcLines(input, paint),
-    ...faultEffectLines(input),
-    ...endLines(input),
   ];
 }
 

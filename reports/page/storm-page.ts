@@ -74,9 +74,9 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
 
 function failureTable(groups: readonly ListedGroup[], pages: readonly (string | undefined)[]): string {
   const rows = groups.map((group, place) => {
-    const { message, kind, count, smallest, reproduce } = group;
+    const { title, kind, count, smallest, reproduce } = group;
     const page = pages[place];
-    const name = page === undefined ? text(message) : `<a href="${escaped(encodeURI(page))}">${text(message)}</a>`;
+    const name = page === undefined ? text(title) : `<a href="${escaped(encodeURI(page))}">${text(title)}</a>`;
     return [
       name,
       causeLines(group).map(text).join('<br>'),

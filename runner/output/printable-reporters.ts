@@ -1,6 +1,6 @@
 /** The reporters for terminals, logs and CI systems. What they print of runs has no control characters and no line breaks of its own. */
 import type { RunReporter, RunReportInput, StormReporter } from '../../reports/reporter.js';
-import { terminal } from '../../reports/terminal.js';
+import { fileReport, terminal } from '../../reports/terminal.js';
 import { printable, printableData, printableLines } from '../../reports/text.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { currentOrigin } from '../files/current-origin.js';
@@ -13,6 +13,9 @@ export function terminalReporter(options: Parameters<typeof terminal>[0]): RunRe
     report: (input) => reporter.report(printableInput(input)),
   };
 }
+
+export const savedReport = (input: RunReportInput, shrinking: string): string =>
+  fileReport(printableInput(input), shrinking, currentOrigin());
 
 /** The same reporter. */
 export const printableStorm = ({ id, report }: StormReporter): StormReporter => ({ id, report: (storm) => report(printableData(storm)) });

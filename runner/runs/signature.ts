@@ -1,12 +1,11 @@
 /** Identifies the cause of a failure: the violated invariant and what was seen, without the parts that differ from seed to seed. */
 import { masked } from '../../reports/credentials.js';
+import { MESSAGE_LENGTH_MAX } from '../../reports/group-title.js';
 import type { Run, Violation } from '../../src/core/run.js';
 import { userLine } from './source-lines.js';
 
 /** Precedes the line of the user's code that threw. Signatures of saved cases may lack it. */
 export const THROWN_AT = ' at ';
-/** Reasons may contain any text of the program. */
-const LENGTH_MAX = 160;
 
 type Failure = Pick<Run, 'verdict' | 'violations' | 'reason'>;
 
@@ -31,7 +30,7 @@ export function messageOf({ verdict, violations: [first], reason = '' }: Failure
   const [line = ''] = masked(first?.seen ?? reason).split('\n');
   const where = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
   return (
-    `${first?.invariant ?? verdict}${line === '' ? '' : `: ${line}`}`.slice(0, LENGTH_MAX) +
+    `${first?.invariant ?? verdict}${line === '' ? '' : `: ${line}`}`.slice(0, MESSAGE_LENGTH_MAX) +
     (where === undefined ? '' : `${THROWN_AT}${where}`) +
     (first === undefined ? '' : expectation(first))
   );
@@ -41,13 +40,13 @@ export function messageOf({ verdict, violations: [first], reason = '' }: Failure
 function expectation({ expected, statement, history }: Violation): string {
   if (expected === statement || history !== undefined) return '';
   const [line = ''] = masked(expected).split('\n');
-  return `; expected: ${line.slice(0, LENGTH_MAX)}`;
+  return `; expected: ${line.slice(0, MESSAGE_LENGTH_MAX)}`;
 }
 
 function signature(what: string, details: string): string {
   const [line = ''] = details.split('\n');
   const bare = abstracted(line);
-  return bare === '' ? what : `${what}: ${bare}`.slice(0, LENGTH_MAX);
+  return bare === '' ? what : `${what}: ${bare}`.slice(0, MESSAGE_LENGTH_MAX);
 }
 
 /** Ids of nodes, requests, actors and keys all contain digits. A list of them counts as one. */

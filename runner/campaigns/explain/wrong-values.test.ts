@@ -114,7 +114,7 @@ test('a register shows the operations that have no order', async () => {
   const text = await report(
     workload('register', { ...OPTIONS, guarantee: 'register' }, () => ({ nodes, write: async () => {}, read: async () => null })),
   );
-  expect(text).toMatch(/> .* write \["(\w+)",\d+\] at \w: ok[^]*> .* read \["\1",null\] at \w: ok/);
+  expect(text).toMatch(/> .* write (\w+) \d+ at \w: ok[^]*> .* read \1 -> null at \w: ok/);
 });
 
 test.each([

@@ -1,8 +1,10 @@
 /** Shows for each part of a case whether the case still fails without it, with its own seed and with others. */
 import { clockTime, describeNetwork, describeStrategy, duration, fieldsOf } from '../../../reports/text.js';
 import type { Scenario } from '../../../src/core/scenario.js';
-import type { Case, Seed } from '../../../src/core/run.js';
+import type { Case, Operation, Seed } from '../../../src/core/run.js';
+import { isOfSimulation } from '../../../src/core/scenario-mode.js';
 import { canonical } from '../../../src/core/trace.js';
+import { ABSENCES } from '../../../src/core/absence-kinds.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import { type CaseVerdict, failsAlike } from '../../runs/case-verdict.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
@@ -13,6 +15,8 @@ import type { Shrunk } from './shrinking.js';
 export interface Necessity {
   readonly kind: 'everything' | 'bug' | CasePart['kind'];
   readonly what: string;
+  /** For the terminal, if `what` has numbers that only the simulator can read. */
+  readonly words?: string | undefined;
   /** Result with the seed of the case. */
   readonly verdict: CaseVerdict;
   /** Whether it still fails in the same way. */
@@ -36,11 +40,11 @@ export async function necessities(shrunk: Shrunk, pool: CasePool, scenario: Scen
   const parts = partsOf(run, scenario);
   const inDetail = parts.length <= PARTS_IN_DETAIL_MAX;
   const rows: Necessity[] = [];
-  for (const { kind, what, without } of [everything, ...bugged, ...parts]) {
+  for (const { without, ...part } of [everything, ...bugged, ...parts]) {
     const verdicts = await Promise.all([without, ...(inDetail ? withOtherSeeds(without) : [])].map(judge));
     const [own, ...others] = verdicts as [CaseVerdict, ...CaseVerdict[]]; // one for each case
     const failing = inDetail ? others.filter((other) => failsAlike(verdict, other)).length : null;
-    rows.push({ kind, what, verdict: own, failsAlike: failsAlike(verdict, own), failing });
+    rows.push({ ...part, verdict: own, failsAlike: failsAlike(verdict, own), failing });
   }
   return rows;
 }
@@ -61,6 +65,7 @@ const otherSeed = (seed: Seed, nth: number): Seed =>
 export interface CasePart {
   readonly kind: 'fault' | 'operation' | 'knob' | 'buggify point' | 'network' | 'grid' | 'schedule';
   readonly what: string;
+  readonly words?: string | undefined;
   readonly without: Case;
 }
 
@@ -72,6 +77,7 @@ export function partsOf(run: Case, scenario: Scenario): readonly CasePart[] {
     return {
       kind: 'operation',
       what: `c${client} at ${clockTime(atMicros)} s: ${kind} ${fieldsOf(rest, [])}`,
+      words: isOfSimulation(run) ? plannedWords(operation, workload.operations) : undefined,
       without: { ...run, workload: { ...workload, operations: workload.operations.filter((_, other) => other !== index) } },
     };
   });
@@ -101,6 +107,15 @@ export function partsOf(run: Case, scenario: Scenario): readonly CasePart[] {
     ...buggifyPoints,
     ...world(run, scenario),
   ];
+}
+
+/** Only the run of a workload turns the numbers of an operation into a node, a key and a function that the test defines. */
+function plannedWords(operation: Operation, all: readonly Operation[]): string {
+  const { client, atMicros } = operation;
+  const absenceOf = ({ kind }: Operation): string | undefined => Object.values(ABSENCES).find((one) => one.operation === kind)?.words;
+  const calls = all.filter((other) => other.client === client && absenceOf(other) === undefined);
+  const what = absenceOf(operation) ?? `operation ${calls.indexOf(operation) + 1} of client-${client}`;
+  return `${what}, due at ${clockTime(atMicros)} s`;
 }
 
 /** The settings that differ from those of a plain world. */

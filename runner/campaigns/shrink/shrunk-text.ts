@@ -1,5 +1,6 @@
 /** Reports shrinking at the terminal: how much smaller the case is, and whether it needs each remaining part. */
 import { clockTime, counted, grouped, printable } from '../../../reports/text.js';
+import { isOfSimulation } from '../../../src/core/scenario-mode.js';
 import { NECESSITY_SEEDS, type Necessity } from './necessity.js';
 import type { CutShort, Shrunk, Sizes } from './shrinking.js';
 
@@ -8,7 +9,9 @@ const LABEL_WIDTH = 16;
 
 /** @param rows empty when that table was not made. */
 export function shrunkText({ from, to, fromSeed, case: run, runs, cutShort }: Shrunk, rows: readonly Necessity[]): string {
-  const changes = (Object.keys(from) as (keyof Sizes)[]).map((name) => sizeText(name, from, to)).filter((text) => text !== '');
+  const changes = (Object.keys(from) as (keyof Sizes)[])
+    .map((name) => sizeText(name, from, to, isOfSimulation(run)))
+    .filter((text) => text !== '');
   const seed = run.seed === fromSeed ? [] : [`${'seed'.padEnd(LABEL_WIDTH)} ${fromSeed} -> ${run.seed}, which fails with a smaller case`];
   return [
     '',
@@ -31,16 +34,21 @@ const CUT_SHORT: Readonly<Record<CutShort, string>> = {
   interrupted: 'interrupted, so a smaller case may exist',
 };
 
-function sizeText(name: keyof Sizes, from: Sizes, to: Sizes): string {
+function sizeText(name: keyof Sizes, from: Sizes, to: Sizes, isSimulation: boolean): string {
   if (from[name] === 0 && to[name] === 0) return '';
+  // The case of a simulation has one entry for all buggify points, even if its program has none.
+  if (isSimulation && name === 'buggifyPoints') return '';
+  const remark = isSimulation && name === 'faults' && to.faults > 0 ? ' (one fault may strike several times)' : '';
   const text = name === 'chaosMicros' ? (micros: number): string => `${clockTime(micros)} s` : grouped;
   const label = LABELS[name] ?? name;
-  return `${label.padEnd(LABEL_WIDTH)} ${text(from[name])} -> ${text(to[name])}`;
+  return `${label.padEnd(LABEL_WIDTH)} ${text(from[name])} -> ${text(to[name])}${remark}`;
 }
 
 function necessityLines(rows: readonly Necessity[]): string[] {
   if (rows.length === 0) return ['The case was not tried without each of its parts.'];
-  const parts = rows.map(({ what }) => printable(what.length > WHAT_WIDTH_MAX ? `${what.slice(0, WHAT_WIDTH_MAX - 1)}\u2026` : what));
+  const parts = rows
+    .map(({ what, words = what }) => words)
+    .map((what) => printable(what.length > WHAT_WIDTH_MAX ? `${what.slice(0, WHAT_WIDTH_MAX - 1)}\u2026` : what));
   const here = rows.map(hereText);
   const line = (part: string, own: string, others: string): string =>
     `  ${part.padEnd(widest(parts))}  ${own.padEnd(widest([HERE, ...here]))}  ${others}`;

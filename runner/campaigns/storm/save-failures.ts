@@ -28,7 +28,7 @@ import { caseAt, type Plan } from './plan.js';
 import type { Failure } from './seed-result.js';
 import { slug } from './slug.js';
 import { reproduceOf } from './tally.js';
-import { terminalReporter } from '../../output/printable-reporters.js';
+import { savedReport } from '../../output/printable-reporters.js';
 import { writeFailurePage } from '../../pages/failure-file.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 
@@ -191,7 +191,6 @@ async function saveRun(stem: string, path: string, saved: SavedCase, options: Sa
     if (signal.aborted) return;
     throw error;
   }
-  const reporter = terminalReporter({ colour: false, verbose: true });
   const warning = isSame(outcome, saved)
     ? ''
     : `This run differs from the one in the storm, which had verdict ${expected.verdict} and trace hash ${expected.traceHash || 'none'}. The program probably reads time, randomness or order from outside the simulation; '--check-determinism' shows where.\n\n`;
@@ -201,9 +200,8 @@ async function saveRun(stem: string, path: string, saved: SavedCase, options: Sa
     { outcome, reproduce, explanation },
     { catalogue: options.catalogue, moduleOf: options.moduleOf ?? (() => undefined) },
   );
-  const report = reporter.report({ ...outcome, explanation, ...(await specStateOf(outcome, options.catalogue)), reproduce });
-  // The case comes last, because a reader wants to know first what went wrong.
-  await writeResult(`${stem}.txt`, 'report', withoutSecrets(`${warning}${report.trimStart()}${more}\n${reporter.opening?.(run) ?? ''}`));
+  const report = savedReport({ ...outcome, explanation, ...(await specStateOf(outcome, options.catalogue)), reproduce }, more);
+  await writeResult(`${stem}.txt`, 'report', withoutSecrets(`${warning}${report}`));
 }
 
 const runOptions = ({
