@@ -47,11 +47,11 @@ test('with strict, it is still a caveat, which names the option that fails the r
     expect(run).toMatchObject({ verdict: 'pass', caveats: [{ text: expect.stringContaining("'failsOnCrash: true'") }] });
 });
 
-test('where the test allows crashes, all errors have one caveat, which asks for no change', async () => {
-  const program = "setTimeout(() => { throw new Error(Date.now() % 8000 < 4000 ? 'early' : 'late') }, 4000)";
+test('where the test allows crashes, a caveat names the error, and asks for no change', async () => {
+  const program = "setTimeout(() => { throw new Error('late') }, 4000)";
   const [result] = await runsOf(program, { faults: [], failsOnCrash: false });
   const uncaught = result.run.caveats.filter(({ id }) => id.startsWith('uncaught/'));
-  expect(uncaught).toEqual([{ id: 'uncaught/allowed', text: expect.not.stringContaining('failsOnCrash') }]);
+  expect(uncaught).toEqual([{ id: expect.stringMatching(/late$/), text: expect.stringMatching(/restarted: .*late\.$/) }]);
 });
 
 test('with failsOnCrash, it fails the run', async () => {

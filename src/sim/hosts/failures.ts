@@ -14,7 +14,7 @@ import type { HostControl } from './hosts.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { Machine } from './machine.js';
 import type { Process } from '../kernel/process.js';
-import { ALLOWED_CRASH, failedExit, restarted, UncaughtErrors } from './restart-caveats.js';
+import { failedExit, restarted, UncaughtErrors } from './restart-caveats.js';
 import { type Ignored, isOn, strictError } from '../../core/ignored-input.js';
 
 export interface FailuresOptions {
@@ -156,7 +156,7 @@ export class Failures {
       failRun(`${node} crashed: ${whole}\n${FOR_INTENDED_CRASH}`);
       return false;
     }
-    const named = scenario.failsOnCrash === false ? ALLOWED_CRASH : this.#uncaught.caveatOf(node, error);
+    const named = this.#uncaught.caveatOf(node, error, scenario.failsOnCrash === false);
     if (named !== undefined) caveat(named);
     return true;
   }

@@ -7,6 +7,7 @@ const ERROR_CHARACTERS_MAX = 200;
 const ERRORS_PER_HOST_MAX = 3;
 const WORD = /[^\s'"`()]*[^\s'"`(),.:;]/g;
 const VARIES = /\b\d|\b[\da-f-]*\d[\da-f-]{4,}\b/i;
+const CRASH_ADVICE = "Handle the error, or set 'failsOnCrash: true' to fail such runs and see their stacks.";
 
 export const restarted = (node: NodeId): Caveat => ({
   id: `restarted/${node}`,
@@ -19,12 +20,6 @@ export const failedExit = (node: NodeId): Caveat => ({
   text: `The program of '${node}' exited with a code other than 0, which does not fail a run. If it should, assert on the value of its 'finished'.`,
 });
 
-/** The test expects such errors, so one caveat stands for all of them. */
-export const ALLOWED_CRASH: Caveat = {
-  id: 'uncaught/allowed',
-  text: "A program died of an uncaught error and was restarted, as the test allows. 'kelpie-dst run --logs' shows the errors of a seed.",
-};
-
 /** Words with digits are ports, ids or times. Without them, one error has one caveat in all runs of a storm. */
 function generalised(error: string): string {
   const [firstLine = ''] = error.split('\n');
@@ -35,15 +30,15 @@ function generalised(error: string): string {
 export class UncaughtErrors {
   readonly #named = new Map<NodeId, Set<string>>();
 
-  /** Undefined once the host has died of many different errors. */
-  caveatOf(node: NodeId, thrown: string): Caveat | undefined {
+  /** Undefined once the host has died of many different errors. A test that allows crashes gets no advice against them. */
+  caveatOf(node: NodeId, thrown: string, isAllowed: boolean): Caveat | undefined {
     const error = generalised(thrown);
     const named = this.#named.get(node) ?? new Set();
     if (named.size === ERRORS_PER_HOST_MAX) return undefined;
     this.#named.set(node, named.add(error));
     return {
       id: `uncaught/${node}/${error}`,
-      text: `The program of '${node}' died of an uncaught error, and was restarted: ${error}. Handle the error, or set 'failsOnCrash: true' to fail such runs and see their stacks.`,
+      text: `The program of '${node}' died of an uncaught error, and was restarted: ${error}.${isAllowed ? '' : ` ${CRASH_ADVICE}`}`,
     };
   }
 }
