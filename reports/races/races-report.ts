@@ -48,8 +48,6 @@ export interface RaceFinding {
 /** The numbers of trials and runs of a search. */
 export interface Tried {
   readonly requests: number;
-  /** The further requests, which fail alone or which the search has not reached. Absent if there are none. */
-  readonly requestsLeftOut?: number;
   readonly pairs: number;
   readonly interleavings: number;
   /** Among the interleavings. */
@@ -94,6 +92,8 @@ export interface RacesReport {
   readonly failOn?: 'warning';
   readonly findings: readonly RaceFinding[];
   readonly tried: Tried;
+  /** How many requests fail alone, or were not reached by the search. Absent if there are none. */
+  readonly requestsLeftOut?: number;
   /** Present if the description has rules. */
   readonly rules?: readonly RuleChecks[];
   /** The trials of each request and job, by what was done to it, such as `killed`. */

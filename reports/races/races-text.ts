@@ -101,12 +101,13 @@ function participantLines(all: readonly Participant[], open: readonly RaceFindin
   });
 }
 
-const requestsText = ({ requests, requestsLeftOut = 0 }: RacesReport['tried']): string =>
+const requestsText = (requests: number, requestsLeftOut: number): string =>
   requestsLeftOut === 0 ? counted(requests, 'request') : `${requests} of ${counted(requests + requestsLeftOut, 'request')}`;
 
 export function summaryText({
   findings,
   tried,
+  requestsLeftOut = 0,
   rules = [],
   participants = [],
   notTried,
@@ -138,7 +139,7 @@ export function summaryText({
   const linesOf = ({ id, level, alsoWith }: RaceFinding): readonly string[] =>
     labelled(level, [`${id}${alsoWith.length === 0 ? '' : `, also with ${alsoWith.join(', ')}`}`]);
   return [
-    `${counts.join(', ')} in ${requestsText(tried)}${verdict === 'unknown' ? ', and no result: see what was not tried' : ''}`,
+    `${counts.join(', ')} in ${requestsText(tried.requests, requestsLeftOut)}${verdict === 'unknown' ? ', and no result: see what was not tried' : ''}`,
     ...open.flatMap(linesOf),
     ...listed('tried', [work.join(', '), kinds.flatMap(([kind, trials]) => some(trials, `${kind} trial`)).join(', ')].filter(Boolean)),
     ...listed('rules', rules.map(ruleText)),

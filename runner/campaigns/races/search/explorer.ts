@@ -158,7 +158,7 @@ export class Explorer {
       ...explored.notTried,
     ];
     const requestsLeftOut = this.#named.filter((name) => !explored.participants?.some((one) => one.name === name)).length;
-    return { ...explored, tried: { ...explored.tried, ...(requestsLeftOut > 0 && { requestsLeftOut }) }, notTried };
+    return { ...explored, ...(requestsLeftOut > 0 && { requestsLeftOut }), notTried };
   }
 
   /** Sends the requests of each group alone, and races its routes. Groups that only read come last. */

@@ -12,7 +12,10 @@ import type { Study } from '../study/study.js';
 import { joinedChecks } from './declared-rules.js';
 import type { Knowledge, TrialSummary } from './trial-runner.js';
 
-export type Explored = Pick<RacesReport, 'tried' | 'rules' | 'participants' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'>;
+export type Explored = Pick<
+  RacesReport,
+  'tried' | 'requestsLeftOut' | 'rules' | 'participants' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'
+>;
 
 const distinct = (lines: readonly string[]): readonly string[] => [...new Set(lines)];
 

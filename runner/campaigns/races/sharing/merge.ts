@@ -79,19 +79,14 @@ export function mergedFindings(shards: Shards): readonly Saved[] {
 }
 
 function triedIn(shards: Shards): Tried {
-  const { kinds: _ofFirst, requestsLeftOut: _leftOutByFirst, ...tried } = shards[0].searched.explored.tried;
+  const { kinds: _ofFirst, ...tried } = shards[0].searched.explored.tried;
   for (const name of Object.keys(tried) as (keyof typeof tried)[]) {
     const counts = shards.map(({ searched }) => searched.explored.tried[name]);
     tried[name] = OF_THE_PLAN.includes(name) ? Math.max(...counts) : sum(counts);
   }
   const trialsOf = (kind: string): number => sum(shards.map(({ searched }) => searched.explored.tried.kinds[kind] ?? 0));
   const kinds = shards.flatMap(({ searched }) => Object.keys(searched.explored.tried.kinds));
-  const requestsLeftOut = Math.min(...shards.map(({ searched }) => searched.explored.tried.requestsLeftOut ?? 0));
-  return {
-    ...tried,
-    ...(requestsLeftOut > 0 && { requestsLeftOut }),
-    kinds: Object.fromEntries(kinds.map((kind) => [kind, trialsOf(kind)])),
-  };
+  return { ...tried, kinds: Object.fromEntries(kinds.map((kind) => [kind, trialsOf(kind)])) };
 }
 
 function excusesIn(all: Explored['excuses']): Explored['excuses'] {
@@ -109,8 +104,10 @@ function exploredIn(shards: Shards): Explored {
   const union = (field: 'notTried' | 'notCompared' | 'notes'): readonly string[] => [...new Set(all.flatMap((one) => one[field]))];
   const caveats = new Map(all.flatMap((one) => one.caveats).map((caveat) => [caveat.id, caveat]));
   const rules = joinedChecks(all.flatMap((one) => one.rules ?? []));
+  const requestsLeftOut = Math.min(...all.map((one) => one.requestsLeftOut ?? 0));
   return {
     tried: triedIn(shards),
+    ...(requestsLeftOut > 0 && { requestsLeftOut }),
     ...(rules.length > 0 && { rules }),
     participants: joinedParticipants(all.flatMap(({ participants = [] }) => participants)),
     notTried: union('notTried'),
