@@ -13,7 +13,7 @@ import { commandsByTask, withProgramHelp } from './help/program-help.js';
 /** What @types/yargs lacks. */
 interface Untyped {
   usageConfiguration(options: object): void;
-  getInternalMethods(): { getUsageInstance(): { cacheHelpMessage(): void } };
+  getInternalMethods?(): { getUsageInstance?(): { cacheHelpMessage(): void } };
 }
 
 const WIDTH_MIN = 60;
@@ -51,7 +51,9 @@ export async function parserOf(given: readonly string[], columns: number | undef
   // Numbers and durations are parsed from strings, so the types would mislead.
   untyped.usageConfiguration({ 'hide-types': true });
   // yargs would lay out the help of every command that runs, in case its handler shows it. None does, and it is slow.
-  untyped.getInternalMethods().getUsageInstance().cacheHelpMessage = () => undefined;
+  // The methods are private, so a later yargs may lack them.
+  const usage = untyped.getInternalMethods?.().getUsageInstance?.();
+  if (usage !== undefined) usage.cacheHelpMessage = () => undefined;
   for (const [name, { command, describe, load }] of Object.entries(COMMANDS)) {
     if (words.includes(name)) add(parser, { command, describe, ...(await load()) }, entered, style);
     // yargs reports an unknown command only if it knows some.
