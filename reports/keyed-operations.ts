@@ -13,8 +13,9 @@ const HAS_KEYS = new RegExp(String.raw`\b(?:read \[${KEY},null\]|cas \[${KEY},\[
 /** For text whose operations are known to have keys. */
 export function plainOperations(text: string): string {
   return text.replace(OPERATION, (_, name: string, key: string, input: string, place: string | undefined, result: string | undefined) => {
-    const call = `${name} ${key.replaceAll('"', '')}${name === 'read' ? '' : ` ${input}`}`;
-    return `${call}${result === undefined || name === 'write' ? '' : ` -> ${result}`}${place ?? ''}`;
+    const call = `${name} ${key.replaceAll('"', '')}${name === 'read' && input === 'null' ? '' : ` ${input}`}`;
+    const isEcho = name === 'write' && result === input;
+    return `${call}${result === undefined || isEcho ? '' : ` -> ${result}`}${place ?? ''}`;
   });
 }
 
