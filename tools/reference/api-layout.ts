@@ -34,7 +34,7 @@ const LIBRARY: readonly Section[] = [
     opening: 'These work in every test runner. For Vitest, there is also [`simTest`](kelpie-dst-vitest.md).',
     topics: [
       ['check', 'CheckOptions'],
-      ['checkRaces', 'CheckRacesOptions'],
+      ['checkRaces', 'CheckRacesOptions', 'RacesReport', 'RaceFinding'],
       ['defineConfig', 'Config'],
     ],
   },
