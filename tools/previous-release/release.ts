@@ -39,6 +39,40 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
 const HISTORIES = 'runner/commands/check-history.command.test.ts';
 const ONLY_WRITES = 'A history whose only results are those of writes passed, although it had compared nothing.';
 const CLI = 'runner/commands/cli.command.test.ts';
+const RACES = 'runner/campaigns/races';
+
+/** Their services catch no error of ioredis. Apart from one more warning, the findings and the exit code are as they expect. */
+const WITH_UNCAUGHT_OUTAGE: Readonly<Record<string, readonly string[]>> = {
+  'background.command.test.ts': [
+    'trials on two instances of an app that polls are warm, and find what cold ones find',
+    'a rare job that falls into a trial is no part of its request',
+    'jobs that run every few minutes are neither late work of a request nor state in memory',
+    'the jobs that a restarted app begins after random delays are no partial write',
+    'a GET may show the data of such jobs',
+    'one page may show both the work of a request and the data of such jobs',
+    'a stale field beside the data of such jobs is a partial write, and a cached 0 is no lock',
+    'such jobs do not pass for the recovery of a killed request',
+  ],
+  'races.command.test.ts': [
+    'a service with bugs has one finding for each, of its kind',
+    'the correct service has no finding, whatever it generates and polls',
+    'a counter that every route changes is a journal, also with --only',
+    'tells correct rejections of overlapping requests from those that leave work behind',
+    'a rate limit may count a killed or rejected request, but must keep its TTL and its limit',
+    'finds a rejected request that releases the lock of another, with a count in Redis',
+    'finds a rejected request that releases the lock of another, with a count in memory',
+    'finds bugs at commands that polling sends too, and in values of Date.now()',
+    'finds a race at a limit that the setup puts into memory',
+    'finds a race at a limit that is counted in a journal',
+    'finds a race in binary values of Redis',
+  ],
+  'warm.command.test.ts': [
+    'state in memory neither hides a race nor causes a false alarm, with any number of workers',
+    'trials are warm after the work that the start leaves to a timer',
+  ],
+  // The check before all its tests.
+  'sharing/sharing.command.test.ts': [''],
+};
 
 export const DIFFERENCES: readonly Difference[] = [
   ...['é', '€', '😀'].map((character) => ({
@@ -83,4 +117,21 @@ export const DIFFERENCES: readonly Difference[] = [
     corrected: 'A response above 50 MB was refused, although 0.4.0 had accepted it.',
     isSkipped: encoding === 'compressed',
   })),
+  ...Object.entries(WITH_UNCAUGHT_OUTAGE).flatMap(([file, tests]) =>
+    tests.map((test) => ({
+      file: `${RACES}/${file}`,
+      test,
+      corrected: 'A service that exits after a long outage of Redis got no finding.',
+    })),
+  ),
+  {
+    file: `${RACES}/aftermath.command.test.ts`,
+    test: 'work that a timer does is a caveat if it comes later, with a remedy that works',
+    corrected: 'A kill loses the work of a timer of a minute, and that gave only a caveat.',
+  },
+  {
+    file: 'runner/campaigns/shrink/shrink.command.test.ts',
+    test: 'shrink ends with the smallest case so far at a bound',
+    unpromised: 'The run of a seed in another version. Without --scenario, the seed now chooses the scenario.',
+  },
 ];
