@@ -19,8 +19,10 @@ const ISOLATED_TESTS = [
   'runner/entries/{ignored-input,options}.test.ts',
   'src/kelpie/actor/define-actor.test.ts',
   // AsyncLocalStorage changes how every later promise is printed.
-  'src/node/{children/children,event-loop,fs/process,net/sockets,process/own-process}.test.ts',
+  'src/node/{children/children,event-loop,fs/process,net/dgram-as-on-linux,net/sockets,process/own-process}.test.ts',
   'src/simulation-api/callers.test.ts',
+  // It prints a promise, and a package in another test may use AsyncLocalStorage.
+  'runner/runs/recording/call-origins.test.ts',
   // They look at the globals before the guard is installed, or leave it in a failed state.
   'src/sim/{guard/*,kernel/rejections}.test.ts',
   'runner/testing/{fails-closed,rules}.test.ts',
