@@ -1,10 +1,10 @@
 /** Chooses one recorded request for each route, perhaps with that of a second user, and a date at which their tokens are valid. */
 import { groupedBy } from '../../src/races/judge/paths.js';
 import type { Exchange, State } from './journal.js';
+import { claimsOf, JWT } from './jwt.js';
 import { otherUsersOf, userOf } from './other-users.js';
 
 const ID = /^(?:\d+|(?=.*\d)[\w-]{16,})$/;
-const JWT_PAYLOAD = /\beyJ[\w-]+\.(eyJ[\w-]+)\./g;
 /** A token must outlast the start of the service and a trial. */
 const VALID_MS_MIN = 30_000;
 
@@ -54,8 +54,8 @@ type Period = readonly [fromMs: number, toMs: number];
 /** In which all its JWTs are valid. One that was not at its own time is no credential of it. */
 function validityOf({ url, headers, body, atMs }: Exchange): Period {
   const text = [url, JSON.stringify(headers), Buffer.from(body, 'base64').toString()].join(' ');
-  const periods = [...text.matchAll(JWT_PAYLOAD)].map(([, payload = '']): Period => {
-    const claims = Buffer.from(payload, 'base64url').toString();
+  const periods = [...text.matchAll(JWT)].map(([, payload = '']): Period => {
+    const claims = claimsOf(payload);
     const msOf = (claim: string, absent: number): number => Number(new RegExp(`"${claim}":\\s*(\\d+)`).exec(claims)?.[1] ?? absent) * 1_000;
     return [msOf('nbf', -Infinity), msOf('exp', Infinity)];
   });

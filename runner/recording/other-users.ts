@@ -3,16 +3,16 @@
  * Ann's request races only with itself, which a unique index on her name decides. The class is overbooked only if Ben's takes part.
  */
 import type { Exchange } from './journal.js';
+import { claimsOf, JWT } from './jwt.js';
 
 const CREDENTIAL_HEADER = /^(?:authorization|cookie)$|token|key|session|user/i;
 /** They differ between requests of one user. */
 const NO_CREDENTIAL = /^(?:user-agent|(?:x-)?idempotency-key)$/i;
-const JWT = /\beyJ[\w-]+\.(eyJ[\w-]+)\.[\w-]*/g;
 const CLAIM_OF_ONE_TOKEN = /"(?:iat|nbf|exp|jti)":\s*(?:\d+|"[^"]*")/g;
 /** The second user has no access, so the request would fail alone. */
 const TURNED_AWAY: ReadonlySet<number> = new Set([401, 403, 404]);
 
-const subjectOf = (_token: string, payload: string): string => Buffer.from(payload, 'base64url').toString().replace(CLAIM_OF_ONE_TOKEN, '');
+const subjectOf = (_token: string, payload: string): string => claimsOf(payload).replace(CLAIM_OF_ONE_TOKEN, '');
 
 /** Empty without credentials. Tests often sign a new token for each request, so a JWT counts as its claims. */
 export const userOf = ({ headers }: Exchange): string =>
