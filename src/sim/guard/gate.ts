@@ -337,10 +337,21 @@ function carried(original: Callable, key: PropertyKey, descriptor: PropertyDescr
   return { value: standIn(value as Callable, own), writable: true, enumerable: descriptor.enumerable ?? false, configurable: true };
 }
 
+/** A lazy global, such as `Response` on Node 20, redefines itself on the first read. That would remove the guard's getter. */
+function keepingGlobal(key: PropertyKey, get: () => unknown): Callable {
+  return (): unknown => {
+    const before = Reflect.getOwnPropertyDescriptor(globalThis, key);
+    const value: unknown = Reflect.apply(get, globalThis, []);
+    if (before !== undefined) Reflect.defineProperty(globalThis, key, before);
+    return value;
+  };
+}
+
 /** Replaces a property under a rule. */
 export function ruled(target: object, key: PropertyKey, rule: Rule): Entry {
   return {
     key,
+    isPerProcess: rule.kind === 'provided' && rule.reads === true,
     replace(original): PropertyDescriptor | undefined {
       if (original.get === undefined) {
         if (rule.reads === true) {
@@ -354,7 +365,7 @@ export function ruled(target: object, key: PropertyKey, rule: Rule): Entry {
         return typeof original.value === 'function' ? { ...original, value: standIn(original.value as Callable, rule) } : undefined;
       }
       const { get, set, enumerable = false, configurable = false } = original;
-      if (rule.reads === true) return { ...original, get: standIn(get, rule) };
+      if (rule.reads === true) return { ...original, get: standIn(target === globalThis ? keepingGlobal(key, get) : get, rule) };
       const value: unknown = Reflect.apply(get, target, []);
       if (typeof value !== 'function') return undefined;
       const stand = standIn(value as Callable, rule);

@@ -97,7 +97,8 @@ export class Guard {
     const refused = (use: AmbientUse): void => this.#options.refused(use);
     startGuarding({ mode, current: () => this.#options.current(), refused, wasTerminated });
     try {
-      if (!kept) prepared().put();
+      if (kept) prepared().renewGetters();
+      else prepared().put();
       dispatchers.put();
     } catch (error) {
       stopGuarding();

@@ -11,6 +11,8 @@ export interface Entry {
   replace(original: PropertyDescriptor): PropertyDescriptor | undefined;
   /** For a property that the object inherits: a property to define on the object itself, which is deleted again to restore it. */
   cover?(): PropertyDescriptor;
+  /** True if the replacement is a getter that gives each process its own value. */
+  readonly isPerProcess?: boolean;
 }
 
 /** The properties of one object. */
@@ -78,6 +80,19 @@ export class Swap {
       wasUndone = true;
     }
     return wasUndone;
+  }
+
+  /**
+   * Replaces again each per-process property that has become a plain value, which all processes would share. A test causes that when it uses a
+   * package such as @hono/node-server, which redefines `Response`. Code outside of simulated processes keeps the new value.
+   */
+  renewGetters(): void {
+    for (const { target, slot } of this.#swapped ?? []) {
+      const { entry } = slot;
+      if (entry.isPerProcess !== true) continue;
+      const now = Reflect.getOwnPropertyDescriptor(target, entry.key);
+      if (now !== undefined && now.get === undefined) Reflect.defineProperty(target, entry.key, entry.replace(now) ?? now);
+    }
   }
 
   /**
