@@ -2,6 +2,7 @@
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { plainOperations } from '../keyed-operations.js';
 import type { FaultEpisode } from '../overview/overview.js';
 import { plainWords } from '../plain-events.js';
 
@@ -54,7 +55,8 @@ export function workloadHistoryOf(
     const { node: client, at, index } = event;
     const body = event.body as WorkloadEvent;
     if (body.type !== 'workload.call' && body.type !== 'workload.result') continue;
-    const common = { client, text: body.text, words: plainWords(event), event: index, fromMicros: byId.get(body.id)?.fromMicros ?? at };
+    const text = plainOperations(body.text);
+    const common = { client, text, words: plainWords(event), event: index, fromMicros: byId.get(body.id)?.fromMicros ?? at };
     const end =
       body.type === 'workload.call' ? { toMicros: run.simMicros, outcome: 'unknown' as const } : { toMicros: at, outcome: body.outcome };
     byId.set(body.id, { ...common, ...end });
