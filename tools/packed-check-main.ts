@@ -4,7 +4,7 @@
  * test runners must print what the page says. The programs and stored samples of each release must still work with it.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
@@ -88,6 +88,10 @@ try {
   while (scenarioOfSeed(seed, mixOf(catalogue)) !== 'kelpie-node') seed++;
   run(lean, 'npx', 'kelpie-dst', 'storm', '--seeds', '1', '--from', String(seed));
   console.log('the command runs without the optional packages');
+
+  cpSync(join(project, 'node_modules', 'kelpie-dst', 'examples'), join(project, 'examples'), { recursive: true });
+  run(project, 'npx', 'kelpie-dst', 'run', '--scenario', './examples/job-queue/job-queue.sim.ts', '--seed', '1');
+  console.log('an example runs after it is copied from the package');
 } finally {
   rmSync(folder, { recursive: true });
 }

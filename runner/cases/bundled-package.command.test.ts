@@ -30,7 +30,9 @@ it('the package has its manual and the sources of its maps, and no test support'
     );
   expect([files.has('docs/README.md'), sources.length > 0]).toEqual([true, true]);
   expect(sources.filter((path) => !files.has(path))).toEqual([]);
-  expect([...files].filter((path) => /\.test[.-]|\.sim\.|fixtures\/|^(?:dist\/)?(?:tools|bench)\//.test(path))).toEqual([]);
+  expect([...files].filter((path) => /\.test[.-]|^(?!examples\/).*\.sim\.|fixtures\/|^(?:dist\/)?(?:tools|bench)\//.test(path))).toEqual(
+    [],
+  );
 });
 
 it.each(['index', 'real', 'kelpie', 'kelpie-simulation'])(

@@ -1,6 +1,6 @@
 /**
- * A release as git has it, in which the packed package replaces the product. The package has no tests, fixtures or examples, so those stay as
- * they were released, and find the package where they expect their own build.
+ * A release as git has it, in which the packed package replaces the product. Its tests, fixtures and examples stay as they were released,
+ * and find the package where they expect their own build.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -95,7 +95,7 @@ export function makeWorkspace(options: WorkspaceOptions): Released {
     pages.flatMap((page) => modulesOf(directory, page)),
   );
 
-  execFileSync('tar', ['xzf', archive, '--strip-components=1'], { cwd: directory });
+  execFileSync('tar', ['xzf', archive, '--strip-components=1', '--exclude=package/examples'], { cwd: directory });
   for (const [source, built] of entries)
     writeFileSync(join(directory, source), `export * from '${posix.relative(posix.dirname(source), built)}';\n`);
   writeFileSync(join(directory, TSCONFIG), JSON.stringify(COMPILED));
