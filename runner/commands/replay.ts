@@ -1,5 +1,6 @@
 /** `replay`: a saved failure again, and whether it is still there. */
 import { EXIT } from '../../src/core/run.js';
+import { optimiseLate } from '../../src/servers/postgres/engine/compiler-flags.js';
 import type { Command } from './command.js';
 import { interruptible } from './interrupt.js';
 import { REPLAY_FLAGS, REPLAY_HELP, type ReplayArguments } from './replay/flags.js';
@@ -25,6 +26,7 @@ export const replayCommand: Command<ReplayArguments> = {
 };
 
 async function replay(args: ReplayArguments, signal: AbortSignal): Promise<number> {
+  optimiseLate();
   const request = await requestOf(args, signal);
   const own = await runAgain(request);
   const judged = await judge(own, request);

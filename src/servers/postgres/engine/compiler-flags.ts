@@ -26,6 +26,11 @@ export function expectRuns(count: number): void {
   hasFewRuns = count <= FEW_RUNS;
 }
 
+/** For a command that makes a few runs, unless they turn out to need a search. Call it before the threads start. */
+export function optimiseLate(): void {
+  setFlagsFromString(OPTIMISED_LATE);
+}
+
 /** Call it before PGlite is compiled. */
 export function tuneCompiler(): void {
   if (hasFewRuns) for (const flag of NEVER_OPTIMISED) setFlagsFromString(flag);
