@@ -13,11 +13,9 @@ export function summaryOf(ids: Iterable<number>, graph: Pick<StateGraph, 'states
   for (const id of ids) states.push(graph.states[id] ?? {});
   const names = Object.keys(states[0] ?? {}).sort();
   return names.map((name) => {
-    const values = new Set<string>();
-    for (const state of states) {
-      const value = state[name];
-      if (value !== undefined) values.add(formatValue(value));
-    }
+    // The states of a graph share their values, so thousands of states have few to format.
+    const distinct = new Set(states.map((state) => state[name]));
+    const values = new Set([...distinct].filter((value) => value !== undefined).map(formatValue));
     return { name, values: [...values].sort().slice(0, VALUES_MAX), count: values.size };
   });
 }
