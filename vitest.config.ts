@@ -35,6 +35,16 @@ const REAL_TESTS = ['{src/real,src/fixtures/database/recorded,src/kelpie/hosting
 
 const FILES = testFiles(import.meta.dirname);
 const SLOW_FILES = FILES.filter(({ source }) => tierOfFile(source) !== 'quick').map(({ path }) => path);
+/** Most tests of commands only start other processes, so they need no new one themselves. The others load `dist/`. */
+const SPAWNING_FILES = FILES.filter(
+  ({ path, source }) => /^runner\/.*\.command\.test\.ts$/.test(path) && !source.includes('import(built'),
+).map(({ path }) => path);
+/** Slow tests that simulate from the sources, and leave nothing changed. In a process of its own, each would start cold. */
+const WARM_FILES = SLOW_FILES.filter(
+  (path) =>
+    /^(?:faults|scenarios|runner\/(?:campaigns|spec-checking)|src\/servers\/postgres)\//.test(path) &&
+    !/\.command\.|single-session/.test(path),
+);
 /** Any other mode runs all tests. */
 const MODES: Readonly<Record<string, { tier?: Tier; tagsFilter: string[] }>> = {
   quick: { tier: 'quick', tagsFilter: ['!slow && !full'] },
@@ -58,19 +68,26 @@ const COMMON = {
 };
 /** Tests start a thousand processes, and each would parse these certificates, for 50 ms. Only npm needs them. */
 const CERTIFICATES = { NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: process.env['NODE_EXTRA_CA_CERTS'] ?? '' };
+const SHARED_PROCESS = './tools/suite/shared-process.ts';
 const SEEDED = './tools/suite/seeded-properties.ts';
 const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000, hookTimeout: 600_000 };
+/** They take their files from `built`, except in the full suite, where each file has a process of its own. */
+const SHARING_PROJECTS = [
+  { name: 'commands', include: SPAWNING_FILES, isolate: false, setupFiles: [SHARED_PROCESS], ...BUILT },
+  { name: 'long', include: WARM_FILES, isolate: false, setupFiles: [SHARED_PROCESS], ...BUILT },
+];
 /** A file belongs to the first project that includes it. Projects start in alphabetical order, so the shortest files come last. */
 const PROJECTS = [
   { name: 'releases', include: RELEASE_TESTS, ...BUILT },
   { name: 'last', include: [BENCH_TEST], sequence: { groupOrder: 1 }, ...BUILT },
+  ...SHARING_PROJECTS,
   { name: 'built', include: [...BUILT_TESTS, ...SLOW_FILES], ...BUILT },
   { name: 'isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS], execArgv: ENGINE_FLAGS, setupFiles: [SEEDED] },
   {
     name: 'shared',
     include: ['**/*.test.ts'],
     isolate: false,
-    setupFiles: ['./tools/suite/shared-process.ts', './tools/suite/equal-bytes.ts', SEEDED],
+    setupFiles: [SHARED_PROCESS, './tools/suite/equal-bytes.ts', SEEDED],
   },
 ];
 
@@ -78,8 +95,9 @@ function projectsOf(mode: string): TestProjectConfiguration[] {
   const { tier, ...selection } = MODES[mode] ?? {};
   const otherTiers = tier ? [...RELEASE_TESTS, ...FILES.filter(({ source }) => !mayHaveTests(source, tier)).map(({ path }) => path)] : [];
   const env = { ...CERTIFICATES, KELPIE_DST_FULL: mode === 'full' ? '1' : '', KELPIE_DST_TIER: mode in MODES ? mode : '' };
-  return PROJECTS.map((project, nth) => {
-    const taken = PROJECTS.slice(0, nth).flatMap(({ include }) => include);
+  const projects = mode === 'full' ? PROJECTS.filter(({ name }) => !SHARING_PROJECTS.some((one) => one.name === name)) : PROJECTS;
+  return projects.map((project, nth) => {
+    const taken = projects.slice(0, nth).flatMap(({ include }) => include);
     const exclude = ['**/node_modules/**', 'dist/**', ...otherTiers, ...taken];
     return { plugins: [writerThreadPlugin()], test: { ...COMMON, ...project, ...selection, env, exclude } };
   });
