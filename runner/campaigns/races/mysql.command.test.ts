@@ -22,8 +22,8 @@ function projectOf(service, options = '{}') {
   return project;
 }
 
-function search(project, bug) {
-  const { code, output } = project.shell(`BUG=${bug} npx kelpie-dst races ./app.races.js --workers 1 --triples 2 --out out`);
+function search(project, bug, flags = '') {
+  const { code, output } = project.shell(`BUG=${bug} npx kelpie-dst races ./app.races.js --workers 1 --triples 2 --out out ${flags}`);
   return { code, output, report: JSON.parse(project.read('out/report.json')) };
 }
 
@@ -51,7 +51,7 @@ describe.skipIf(!hasServer)('a saved case', () => {
       await client.query('create table stock (id int primary key, n int) select 1 id, 50 n');
       await client.end();`;
     project.write({ 'migrate.js': migration });
-    const { report, output } = search(project, '1');
+    const { report, output } = search(project, '1', '--fail-fast');
     expect(output).toMatch(/act #2 +update stock set n = 49 where id = 1 -> 1 row affected +\(app\.js:\d+\)/);
 
     const replay = (variables) => project.shell(`${variables} npx kelpie-dst replay ${report.findings[0].saved}`);
