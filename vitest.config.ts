@@ -11,7 +11,7 @@ const BUILT_TESTS = ['{runner,docs}/**/*.command.test.ts', 'examples/**/*.test.t
 const RELEASE_TESTS = ['runner/compatibility/*.command.test.ts'];
 /** It replaces `dist/`, so it runs after all others. */
 const BENCH_TEST = 'bench/benches.command.test.ts';
-/** Other quick tests share their processes, which then load and compile the simulator and start PostgreSQL once. These need their own. */
+/** Most tests share their processes, which then load the simulator and start PostgreSQL once. These need their own. Name a slow file by its exact path. */
 const ISOLATED_TESTS = [
   // They mock modules.
   'runner/{files/cache-folder,runs/watched-pool}.test.ts',
@@ -29,21 +29,25 @@ const ISOLATED_TESTS = [
   'src/node/probes.test.ts',
   // It changes flags of V8, and must begin with those of a user's test runner.
   'src/servers/postgres/engine/compiler-flags.test.ts',
+  // A thread decides only once whether PostgreSQL has one session.
+  'src/servers/postgres/single-session/caveats.test.ts',
 ];
 /** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */
 const REAL_TESTS = ['{src/real,src/fixtures/database/recorded,src/kelpie/hosting,runner/real-node}/**/*.test.ts'];
 
 const FILES = testFiles(import.meta.dirname);
 const SLOW_FILES = FILES.filter(({ source }) => tierOfFile(source) !== 'quick').map(({ path }) => path);
+const MAY_SHARE = FILES.filter(({ path }) => !ISOLATED_TESTS.includes(path));
 /** Most tests of commands only start other processes, so they need no new one themselves. The others load `dist/`. */
-const SPAWNING_FILES = FILES.filter(
+const SPAWNING_FILES = MAY_SHARE.filter(
   ({ path, source }) => /^runner\/.*\.command\.test\.ts$/.test(path) && !source.includes('import(built'),
 ).map(({ path }) => path);
 /** Slow tests that simulate from the sources, and leave nothing changed. In a process of its own, each would start cold. */
-const WARM_FILES = SLOW_FILES.filter(
+const WARM_FILES = MAY_SHARE.map(({ path }) => path).filter(
   (path) =>
+    SLOW_FILES.includes(path) &&
     /^(?:faults|scenarios|runner\/(?:campaigns|spec-checking)|src\/servers\/postgres)\//.test(path) &&
-    !/\.command\.|single-session/.test(path),
+    !path.includes('.command.'),
 );
 /** Any other mode runs all tests. */
 const MODES: Readonly<Record<string, { tier?: Tier; tagsFilter: string[] }>> = {
