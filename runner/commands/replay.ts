@@ -1,9 +1,11 @@
 /** `replay`: a saved failure again, and whether it is still there. */
 import { EXIT } from '../../src/core/run.js';
 import { optimiseLate } from '../../src/servers/postgres/engine/compiler-flags.js';
+import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { Command } from './command.js';
 import { interruptible } from './interrupt.js';
 import { REPLAY_FLAGS, REPLAY_HELP, type ReplayArguments } from './replay/flags.js';
+import { recordSavedFailure } from './replay/recording.js';
 import { printReport, writePage } from './replay/report.js';
 import { requestOf } from './replay/request.js';
 import { checkAndExplain, type Explained, judge, runAgain } from './replay/reruns.js';
@@ -28,12 +30,18 @@ export const replayCommand: Command<ReplayArguments> = {
 async function replay(args: ReplayArguments, signal: AbortSignal): Promise<number> {
   optimiseLate();
   const request = await requestOf(args, signal);
-  const own = await runAgain(request);
-  const judged = await judge(own, request);
-  const explained = await checkAndExplain(judged, request);
-  await writePage(explained, request);
-  await printReport(explained, request);
-  return exitCodeOfReplay(explained);
+  await exploreFirst(signal, request.before.project.catalogue);
+  const recording = await recordSavedFailure(request);
+  try {
+    const own = await runAgain(request, recording);
+    const judged = await judge(own, request);
+    const explained = await checkAndExplain(judged, request, recording);
+    await writePage(explained, request);
+    await printReport(explained, request);
+    return exitCodeOfReplay(explained);
+  } finally {
+    await recording?.explainer?.end();
+  }
 }
 
 function exitCodeOfReplay({ replayed, isNearby, isNondeterministic, outcome, tlc }: Explained): number {

@@ -73,10 +73,17 @@ export class CasePool {
 
   /** Like `judge`, with the whole result. */
   async runHere(run: Case, record = false): Promise<CaseOutcome> {
+    return (await this.tryHere(run, record)) ?? this.#alone(run, record);
+  }
+
+  /** Like `runHere`. Undefined if the case is refused or ends its worker, without the further run that would show why. */
+  async tryHere(run: Case, record: boolean): Promise<CaseOutcome | undefined> {
     const begun = performance.now();
     const attempt = await this.#run({ run, record, wantsRun: true });
-    if (attempt.kind === 'died' || attempt.answer.kind === 'refused' || attempt.answer.run === undefined) return this.#alone(run, record);
-    return { run: attempt.answer.run, trace: attempt.answer.trace, wallMs: performance.now() - begun, completed: true };
+    if (attempt.kind === 'died' || attempt.answer.kind === 'refused' || attempt.answer.run === undefined) return undefined;
+    const { trace, verdict } = attempt.answer;
+    const work = verdict.work === undefined ? {} : { work: verdict.work };
+    return { run: attempt.answer.run, trace, wallMs: performance.now() - begun, ...work, completed: true };
   }
 
   async end(): Promise<void> {

@@ -85,6 +85,11 @@ export class Explainer {
     return this.#pool.record(run);
   }
 
+  /** Undefined if the run does not complete. */
+  tryToRecord(run: Case): Promise<CaseOutcome | undefined> {
+    return this.#pool.tryHere(run, true);
+  }
+
   /** Call it last: it ends the threads. */
   async explain(outcome: CaseOutcome): Promise<Explanation> {
     try {

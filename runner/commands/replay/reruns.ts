@@ -6,7 +6,6 @@ import type { Case } from '../../../src/core/run.js';
 import { messageOf } from '../../../src/core/values.js';
 import { checkRun } from '../../campaigns/determinism/check-run.js';
 import { noticeIfSlow } from '../../campaigns/explain/early-notice.js';
-import { Explainer, whenBudget } from '../../campaigns/explain/explain-run.js';
 import { type Commands, recheckOf, saveNearby } from '../../campaigns/recheck/recheck-case.js';
 import { logOf } from '../../cases/case-file.js';
 import type { CaseFile } from '../../cases/case.js';
@@ -16,25 +15,29 @@ import { printError } from '../../output/print.js';
 import { debugRun } from '../../runs/debug-run.js';
 import { firstDifference, judgeRechecked, judgeReplay, type Replayed } from '../../runs/replay.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
-import { withTrace } from '../../runs/with-trace.js';
-import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
+import { nondeterministic, withTrace } from '../../runs/with-trace.js';
 import type { CrossChecker } from '../../spec-checking/cross-check/cross-checker.js';
 import { printLogs } from '../debug-flags.js';
 import { crossChecked } from '../tlc-flags.js';
+import { explainerOf, type Recording } from './recording.js';
 import type { Request } from './request.js';
 
 const NONDETERMINISTIC =
   'two runs of this seed differ, so the program is not deterministic; run --check-determinism looks for the first difference';
 
-export async function runAgain({ args, signal, before, debugging, checker }: Request): Promise<CaseOutcome> {
-  const { project, expected } = before;
-  await exploreFirst(signal, project.catalogue);
-  const ran = await (debugging === undefined
-    ? runCase(before.run, { ...project.workers, signal, record: args.logs || checker !== undefined, overview: true })
-    : debugRun(before.run, project.catalogue, debugging));
+export async function runAgain(request: Request, recording: Recording | undefined): Promise<CaseOutcome> {
+  const { args, signal, before } = request;
+  const ran = recording?.isAsSaved === true ? recording.outcome : await runPlainly(request);
   if (args.logs) printLogs(ran.trace, args.json);
+  const recorded = recording?.outcome ?? ran;
+  if (ran.run.verdict === 'pass' && recorded.run.verdict !== 'pass') return { ...recorded, run: nondeterministic(recorded, ran) };
   // That it differs elsewhere is seen only there.
-  return expected.verdict === 'nondeterminism' && ran.completed ? (await checkRun(ran, project, { signal })).outcome : ran;
+  return before.expected.verdict === 'nondeterminism' && ran.completed ? (await checkRun(ran, before.project, { signal })).outcome : ran;
+}
+
+function runPlainly({ args, signal, before: { run, project }, debugging, checker }: Request): Promise<CaseOutcome> {
+  if (debugging !== undefined) return debugRun(run, project.catalogue, debugging);
+  return runCase(run, { ...project.workers, signal, record: args.logs || checker !== undefined, overview: true });
 }
 
 interface Judged {
@@ -68,13 +71,13 @@ export interface Explained extends Pick<Judged, 'run' | 'isNearby'> {
   readonly explanation: Explanation | undefined;
 }
 
-export async function checkAndExplain(judged: Judged, request: Request): Promise<Explained> {
+export async function checkAndExplain(judged: Judged, request: Request, recording: Recording | undefined): Promise<Explained> {
   const { own, isNearby, run, first, judgement } = judged;
-  const { args, signal, before, checker } = request;
+  const { args, before, checker } = request;
   const endNotice = noticeIfSlow(own, before.commands.reproduce);
-  const explainer =
-    first.run.verdict === 'pass' ? undefined : new Explainer({ ...before.project.workers, signal }, { when: whenBudget(args.when) });
-  const simulated = explainer === undefined ? first : await withTrace(first, () => explainer.record(run));
+  const explainer = first.run.verdict === 'pass' ? undefined : (recording?.explainer ?? explainerOf(request));
+  const recorded = isNearby ? undefined : recording?.outcome;
+  const simulated = explainer === undefined ? first : await withTrace(first, async () => recorded ?? explainer.record(run));
   const { outcome, tlc } = await crossChecked(checker, simulated);
   const tlcDisagrees = outcome !== simulated;
   const commands = withTlc(isNearby ? await savedCommands(simulated, request) : before.commands, checker, tlcDisagrees);
@@ -84,7 +87,7 @@ export async function checkAndExplain(judged: Judged, request: Request): Promise
     ...otherOriginOf(before.file),
     ...(tlcDisagrees && { explanation: `${judgement.explanation}, but TLC disagrees` }),
     ...(isNondeterministic && { explanation: NONDETERMINISTIC }),
-    ...(judgement.outcome === 'reproduced' ? {} : await differenceOf(isNearby ? own : outcome, request)),
+    ...(judgement.outcome === 'reproduced' ? {} : await differenceOf(isNearby ? own : outcome, request, recording)),
   };
   const explanation = await explainer?.explain(simulated);
   endNotice();
@@ -111,11 +114,15 @@ function withTlc(plain: Commands, checker: CrossChecker | undefined, tlcDisagree
 }
 
 /** How the run of the given case differs from the saved one. */
-async function differenceOf(outcome: CaseOutcome, request: Request): Promise<Pick<Replayed, 'differs' | 'changedFiles'>> {
+async function differenceOf(
+  outcome: CaseOutcome,
+  request: Request,
+  recording: Recording | undefined,
+): Promise<Pick<Replayed, 'differs' | 'changedFiles'>> {
   const { log, files = {} } = request.before.file ?? {};
   if (log === undefined || !outcome.completed) return {};
-  // A run that passes has not been recorded yet.
-  const { trace, run } = outcome.trace.length > 0 ? outcome : await record(request.before.run, request);
+  // A run that passes has no trace.
+  const { trace, run } = outcome.trace.length > 0 ? outcome : (recording?.outcome ?? (await record(request.before.run, request)));
   const differs = firstDifference(log, logOf(trace).slice(0, log.length));
   const changedFiles = Object.entries(run.files ?? {}).flatMap(([path, digest]) =>
     Object.hasOwn(files, path) && files[path] !== digest ? [path] : [],
