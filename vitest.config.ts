@@ -67,6 +67,8 @@ const COMMON = {
   tags: [{ name: 'slow' }, { name: 'full' }],
   // Each project, and each run, would transform the same sources again.
   experimental: { fsModuleCache: true },
+  // The mode is part of the key of that cache.
+  mode: 'test',
   // As in an installed package, which Vitest does not transform.
   server: { deps: { external: [/\/dist\/(?:runner|src|reports|scenarios)\/.*\.js$/] } },
 };
