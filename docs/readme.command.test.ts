@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { SHORT_LIVED } from '../runner/fixtures/short-lived.js';
 import { fullUnless } from '../src/fixtures/effort.js';
 import { findProgram, MONGOD, MYSQLD } from '../src/servers/lockstep/programs.js';
 import { allPages, writtenPages } from '../tools/reference/manual.js';
@@ -19,7 +20,7 @@ const TUTORIAL = 'docs/start/tutorial.md';
 /** Start the programs as they are built here. */
 const NPX = `#!/bin/sh
 shift
-exec node "$CLI" "$@"
+exec node ${SHORT_LIVED.join(' ')} "$CLI" "$@"
 `;
 const KELPIE_NODE = `#!/bin/sh
 exec node "$NODE" "$@"

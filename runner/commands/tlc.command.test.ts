@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { bin } from '../fixtures/built.js';
+import { SHORT_LIVED } from '../fixtures/short-lived.js';
 import { tlcPlace } from '../fixtures/installed-tlc.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-tlc-flag-'));
@@ -55,7 +56,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 function kelpie(command: string, environment: Readonly<Record<string, string>> = {}) {
   const env = { ...process.env, XDG_CACHE_HOME: join(folder, 'cache'), TLA2TOOLS_JAR: tlcPlace?.jar, ...environment };
-  return spawnSync(process.execPath, [bin, ...command.split(' ')], { cwd: folder, encoding: 'utf8', env });
+  return spawnSync(process.execPath, [...SHORT_LIVED, bin, ...command.split(' ')], { cwd: folder, encoding: 'utf8', env });
 }
 
 const printedCommand = (stdout: string): string => /kelpie-dst (run .*--tlc.*)/.exec(stdout)?.[1]?.replaceAll("'", '') ?? '';

@@ -12,6 +12,7 @@ import type { Failure } from '../../reports/page/failure-facts.js';
 import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bin, built } from '../fixtures/built.js';
+import { SHORT_LIVED } from '../fixtures/short-lived.js';
 import { hasChromium, startChromium } from '../fixtures/chromium.js';
 
 const { failurePage } = (await import(built('reports/page/failure-page.js'))) as typeof import('../../reports/page/failure-page.js');
@@ -31,7 +32,7 @@ afterAll(async () => {
 });
 
 function kelpie(...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [bin, ...args], { cwd: folder, encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync(process.execPath, [...SHORT_LIVED, bin, ...args], { cwd: folder, encoding: 'utf8' });
   return { code: status, stdout, stderr };
 }
 

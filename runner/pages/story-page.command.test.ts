@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { SCHEMA } from '../../src/servers/postgres/fixtures/clients.js';
 import { bin } from '../fixtures/built.js';
+import { SHORT_LIVED } from '../fixtures/short-lived.js';
 import { hasChromium, startChromium } from '../fixtures/chromium.js';
 import { programs } from '../fixtures/recorded.js';
 
@@ -35,7 +36,11 @@ const FILES = {
 
 test.skipIf(!hasChromium)('has lanes, arrows, bars, the passing run beside the failing one, and the command for a debugger', async () => {
   const cwd = programs(FILES)('.');
-  const ran = spawnSync(process.execPath, [bin, 'run', '--scenario', './app.sim.ts', '--seed', '1', '--html', 'page.html'], { cwd });
+  const ran = spawnSync(
+    process.execPath,
+    [...SHORT_LIVED, bin, 'run', '--scenario', './app.sim.ts', '--seed', '1', '--html', 'page.html'],
+    { cwd },
+  );
   expect(ran.status, String(ran.stderr)).toBe(1);
   const browser = await startChromium();
   onTestFinished(() => browser.close());

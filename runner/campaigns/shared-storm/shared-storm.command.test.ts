@@ -12,6 +12,7 @@ import { freePort } from '../../../src/fixtures/free-ports.js';
 import { hasRedis, type RedisServer, startRedis } from '../../../src/fixtures/redis-server.js';
 import type { SeedResult } from '../storm/seed-result.js';
 import { bin } from '../../fixtures/built.js';
+import { SHORT_LIVED } from '../../fixtures/short-lived.js';
 
 const SEEDS = 24;
 /** Cheap runs, several of which fail. */
@@ -42,7 +43,7 @@ interface Running {
 
 function start(...args: readonly string[]): Running {
   // Its own process group, so that its child processes can be ended with it.
-  const child = spawn(process.execPath, [bin, ...args], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
+  const child = spawn(process.execPath, [...SHORT_LIVED, bin, ...args], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
   const output = { stdout: '', stderr: '' };
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));
