@@ -20,7 +20,7 @@ const TUTORIAL = 'docs/start/tutorial.md';
 /** Start the programs as they are built here. */
 const NPX = `#!/bin/sh
 shift
-exec node ${SHORT_LIVED.join(' ')} "$CLI" "$@"
+exec node $FLAGS "$CLI" "$@"
 `;
 const KELPIE_NODE = `#!/bin/sh
 exec node "$NODE" "$@"
@@ -65,13 +65,13 @@ function makeProject(): string {
   return cwd;
 }
 
-function take(step: Step, cwd: string): void {
+function take(step: Step, cwd: string, flags: readonly string[] = []): void {
   if (step.kind === 'command') {
     const { command, lines } = step;
     const { stdout, stderr } = spawnSync('sh', ['-c', command], {
       cwd,
       encoding: 'utf8',
-      env: { ...process.env, CLI: cli, NODE: node, PATH: `${cwd}/bin:${process.env['PATH'] ?? ''}` },
+      env: { ...process.env, CLI: cli, FLAGS: flags.join(' '), NODE: node, PATH: `${cwd}/bin:${process.env['PATH'] ?? ''}` },
     });
     const missing = missingIn(stdout, lines);
     expect({ command, missing, ...(missing.length === 0 ? {} : { stdout, stderr }) }).toEqual({ command, missing: [] });
@@ -110,8 +110,10 @@ describe('sessions', () => {
     if (!steps.some(({ kind }) => kind === 'command')) continue;
     test.skipIf(lacksServer.has(page))(page, { timeout: SESSION_MILLIS_MAX, tags: fullUnless(!FULL_ONLY.includes(page)) }, () => {
       const cwd = makeProject();
+      // So CI has a search and a replay on PostgreSQL with exactly the flags of V8 that users get.
+      const flags = page === TUTORIAL ? [] : SHORT_LIVED;
       try {
-        for (const step of steps) take(step, cwd);
+        for (const step of steps) take(step, cwd, flags);
       } finally {
         // A session that failed has left its nodes running. They need a moment to close their files.
         spawnSync('sh', ['-c', 'kill $(cat *.pid)'], { cwd });
