@@ -33,8 +33,8 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   await exploreFirst(signal, request.before.project.catalogue);
   const recording = await recordSavedFailure(request);
   try {
-    const own = await runAgain(request, recording);
-    const judged = await judge(own, request);
+    const again = await runAgain(request, recording);
+    const judged = await judge(again, request);
     const explained = await checkAndExplain(judged, request, recording);
     await writePage(explained, request);
     await printReport(explained, request);

@@ -3,6 +3,7 @@
  * gets that as its verdict, and the worker is replaced.
  */
 import { setMaxListeners } from 'node:events';
+import { isServerError } from '../../src/core/real-servers.js';
 import type { Case } from '../../src/core/run.js';
 import { type CaseOutcome, runCase } from './run-case.js';
 import type { CaseAnswer, CaseOrder } from './case-pool-worker.js';
@@ -73,17 +74,20 @@ export class CasePool {
 
   /** Like `judge`, with the whole result. */
   async runHere(run: Case, record = false): Promise<CaseOutcome> {
-    return (await this.tryHere(run, record)) ?? this.#alone(run, record);
+    return (await this.#outcomeOf(run, record)) ?? this.#alone(run, record);
   }
 
-  /** Like `runHere`. Undefined if the case is refused or ends its worker, without the further run that would show why. */
-  async tryHere(run: Case, record: boolean): Promise<CaseOutcome | undefined> {
-    const begun = performance.now();
-    const attempt = await this.#run({ run, record, wantsRun: true });
-    if (attempt.kind === 'died' || attempt.answer.kind === 'refused' || attempt.answer.run === undefined) return undefined;
-    const { trace, verdict } = attempt.answer;
-    const work = verdict.work === undefined ? {} : { work: verdict.work };
-    return { run: attempt.answer.run, trace, wallMs: performance.now() - begun, ...work, completed: true };
+  /**
+   * Like `record`, for a caller that goes on with `runCase` if the result is undefined: the case is refused, or its thread has died or hung,
+   * even while loading. Rejects only when aborted, and if a real server fails.
+   */
+  async tryToRecord(run: Case): Promise<CaseOutcome | undefined> {
+    try {
+      return await this.#outcomeOf(run, true, 1);
+    } catch (error) {
+      if (this.#signal?.aborted === true || isServerError(error)) throw error;
+      return undefined;
+    }
   }
 
   async end(): Promise<void> {
@@ -103,8 +107,19 @@ export class CasePool {
     return attempt.answer;
   }
 
-  #run(order: Asked): Promise<Attempt<CaseAnswer>> {
-    return this.#pool.run<CaseOrder, CaseAnswer>(WORKER, { ...order, catalogueUrl: this.#catalogueUrl.href }, undefined, this.#signal);
+  /** Undefined if the case is refused, or has ended its worker. */
+  async #outcomeOf(run: Case, record: boolean, loadsMax?: number): Promise<CaseOutcome | undefined> {
+    const begun = performance.now();
+    const attempt = await this.#run({ run, record, wantsRun: true }, loadsMax);
+    if (attempt.kind === 'died' || attempt.answer.kind === 'refused' || attempt.answer.run === undefined) return undefined;
+    const { trace, verdict } = attempt.answer;
+    const work = verdict.work === undefined ? {} : { work: verdict.work };
+    return { run: attempt.answer.run, trace, wallMs: performance.now() - begun, ...work, completed: true };
+  }
+
+  #run(asked: Asked, loadsMax?: number): Promise<Attempt<CaseAnswer>> {
+    const order = { ...asked, catalogueUrl: this.#catalogueUrl.href };
+    return this.#pool.run<CaseOrder, CaseAnswer>(WORKER, order, undefined, this.#signal, loadsMax);
   }
 
   /** A new worker also shows why a case has ended the previous one. */

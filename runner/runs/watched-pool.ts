@@ -63,12 +63,14 @@ export class WatchedPool {
    *   under test already compiled.
    * @param onBegin is called when a thread is free. If it throws, the order does not begin.
    * @param signal replaces that of the pool for this order.
+   * @param loadsMax how many threads in turn may be too slow to begin it.
    */
   async run<Order extends { readonly batchProgress: BatchProgressBuffers }, Answer>(
     worker: URL,
     order: Omit<Order, 'batchProgress'>,
     onBegin?: () => void,
     signal = this.#signal,
+    loadsMax = LOADS_MAX,
   ): Promise<Attempt<Answer>> {
     signal?.throwIfAborted();
     // The watchdog starts only when a thread is free, because a waiting order does not hang.
@@ -79,7 +81,7 @@ export class WatchedPool {
       for (let loads = 1; ; loads++) {
         const attempt = await this.#watched<Answer>(worker, order, signal);
         if (attempt !== 'never-began') return attempt;
-        if (loads === LOADS_MAX) throw new Error(neverBegan);
+        if (loads === loadsMax) throw new Error(neverBegan);
       }
     } finally {
       this.#freeThread();

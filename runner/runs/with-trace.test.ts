@@ -36,6 +36,11 @@ test('two runs that differ are nondeterminism, and the reason names both', async
   expect((await withTrace(failed, () => Promise.resolve(died))).run.reason).toContain('then no trace hash and verdict hang');
 });
 
+test('a failure is no pass if its second run passes after the same events', async () => {
+  const { run: result } = await withTrace(failed, () => Promise.resolve({ ...failed, run: { ...run, verdict: 'pass' }, trace: [event] }));
+  expect(result).toMatchObject({ verdict: 'nondeterminism', reason: expect.stringContaining('then trace hash aaaa and verdict pass;') });
+});
+
 test('a run that differed in another process stays nondeterministic when it repeats here', async () => {
   const differed = { ...failed, run: { ...run, verdict: 'nondeterminism' as const } };
   const outcome = await withTrace(differed, () => Promise.resolve({ ...failed, run: { ...run, verdict: 'pass' }, trace: [event] }));

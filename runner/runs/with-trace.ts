@@ -9,16 +9,27 @@ import { differenceOf } from '../../src/core/printed-output.js';
  */
 export async function withTrace(first: CaseOutcome, again: () => Promise<CaseOutcome>): Promise<CaseOutcome> {
   if (first.run.verdict === 'pass' || !first.completed || first.trace.length > 0) return first;
-  const second = await again();
-  // A run that differed in another process is still nondeterministic when it repeats here.
-  if (second.completed && differenceOf(first.run, second.run) === undefined)
-    return first.run.verdict === 'nondeterminism' ? { ...second, run: first.run } : second;
-  return { ...first, run: nondeterministic(first, second), trace: second.trace };
+  return compared(first, await again());
 }
 
-/** The result of a case whose two runs differ. */
-export function nondeterministic(first: CaseOutcome, second: CaseOutcome): Run {
-  const printed = first.run.traceHash === second.run.traceHash ? ' with other printed output' : '';
+/**
+ * The recorded one of two runs of a case, or nondeterminism if they differ.
+ * @param first has failed
+ */
+export function compared(first: CaseOutcome, second: CaseOutcome): CaseOutcome {
+  if (!first.completed) return first;
+  const recorded = first.trace.length > 0 ? first : second;
+  const isEqual = second.completed && differenceOf(first.run, second.run) === undefined;
+  // A run that differed in another process is still nondeterministic when it repeats here.
+  if (isEqual && first.run.verdict === 'nondeterminism') return { ...recorded, run: first.run };
+  // A check that reads state outside the simulation can judge equal events in two ways.
+  if (isEqual && second.run.verdict !== 'pass') return recorded;
+  return { ...first, run: nondeterministic(first, second), trace: recorded.trace };
+}
+
+function nondeterministic(first: CaseOutcome, second: CaseOutcome): Run {
+  const isOnlyOutput = first.run.traceHash === second.run.traceHash && first.run.outputHash !== second.run.outputHash;
+  const printed = isOnlyOutput ? ' with other printed output' : '';
   const summary = ({ run }: CaseOutcome): string =>
     `${run.traceHash === '' ? 'no trace hash' : `trace hash ${run.traceHash}`} and verdict ${run.verdict}`;
   return {

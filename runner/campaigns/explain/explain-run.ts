@@ -87,7 +87,7 @@ export class Explainer {
 
   /** Undefined if the run does not complete. */
   tryToRecord(run: Case): Promise<CaseOutcome | undefined> {
-    return this.#pool.tryHere(run, true);
+    return this.#pool.tryToRecord(run);
   }
 
   /** Call it last: it ends the threads. */

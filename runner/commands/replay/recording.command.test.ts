@@ -6,13 +6,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 
 const project = new UserProject({
-  // Each worker thread that loads it leaves a file, and takes the next of the words in WAITS. 'pass' makes its runs pass.
+  // Each worker thread that loads it leaves a file, and takes the next of the words in WAITS. 'pass' makes its runs pass, and 'exit' ends it.
   'app.sim.js': `import { readdirSync, writeFileSync } from 'node:fs';
     import { threadId } from 'node:worker_threads';
     import { simulation } from 'kelpie-dst';
     const { WAITS } = process.env;
     if (WAITS && threadId > 0) writeFileSync(WAITS + '/' + threadId, '');
     const wait = WAITS?.split(',')[readdirSync(WAITS).length - 1] ?? '1';
+    if (wait === 'exit') process.exit(3);
     export default simulation('app', { faults: 'none' }, async (sim) => {
       await sim.sleep(Number(wait) || 0);
       sim.assert(wait === 'pass', 'it has waited');
@@ -25,8 +26,9 @@ afterAll(() => project.remove());
 
 test.each([
   { waits: '1', outcome: 'reproduced', verdict: 'violation', threads: 1 },
-  { waits: '2,3', outcome: 'drifted', verdict: 'nondeterminism', threads: 2 },
-  { waits: '2,pass', outcome: 'changed', verdict: 'nondeterminism', threads: 2 },
+  { waits: '2,pass', outcome: 'drifted', verdict: 'nondeterminism', threads: 2 },
+  { waits: 'pass,2', outcome: 'drifted', verdict: 'nondeterminism', threads: 2 },
+  { waits: 'exit,exit', outcome: 'changed', verdict: 'crash', threads: 2 },
 ])('a program whose threads wait $waits has $outcome, with $verdict', ({ waits, outcome, verdict, threads }) => {
   const marks = join(project.directory, waits);
   mkdirSync(marks);

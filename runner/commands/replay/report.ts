@@ -19,7 +19,7 @@ import { type Explained, record } from './reruns.js';
 export async function writePage({ run, outcome, commands, tlc, explanation }: Explained, request: Request): Promise<void> {
   const { page, before } = request;
   if (page === undefined) return;
-  // A run that passes has not been recorded yet.
+  // A run that passes has no trace.
   const recorded = !outcome.completed || outcome.trace.length > 0 ? outcome : await record(run, request);
   const overview = outcome.overview && { overview: outcome.overview };
   await page.write(

@@ -6,6 +6,7 @@ import type { Case } from '../../../src/core/run.js';
 import { messageOf } from '../../../src/core/values.js';
 import { checkRun } from '../../campaigns/determinism/check-run.js';
 import { noticeIfSlow } from '../../campaigns/explain/early-notice.js';
+import type { Explainer } from '../../campaigns/explain/explain-run.js';
 import { type Commands, recheckOf, saveNearby } from '../../campaigns/recheck/recheck-case.js';
 import { logOf } from '../../cases/case-file.js';
 import type { CaseFile } from '../../cases/case.js';
@@ -15,7 +16,7 @@ import { printError } from '../../output/print.js';
 import { debugRun } from '../../runs/debug-run.js';
 import { firstDifference, judgeRechecked, judgeReplay, type Replayed } from '../../runs/replay.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
-import { nondeterministic, withTrace } from '../../runs/with-trace.js';
+import { compared, withTrace } from '../../runs/with-trace.js';
 import type { CrossChecker } from '../../spec-checking/cross-check/cross-checker.js';
 import { printLogs } from '../debug-flags.js';
 import { crossChecked } from '../tlc-flags.js';
@@ -25,14 +26,31 @@ import type { Request } from './request.js';
 const NONDETERMINISTIC =
   'two runs of this seed differ, so the program is not deterministic; run --check-determinism looks for the first difference';
 
-export async function runAgain(request: Request, recording: Recording | undefined): Promise<CaseOutcome> {
+interface Again {
+  /** The run of the given case. Of two that differ, it is one that fails. */
+  readonly own: CaseOutcome;
+  /** The same case in another thread, if it ran twice. One of the two has a trace. */
+  readonly other?: CaseOutcome;
+}
+
+export async function runAgain(request: Request, recording: Recording | undefined): Promise<Again> {
   const { args, signal, before } = request;
-  const ran = recording?.isAsSaved === true ? recording.outcome : await runPlainly(request);
-  if (args.logs) printLogs(ran.trace, args.json);
-  const recorded = recording?.outcome ?? ran;
-  if (ran.run.verdict === 'pass' && recorded.run.verdict !== 'pass') return { ...recorded, run: nondeterministic(recorded, ran) };
+  const again = await runBeside(recording, request);
+  const { own } = again;
+  if (args.logs) printLogs(own.trace, args.json);
+  if (before.expected.verdict !== 'nondeterminism' || !own.completed) return again;
   // That it differs elsewhere is seen only there.
-  return before.expected.verdict === 'nondeterminism' && ran.completed ? (await checkRun(ran, before.project, { signal })).outcome : ran;
+  return { own: (await checkRun(own, before.project, { signal })).outcome };
+}
+
+async function runBeside(recording: Recording | undefined, request: Request): Promise<Again> {
+  if (recording?.isAsSaved === true) return { own: recording.outcome };
+  const plain = await runPlainly(request);
+  if (recording === undefined) return { own: plain };
+  const { outcome: recorded } = recording;
+  return plain.run.verdict === 'pass' && recorded.run.verdict !== 'pass'
+    ? { own: recorded, other: plain }
+    : { own: plain, other: recorded };
 }
 
 function runPlainly({ args, signal, before: { run, project }, debugging, checker }: Request): Promise<CaseOutcome> {
@@ -40,9 +58,7 @@ function runPlainly({ args, signal, before: { run, project }, debugging, checker
   return runCase(run, { ...project.workers, signal, record: args.logs || checker !== undefined, overview: true });
 }
 
-interface Judged {
-  /** The run of the given case. */
-  readonly own: CaseOutcome;
+interface Judged extends Again {
   /** Whether a nearby case fails in place of the given one. */
   readonly isNearby: boolean;
   /** The case that the report shows: that nearby one, or else the given one. */
@@ -52,13 +68,14 @@ interface Judged {
 }
 
 /** If a saved case no longer fails, nearby cases show whether its bug is gone. */
-export async function judge(own: CaseOutcome, { before, signal }: Request): Promise<Judged> {
+export async function judge(again: Again, { before, signal }: Request): Promise<Judged> {
+  const { own } = again;
   const { expected, file, project } = before;
   const recheck = file === undefined ? undefined : await recheckOf(file, own.run, project, signal);
   const nearby = recheck?.failing;
   const first = nearby === undefined ? own : await runCase(nearby, { ...project.workers, signal });
   const judgement = recheck === undefined ? judgeReplay(expected, first.run) : judgeRechecked(expected, first.run, recheck);
-  return { own, isNearby: nearby !== undefined, run: nearby ?? before.run, first, judgement };
+  return { ...again, isNearby: nearby !== undefined, run: nearby ?? before.run, first, judgement };
 }
 
 export interface Explained extends Pick<Judged, 'run' | 'isNearby'> {
@@ -72,12 +89,11 @@ export interface Explained extends Pick<Judged, 'run' | 'isNearby'> {
 }
 
 export async function checkAndExplain(judged: Judged, request: Request, recording: Recording | undefined): Promise<Explained> {
-  const { own, isNearby, run, first, judgement } = judged;
+  const { own, other, isNearby, run, first, judgement } = judged;
   const { args, before, checker } = request;
   const endNotice = noticeIfSlow(own, before.commands.reproduce);
   const explainer = first.run.verdict === 'pass' ? undefined : (recording?.explainer ?? explainerOf(request));
-  const recorded = isNearby ? undefined : recording?.outcome;
-  const simulated = explainer === undefined ? first : await withTrace(first, async () => recorded ?? explainer.record(run));
+  const simulated = explainer === undefined ? first : await confirmed(judged, explainer);
   const { outcome, tlc } = await crossChecked(checker, simulated);
   const tlcDisagrees = outcome !== simulated;
   const commands = withTlc(isNearby ? await savedCommands(simulated, request) : before.commands, checker, tlcDisagrees);
@@ -87,11 +103,16 @@ export async function checkAndExplain(judged: Judged, request: Request, recordin
     ...otherOriginOf(before.file),
     ...(tlcDisagrees && { explanation: `${judgement.explanation}, but TLC disagrees` }),
     ...(isNondeterministic && { explanation: NONDETERMINISTIC }),
-    ...(judgement.outcome === 'reproduced' ? {} : await differenceOf(isNearby ? own : outcome, request, recording)),
+    ...(judgement.outcome === 'reproduced' ? {} : await differenceOf(isNearby ? own : outcome, other, request)),
   };
   const explanation = await explainer?.explain(simulated);
   endNotice();
   return { run, isNearby, outcome, tlc, replayed, isNondeterministic, commands, explanation };
+}
+
+/** The failure with its trace, after a comparison with a second run. */
+async function confirmed({ first, other, isNearby, run }: Judged, explainer: Explainer): Promise<CaseOutcome> {
+  return other === undefined || isNearby ? withTrace(first, () => explainer.record(run)) : compared(first, other);
 }
 
 export const record = (run: Case, { before, signal }: Request): Promise<CaseOutcome> =>
@@ -116,13 +137,13 @@ function withTlc(plain: Commands, checker: CrossChecker | undefined, tlcDisagree
 /** How the run of the given case differs from the saved one. */
 async function differenceOf(
   outcome: CaseOutcome,
+  other: CaseOutcome | undefined,
   request: Request,
-  recording: Recording | undefined,
 ): Promise<Pick<Replayed, 'differs' | 'changedFiles'>> {
   const { log, files = {} } = request.before.file ?? {};
   if (log === undefined || !outcome.completed) return {};
   // A run that passes has no trace.
-  const { trace, run } = outcome.trace.length > 0 ? outcome : (recording?.outcome ?? (await record(request.before.run, request)));
+  const { trace, run } = outcome.trace.length > 0 ? outcome : (other ?? (await record(request.before.run, request)));
   const differs = firstDifference(log, logOf(trace).slice(0, log.length));
   const changedFiles = Object.entries(run.files ?? {}).flatMap(([path, digest]) =>
     Object.hasOwn(files, path) && files[path] !== digest ? [path] : [],
