@@ -46,7 +46,7 @@ const SPAWNING_FILES = MAY_SHARE.filter(
 const WARM_FILES = MAY_SHARE.map(({ path }) => path).filter(
   (path) =>
     SLOW_FILES.includes(path) &&
-    /^(?:faults|scenarios|runner\/(?:campaigns|spec-checking)|src\/servers\/postgres)\//.test(path) &&
+    /^(?:faults|scenarios|runner\/(?:campaigns|spec-checking)|src\/servers)\//.test(path) &&
     !path.includes('.command.'),
 );
 /** Any other mode runs all tests. */
