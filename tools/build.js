@@ -2,7 +2,8 @@
  * Builds `dist/`: compiles to a new folder and then replaces the old one. So no file of an old build remains, a failed build changes nothing, and
  * running commands are hardly disturbed. Also makes the programs of the package executable. Does nothing if the sources have not changed.
  */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { chmodSync, renameSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
@@ -21,18 +22,22 @@ const [config = 'tsconfig.build.json'] = process.argv.slice(2);
 const fresh = join(root, `dist.${process.pid}`);
 const old = join(root, `dist.${process.pid}.old`);
 
+async function bundleAll() {
+  await bundlePackage(root, fresh, manifest, config === 'tsconfig.bench.json');
+  await buildPage(root, fresh);
+  await buildFoundationdb(root, fresh);
+}
+
 async function build() {
   const digest = sourceDigest(root, config);
   if (isCurrent(join(root, 'dist'), digest)) return 0;
   // `npm run types` checks the types, which would be most of the build's time.
-  const { status } = spawnSync(process.execPath, [compiler, '-p', config, '--outDir', fresh, '--emitDeclarationOnly', '--noCheck'], {
-    cwd: root,
-    stdio: 'inherit',
-  });
+  const args = [compiler, '-p', config, '--outDir', fresh, '--emitDeclarationOnly', '--noCheck'];
+  const declared = once(spawn(process.execPath, args, { cwd: root, stdio: 'inherit' }), 'close');
+  // The compiler must have ended before its folder is removed.
+  await bundleAll().finally(() => declared);
+  const [status] = await declared;
   if (status !== 0) return status ?? 1;
-  await bundlePackage(root, fresh, manifest, config === 'tsconfig.bench.json');
-  await buildPage(root, fresh);
-  await buildFoundationdb(root, fresh);
   const typed = Object.values(manifest.exports).flatMap(({ types }) => (types === undefined ? [] : relative('dist', types)));
   pruneDeclarations(fresh, typed);
   for (const program of Object.values(manifest.bin)) chmodSync(join(fresh, relative('dist', program)), 0o755);
