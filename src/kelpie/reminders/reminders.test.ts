@@ -70,6 +70,28 @@ describe('a reminder', () => {
     expect(result).toEqual([expect.objectContaining({ kind: 'error' }), ok(1), ok(['r0']), ok(null), ok([])]);
   });
 
+  test('that is still being changed does not let a call outlive its operation', async () => {
+    const outcomes: unknown[] = [];
+    const leave: LabOperation = (ctx: LabContext) => {
+      ctx.call(labActor('b'), 'notes', null).then(
+        (result) => outcomes.push(result),
+        (error) => outcomes.push(error.code),
+      );
+      void ctx.reminders.cancel('r0');
+      return null;
+    };
+    await remindedLab({
+      operations: { leave },
+      script: async ({ call, sleep }) => {
+        for (let nth = 0; nth < 10; nth++) {
+          await call('a', 'leave');
+          await sleep(SECOND);
+        }
+      },
+    });
+    expect(outcomes).toEqual(Array(10).fill('actor-deactivated'));
+  });
+
   test('fires after its time and is gone', async () => {
     const { result } = await remindedLab({
       script: async ({ call, sleep }) => {
