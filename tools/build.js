@@ -22,20 +22,20 @@ const [config = 'tsconfig.build.json'] = process.argv.slice(2);
 const fresh = join(root, `dist.${process.pid}`);
 const old = join(root, `dist.${process.pid}.old`);
 
-async function bundleAll() {
-  await bundlePackage(root, fresh, manifest, config === 'tsconfig.bench.json');
-  await buildPage(root, fresh);
-  await buildFoundationdb(root, fresh);
-}
-
 async function build() {
   const digest = sourceDigest(root, config);
   if (isCurrent(join(root, 'dist'), digest)) return 0;
   // `npm run types` checks the types, which would be most of the build's time.
   const args = [compiler, '-p', config, '--outDir', fresh, '--emitDeclarationOnly', '--noCheck'];
   const declared = once(spawn(process.execPath, args, { cwd: root, stdio: 'inherit' }), 'close');
-  // The compiler must have ended before its folder is removed.
-  await bundleAll().finally(() => declared);
+  try {
+    await bundlePackage(root, fresh, manifest, config === 'tsconfig.bench.json');
+    await buildPage(root, fresh);
+    await buildFoundationdb(root, fresh);
+  } finally {
+    // The compiler must have ended before its folder is removed.
+    await declared;
+  }
   const [status] = await declared;
   if (status !== 0) return status ?? 1;
   const typed = Object.values(manifest.exports).flatMap(({ types }) => (types === undefined ? [] : relative('dist', types)));
