@@ -5,8 +5,9 @@ import { NoSkips } from './tools/suite/skips.js';
 import { mayHaveTests, testFiles, type Tier, tierOfFile } from './tools/suite/tiers.js';
 import { writerThreadPlugin } from './tools/suite/writer-thread-plugin.js';
 
+const EXAMPLE_TESTS = 'examples/**/*.test.ts';
 /** They use `dist/` as a user's project does, and read what a user would see. */
-const BUILT_TESTS = ['{runner,docs}/**/*.command.test.ts', 'examples/**/*.test.ts'];
+const BUILT_TESTS = ['{runner,docs}/**/*.command.test.ts', EXAMPLE_TESTS];
 /** Programs and stored samples of the releases. CI runs them against the packed package. */
 const RELEASE_TESTS = ['runner/compatibility/*.command.test.ts'];
 /** It replaces `dist/`, so it runs after all others. */
@@ -31,9 +32,14 @@ const ISOLATED_TESTS = [
   'src/servers/postgres/engine/compiler-flags.test.ts',
   // A thread decides only once whether PostgreSQL has one session.
   'src/servers/postgres/single-session/caveats.test.ts',
+  // They simulate, and also use real sockets, threads and timers.
+  'runner/real-node/real-workload.test.ts',
+  'src/fixtures/database/recorded/recorded.test.ts',
+  'src/real/fdb-storm.test.ts',
+  'src/real/host.test.ts',
 ];
 /** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */
-const REAL_TESTS = ['{src/real,src/fixtures/database/recorded,src/kelpie/hosting,runner/real-node}/**/*.test.ts'];
+const REAL_TESTS = /^(?:src\/real|src\/kelpie\/hosting|runner\/real-node)\//;
 
 const FILES = testFiles(import.meta.dirname);
 const SLOW_FILES = FILES.filter(({ source }) => tierOfFile(source) !== 'quick').map(({ path }) => path);
@@ -42,13 +48,9 @@ const MAY_SHARE = FILES.filter(({ path }) => !ISOLATED_TESTS.includes(path));
 const SPAWNING_FILES = MAY_SHARE.filter(
   ({ path, source }) => /^runner\/.*\.command\.test\.ts$/.test(path) && !source.includes('import(built'),
 ).map(({ path }) => path);
-/** Slow tests that simulate from the sources, and leave nothing changed. In a process of its own, each would start cold. */
-const WARM_FILES = MAY_SHARE.map(({ path }) => path).filter(
-  (path) =>
-    SLOW_FILES.includes(path) &&
-    /^(?:faults|scenarios|runner\/(?:campaigns|spec-checking)|src\/servers)\//.test(path) &&
-    !path.includes('.command.'),
-);
+/** These load the sources. */
+const SOURCE_FILES = MAY_SHARE.map(({ path }) => path).filter((path) => !/^examples\/|\.command\./.test(path));
+const REAL_FILES = SOURCE_FILES.filter((path) => REAL_TESTS.test(path));
 /** Any other mode runs all tests. */
 const MODES: Readonly<Record<string, { tier?: Tier; tagsFilter: string[] }>> = {
   quick: { tier: 'quick', tagsFilter: ['!slow && !full'] },
@@ -77,31 +79,38 @@ const CERTIFICATES = { NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: process.env['N
 const SHARED_PROCESS = './tools/suite/shared-process.ts';
 const SEEDED = './tools/suite/seeded-properties.ts';
 const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000, hookTimeout: 600_000 };
-/** They take their files from `built`, except in the full suite, where each file has a process of its own. */
-const SHARING_PROJECTS = [
-  { name: 'commands', include: SPAWNING_FILES, isolate: false, setupFiles: [SHARED_PROCESS], ...BUILT },
-  { name: 'long', include: WARM_FILES, isolate: false, setupFiles: [SHARED_PROCESS], ...BUILT },
-];
+const SHARING = { isolate: false, setupFiles: [SHARED_PROCESS] };
+const SIMULATING = { ...SHARING, setupFiles: [SHARED_PROCESS, './tools/suite/equal-bytes.ts', SEEDED] };
+const REAL = { execArgv: ENGINE_FLAGS };
+
+/** They take their files from `built` and `isolated`, where each file has a process of its own. */
+function sharingProjectsOf(mode: string) {
+  if (mode === 'full') return [];
+  // The slow tests of other files run there too, so that no further process has to warm up.
+  const long = mode === 'samples' ? SOURCE_FILES : SOURCE_FILES.filter((path) => SLOW_FILES.includes(path));
+  return [
+    { name: 'commands', include: SPAWNING_FILES, ...SHARING, ...BUILT },
+    { name: 'examples', include: [EXAMPLE_TESTS], ...SHARING, ...BUILT },
+    { name: 'hosting', include: REAL_FILES, ...SHARING, ...BUILT, ...REAL, setupFiles: [SHARED_PROCESS, SEEDED] },
+    { name: 'long', include: long, ...SIMULATING, ...BUILT },
+  ];
+}
+
 /** A file belongs to the first project that includes it. Projects start in alphabetical order, so the shortest files come last. */
-const PROJECTS = [
+const projectsOf = (mode: string) => [
   { name: 'releases', include: RELEASE_TESTS, ...BUILT },
   { name: 'last', include: [BENCH_TEST], sequence: { groupOrder: 1 }, ...BUILT },
-  ...SHARING_PROJECTS,
+  ...sharingProjectsOf(mode),
   { name: 'built', include: [...BUILT_TESTS, ...SLOW_FILES], ...BUILT },
-  { name: 'isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS], execArgv: ENGINE_FLAGS, setupFiles: [SEEDED] },
-  {
-    name: 'shared',
-    include: ['**/*.test.ts'],
-    isolate: false,
-    setupFiles: [SHARED_PROCESS, './tools/suite/equal-bytes.ts', SEEDED],
-  },
+  { name: 'isolated', include: [...ISOLATED_TESTS, ...REAL_FILES], ...REAL, setupFiles: [SEEDED] },
+  { name: 'shared', include: ['**/*.test.ts'], ...SIMULATING },
 ];
 
-function projectsOf(mode: string): TestProjectConfiguration[] {
+function configurationsOf(mode: string): TestProjectConfiguration[] {
   const { tier, ...selection } = MODES[mode] ?? {};
   const otherTiers = tier ? [...RELEASE_TESTS, ...FILES.filter(({ source }) => !mayHaveTests(source, tier)).map(({ path }) => path)] : [];
   const env = { ...CERTIFICATES, KELPIE_DST_FULL: mode === 'full' ? '1' : '', KELPIE_DST_TIER: mode in MODES ? mode : '' };
-  const projects = mode === 'full' ? PROJECTS.filter(({ name }) => !SHARING_PROJECTS.some((one) => one.name === name)) : PROJECTS;
+  const projects = projectsOf(mode);
   return projects.map((project, nth) => {
     const taken = projects.slice(0, nth).flatMap(({ include }) => include);
     const exclude = ['**/node_modules/**', 'dist/**', ...otherTiers, ...taken];
@@ -118,6 +127,6 @@ export default defineConfig(({ mode }) => ({
     tags: COMMON.tags,
     experimental: COMMON.experimental,
     reporters: ['default', ...(forbidsSkips ? [new NoSkips(MODES[mode]?.tier)] : []), './tools/suite/closing-line.ts'],
-    projects: projectsOf(mode),
+    projects: configurationsOf(mode),
   },
 }));

@@ -57,7 +57,9 @@ describe('the real platform', () => {
 
     const second = await realPlatform(config(), silent);
     expect(await second.database.transaction().get(bytes('a'))).toEqual(bytes('1'));
-    expect(await readFully(await second.disk.open('f', 'read'), 0, 10)).toEqual(bytes('kept'));
+    const kept = await second.disk.open('f', 'read');
+    expect(await readFully(kept, 0, 10)).toEqual(bytes('kept'));
+    await kept.close();
     await second.close();
   });
 
