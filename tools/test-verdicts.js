@@ -1,4 +1,5 @@
 // Runs all tests of whole searches of `races`, including those with the tag `full`, on recorded runs. `--record` plays those that are missing.
+// Other flags go to Vitest.
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +7,8 @@ import { join } from 'node:path';
 const DIRECTORY = 'runner/campaigns/races';
 
 const given = process.argv.slice(2);
-const named = given.filter((argument) => argument !== '--record');
+const named = given.filter((argument) => !argument.startsWith('--'));
+const forVitest = given.filter((argument) => argument.startsWith('--') && argument !== '--record');
 const files = readdirSync(DIRECTORY)
   .map((name) => join(DIRECTORY, name))
   .filter((path) => path.endsWith('.test.ts') && readFileSync(path, 'utf8').includes('searchHere('))
@@ -14,4 +16,4 @@ const files = readdirSync(DIRECTORY)
 if (files.length === 0) throw new Error(`no test of a whole search has ${named.join(' or ')} in its path`);
 
 const env = { ...process.env, KELPIE_DST_RECORDED_RUNS: given.includes('--record') ? 'record' : 'read' };
-process.exitCode = spawnSync('npx', ['vitest', 'run', ...files], { env, stdio: 'inherit' }).status ?? 1;
+process.exitCode = spawnSync('npx', ['vitest', 'run', ...forVitest, ...files], { env, stdio: 'inherit' }).status ?? 1;

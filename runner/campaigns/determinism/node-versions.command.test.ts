@@ -1,4 +1,4 @@
-/** One seed gives one trace on every release line of Node, in another time zone and locale. The versions come from the registry. */
+/** One seed gives one trace in any process, on every release line of Node, in any time zone and locale. The versions come from the registry. */
 // @module-tag slow
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -26,14 +26,19 @@ function passingHashes(node: string, args: readonly string[], env = {}): readonl
   return lines;
 }
 
-const KELPIE = ['.ci/hashes.js', '1', '20', 'auto'];
+const KELPIE = ['.ci/hashes.js', '1', '20'];
 const PACKAGES = ['.ci/package-hashes.js', '1'];
-let here: readonly string[] | undefined;
+let known: readonly string[] | undefined;
+const hashesHere = () => (known ??= passingHashes(process.execPath, [...KELPIE, 'auto']));
+
+test('a process that drains microtasks in the other way has the same hashes', () => {
+  expect(hashesHere()).toHaveLength(20);
+  expect(passingHashes(process.execPath, [...KELPIE, 'fallback'])).toEqual(hashesHere());
+});
 
 test.each(['20.19.0', ...fullOnly('22', '24', '26')])('Node %s has the same hashes, and its pages can simulate a run', (version) => {
   const node = installed(version);
-  here ??= passingHashes(process.execPath, KELPIE);
-  expect(passingHashes(node, KELPIE, ELSEWHERE)).toEqual(here);
+  expect(passingHashes(node, [...KELPIE, 'auto'], ELSEWHERE)).toEqual(hashesHere());
 
   const page = join(directory, `${version}.html`);
   execFileSync(node, [bin, 'run', '--scenario', 'examples/counter/counter.sim.ts', '--seed', '1', '--html', page]);
