@@ -12,21 +12,30 @@ const BUILT_TESTS = ['{runner,docs}/**/*.command.test.ts', EXAMPLE_TESTS];
 const RELEASE_TESTS = ['runner/compatibility/*.command.test.ts'];
 /** It replaces `dist/`, so it runs after all others. */
 const BENCH_TEST = 'bench/benches.command.test.ts';
-/** Most tests share their processes, which then load the simulator and start PostgreSQL once. These need their own. Name a slow file by its exact path. */
+/** Most tests share their processes, which then load the simulator and start PostgreSQL once. These files and folders need their own. */
 const ISOLATED_TESTS = [
   // They mock modules.
-  'runner/{files/cache-folder,runs/watched-pool}.test.ts',
+  'runner/files/cache-folder.test.ts',
+  'runner/runs/watched-pool.test.ts',
   // A process prints each warning once.
-  'runner/entries/{ignored-input,options}.test.ts',
+  'runner/entries/ignored-input.test.ts',
+  'runner/entries/options.test.ts',
   'src/kelpie/actor/define-actor.test.ts',
   // AsyncLocalStorage changes how every later promise is printed.
-  'src/node/{children/children,event-loop,fs/process,net/dgram-as-on-linux,net/sockets,process/own-process}.test.ts',
+  'src/node/children/children.test.ts',
+  'src/node/event-loop.test.ts',
+  'src/node/fs/process.test.ts',
+  'src/node/net/dgram-as-on-linux.test.ts',
+  'src/node/net/sockets.test.ts',
+  'src/node/process/own-process.test.ts',
   'src/simulation-api/callers.test.ts',
   // It prints a promise, and a package in another test may use AsyncLocalStorage.
   'runner/runs/recording/call-origins.test.ts',
   // They look at the globals before the guard is installed, or leave it in a failed state.
-  'src/sim/{guard/*,kernel/rejections}.test.ts',
-  'runner/testing/{fails-closed,rules}.test.ts',
+  'src/sim/guard/',
+  'src/sim/kernel/rejections.test.ts',
+  'runner/testing/fails-closed.test.ts',
+  'runner/testing/rules.test.ts',
   'src/node/probes.test.ts',
   // It changes flags of V8, and must begin with those of a user's test runner.
   'src/servers/postgres/engine/compiler-flags.test.ts',
@@ -43,7 +52,9 @@ const REAL_TESTS = /^(?:src\/real|src\/kelpie\/hosting|runner\/real-node)\//;
 
 const FILES = testFiles(import.meta.dirname);
 const SLOW_FILES = FILES.filter(({ source }) => tierOfFile(source) !== 'quick').map(({ path }) => path);
-const MAY_SHARE = FILES.filter(({ path }) => !ISOLATED_TESTS.includes(path));
+const isIsolated = (path: string): boolean => ISOLATED_TESTS.some((start) => path.startsWith(start));
+const ISOLATED_FILES = FILES.map(({ path }) => path).filter(isIsolated);
+const MAY_SHARE = FILES.filter(({ path }) => !isIsolated(path));
 /** Most tests of commands only start other processes, so they need no new one themselves. The others load `dist/`. */
 const SPAWNING_FILES = MAY_SHARE.filter(
   ({ path, source }) => /^runner\/.*\.command\.test\.ts$/.test(path) && !source.includes('import(built'),
@@ -102,7 +113,7 @@ const projectsOf = (mode: string) => [
   { name: 'last', include: [BENCH_TEST], sequence: { groupOrder: 1 }, ...BUILT },
   ...sharingProjectsOf(mode),
   { name: 'built', include: [...BUILT_TESTS, ...SLOW_FILES], ...BUILT },
-  { name: 'isolated', include: [...ISOLATED_TESTS, ...REAL_FILES], ...REAL, setupFiles: [SEEDED] },
+  { name: 'isolated', include: [...ISOLATED_FILES, ...REAL_FILES], ...REAL, setupFiles: [SEEDED] },
   { name: 'shared', include: ['**/*.test.ts'], ...SIMULATING },
 ];
 
