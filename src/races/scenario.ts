@@ -13,8 +13,8 @@ import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
 import type { Watching } from '../core/watching.js';
 import { nodeEnvironment } from '../node/environment.js';
+import { checkNode } from '../node/probes.js';
 import { currentProcess } from '../node/process/current-process.js';
-import { simulation } from '../node/simulation.js';
 import { keyOf as keyOfAnswer, savedAnswer, sealed } from '../servers/lockstep/saved-answers.js';
 import { loading, unguarded } from '../sim/guard/gate.js';
 import type { Simulated, SimulateOptions } from '../sim/simulate-options.js';
@@ -22,6 +22,7 @@ import { simulate } from '../sim/simulate.js';
 import { plainCase } from '../simulation-api/discovery.js';
 import { hostStarter } from '../simulation-api/host-starter.js';
 import { Checks } from '../simulation-api/running-checks.js';
+import { simulation } from '../simulation-api/simulation.js';
 import { objectionText } from './comparison.js';
 import { checkDefinition, type RacesDefinition } from './definition.js';
 import { type ExportedTrial, exportTrial } from './exported-trial.js';
@@ -158,6 +159,8 @@ async function playWarm(playing: Playing, next: NextPlan): Promise<void> {
 /** @param file with the definition */
 export function racesScenario(definition: RacesDefinition, file: string): RacesScenario {
   const ignored = checkDefinition(definition);
+  checkNode();
+  // The `simulation` for Node would look for its caller, and so parse a large source map of ours in every thread.
   const base = simulation(ID, { timeoutMs: TIMEOUT_MS }, () => undefined);
   /** Of the run in this thread. */
   let current: { playing?: Playing; mistake?: string; exported?: ExportedTrial } = {};
