@@ -91,6 +91,6 @@ export function checkNode(): void {
   hasPassed = changed.length === 0;
   if (hasPassed) return;
   throw new UsageError(
-    `Node ${process.version} has changed internals that simulations rely on: ${changed.join(', ')}; use Node 20, 22 or 24, or update kelpie-dst`,
+    `Node ${process.version} has changed internals that simulations rely on: ${changed.join(', ')}; use Node 20, 22, 24 or 26, or update kelpie-dst`,
   );
 }

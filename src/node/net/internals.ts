@@ -6,7 +6,7 @@ import { unguarded } from '../../sim/guard/gate.js';
 
 export function changedInNode(part: string): never {
   throw new UsageError(
-    `Node ${process.version} has changed ${part}, which the simulated network needs; use Node 20, 22 or 24, or update kelpie-dst`,
+    `Node ${process.version} has changed ${part}, which the simulated network needs; use Node 20, 22, 24 or 26, or update kelpie-dst`,
   );
 }
 
