@@ -84,7 +84,7 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   });
 
   test('a disagreement in a storm fails it, replays, and stays in its directory', () => {
-    const storm = kelpie('storm --scenario closes --scenario jams --seeds 1 --workers 1 --tlc --out found');
+    const storm = kelpie('storm --scenario closes --scenario jams --seeds 1 --workers 2 --tlc --out found');
     expect(storm).toMatchObject({ status: 1, stdout: expect.stringContaining('1 of 2 runs passed, 1 failed') });
     expect(storm.stdout).toContain('TLC disagrees on Gate: TLC finds the invariant Movable violated at Jam');
     expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8')).toContain('TLC disagrees on Gate');
