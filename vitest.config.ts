@@ -5,9 +5,8 @@ import { NoSkips } from './tools/suite/skips.js';
 import { mayHaveTests, testFiles, type Tier, tierOfFile } from './tools/suite/tiers.js';
 import { writerThreadPlugin } from './tools/suite/writer-thread-plugin.js';
 
-const EXAMPLE_TESTS = 'examples/**/*.test.ts';
 /** They use `dist/` as a user's project does, and read what a user would see. */
-const BUILT_TESTS = ['{runner,docs}/**/*.command.test.ts', EXAMPLE_TESTS];
+const BUILT_TESTS = ['{runner,docs}/**/*.command.test.ts', 'examples/**/*.test.ts'];
 /** Programs and stored samples of the releases. CI runs them against the packed package. */
 const RELEASE_TESTS = ['runner/compatibility/*.command.test.ts'];
 /** It replaces `dist/`, so it runs after all others. */
@@ -42,10 +41,13 @@ const ISOLATED_TESTS = [
   // A thread decides only once whether PostgreSQL has one session.
   'src/servers/postgres/single-session/caveats.test.ts',
   // They simulate, and also use real sockets, threads and timers.
+  'examples/tickets/tickets.test.ts',
   'runner/real-node/real-workload.test.ts',
   'src/fixtures/database/recorded/recorded.test.ts',
   'src/real/fdb-storm.test.ts',
   'src/real/host.test.ts',
+  // It counts the handles of its process.
+  'src/real/tcp-transport.test.ts',
 ];
 /** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */
 const REAL_TESTS = /^(?:src\/real|src\/kelpie\/hosting|runner\/real-node)\//;
@@ -59,6 +61,7 @@ const MAY_SHARE = FILES.filter(({ path }) => !isIsolated(path));
 const SPAWNING_FILES = MAY_SHARE.filter(
   ({ path, source }) => /^runner\/.*\.command\.test\.ts$/.test(path) && !source.includes('import(built'),
 ).map(({ path }) => path);
+const EXAMPLE_FILES = MAY_SHARE.map(({ path }) => path).filter((path) => path.startsWith('examples/'));
 /** These load the sources. */
 const SOURCE_FILES = MAY_SHARE.map(({ path }) => path).filter((path) => !/^examples\/|\.command\./.test(path));
 const REAL_FILES = SOURCE_FILES.filter((path) => REAL_TESTS.test(path));
@@ -94,14 +97,14 @@ const SHARING = { isolate: false, setupFiles: [SHARED_PROCESS] };
 const SIMULATING = { ...SHARING, setupFiles: [SHARED_PROCESS, './tools/suite/equal-bytes.ts', SEEDED] };
 const REAL = { execArgv: ENGINE_FLAGS };
 
-/** They take their files from `built` and `isolated`, where each file has a process of its own. */
+/** In the full suite, their files are in `built` and `isolated`, where each has a process of its own. */
 function sharingProjectsOf(mode: string) {
   if (mode === 'full') return [];
-  // The slow tests of other files run there too, so that no further process has to warm up.
+  // In CI, `long` also takes the slow tests of `shared`, so that no further process has to warm up.
   const long = mode === 'samples' ? SOURCE_FILES : SOURCE_FILES.filter((path) => SLOW_FILES.includes(path));
   return [
     { name: 'commands', include: SPAWNING_FILES, ...SHARING, ...BUILT },
-    { name: 'examples', include: [EXAMPLE_TESTS], ...SHARING, ...BUILT },
+    { name: 'examples', include: EXAMPLE_FILES, ...SHARING, ...BUILT },
     { name: 'hosting', include: REAL_FILES, ...SHARING, ...BUILT, ...REAL, setupFiles: [SHARED_PROCESS, SEEDED] },
     { name: 'long', include: long, ...SIMULATING, ...BUILT },
   ];

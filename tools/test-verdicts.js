@@ -1,5 +1,5 @@
 // Runs all tests of whole searches of `races`, including those with the tag `full`, on recorded runs. `--record` plays those that are missing.
-// Other flags go to Vitest.
+// Other flags go to Vitest, if they are one word, such as `--maxWorkers=1`.
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

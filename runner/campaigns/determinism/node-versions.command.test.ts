@@ -1,4 +1,4 @@
-/** One seed gives one trace in any process, on every release line of Node, in any time zone and locale. The versions come from the registry. */
+/** One seed gives one trace in another process, and on every release line of Node in another time zone and locale. The versions come from the registry. */
 // @module-tag slow
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
