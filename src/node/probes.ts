@@ -11,7 +11,7 @@ import { UsageError } from '../core/usage-error.js';
 import { loading, memberOf } from '../sim/guard/gate.js';
 import { nodesSource } from './http/web-fetch.js';
 import { sampleOfSocket } from './net/dgram.js';
-import { binding, hasAllKeys, symbolOf } from './net/internals.js';
+import { binding, hasAllKeys, OTHER_NODE_REMEDY, symbolOf } from './net/internals.js';
 import { nodesCallback } from './zlib-streams.js';
 
 /** Taken before a test runner can fake them. */
@@ -91,6 +91,6 @@ export function checkNode(): void {
   hasPassed = changed.length === 0;
   if (hasPassed) return;
   throw new UsageError(
-    `Node ${process.version} has changed internals that simulations rely on: ${changed.join(', ')}; use Node 20, 22, 24 or 26, or update kelpie-dst`,
+    `Node ${process.version} has changed internals that simulations rely on: ${changed.join(', ')}; ${OTHER_NODE_REMEDY}`,
   );
 }

@@ -4,10 +4,10 @@ import { getSystemErrorMap } from 'node:util';
 import { UsageError } from '../../core/usage-error.js';
 import { unguarded } from '../../sim/guard/gate.js';
 
+export const OTHER_NODE_REMEDY = 'use Node 20, 22, 24 or 26, or update kelpie-dst';
+
 export function changedInNode(part: string): never {
-  throw new UsageError(
-    `Node ${process.version} has changed ${part}, which the simulated network needs; use Node 20, 22, 24 or 26, or update kelpie-dst`,
-  );
+  throw new UsageError(`Node ${process.version} has changed ${part}, which the simulated network needs; ${OTHER_NODE_REMEDY}`);
 }
 
 /** A native module of Node. */
