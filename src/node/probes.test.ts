@@ -1,9 +1,11 @@
 import http from 'node:http';
 import net from 'node:net';
 import { expect, test, vi } from 'vitest';
+import { racesScenario } from '../races/scenario.js';
 import { simulation } from './simulation.js';
 
 const declare = (): unknown => simulation('probed', () => undefined);
+const describeRaces = (): unknown => racesScenario({ app: './app.js', requests: { add: ['POST', '/'] } }, import.meta.filename);
 
 function without(owner: object, name: string): () => void {
   const descriptor = Object.getOwnPropertyDescriptor(owner, name)!;
@@ -15,6 +17,7 @@ test('a Node whose internals have changed is refused, with the parts and a remed
   const restores = [without(net.Server.prototype, '_listen2'), without(http.OutgoingMessage.prototype, '_storeHeader')];
   try {
     expect(declare).toThrow(/rely on: the handles of sockets, the headers of HTTP messages; use Node 20, 22, 24 or 26/);
+    expect(describeRaces).toThrow(/rely on: the handles of sockets/);
   } finally {
     for (const restore of restores) restore();
   }
@@ -24,6 +27,7 @@ test('this Node is accepted, even under the fake timers of a test', () => {
   vi.useFakeTimers();
   try {
     expect(declare).not.toThrow();
+    expect(describeRaces).not.toThrow();
   } finally {
     vi.useRealTimers();
   }
