@@ -61,9 +61,10 @@ const MAY_SHARE = FILES.filter(({ path }) => !isIsolated(path));
 const SPAWNING_FILES = MAY_SHARE.filter(
   ({ path, source }) => /^runner\/.*\.command\.test\.ts$/.test(path) && !source.includes('import(built'),
 ).map(({ path }) => path);
-const EXAMPLE_FILES = MAY_SHARE.map(({ path }) => path).filter((path) => path.startsWith('examples/'));
+const SHARING_FILES = MAY_SHARE.map(({ path }) => path);
+const EXAMPLE_FILES = SHARING_FILES.filter((path) => path.startsWith('examples/'));
 /** These load the sources. */
-const SOURCE_FILES = MAY_SHARE.map(({ path }) => path).filter((path) => !/^examples\/|\.command\./.test(path));
+const SOURCE_FILES = SHARING_FILES.filter((path) => !EXAMPLE_FILES.includes(path) && !path.includes('.command.'));
 const REAL_FILES = SOURCE_FILES.filter((path) => REAL_TESTS.test(path));
 /** Any other mode runs all tests. */
 const MODES: Readonly<Record<string, { tier?: Tier; tagsFilter: string[] }>> = {
