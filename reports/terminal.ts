@@ -86,6 +86,8 @@ function openingLines(run: Case, paint: ChalkInstance, origin?: Origin): string[
       `${counted(workload.nodes, 'server')}, ${counted(workload.clients, 'client')}, ${counted(workload.operations.length, 'operation')}`,
     ),
     label('chaos', `${duration(run.chaosMicros)} of simulated time, in steps of ${duration(run.quantumMicros)}`),
+    ...(run.quietMicros ? [label('quiet', `at least ${duration(run.quietMicros)} after healing`)] : []),
+    ...(run.clockReadMicros ? [label('clocks', `each read takes ${duration(run.clockReadMicros)}`)] : []),
     label('schedule', describeStrategy(run.strategy)),
     label('network', describeNetwork(network)),
     ...many(label, 'faults', drawn.length === 0 ? ['none generated'] : drawn),

@@ -45,6 +45,8 @@ export const CASE_SCHEMA = z.strictObject({
   bug: z.string().optional(),
   strategy: STRATEGY,
   quantumMicros: z.int().min(1),
+  clockReadMicros: MICROS.optional(),
+  quietMicros: MICROS.optional(),
   faults: z.array(
     z.strictObject({
       id: z.string(),

@@ -55,6 +55,8 @@ export interface ActorSimulationOptions<Notes = undefined> {
   readonly sometimes?: Readonly<Record<string, CoverageGoal>>;
   /** Which faults to inject: `swarm` (default), `calm`, `none`, or ids of faults ('kelpie-dst list faults'). */
   readonly faults?: Profile | readonly string[];
+  /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */
+  readonly timeInCallbacks?: boolean;
   /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
   readonly strict?: boolean;
 }

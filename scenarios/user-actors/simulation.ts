@@ -88,6 +88,7 @@ const OPTIONS: OptionNames<Program> = {
   invariants: true,
   sometimes: true,
   faults: true,
+  timeInCallbacks: true,
 };
 
 /** What the clients of one run share. */
@@ -132,6 +133,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     sometimes: options.sometimes ?? {},
     sentences: SENTENCES,
     ...(options.faults === undefined ? {} : { faults: options.faults }),
+    ...(options.timeInCallbacks === undefined ? {} : { timeInCallbacks: options.timeInCallbacks }),
     chaosMicros: KELPIE_CHAOS_MICROS,
     // With a lower limit than that of real nodes, an operation that makes several calls at once could never succeed.
     knobs: { ...KELPIE_KNOBS, callsInFlight: { ...KELPIE_KNOBS.callsInFlight, isFixed: true } },

@@ -100,6 +100,8 @@ export interface Case {
   readonly strategy: Strategy;
   /** Times are rounded up to multiples of this, so that the strategy has more simultaneous events to order. */
   readonly quantumMicros: Micros;
+  /** The time that a process spends on each read of a clock. When absent, no time passes within a callback. */
+  readonly clockReadMicros?: Micros;
   readonly faults: readonly FaultDraw[];
   /** The effects that the faults may have on each host. All when absent. */
   readonly effectLimits?: EffectLimits;
@@ -111,6 +113,8 @@ export interface Case {
   /** Buggify points that may return true during the chaos phase, each with a chance of one in so many. None when absent. */
   readonly choices?: Readonly<Record<string, number>>;
   readonly chaosMicros: Micros;
+  /** The final reads begin no sooner than this after healing, so that the deadlines of checks can expire. */
+  readonly quietMicros?: Micros;
   readonly limits: Limits;
 }
 

@@ -45,6 +45,7 @@ class World {
     const services = new SimServices(this.#kernel, network, {});
     for (const node of nodes) {
       const machine = new Machine({
+        clockReadMicros: 0,
         node,
         kernel: this.#kernel,
         network,

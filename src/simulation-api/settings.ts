@@ -25,6 +25,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   specs: true,
   strict: true,
   failsOnCrash: true,
+  timeInCallbacks: true,
 };
 
 /** Loss is counted in thousandths. */
@@ -111,13 +112,14 @@ export function withSettings<S extends Scenario>(owner: string, scenario: S, set
   const options = withNumbers(settings);
   checkValues(owner, options);
   const { faults, withoutFaults, describeMessage, timeoutMs, crashesMax, invariants, specs, strict, failsOnCrash } = options;
-  const { onlyEffects, withoutEffects } = options;
+  const { onlyEffects, withoutEffects, timeInCallbacks } = options;
   // Limits on no faults would pass without testing anything.
   const impliesFaults = effectLimitsOf(owner, options) !== undefined && scenario.faults === 'none';
   const changed: Partial<Scenario> = {
     network: { ...scenario.network, ...networkOf(options) },
     ...(strict === undefined ? {} : { strict }),
     ...(failsOnCrash === undefined ? {} : { failsOnCrash }),
+    ...(timeInCallbacks === undefined ? {} : { timeInCallbacks }),
     ...(impliesFaults ? { faults: 'swarm' } : {}),
     ...(faults === undefined ? {} : { faults }),
     ...(onlyEffects === undefined ? {} : { onlyEffects }),

@@ -168,6 +168,8 @@ export interface SimulationOptions {
   readonly strict?: boolean;
   /** Fails a run in which a host dies of an uncaught error, even if it would restart. By default, the project's config decides. */
   readonly failsOnCrash?: boolean;
+  /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */
+  readonly timeInCallbacks?: boolean;
 }
 
 /** The body of a simulation. */

@@ -37,7 +37,12 @@ export function branchOf(prefix: Prefix, random: Random, material: Material): Ca
   const parent = prefix.case;
   // The chaos phase of a simulation ends with its workload anyway.
   const chaosMicros = Math.max(parent.chaosMicros, modeOf(scenario).isDiscovered ? prefix.atMicros + donor.chaosMicros : 0);
-  return { ...parent, faults: [...kept, ...added], chaosMicros, limits: limitsOf(chaosMicros, scenario.convergenceMicros) };
+  return {
+    ...parent,
+    faults: [...kept, ...added],
+    chaosMicros,
+    limits: limitsOf(chaosMicros + (parent.quietMicros ?? 0), scenario.convergenceMicros),
+  };
 }
 
 /** The faults that had begun. Half of the branches end those at steps soon, so that the next fault meets a host that has just returned. */

@@ -120,12 +120,15 @@ function plannedWords(operation: Operation, all: readonly Operation[]): string {
 
 /** The settings that differ from those of a plain world. */
 function* world(run: Case, scenario: Scenario): Iterable<CasePart> {
-  const { network, quantumMicros, strategy } = run;
+  const { network, quantumMicros, clockReadMicros = 0, quietMicros = 0, strategy } = run;
   if (!isPlainNetwork(network, scenario))
     yield { kind: 'network', what: `network ${describeNetwork(network)}`, without: { ...run, network: plainNetworkOf(scenario) } };
   if (quantumMicros !== PLAIN_QUANTUM_MICROS) {
     yield { kind: 'grid', what: `time in steps of ${duration(quantumMicros)}`, without: { ...run, quantumMicros: PLAIN_QUANTUM_MICROS } };
   }
+  if (clockReadMicros > 0)
+    yield { kind: 'grid', what: `${duration(clockReadMicros)} for each read of a clock`, without: { ...run, clockReadMicros: 0 } };
+  if (quietMicros > 0) yield { kind: 'grid', what: `a quiet time of ${duration(quietMicros)}`, without: { ...run, quietMicros: 0 } };
   if (strategy.kind !== 'fifo')
     yield { kind: 'schedule', what: `schedule ${describeStrategy(strategy)}`, without: { ...run, strategy: { kind: 'fifo' } } };
 }

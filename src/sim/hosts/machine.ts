@@ -42,6 +42,8 @@ export interface MachineOptions {
   readonly hardware: Hardware | undefined;
   /** Whether its processes have the event loop of Node. */
   readonly hasEventLoop: boolean;
+  /** See `Case.clockReadMicros`. */
+  readonly clockReadMicros: Micros;
   readonly kernel: Kernel;
   readonly network: Network;
   readonly cluster: SimCluster;
@@ -291,7 +293,7 @@ export class Machine {
       wallMicros: () => timers.wallMicros(),
       monotonicMicros: () => timers.monotonicMicros(),
       after: (micros, callback, kind) => timers.wait(micros, callback, kind),
-      readsClock: () => loop?.readsClock(),
+      readsClock: () => timers.readsClock(this.#options.clockReadMicros),
       asserts: () => {
         if (ledger !== undefined) ledger.of(this.node).assertions++;
       },
@@ -434,11 +436,17 @@ export class Machine {
     const lifecycle: Lifecycle = {
       onStop: (handler) => void process.stopHandlers.push(handler),
     };
+    // A program with an event loop reads the clocks of Node. This one then serves `sim.now()` and histories, which only observe.
+    const readMicros = process.loop === undefined ? this.#options.clockReadMicros : 0;
+    const afterRead = (): ProcessTimers => {
+      if (readMicros > 0) timers.readsClock(readMicros);
+      return timers;
+    };
     return {
       node: this.node,
       clock: {
-        wallMicros: () => timers.wallMicros(),
-        monotonicMicros: () => timers.monotonicMicros(),
+        wallMicros: () => afterRead().wallMicros(),
+        monotonicMicros: () => afterRead().monotonicMicros(),
         sleep: (micros) => timers.sleep(micros),
         after: (micros, callback) => timers.after(micros, callback),
       },

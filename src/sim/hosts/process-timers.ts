@@ -23,12 +23,23 @@ export class ProcessTimers {
     this.#loop = loop;
   }
 
+  /** Lets the time pass that a read of a clock takes. */
+  readsClock(micros: Micros): void {
+    if (this.#loop !== undefined) this.#loop.readsClock(micros);
+    else if (micros > 0) this.#process.readUntil = this.#now() + micros;
+  }
+
+  /** The true time for the process. */
+  #now(): Micros {
+    return this.#loop?.now() ?? Math.max(this.#kernel.now(), this.#process.readUntil);
+  }
+
   wallMicros(): Micros {
-    return this.#process.clock.wallMicros((this.#loop ?? this.#kernel).now());
+    return this.#process.clock.wallMicros(this.#now());
   }
 
   monotonicMicros(): Micros {
-    return this.#process.clock.monotonicMicros((this.#loop ?? this.#kernel).now());
+    return this.#process.clock.monotonicMicros(this.#now());
   }
 
   sleep(micros: Micros): Promise<void> {
@@ -98,8 +109,9 @@ export class ProcessTimers {
     const micros = Math.ceil(asked);
     const kernel = this.#kernel;
     const { clock, node } = this.#process;
-    const deadline = clock.runningMicros(kernel.now()) + micros;
-    const wait = clock.trueMicrosFor(micros);
+    const setAt = Math.max(kernel.now(), this.#process.readUntil);
+    const deadline = clock.runningMicros(setAt) + micros;
+    const wait = setAt - kernel.now() + clock.trueMicrosFor(micros);
     const isJudged = kernel.judge.active('timer');
     const verdict = isJudged ? kernel.judge.ask({ seam: 'timer', node, micros }) : undefined;
     kernel.steps?.expiresAfter(micros);

@@ -101,8 +101,8 @@ export class EventLoop implements Loop {
     this.#kernel.at(this.busyUntil, this.#process, COMPUTED, wake);
   }
 
-  readsClock(): void {
-    this.compute(costOf(++this.#clockReads, CLOCK_READS));
+  readsClock(microsMin: Micros): void {
+    this.compute(Math.max(microsMin, costOf(++this.#clockReads, CLOCK_READS)));
   }
 
   /** How long an immediate waits that is set now. */

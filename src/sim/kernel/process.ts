@@ -60,6 +60,8 @@ export class Process implements Incarnation {
 
   /** Only the processes of simulations have one. */
   loop: Loop | undefined;
+  /** Until when a process without a loop has read its clocks. It is that far ahead of the world, and so are the timers that it sets. */
+  readUntil: Micros = 0;
   /** See `Incarnation.machine`. */
   machine: NodeId;
   /** See `Incarnation.label`. */

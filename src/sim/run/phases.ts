@@ -114,10 +114,13 @@ export class Phases<Parts> {
       if (this.#parts.hosts.startsAgain(machine)) machine.restart();
     }
     const bound = this.#kernel.now() + this.#scenario.convergenceMicros;
+    const quietUntil = this.#kernel.now() + (this.#parts.run.quietMicros ?? 0);
     const look = (): void => {
       if (this.#phase !== 'heal') return;
       const pending = this.#pendingNow();
-      if (pending.length === 0) this.#verify(bound);
+      const quietLeft = quietUntil - this.#kernel.now();
+      if (pending.length === 0 && quietLeft > 0) this.#kernel.after(quietLeft, undefined, 'convergence', lookAgain);
+      else if (pending.length === 0) this.#verify(bound);
       else if (this.#kernel.now() >= bound && this.#isQuietForLong()) this.#endPending(pending);
       else this.#kernel.after(CONVERGENCE_TICK_MICROS, undefined, 'convergence', lookAgain);
     };

@@ -350,6 +350,7 @@ export class Simulation<Parts> {
       node,
       hardware: on?.hardware,
       hasEventLoop: this.#mode.serversStartedBy === 'scenario',
+      clockReadMicros: this.#case.clockReadMicros ?? 0,
       kernel: this.#kernel,
       network: this.#network,
       cluster: this.#cluster,
