@@ -13,6 +13,7 @@ import { agentLinearizability } from './responses/agent-linearizability.js';
 import { actorsFollowTheModel } from './programs/actors-follow-the-model.js';
 import { callsTakeTheirTime } from './programs/calls-take-their-time.js';
 import { answersFitRequests } from './responses/answers-fit-requests.js';
+import { asGoodAsBefore } from './limits/as-good-as-before.js';
 import { atomicCommit } from './fdb-transaction/atomic-commit.js';
 import { atomicVisibility } from './wal/atomic-visibility.js';
 import { auditsMatchRequests } from './responses/audits-match-requests.js';
@@ -124,6 +125,7 @@ const all: readonly Invariant[] = [
   actorLinearizability,
   agentLinearizability,
   answersFitRequests,
+  asGoodAsBefore,
   atomicCommit,
   atomicVisibility,
   auditsMatchRequests,

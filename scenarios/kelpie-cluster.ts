@@ -1,7 +1,7 @@
 /**
  * A whole Kelpie cluster runs a bank, agents and reminders. Clients move money within and between ledgers, overdraw, read balances, create,
  * change and delete agents, send them messages, and set reminders. Operators migrate actors. Some actors are hot and others cold, and the work comes in bursts. Some
- * seeds add generated actors. After healing everything is read back.
+ * seeds add generated actors, and half compare the healed cluster with how it was before. After healing everything is read back.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { CLUSTER } from './builders/cluster-scenario.js';
@@ -41,7 +41,10 @@ export const kelpieCluster: Scenario<KelpieParts> = {
   ...CLUSTER,
   id: 'kelpie-cluster',
   summary: 'A cluster runs a bank and AI agents, and must lose no money and no acknowledged write',
-  draw: (random, chaosMicros) => withPrograms(random.fork('generated actors'), chaosMicros, drawClusterWorkload(random, chaosMicros)),
+  draw: (random, chaosMicros) => ({
+    ...withPrograms(random.fork('generated actors'), chaosMicros, drawClusterWorkload(random, chaosMicros)),
+    ...(random.fork('probe').chance(1, 2) && { isMeasured: true }),
+  }),
   operationKinds: PROGRAM_OPERATION_KINDS,
   small: smallClusterWorkload,
   sometimes: {

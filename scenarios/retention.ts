@@ -16,6 +16,7 @@ import { notebookActors } from './workloads/notebook-actors.js';
 import { NotebookClient, type NotebookOperation } from './workloads/notebook-client.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
+import { createAndDelete, measureLeftovers, sessionType } from './fitness/leftovers.js';
 
 const KEPT = { min: 9 * SECOND, max: 12 * SECOND, normal: 10 * SECOND };
 /** A client repeats a request within two deadlines and a pause, which is less than `KEPT`. */
@@ -40,14 +41,14 @@ export const retention: Scenario<KelpieParts> = kelpieScenario({
   targetActor: BOOK,
   program(platform, stage) {
     const { actors, services } = agentProgram(platform, stage);
-    return { actors: [...actors, ...notebookActors(platform.clock)], services };
+    return { actors: [...actors, sessionType, ...notebookActors(platform.clock)], services };
   },
-  openClient(context) {
+  openClient(context, stage) {
     const agents = new AgentClient(context.client, context.platform.clock, context.history);
     const notes = new NotebookClient(context);
     const perform = (one: AgentOperation | NotebookOperation): Promise<void> =>
       one.kind === 'agent' ? agents.perform(one) : notes.perform(one);
-    return { agents, notes, perform };
+    return { agents, notes, perform, context, stage };
   },
   draw(random, chaosMicros) {
     const moments = evenMoments(random.fork('sizes').between(12, 24), chaosMicros);
@@ -72,8 +73,12 @@ export const retention: Scenario<KelpieParts> = kelpieScenario({
     );
     return { nodes: 3, clients: 3, operations: [...shortLived, ...operations] };
   },
-  setUp: ({ agents }) => agents.createUntilDone(AGENT),
-  async verify({ agents, notes }) {
+  async setUp({ agents, context, stage }) {
+    await agents.createUntilDone(AGENT);
+    await createAndDelete(context, stage);
+  },
+  async verify({ agents, notes, context, stage }) {
     await Promise.all([agents.lookUntilAnswered(AGENT), notes.readUntilAnswered(BOOK)]);
+    await measureLeftovers(context, stage);
   },
 });

@@ -7,6 +7,7 @@
  */
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type Checker, type Knobs, type Invariant } from '../../src/core/invariant.js';
@@ -18,7 +19,6 @@ interface Observed {
   readonly token: number;
   readonly leaseVersion: number;
   readonly at: Micros;
-  readonly readVersion: number;
   /** Index of that event. */
   readonly event: number;
 }
@@ -28,6 +28,8 @@ class LeasesAreTakenOverChecker implements Checker {
   readonly #differenceMicros: Micros;
   /** By node and actor. */
   readonly #observed = new Map<NodeId, Map<string, Observed>>();
+  /** When each node began its latest claim of an actor. */
+  readonly #wanted = new Map<string, Micros>();
   #violation: ViolationDetails | undefined;
 
   constructor(knobs: Knobs) {
@@ -41,6 +43,8 @@ class LeasesAreTakenOverChecker implements Checker {
       case 'boot':
         this.#observed.delete(event.node);
         return undefined;
+      case 'activate.start':
+        return void this.#wanted.set(localKey(event, body.actor), event.at);
       case 'claim.read':
         if (body.decision === 'existing') this.#violation ??= this.#judge(event, body);
         else this.#forget(event.node, body.actor);
@@ -63,16 +67,16 @@ class LeasesAreTakenOverChecker implements Checker {
     this.#observed.get(node)?.delete(actor);
   }
 
-  #judge(event: TraceEvent, { actor, owner, token, leaseVersion, leaseMicros, readVersion }: ClaimRead): ViolationDetails | undefined {
+  #judge(event: TraceEvent, { actor, owner, token, leaseVersion, leaseMicros }: ClaimRead): ViolationDetails | undefined {
     const observed = this.#observed.get(event.node) ?? new Map<string, Observed>();
     this.#observed.set(event.node, observed);
     const first = observed.get(actor);
     if (first === undefined || first.token !== token || first.leaseVersion !== leaseVersion) {
-      observed.set(actor, { token, leaseVersion, at: event.at, readVersion, event: event.index });
+      observed.set(actor, { token, leaseVersion, at: event.at, event: event.index });
       return undefined;
     }
-    // The event of a slow read comes late. The database counts a million versions a second, so they say when the lease was read.
-    const unchangedMicros = Math.min(event.at - first.at, readVersion - first.readVersion);
+    // A node sees the lease at some time between the start of a claim and its event. Slow reads can put seconds between these.
+    const unchangedMicros = (this.#wanted.get(localKey(event, actor)) ?? event.at) - first.at;
     const limitMicros = leaseMicros + this.#differenceMicros;
     if (unchangedMicros < limitMicros) return undefined;
     return violationAt(
@@ -89,6 +93,6 @@ export const leasesAreTakenOver: Invariant<EventBody> = {
   id: 'leases-are-taken-over',
   statement: 'If a lease is not renewed for its whole length, a node that wants the actor takes it over.',
   kind: 'eventually',
-  eventTypes: ['boot', 'claim.read', 'claim.commit', 'failover.actor'],
+  eventTypes: ['boot', 'activate.start', 'claim.read', 'claim.commit', 'failover.actor'],
   start: (knobs = {}) => new LeasesAreTakenOverChecker(knobs),
 };

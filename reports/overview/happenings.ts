@@ -7,6 +7,7 @@ import { hasFired } from '../fault-starts.js';
 import { hasTrait } from '../meanings.js';
 import { plainWords, shownText } from '../plain-events.js';
 import type { FaultEpisode, Happenings, Moment, Outcome } from './overview.js';
+import type { Measurement, MeasurementEvent } from '../../src/core/measurement.js';
 
 const MOMENTS_MAX = 1_000;
 const EPISODES_MAX = 1_000;
@@ -15,6 +16,7 @@ const SUBJECTS_MAX = 100_000;
 const OTHER_KINDS = 'other';
 
 const WORLD_TYPES: ReadonlySet<string> = new Set(['phase', 'fault', 'boot', 'kill', 'crash', 'exit', 'stop', 'pause', 'resume']);
+const MEASURED: MeasurementEvent['type'] = 'fitness.measured';
 const TRAITS: readonly EventTrait[] = ['begins-operation', 'ends-operation', 'gains-subject', 'loses-subject', 'moves-subject'];
 
 const isRead = (description: EventDescription): boolean =>
@@ -22,7 +24,7 @@ const isRead = (description: EventDescription): boolean =>
 
 /** Whether `HappeningsWatch` reads a type of event. Describing only these saves most of the time. */
 export function readTypesOf(descriptions: EventDescriptions): (type: string) => boolean {
-  const types = new Set([...WORLD_TYPES, ...Object.entries(descriptions).flatMap(([type, one]) => (isRead(one) ? [type] : []))]);
+  const types = new Set([...WORLD_TYPES, MEASURED, ...Object.entries(descriptions).flatMap(([type, one]) => (isRead(one) ? [type] : []))]);
   return types.has('*') ? () => true : (type) => types.has(type);
 }
 
@@ -61,11 +63,16 @@ export class HappeningsWatch {
   readonly #episodes = new Map<string, Episode>();
   readonly #kinds = new Map<string, number>();
   readonly #outcomes = new Map<Outcome, number>();
+  readonly #measurements = new Map<string, Measurement>();
   #begun = 0;
   #omitted = 0;
 
   observe(event: TraceEvent): void {
     if (WORLD_TYPES.has(event.body.type)) return this.#observeWorld(event as TraceEvent<WorldEvent>);
+    if (event.body.type === MEASURED) {
+      const { type: _, ...measurement } = event.body as MeasurementEvent;
+      this.#measurements.set(measurement.probe, measurement);
+    }
     const step = operationStepOf(event);
     if (step !== undefined) this.#count(step);
     if (event.meaning?.isRecovery === true) this.#note({ kind: 'recovery', event });
@@ -90,6 +97,7 @@ export class HappeningsWatch {
         host: event.node,
         words: words === undefined ? plainWords(event) : shownText(words),
       })),
+      ...(this.#measurements.size > 0 && { measurements: [...this.#measurements.values()] }),
       omitted: this.#omitted,
     };
   }

@@ -1,5 +1,6 @@
 /** The overview of a passing run at the terminal: the system, what happened to it, and what was checked. It fits on one screen. */
 import type { ChalkInstance } from 'chalk';
+import { measurementText } from '../../src/core/measurement.js';
 import { counted, folded, grouped } from '../text.js';
 import type { CheckedInvariant, CheckedSpec, Checks, Overview } from './overview.js';
 import { checksText, having, invariantsText, kindsText, nameOf, outcomesText, tlcInvariantsText } from './sentences.js';
@@ -13,7 +14,7 @@ const SPECS_MAX = 3;
 const NAMES_MAX = 8;
 
 export function overviewLines(overview: Overview, paint: ChalkInstance, verbose: boolean): string[] {
-  const { system, hosts, operations, checks } = overview;
+  const { system, hosts, operations, checks, measurements = [] } = overview;
   const labelled = (name: string, text: string): string[] => hanging(`  ${paint.dim(name.padEnd(LABEL_WIDTH))}`, 2 + LABEL_WIDTH, text);
   return [
     '',
@@ -26,6 +27,7 @@ export function overviewLines(overview: Overview, paint: ChalkInstance, verbose:
     '',
     `${paint.bold('What was checked:')} ${checksText(checks)}`,
     ...checkLines(checks, verbose),
+    ...measurements.flatMap((one) => hanging('  ', 2, measurementText(one))),
   ];
 }
 

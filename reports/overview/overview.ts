@@ -4,6 +4,7 @@
  */
 import type { OperationOutcome } from '../../src/core/event-descriptions.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { Measurement } from '../../src/core/measurement.js';
 
 /** `open`: the client has not learned a result by the end of the run. */
 export type Outcome = OperationOutcome | 'open';
@@ -45,6 +46,8 @@ export interface Happenings {
   readonly operations: Operations;
   readonly faults: readonly FaultEpisode[];
   readonly moments: readonly Moment[];
+  /** The latest measurement of each probe of `as-good-as-before`. Absent in a run without probes. */
+  readonly measurements?: readonly Measurement[];
   /** Moments and episodes of a very eventful run that were not kept. */
   readonly omitted: number;
 }

@@ -3,15 +3,17 @@
  * FoundationDB adapter. The generated clients of `generated-agents` drive them, and the same reference model judges them.
  */
 import { faults } from '../../faults/index.js';
+import { asGoodAsBefore } from '../../invariants/limits/as-good-as-before.js';
 import { requestEvents } from '../../invariants/requests/request-events.js';
 import { requestChecker, requestsFollowTheModel } from '../../invariants/requests/requests-follow-the-model.js';
 import { KELPIE_CONVERGENCE_MICROS, KELPIE_KNOBS } from '../../scenarios/builders/kelpie-scenario.js';
-import { kelpieBudget } from '../../scenarios/builders/kelpie-system.js';
-import { CLIENTS, drawRequests, type RequestOperation, type Surface } from '../../scenarios/requests/generate.js';
+import { KELPIE_TIMING, kelpieBudget } from '../../scenarios/builders/kelpie-system.js';
+import { drawMaintenance, isMaintenance, maintain } from '../../scenarios/operators/maintenance.js';
+import { CLIENTS, drawRequests, pausingMessage, type RequestOperation, type Surface } from '../../scenarios/requests/generate.js';
 import { performRequests, prepareRequests, type RequestContext, verifyRequests } from '../../scenarios/requests/request-client.js';
 import { AGENT_KNOBS } from '../../scenarios/workloads/agent-program.js';
-import type { Platform } from '../../src/core/ports.js';
-import type { Caveat } from '../../src/core/run.js';
+import type { Micros, Platform, Random } from '../../src/core/ports.js';
+import type { Caveat, Workload } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
@@ -21,6 +23,7 @@ import { httpAttempt } from './http-attempt.js';
 import type * as Hosts from './simulated-hosts.js';
 
 const SURFACE: Surface = { others: 'counters', requests: [10, 20] };
+const NODES = 3;
 const SERVICES_HOST = 'services';
 
 const WITHOUT_BUG: Caveat = {
@@ -43,18 +46,32 @@ const contextOf = ({ clock, tracer, random }: Platform): RequestContext => ({
   attempt: httpAttempt(hosts().FRONTS, random),
 });
 
+const hasOperator = ({ operations }: Workload): boolean => operations.some(isMaintenance);
+
+/** Half of the seeds have an operator instead of faults. An agent pauses when the operator begins, so that a timer is pending. */
+function drawWorkload(random: Random, chaosMicros: Micros): Workload {
+  const own = random.fork('maintenance');
+  if (own.chance(1, 2)) return { nodes: NODES, clients: CLIENTS, operations: drawRequests(random, chaosMicros, SURFACE) };
+  const client = CLIENTS + 1;
+  const maintenance = drawMaintenance(own, { client, nodes: NODES, chaosMicros, kinds: 2, restartsMax: NODES });
+  const requests = drawRequests(random, chaosMicros, { ...SURFACE, requests: [3, 8] });
+  return { nodes: NODES, clients: client, operations: [pausingMessage(chaosMicros), ...requests, ...maintenance] };
+}
+
 export const kelpieNodeScenario: Scenario<KelpieParts> = {
   id: 'kelpie-node',
   summary: 'Generated clients use three unmodified kelpie-node processes over HTTP, which must behave as the reference model says',
   offers: ['network', 'connections', 'disk', 'process', 'resource', 'clock', 'schedule', 'database'],
   sendsDatagrams: false,
   // The processes write their events to a log, and not to the trace.
-  invariants: [{ ...requestsFollowTheModel, start: () => requestChecker(true) }, statedChecks],
+  invariants: [{ ...requestsFollowTheModel, start: () => requestChecker(true) }, asGoodAsBefore, statedChecks],
   withoutSpecs: mappings.map(({ module }) => module),
   events: requestEvents,
   parts: correctParts,
   knobs: { ...KELPIE_KNOBS, ...AGENT_KNOBS },
   chaosMicros: [4 * SECOND, 8 * SECOND],
+  ...KELPIE_TIMING,
+  isFaultFree: hasOperator,
   mainFaults: { 'crash/kill': 1, 'crash/graceful-stop': 1 },
   // These restart a node with settings that only simulated nodes read.
   withoutFaults: faults.filter(({ variant }) => variant !== undefined).map(({ id }) => id),
@@ -68,7 +85,7 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
   async prepareCase() {
     loaded ??= await import('./simulated-hosts.js');
   },
-  draw: (random, chaosMicros) => ({ nodes: 3, clients: CLIENTS, operations: drawRequests(random, chaosMicros, SURFACE) }),
+  draw: drawWorkload,
   budget(workload, chaosMicros) {
     const budget = kelpieBudget(workload, chaosMicros);
     // A node does not start if its disk has lost its identity.
@@ -77,11 +94,15 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
   serve: () => Promise.reject(new Error('the setup starts the nodes')),
   async setUp(platform, stage) {
     if (stage.parts !== correctParts) stage.caveat(WITHOUT_BUG);
+    // A late message would look like a slow node to the operator.
+    if (hasOperator(stage.workload)) stage.evenOutNetwork?.();
     await hosts().startHosts(platform, stage, SERVICES_HOST);
     await prepareRequests(contextOf(platform));
   },
-  // `draw` made the operations.
-  client: (platform, _stage, operations) => performRequests(contextOf(platform), operations as readonly RequestOperation[]),
+  client(platform, stage, operations) {
+    if (operations.some(isMaintenance)) return maintain(platform, stage, operations.filter(isMaintenance), hosts().callCounter);
+    return performRequests(contextOf(platform), operations as readonly RequestOperation[]); // `draw` made them
+  },
   async verify(platform, stage) {
     await hosts().checkNodes(platform, stage);
     await verifyRequests(contextOf(platform));

@@ -1,6 +1,8 @@
 /** Starts `kelpie-node` processes on simulated machines with a simulated FoundationDB. */
 import { fileURLToPath } from 'node:url';
 import { configOf } from '../../scenarios/builders/kelpie-system.js';
+import type { CounterCall } from '../../scenarios/fitness/inspection.js';
+import { type FleetHost, fleets } from '../../scenarios/operators/fleet.js';
 import { agentSettingsOf } from '../../scenarios/workloads/agent-program.js';
 import { Attached } from '../../src/core/attached.js';
 import type { HostHandle } from '../../src/core/hosts.js';
@@ -20,16 +22,22 @@ const PROGRAM = fileURLToPath(new URL('../kelpie-node.js', import.meta.url));
 const NODES: readonly NodeId[] = ['n1', 'n2', 'n3'];
 const PEER_PORT = 7_101;
 const HTTP_PORT = 8_080;
+const REQUEST_MS = 10_000;
 
 export const environment = nodeEnvironment;
-export const FRONTS: HttpFronts = { origins: NODES.map((node) => `http://${node}:${HTTP_PORT}`), token: 'a-token-for-simulated-nodes' };
+const TOKEN = 'a-token-for-simulated-nodes';
+/** Peers and clients find a node by a DNS name, which its replacement gets when it has ended. */
+const dnsName = (node: NodeId): string => `${node}.cluster`;
+const originAt = (host: string): string => `http://${host}:${HTTP_PORT}`;
+export const FRONTS: HttpFronts = { origins: NODES.map(dnsName).map(originAt), token: TOKEN };
 
+/** With those that were replaced. */
 const started = new Attached<Stage<unknown>, readonly HostHandle<number>[]>();
 
 const configurationOf = (node: NodeId, { knobs }: Stage<unknown>, servicesHost: NodeId): object => ({
   node,
   listen: { host: '0.0.0.0', port: PEER_PORT },
-  peers: Object.fromEntries(NODES.filter((other) => other !== node).map((other) => [other, { host: other, port: PEER_PORT }])),
+  peers: Object.fromEntries(NODES.filter((other) => other !== node).map((other) => [other, { host: dnsName(other), port: PEER_PORT }])),
   dataDirectory: 'data',
   database: { kind: 'foundationdb', clusterFile: 'fdb.cluster' },
   services: servicesAt(servicesHost),
@@ -44,8 +52,10 @@ const configurationOf = (node: NodeId, { knobs }: Stage<unknown>, servicesHost: 
 export async function startHosts(platform: Platform, stage: Stage<unknown>, servicesHost: NodeId): Promise<void> {
   const host = hostStarter(stage.hosts, environment);
   host(servicesHost, serveServices, { outside: true });
-  const start = (node: NodeId): HostHandle<number> =>
-    host(node, PROGRAM, {
+  const all: HostHandle<number>[] = [];
+  const start = (place: number): HostHandle<number> => {
+    const node = NODES[place] ?? '';
+    const handle = host(`n${all.length + 1}`, PROGRAM, {
       args: ['--config', 'node.json'],
       files: {
         'node.json': JSON.stringify(configurationOf(node, stage, servicesHost)),
@@ -54,9 +64,36 @@ export async function startHosts(platform: Platform, stage: Stage<unknown>, serv
       env: { KELPIE_TOKEN: FRONTS.token, KELPIE_SECRET: 'a-secret-that-simulated-nodes-share' },
       restart: 'always',
     });
-  started.set(stage, NODES.map(start));
+    all.push(handle);
+    return handle;
+  };
+  const takeOver = (place: number, { name }: FleetHost): void => stage.pointName?.(dnsName(NODES[place] ?? ''), name);
+  const places = NODES.map((_, place) => start(place));
+  for (const [place, first] of places.entries()) takeOver(place, first);
+  started.set(stage, all);
+  fleets.set(stage.hosts, { places, inService: new Set(NODES), startReplacement: start, takeOver, isReady });
   await checkNodes(platform, stage);
 }
+
+/** Undefined unless the node responds with a success. */
+async function request(host: string, path: string, body?: string): Promise<string | undefined> {
+  const headers = { authorization: `Bearer ${TOKEN}`, 'content-type': 'application/json' };
+  const sent = { headers, signal: AbortSignal.timeout(REQUEST_MS), ...(body !== undefined && { method: 'POST', body }) };
+  try {
+    const response = await fetch(`${originAt(host)}${path}`, sent);
+    const text = await response.text();
+    return response.ok ? text : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const isReady = async ({ name }: FleetHost): Promise<boolean> => (await request(name, '/health/ready')) !== undefined;
+
+export const callCounter: CounterCall = async (host, id, operation) => {
+  const text = await request(host, `/v1/actors/counter/${id}/${operation}`, '1');
+  return text === undefined ? undefined : (JSON.parse(text) as { readonly result: number }).result;
+};
 
 /** Fails the run if an operator would find something wrong. */
 export async function checkNodes(platform: Platform, stage: Stage<unknown>): Promise<void> {

@@ -20,7 +20,9 @@ import { type ClusterOperation, type ClusterWorkload, drawClusterWorkload } from
 import { isExactly } from '../workloads/answer-checks.js';
 import { type History, MIGRATION_REFUSALS } from '../workloads/history.js';
 import {
+  type ClientContext,
   type KelpieKnobs,
+  KELPIE_TIMING,
   KELPIE_VARIANTS,
   kelpieBudget,
   kelpieTopicOf,
@@ -38,6 +40,9 @@ import { SandboxClient } from '../workloads/sandbox-client.js';
 import { sandboxNode } from './sandbox-scenario.js';
 import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
+import { clusterProbe } from '../fitness/cluster-probe.js';
+import { meterType } from '../fitness/meter.js';
+import { nodesInService } from '../operators/fleet.js';
 
 const OPENING = 100;
 /** Mostly short. In the longest runs leases expire and nodes fail and return several times. */
@@ -82,19 +87,28 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
   parts: correctParts,
   convergenceMicros: 180 * SECOND,
   chaosMicros: CHAOS_MICROS,
+  ...KELPIE_TIMING,
   draw: drawClusterWorkload,
 
   topicOf: kelpieTopicOf,
   budget: kelpieBudget,
 
-  serve(platform, stage) {
+  serve(given, stage) {
+    const platform = { ...given, database: clusterProbe(stage)?.counting(given.database) ?? given.database };
     const agents = agentProgram(platform, stage);
     const { alarms = [], boxes } = workloadOf(stage);
     const sandboxes = boxes === undefined ? [] : [sandboxNode({ max: 2, ready: 0 })];
     const hasPrograms = programsOf(stage).length > 0;
     const generated = hasPrograms ? programActors(platform, stage.hosts) : [];
     return serveWatched(platform, stage, {
-      actors: [...bankActors, alarmType, ...agents.actors, ...sandboxes.flatMap(({ actors }) => actors), ...generated],
+      actors: [
+        ...bankActors,
+        alarmType,
+        meterType(platform.clock),
+        ...agents.actors,
+        ...sandboxes.flatMap(({ actors }) => actors),
+        ...generated,
+      ],
       services: [
         new Membership({ seeds: serverIds(stage.workload) }),
         new Migrations(),
@@ -115,6 +129,7 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
       ...agents.map((name) => user.agents.createUntilDone(name)),
       ...boxes.map((name) => user.boxes.begin(name, 0)),
     ]);
+    await clusterProbe(stage)?.measureBefore(user.context, nodesInService(stage));
   },
 
   client(platform, stage, operations) {
@@ -135,6 +150,7 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
       ...(boxes === undefined ? [] : [user.boxes.finish(boxes)]),
       ...(programs.length === 0 ? [] : [user.programs.finish(programs)]),
     ]);
+    await clusterProbe(stage)?.measureAgain(user.context, nodesInService(stage));
     await user.bank.probe(ledgers, accounts);
     // Read all ledgers again: money may have moved between them during `finishTransfers`.
     for (const name of ledgers) await user.bank.auditUntilAnswered(name);
@@ -151,6 +167,7 @@ const programsOf = ({ workload }: Stage<KelpieParts>): readonly ProgramOperation
 
 /** A client that uses the bank, the agents and reminders, and migrates ledgers as an operator. */
 export class User {
+  readonly context: ClientContext;
   readonly bank: BankClient;
   readonly agents: AgentClient;
   readonly alarms: AlarmClient;
@@ -160,7 +177,8 @@ export class User {
   readonly #history: History;
 
   constructor(platform: Platform, stage: Stage<KelpieParts>, series = '') {
-    const context = clientContext(platform, stage.workload, { series });
+    const context = clientContext(platform, stage.workload, { series, nodes: () => nodesInService(stage) });
+    this.context = context;
     const { client, history } = context;
     this.#client = client;
     this.#history = history;

@@ -15,6 +15,7 @@ import { ClusterConvergence } from './cluster-convergence.js';
 import {
   type ClientContext,
   clientContext,
+  KELPIE_TIMING,
   KELPIE_VARIANTS,
   kelpieBudget,
   type KelpieKnobs,
@@ -114,6 +115,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
     invariants: options.invariants,
     sometimes: options.sometimes,
     chaosMicros: options.chaosMicros ?? KELPIE_CHAOS_MICROS,
+    ...KELPIE_TIMING,
     faultFactor: options.faultFactor ?? 1,
     knobs: { ...KELPIE_KNOBS, ...options.knobs },
     means: KELPIE_MEANS,

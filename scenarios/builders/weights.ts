@@ -6,11 +6,12 @@
  * rates only on seeds below 10,000,000, because `npm run bugs:check` uses later ones. A change gives many seeds another scenario.
  */
 export const shares: ReadonlyMap<string, number> = new Map([
-  ['kelpie-cluster', 25],
+  ['kelpie-cluster', 22],
+  ['ordinary-days', 3],
+  ['steady-load', 2],
   ['generated-actors', 10],
   ['generated-faults', 7],
   ['generated-agents', 6],
-  ['generated-operators', 2],
   // A run takes about six times as long as others.
   ['kelpie-node', 2],
   // `wal-partial-replay`

@@ -2,6 +2,7 @@
 import { COMMANDS, LONG_TEXT, PROFILES, type Request } from '../../invariants/requests/request.js';
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Operation } from '../../src/core/run.js';
+import { SECOND } from '../../src/core/time.js';
 import { drawBurstMoments } from '../workloads/draw-operations.js';
 
 /**
@@ -105,6 +106,13 @@ function drawRequest(random: Random, { tools, profiles, others }: Swarm, target:
 }
 
 export const firstProfileOf = ({ others }: Pick<Surface, 'others'>): string => (others === 'sandboxes' ? 'sandboxed' : 'served');
+
+/** The first message of a run, which makes its agent pause four times, for about this long in all. */
+export function pausingMessage(micros: Micros): RequestOperation {
+  const pause = `use pause_heartbeats {"seconds":${Math.ceil(micros / (4 * SECOND))}}`;
+  const request: Request = { target: KEPT, key: 'pausing', action: 'send', text: [pause, pause, pause, pause].join('\n') };
+  return { kind: request.action, client: CLIENT_OF[KEPT] ?? 1, atMicros: 0, request, waits: false };
+}
 
 /** The agent is deleted at work, and its successor gets a message at once. */
 function drawSuccessor(random: Random, { tools }: Swarm, atMicros: Micros, nth: number): RequestOperation[] {

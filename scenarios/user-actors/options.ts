@@ -47,6 +47,11 @@ export interface ActorSimulationOptions<Notes = undefined> {
   readonly setUp?: ClientOperation<Notes>;
   /** Runs at the end, when all faults are over. Its calls are retried, and it must end within 120 simulated seconds, not counting sleeps of that length or more. */
   readonly check?: ClientOperation<Notes>;
+  /**
+   * Measures rounds of operations before the faults and after healing. Within 30 s, they must again take at most twice as long, and succeed at
+   * least 80 % as often.
+   */
+  readonly asGoodAsBefore?: boolean;
   /** The results that an actor's calls must return, as if made one after the other. */
   readonly models?: readonly ActorModel[];
   /** Invariants over the events of a run, beside those of Kelpie. */

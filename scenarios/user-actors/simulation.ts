@@ -18,7 +18,7 @@ import { auditDatabase } from '../../src/kelpie/storage/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
 import { type Calls, callsThrough } from '../../src/kelpie/calls/calls.js';
 import { clusterServices } from '../../src/kelpie/cluster-services.js';
-import type { KelpieClient } from '../../src/kelpie/calls/client.js';
+import type { CallResult, KelpieClient } from '../../src/kelpie/calls/client.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import { OUTCOME_KEPT_MICROS } from '../../src/kelpie/settings/limits.js';
@@ -43,6 +43,10 @@ import { checkFaults } from '../../src/simulation-api/settings.js';
 import { mappings } from '../../specs/index.js';
 import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
 import { ignoredIn, keepIgnored } from '../../src/core/ignored-input.js';
+import { Probe, Tally, USER_PROBE } from '../../src/checkers/fitness/probe.js';
+import type { Figures } from '../../src/core/measurement.js';
+import { SECOND } from '../../src/core/time.js';
+import { numbered } from '../workloads/draw-operations.js';
 
 /** These need the probes of Kelpie's own scenarios, or assume what their actors do. Of the two tables, the rows with other ids stay. */
 const OF_OWN_WORKLOADS = [
@@ -60,6 +64,7 @@ const OF_OWN_WORKLOADS = [
 
 /** Actors are deactivated before so many skips of a phase, so that a reminder which needs their memory fails. */
 const RESTS = 6;
+const PROBE_DEADLINE_MICROS: Micros = 10 * SECOND;
 
 /** The notes of a user have a type that only the functions of the user know. */
 type Program = ActorSimulationOptions<unknown>;
@@ -84,6 +89,7 @@ const OPTIONS: OptionNames<Program> = {
   strict: true,
   setUp: true,
   check: true,
+  asGoodAsBefore: true,
   models: true,
   invariants: true,
   sometimes: true,
@@ -99,6 +105,7 @@ interface SharedRun {
   /** Actors that clients have called, for migrations. */
   readonly called: Map<string, ActorRef>;
   readonly unfired: UnfiredReminders;
+  readonly probe: Probe;
 }
 
 /** Throws UsageError for options that would make a run pass without doing anything. */
@@ -117,6 +124,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     return begun;
   };
   const ignored = [...unknownOptions(`simulation '${name}'`, options, OPTIONS), ...ignoredIn(...options.actors, ...(options.models ?? []))];
+  const hasProbe = options.asGoodAsBefore === true;
   return {
     ...keepIgnored({ id, name }, ignored),
     ...(options.strict === undefined ? {} : { strict: options.strict }),
@@ -140,7 +148,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     buggify: BUGGIFY_POINTS,
     variants: KELPIE_VARIANTS,
     parts: { kelpie: correctParts, program: () => options as unknown as Program },
-    convergenceMicros: KELPIE_CONVERGENCE_MICROS,
+    convergenceMicros: (hasProbe ? 3 : 1) * KELPIE_CONVERGENCE_MICROS,
     topicOf: kelpieTopicOf,
     ambient: 'adopt',
     keepsLogs: true,
@@ -167,7 +175,10 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       const { setUp, hosts = {} } = run.program;
       const start = hostStarter(stage.hosts, this.environment);
       for (const [host, program] of Object.entries(hosts)) start(host, (context) => program(context, run.notes));
-      if (setUp !== undefined) await new Client(platform, stage, run, this.environment).certainly('set-up', setUp);
+      const client = new Client(platform, stage, run, this.environment);
+      if (setUp !== undefined) await client.certainly('set-up', setUp);
+      const round = (): Promise<Figures> => client.round();
+      if (hasProbe) await run.probe.measureBefore(round, round);
     },
     async client(platform, stage, operations) {
       const client = new Client(platform, stage, await sharedBy(stage), this.environment);
@@ -176,7 +187,9 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     async verify(platform, stage) {
       const run = await sharedBy(stage);
       const { check } = run.program;
-      if (check !== undefined) await new Client(platform, stage, run, this.environment, VERIFY_SERIES).certainly('check', check);
+      const client = new Client(platform, stage, run, this.environment, VERIFY_SERIES);
+      if (hasProbe) await run.probe.measureAgain(platform, () => client.round());
+      if (check !== undefined) await client.certainly('check', check);
       await auditDatabase(platform);
       for (const caveat of run.unfired.caveats()) stage.caveat(caveat);
     },
@@ -184,12 +197,24 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
   };
 }
 
-async function beginRun({ parts, calendar }: Stage<ActorSimulationParts>): Promise<SharedRun> {
+async function beginRun(stage: Stage<ActorSimulationParts>): Promise<SharedRun> {
+  const { parts, calendar } = stage;
   const unfired = new UnfiredReminders();
   calendar?.observe((event) => unfired.observe(event));
   const program = await parts.program();
-  return { program, notes: program.notes?.(), requests: new Map(), called: new Map(), unfired };
+  return { program, notes: program.notes?.(), requests: new Map(), called: new Map(), unfired, probe: new Probe(USER_PROBE, stage) };
 }
+
+/** How one operation is performed. */
+interface Calling {
+  /** Of the client; that of its machine by default. */
+  readonly name?: string;
+  readonly random: Random;
+  readonly deadlineMicros: Micros;
+  readonly tally?: Tally;
+}
+
+const isCausedByFaults = (error: unknown): boolean => error instanceof KelpieError && (error.retriable || error.unsure);
 
 /** One machine of a client. */
 class Client {
@@ -200,6 +225,7 @@ class Client {
   readonly #checks: Checks;
   readonly #series: string;
   #calls = 0;
+  #rounds = 0;
 
   constructor(platform: Platform, stage: Stage<ActorSimulationParts>, run: SharedRun, environment: Environment | undefined, series = '') {
     this.#platform = platform;
@@ -220,10 +246,28 @@ class Client {
     }
     const operation = this.#run.program.operations[kind];
     if (operation === undefined) throw new UsageError(`there is no operation '${kind}'; the case is of another version of the simulation`);
+    await this.#attempt(operation, { random, deadlineMicros });
+  }
+
+  /** Performs every operation once in the name of each client, and measures their calls. A rejection by an actor is a response too. */
+  async round(): Promise<Figures> {
+    const tally = new Tally(this.#platform.clock);
+    const round = ++this.#rounds;
+    const performAll = async (name: string): Promise<void> => {
+      for (const [kind, operation] of Object.entries(this.#run.program.operations)) {
+        const random = this.#platform.random.fork(`round ${round} of ${name}: ${kind}`);
+        await this.#attempt(operation, { name, random, deadlineMicros: PROBE_DEADLINE_MICROS, tally });
+      }
+    };
+    await Promise.all(numbered('c', this.#stage.workload.clients).map(performAll));
+    return tally.figures();
+  }
+
+  async #attempt(operation: ClientOperation<unknown>, calling: Calling): Promise<void> {
     try {
-      await this.#call(operation, random, deadlineMicros, this.#platform.clock);
+      await this.#call(operation, calling, this.#platform.clock);
     } catch (error) {
-      if (!(error instanceof KelpieError) || !(error.retriable || error.unsure)) throw error;
+      if (!isCausedByFaults(error)) throw error;
     }
   }
 
@@ -231,24 +275,24 @@ class Client {
   certainly(what: string, operation: ClientOperation<unknown>): Promise<unknown> {
     const days = new Days(this.#platform, this.#stage, { rests: RESTS });
     const close = (): void => days.close();
-    const done = this.#call(operation, this.#platform.random.fork(what), OUTCOME_KEPT_MICROS, days);
+    const done = this.#call(operation, { random: this.#platform.random.fork(what), deadlineMicros: OUTCOME_KEPT_MICROS }, days);
     Promise.resolve(done).then(close, close);
     return done;
   }
 
-  #call(operation: ClientOperation<unknown>, random: Random, deadlineMicros: Micros, clock: Pick<Days, 'sleep'>): Promise<unknown> {
-    const { node } = this.#platform;
+  #call(operation: ClientOperation<unknown>, calling: Calling, clock: Pick<Days, 'sleep'>): Promise<unknown> {
+    const { name = this.#platform.node, random } = calling;
     return operation({
-      name: node,
+      name,
       random,
       notes: this.#run.notes,
       sleep: (ms) => clock.sleep(micros(ms)),
       assert: (condition, message) => this.#checks.assert(condition, message),
-      ...this.#recordedCalls(deadlineMicros),
+      ...this.#recordedCalls(calling),
     });
   }
 
-  #recordedCalls(deadlineMicros: Micros): Pick<Calls, 'actor' | 'call'> {
+  #recordedCalls({ deadlineMicros, tally }: Calling): Pick<Calls, 'actor' | 'call'> {
     const names = (): string => `${this.#platform.node}-${this.#series}${++this.#calls}`;
     const { requests, called, program } = this.#run;
     const recorded = recordedClient(this.#platform, this.#client, { names, requests, deadlineMicros });
@@ -257,7 +301,8 @@ class Client {
         invoke(target, ...others) {
           checkServed(program.actors, 'a client', target);
           called.set(target.key, target);
-          return recorded.invoke(target, ...others);
+          const invoke = (): Promise<CallResult> => recorded.invoke(target, ...others);
+          return tally?.count(invoke, (result) => result.kind === 'ok' || !isCausedByFaults(result.error)) ?? invoke();
         },
       },
       this.#platform.clock,

@@ -1,4 +1,5 @@
 /** Events that only some scenarios emit (`scenarios/builders/probes.ts`). `kelpie-events.ts` explains `token` and `nodeLife`. */
+import { type MeasurementEvent, measurementText } from '../../core/measurement.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import type { Sentences } from '../../core/trace.js';
 
@@ -7,6 +8,7 @@ type Claim = { readonly actor: string; readonly token: number };
 type Term = Claim & { readonly leftMicros: Micros; readonly stamped: boolean };
 
 export type ProbeEvent =
+  | MeasurementEvent
   /** `trials`: which repeated calls go on trial under this claim. */
   | (Term & { readonly type: 'probe.claimed'; readonly trials: 'none' | 'early' | 'all' })
   | (Claim & { readonly type: 'probe.renewing' })
@@ -27,6 +29,7 @@ export type ProbeEvent =
   | { readonly type: 'probe.swept'; readonly nodeLife: number };
 
 export const PROBE_SENTENCES: Sentences<ProbeEvent> = {
+  'fitness.measured': (event) => `measures ${measurementText(event)}`,
   'probe.claimed': ({ actor, trials }) => `assumes that ${actor} ${trials === 'none' ? 'has not' : 'may have'} lost an owner`,
   'probe.renewing': ({ actor }) => `begins to renew its lease of ${actor}`,
   'probe.renewed': ({ actor, outcome }) => `ends the renewal of its lease of ${actor}: ${outcome}`,

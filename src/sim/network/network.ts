@@ -36,6 +36,12 @@ export class Network implements StreamLink, PacketLink {
     return this.#paths.counts;
   }
 
+  /** See `Stage.evenOutNetwork`. */
+  evenOut(): () => void {
+    this.#paths.measurements++;
+    return () => void this.#paths.measurements--;
+  }
+
   attach(owner: Process): Transport {
     return this.#datagrams.attach(owner);
   }

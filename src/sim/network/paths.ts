@@ -59,7 +59,12 @@ export interface Datagram {
 /** Returns the kind of a message, for faults that target kinds. */
 export type TopicOf = (bytes: Uint8Array) => string | undefined;
 
+/** A longer latency would hide how long the system itself takes. */
+const EVEN_MICROS_MAX: Micros = 1_000;
+
 export class Paths {
+  /** While any are under way, all messages take the same time. */
+  measurements = 0;
   readonly shape: NetworkShape;
   readonly topicOf: TopicOf | undefined;
   readonly links: Links;
@@ -101,6 +106,7 @@ export class Paths {
     if (pair.from === pair.to) return LOOPBACK_MICROS;
     const fixed = this.links.find(pair.from, pair.to)?.latencyMicros;
     if (fixed !== undefined) return fixed;
+    if (this.measurements > 0) return Math.min(this.shape.latencyMicrosMin, EVEN_MICROS_MAX);
     const { jitterMicros, tailOneIn, tailMicros, bytesPerSecond } = this.shape;
     let latency = pair.baseMicros;
     if (jitterMicros > 0) latency += pair.random.int(jitterMicros + 1);

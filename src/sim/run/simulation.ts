@@ -181,6 +181,8 @@ export class Simulation<Parts> {
           this.#kernel.now(),
         ),
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
+      evenOutNetwork: () => this.#network.evenOut(),
+      pointName: (name, machine) => this.#names.add(name, machine),
       held: (name, times) => this.#invariants.held(name, times),
     };
     this.#phases = new Phases(this.#kernel, scenario, {

@@ -2,6 +2,7 @@
  * One run of a workload: it waits for the nodes, runs the clients under faults, heals, and reads from every node. Updates after healing can
  * repair what the faults have broken, so they come only after the first final reads.
  */
+import { Probe, USER_PROBE } from '../../checkers/fitness/probe.js';
 import { checkWeak, isWeak } from '../../checkers/weak/check-weak.js';
 import { CONSISTENCY_DEFAULT } from '../../checkers/transactions/transaction.js';
 import type { HostHandle } from '../../core/hosts.js';
@@ -19,6 +20,7 @@ import { breachViolation } from './breach.js';
 import { choiceOf, NUMBERS, type PlannedOperation } from './generate.js';
 import type { Guarantee, Session } from './guarantee.js';
 import type { Operations } from './operations.js';
+import { probePlan, probeRound } from './probe-round.js';
 import { Recorder } from './recorder.js';
 import type { Roles } from './roles.js';
 import { caveatsOfNodes, HIDDEN_WORKERS } from './working-nodes.js';
@@ -26,10 +28,12 @@ import type { GuaranteeName, WorkloadOptions, WorkloadSystem } from './workload-
 import { lostValues, type NodeOf, valuesOfFindings } from './wrong-values.js';
 
 const SETUP_CLIENT = 'setup-client';
+const PROBE_CLIENT = 'probe-client';
 const FINAL_CLIENT = 'final-client';
 const clientName = (client: number): string => `client-${client}`;
-export const clientNames = (clients: number): readonly string[] => [
+export const clientNames = (clients: number, hasProbe: boolean): readonly string[] => [
   SETUP_CLIENT,
+  ...(hasProbe ? [PROBE_CLIENT] : []),
   ...Array.from({ length: clients }, (_, at) => clientName(at + 1)),
   FINAL_CLIENT,
 ];
@@ -105,6 +109,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
     if (this.#planned.some(isAbsence)) for (const caveat of await this.#absences.holdBack(this.#planned)) stage.caveat(caveat);
     await sim.host(SETUP_CLIENT, (host) => this.#awaitNodes(host)).finished;
     this.#recorder.history = this.#newHistory();
+    const measureAgain = this.#settings.asGoodAsBefore === true ? await this.#measureBefore() : undefined;
     this.#recorder.successes.clear();
     this.#calmUpdates.clear();
     await stage.phases?.beginChaos();
@@ -116,6 +121,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
       await this.#finalReads(host, false);
       await this.#moreOperations(host);
       if (this.#settings.everyNode === true) await this.#updateAtEachNode(host);
+      if (measureAgain !== undefined) await measureAgain(host);
       for (const worker of this.#roles.workers) await this.#workAlone(host, worker);
       await host.sleep(this.#settings.settleMs);
       await this.#finalReads(host, true);
@@ -127,6 +133,16 @@ export class WorkloadRun<Name extends GuaranteeName> {
     if (this.#guarantee.sharesWork === true && this.#settings.workers === undefined) stage.caveat(HIDDEN_WORKERS);
     const whyUndecided = this.#session.whyUndecided?.();
     if (whyUndecided !== undefined) stage.caveat(undecidedCheck(this.#settings.guarantee, whyUndecided));
+  }
+
+  /** Resolves to the function that repeats the same operations. */
+  async #measureBefore(): Promise<(host: HostContext) => Promise<void>> {
+    const { sim, stage } = this.#running;
+    const probe = new Probe(USER_PROBE, stage);
+    const plan = probePlan(this.#guarantee.kinds, (kind) => this.#nodesFor(kind));
+    const roundOn = (host: HostContext) => () => probeRound(host, plan, this.#session, this.#recorder);
+    await sim.host(PROBE_CLIENT, (host) => probe.measureBefore(roundOn(host), roundOn(host))).finished;
+    return (host) => probe.measureAgain(host, roundOn(host));
   }
 
   /** Other histories than weak ones are checked as those of `sim.history` are. */

@@ -137,6 +137,11 @@ export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> ext
    * default for `lock`, `jobs`, `rate-limit` and `unique-ids`. The other guarantees only give a caveat when it is left out.
    */
   readonly everyNode?: boolean;
+  /**
+   * Measures rounds of operations before the faults and after healing. Within 30 s, they must again take at most twice as long, and succeed at
+   * least 80 % as often.
+   */
+  readonly asGoodAsBefore?: boolean;
   /** Nodes that get only reads. */
   readonly readOnlyNodes?: readonly string[];
   /**

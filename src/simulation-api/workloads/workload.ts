@@ -1,4 +1,5 @@
 /** `workload()`: a simulation whose clients, history and final checks come from a guarantee. */
+import { fitnessEvents, fitnessInvariant } from '../../checkers/fitness/comparison.js';
 import { CONSISTENCY_MODELS } from '../../checkers/transactions/transaction.js';
 import { nearest } from '../../core/nearest.js';
 import { checkShape, unknownOptions } from '../../core/options.js';
@@ -64,6 +65,7 @@ const COMMON_OPTIONS = {
   settleMs: true,
   mayCrash: true,
   everyNode: true,
+  asGoodAsBefore: true,
   readOnlyNodes: true,
   workers: true,
   lateJoins: true,
@@ -78,6 +80,8 @@ const OPERATIONS_MAX = 10_000;
 const WAITS = 3;
 /** Assumed for the default timeout with `workers: true`, since only a run shows the nodes. */
 const USUAL_WORKERS_MAX = 10;
+/** For `asGoodAsBefore`: the time to recover, and a last round whose operations time out. */
+const PROBE_MS = 120_000;
 
 function guaranteeOf<Name extends GuaranteeName>(owner: string, name: Name): Guarantee<Name> {
   if (Object.hasOwn(GUARANTEES, name)) return GUARANTEES[name];
@@ -96,7 +100,7 @@ function checkValues(owner: string, options: WorkloadOptions): void {
     checkNumber(owner, name, options[name], 'at least 1', (ms) => ms >= 1);
   for (const name of ['settleMs', 'idleMs'] as const) checkNumber(owner, name, options[name], 'a number from 0', (ms) => ms >= 0);
   checkRoles(owner, options);
-  for (const name of ['mayCrash', 'everyNode', 'singleSteps', 'staleReads', 'bestEffort', 'exactlyOnce'] as const) {
+  for (const name of ['mayCrash', 'everyNode', 'asGoodAsBefore', 'singleSteps', 'staleReads', 'bestEffort', 'exactlyOnce'] as const) {
     if (typeof (options[name] ?? false) !== 'boolean')
       throw new UsageError(`${owner}: ${name} must be true or false, not ${JSON.stringify(options[name])}`);
   }
@@ -112,7 +116,8 @@ function timeoutOf(settings: Settings, operations: number): number {
   const workerCount = workers === true ? USUAL_WORKERS_MAX : (workers || []).length;
   const waits = WAITS + 1 + Number(everyNode === true) + 2 * workerCount + Number(isOn(lateJoins));
   const absencesMs = [lateJoins, restarts].filter(isOn).length * (ABSENCE_BOUNDS.ms + ABSENCE_BOUNDS.operations * operationTimeoutMs);
-  return durationMs + waits * withinMs + settleMs + operations * operationTimeoutMs + absencesMs;
+  const probeMs = settings.asGoodAsBefore === true ? PROBE_MS : 0;
+  return durationMs + probeMs + waits * withinMs + settleMs + operations * operationTimeoutMs + absencesMs;
 }
 
 export function workload<Name extends GuaranteeName>(
@@ -135,15 +140,16 @@ export function workload<Name extends GuaranteeName>(
   const settings: Settings = { ...options, ...byDefault, operationTimeoutMs, withinMs, settleMs };
   const { timeoutMs = timeoutOf(settings, operations) } = options;
   const absent = { lateJoins: isOn(options.lateJoins), restarts: isOn(options.restarts) };
+  const hasProbe = options.asGoodAsBefore === true;
   const made = simulationOf({
     owner,
     name,
     ignored,
-    options: { ...options, faults, timeoutMs },
+    options: { ...options, faults, timeoutMs, ...(hasProbe && { invariants: [fitnessInvariant, options.invariants ?? []].flat() }) },
     program: setUp,
     driver: {
       clients,
-      clientHosts: clientNames(clients),
+      clientHosts: clientNames(clients, hasProbe),
       ...planOf({ kinds: guarantee.kinds, clients, operations, durationMs, idleMs: options.idleMs ?? 0, ...absent }),
       run(running, given) {
         const offered = operationsOf(owner, guarantee, given, running, callExport);
@@ -151,5 +157,8 @@ export function workload<Name extends GuaranteeName>(
       },
     },
   });
-  return Object.assign(made, { events: workloadEvents, failsOnCrash: options.failsOnCrash ?? options.mayCrash !== true });
+  return Object.assign(made, {
+    events: { ...workloadEvents, ...fitnessEvents },
+    failsOnCrash: options.failsOnCrash ?? options.mayCrash !== true,
+  });
 }

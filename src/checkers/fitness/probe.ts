@@ -1,0 +1,104 @@
+/**
+ * Runs a probe before the faults and again later. Chance must not fail a healthy system, so messages take equal times meanwhile, the worst
+ * round before the faults sets the limits, and one later round within them is enough.
+ */
+import type { Figures, MeasurementEvent } from '../../core/measurement.js';
+import type { Clock, Micros, Platform } from '../../core/ports.js';
+import type { Caveat } from '../../core/run.js';
+import type { Stage } from '../../core/scenario.js';
+import { SECOND } from '../../core/time.js';
+import { exceededFigure, limitsAfter, worstFigures } from './comparison.js';
+
+export interface ProbeDesign {
+  /** See `Measurement.probe`. */
+  readonly name: string;
+  readonly roundsBefore: number;
+  /** See `limitsAfter`. */
+  readonly margins: Figures;
+  /** For how long rounds are repeated until one is as good as before. */
+  readonly recoveryMicros: Micros;
+}
+
+/** For operations that users have written, which may vary from round to round. */
+export const USER_PROBE: ProbeDesign = { name: 'an operation', roundsBefore: 3, margins: { micros: 10_000 }, recoveryMicros: 30 * SECOND };
+
+export type Round = () => Promise<Figures>;
+
+const PAUSE_MICROS_FIRST: Micros = SECOND / 4;
+const PAUSE_MICROS_MAX: Micros = 4 * SECOND;
+
+const NOTHING_TO_COMPARE: Caveat = {
+  id: 'never-checked/as-good-as-before',
+  text: "The check 'as-good-as-before' compared nothing, because a whole round of operations failed before the faults. Find out why they fail.",
+};
+
+export class Probe {
+  readonly #design: ProbeDesign;
+  readonly #stage: Pick<Stage<unknown>, 'evenOutNetwork' | 'caveat'>;
+  #before: Figures | undefined;
+
+  constructor(design: ProbeDesign, stage: Pick<Stage<unknown>, 'evenOutNetwork' | 'caveat'>) {
+    this.#design = design;
+    this.#stage = stage;
+  }
+
+  /** @param warmUp fills caches and opens connections, and is not measured. */
+  async measureBefore(round: Round, warmUp?: () => Promise<unknown>): Promise<void> {
+    const restore = this.#stage.evenOutNetwork?.();
+    await warmUp?.();
+    let worst = await round();
+    for (let rounds = 1; rounds < this.#design.roundsBefore; rounds++) worst = worstFigures(worst, await round());
+    restore?.();
+    if (worst.successPercent === 0) this.#stage.caveat(NOTHING_TO_COMPARE);
+    else this.#before = worst;
+  }
+
+  /** Reports the last round, which `as-good-as-before` judges. */
+  async measureAgain({ clock, tracer }: Pick<Platform, 'clock' | 'tracer'>, round: Round, when = 'after healing'): Promise<void> {
+    const before = this.#before;
+    if (before === undefined) return;
+    const { name, margins, recoveryMicros } = this.#design;
+    const limits = limitsAfter(before, margins);
+    const restore = this.#stage.evenOutNetwork?.();
+    const untilMicros = clock.monotonicMicros() + recoveryMicros;
+    for (let pause = PAUSE_MICROS_FIRST; ; pause = Math.min(2 * pause, PAUSE_MICROS_MAX)) {
+      const isLast = clock.monotonicMicros() >= untilMicros;
+      const after = await round();
+      if (isLast || exceededFigure(after, limits) === undefined) {
+        restore?.();
+        return tracer.emit({ type: 'fitness.measured', probe: name, when, before, after, limits } satisfies MeasurementEvent);
+      }
+      await clock.sleep(pause);
+    }
+  }
+}
+
+/** Counts the operations of one round. */
+export class Tally {
+  readonly #clock: Clock;
+  #operations = 0;
+  #successes = 0;
+  #totalMicros: Micros = 0;
+  longestMicros: Micros = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  async count<T>(operation: () => Promise<T>, isSuccess: (result: T) => boolean): Promise<T> {
+    const startMicros = this.#clock.monotonicMicros();
+    const result = await operation();
+    const micros = this.#clock.monotonicMicros() - startMicros;
+    this.#operations += 1;
+    this.#successes += Number(isSuccess(result));
+    this.#totalMicros += micros;
+    this.longestMicros = Math.max(this.longestMicros, micros);
+    return result;
+  }
+
+  /** With the mean time of an operation. */
+  figures(): Required<Pick<Figures, 'micros' | 'successPercent'>> {
+    const operations = Math.max(1, this.#operations);
+    return { micros: Math.ceil(this.#totalMicros / operations), successPercent: Math.floor((100 * this.#successes) / operations) };
+  }
+}
