@@ -23,23 +23,23 @@ export class RealClock implements Clock {
       throw new RangeError(`a duration must be an integer of at least 0 microseconds, is ${micros}`);
     const due = this.monotonicMicros() + micros;
     let pending: { clear(): void } | undefined;
-    const arm = (): void => {
+    const check = (): void => {
       const left = due - this.monotonicMicros();
-      if (left <= 0 && micros > 0) {
-        pending = undefined;
-        callback();
-        return;
-      }
-      if (left <= 0) {
+      if (left > 0) return arm(left);
+      pending = undefined;
+      callback();
+    };
+    const arm = (left: Micros): void => {
+      if (left === 0) {
         const immediate = setImmediate(callback);
         pending = { clear: () => clearImmediate(immediate) };
         return;
       }
       // Timers of Node.js count milliseconds and may fire up to one millisecond early, so the clock decides and the rest is waited again.
-      const timeout = setTimeout(arm, Math.min(Math.ceil(left / 1_000), TIMER_MILLIS_MAX));
+      const timeout = setTimeout(check, Math.min(Math.ceil(left / 1_000), TIMER_MILLIS_MAX));
       pending = { clear: () => clearTimeout(timeout) };
     };
-    arm();
+    arm(micros);
     return {
       cancel: () => {
         pending?.clear();
