@@ -30,6 +30,7 @@ export const retention: Scenario<KelpieParts> = kelpieScenario({
   invariants: allInvariantsExcept('conservation'),
   sometimes: {
     'expired outcomes deleted': seen('commit.start', ({ epoch = 0 }) => epoch >= 2),
+    'outcomes of an idle actor deleted': seen('outcomes.expire'),
     'keys of a deleted agent forgotten': seen('agent.forget'),
     'journal cleaned up': seen('wal.cleanup'),
     'node down for longer than outcomes are kept': outageOf(KEPT.max),

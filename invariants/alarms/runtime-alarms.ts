@@ -101,6 +101,14 @@ const damagedRecords = alarm('A node finds a record of the database damaged only
   'lease.damaged': ({ actor }) => ({ does: `cannot read its lease of ${actor}` }),
 }));
 
+const LASTING_ERRORS: ReadonlySet<string> = new Set(['corrupted', 'invalid-argument', 'too-large']);
+
+const hopelessWork = alarm('The background work of the runtime fails only with errors that pass.', () => ({
+  'work.fail': ({ work, code }) =>
+    // The code of an actor may reject a reminder with any error.
+    work !== 'reminder-delivery' && LASTING_ERRORS.has(code) ? { does: `fails in its ${work}: ${code}` } : undefined,
+}));
+
 const uncleanStops: Row = {
   statement: 'A node that stops releases its actors and records that it has left, unless the database or the way to it is in trouble.',
   start(facts) {
@@ -282,6 +290,7 @@ export const RUNTIME_ALARMS: readonly Row[] = [
   alarm('A node takes an actor from a lease that has run out only if its holder is in trouble.', takenLeases),
   storeFailures,
   damagedRecords,
+  hopelessWork,
   uncleanStops,
   abortedMoves,
   droppedMessages,

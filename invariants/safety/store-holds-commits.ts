@@ -10,6 +10,9 @@ import { type ViolationDetails, violationAt, type Checker, type Invariant } from
 
 type Audit = Extract<AuditEvent, { type: 'audit.actor' }>;
 
+/** After more commits than these, the old epochs of an actor are deleted in the background. */
+const COMMITS_THAT_DELETE_EPOCHS = 1_000;
+
 /** `key` is null for the state. */
 type Difference = readonly [expected: string, seen: string, key: string | null];
 
@@ -64,7 +67,8 @@ class StoreHoldsCommitsChecker implements Checker {
     const { begun, done } = this.#of(actor);
     if (damaged.length > 0) return violationAt(event, `all data of ${actor} can be read`, `damaged: ${listed(damaged)}`);
     if (strayChunks > 0) return violationAt(event, `every chunk of ${actor} belongs to a value`, `chunks without a value: ${strayChunks}`);
-    const stale = outcomeEpochs.find((kept) => kept < epoch - 1 || kept > epoch);
+    const oldestKept = stateVersion > COMMITS_THAT_DELETE_EPOCHS ? 0 : epoch - 1;
+    const stale = outcomeEpochs.find((kept) => kept < oldestKept || kept > epoch);
     if (stale !== undefined) {
       return violationAt(
         event,

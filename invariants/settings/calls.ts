@@ -283,6 +283,13 @@ export const CALL_PROMISES = {
         from: { 'commit.start': ({ actor, epoch }) => (epoch === undefined ? undefined : `${actor} ${epoch}`) },
         to: { 'commit.start': ({ actor, epoch }) => (epoch === undefined ? undefined : `${actor} ${epoch - 1}`) },
       }),
+      span({
+        id: WAITS,
+        what: 'keeps the outcomes of an actor without commits',
+        across: 'cluster',
+        from: { 'commit.start': ({ actor, stateVersion }) => `${actor} ${stateVersion}` },
+        to: { 'outcomes.expire': ({ actor, stateVersion }) => `${actor} ${stateVersion}` },
+      }),
     ],
   },
 } satisfies Promises;

@@ -1,6 +1,8 @@
 /** A typed tracer: only events and counters of Kelpie can be emitted. It also knows how large the collections of its node are. */
 import type { CollectionSize, KelpieEvent } from './events/kelpie-events.js';
 import type { Tracer } from '../core/ports.js';
+import type { BackgroundWork } from './events/background-events.js';
+import type { KelpieErrorData } from './values/errors.js';
 
 /** Counters for metrics. `pending` goes up and down; all others only grow. */
 export type KelpieCounter =
@@ -33,6 +35,7 @@ export type KelpieCounter =
   | 'migrations.aborted'
   | 'sandboxes'
   | 'sandboxes.failed'
+  | `work.failed.${BackgroundWork}`
   | 'rpc.sent'
   | 'rpc.received'
   | 'rpc.dropped'
@@ -48,6 +51,13 @@ export class Emitter {
 
   emit(event: KelpieEvent, error?: string): void {
     this.#tracer.emit(event, error);
+  }
+
+  /** Reports a failure that no caller gets to see, for the log and the metrics. */
+  workFailed(work: BackgroundWork, { code, message }: Pick<KelpieErrorData, 'code' | 'message'>, actor: string | null = null): void {
+    if (code === 'shutting-down') return;
+    this.count(`work.failed.${work}`);
+    this.emit({ type: 'work.fail', work, actor, code }, message);
   }
 
   /** Watches a collection that lives as long as the node. */

@@ -31,6 +31,9 @@ import type { StopSignal } from './primitives/stop-signal.js';
 import { inTransaction } from './storage/store.js';
 import { TermStamps } from './ownership/term-stamps.js';
 
+/** Passes over expired outcomes in each `outcomeKeptMicros`. */
+const EXPIRY_PASSES = 4;
+
 /** Its incarnation is known once the node is registered. */
 class NodeRuntime implements Runtime<KelpieParts> {
   readonly node: string;
@@ -90,6 +93,7 @@ export class KelpieNode {
   readonly #signal: StopSignal;
   #phase: Phase = 'new';
   #boots = 0;
+  #isExpiring = false;
   #stopRequested = false;
   #end: () => void = () => {};
   /** Resolves when the node has stopped. */
@@ -157,7 +161,10 @@ export class KelpieNode {
       requestStop: () => this.requestStop(),
     };
     for (const service of this.#services) await service.start?.(access);
-    void this.#runtime.clusterClock.start((body) => inTransaction(this.#runtime, 'clock of the cluster', body));
+    void this.#runtime.clusterClock.start((body) => inTransaction(this.#runtime, 'clock of the cluster', body), {
+      advanced: (fromMicros, toMicros) => void this.#expireOutcomes(fromMicros, toMicros),
+      failed: (error) => emitter.workFailed('cluster-clock', error),
+    });
   }
 
   /** Starts the node and resolves when it has stopped. This is the whole program of a server. */
@@ -245,11 +252,27 @@ export class KelpieNode {
       try {
         return await parts.sweep(this.#runtime);
       } catch (error) {
+        this.#runtime.emitter.workFailed('registry-sweep', KelpieError.from(error));
         // A damaged record is left as it is. Other failures pass with time.
         if (!KelpieError.from(error).retriable) return;
         await platform.clock.sleep(pauseMicros(tries, platform.random));
       }
     }
+  }
+
+  /** The node that moves the clock of the cluster into a new period makes its pass, so restarts and more nodes do not change their number. */
+  async #expireOutcomes(fromMicros: Micros, toMicros: Micros): Promise<void> {
+    const { config, emitter, parts } = this.#runtime;
+    const periodAt = (micros: Micros): number => Math.floor(micros / (config.outcomeKeptMicros / EXPIRY_PASSES));
+    const isServing = (): boolean => this.#phase === 'serving';
+    if (this.#isExpiring || !isServing() || periodAt(fromMicros) === periodAt(toMicros)) return;
+    this.#isExpiring = true;
+    try {
+      await parts.expireOutcomes(this.#runtime, isServing);
+    } catch (error) {
+      if (isServing()) emitter.workFailed('outcome-expiry', KelpieError.from(error));
+    }
+    this.#isExpiring = false;
   }
 
   async #invoked(body: unknown, fresh: boolean): Promise<Json> {

@@ -15,6 +15,7 @@ import type { DispatcherParts } from './calls/dispatcher.js';
 import { type SweepEarlierIncarnations, sweepEarlierIncarnations } from './ownership/earlier-incarnations.js';
 import { type Admission, CountingAdmission, CountingIntake, type Intake } from './calls/intake.js';
 import { makeBufferedKv } from './storage/kv.js';
+import { type ExpireOutcomes, expireOutcomes } from './storage/outcome-expiry.js';
 import { Lane, type TaskLane } from './primitives/lane.js';
 import { monotonicLeaseTerm, ObservingLeaseJudge } from './ownership/lease-judge.js';
 import { type RenewalParts, renewLeases } from './ownership/lease-renewal.js';
@@ -45,6 +46,7 @@ export interface KelpieParts
     AgentParts {
   readonly register: RegisterNode;
   readonly sweep: SweepEarlierIncarnations;
+  readonly expireOutcomes: ExpireOutcomes;
   /** Orders the claims and releases of a node. */
   readonly registryLane: () => TaskLane;
   readonly intake: (config: KelpieConfig) => Intake;
@@ -85,6 +87,7 @@ export const correctParts: KelpieParts = {
   commit: commitWrites,
   resolve: resolveCommit,
   outcomes: outcomeLog,
+  expireOutcomes,
   index: indexAgents,
   // Reminders.
   reminders: makeReminders,

@@ -1,5 +1,5 @@
 /**
- * What operators read at the default log level: peers that cannot be reached, members that stop answering and come back, reminders that fail,
+ * What operators read at the default log level: peers that cannot be reached, members that stop answering and come back, work that fails,
  * damaged leases and journals, and a store that refuses commits. Everything else that happens in a node is logged at `debug`.
  */
 import type { Logger } from 'pino';
@@ -18,6 +18,8 @@ import type { LogLevel } from './log-level.js';
 export interface Notice {
   readonly level: Exclude<LogLevel, 'silent'>;
   readonly text: string;
+  /** For what may happen many times a second: one line a minute is logged for each topic, and the rest at `debug`. */
+  readonly topic?: string;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -77,9 +79,26 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
     text: `the lease of actor ${String(actor)} cannot be renewed, because its record is damaged; the actor stops when the lease ends`,
   }),
   'journal.unusable': ({ what, code: why }) => ({
-    level: 'error',
-    text: `this node works without the ${String(what)} of its agents (${String(why)}); to get it back, stop the node and remove the directory agents from its dataDirectory, which loses no data`,
+    topic: `${String(what)} ${String(why)}`,
+    ...(why === 'overloaded'
+      ? {
+          level: 'warn',
+          text: 'the journal of agents is full, so steps continue later after a crash; lower agents.journalKeptMicros or raise agents.journalBytesMax',
+        }
+      : {
+          level: 'error',
+          text: `this node works without the ${String(what)} of its agents (${String(why)}); to get it back, stop the node and remove the directory agents from its dataDirectory, which loses no data`,
+        }),
   }),
+  'work.fail': ({ work, actor, code: why }) => {
+    const subject = typeof actor === 'string' ? ` for ${actor}` : '';
+    const [namespace] = String(actor).split(':');
+    return {
+      level: 'warn',
+      topic: `${String(work)} ${namespace} ${String(why)}`,
+      text: `the background work ${String(work)} failed${subject} (${String(why)}); if this goes on, remove the cause that the field error names`,
+    };
+  },
   'primary.elect': () => ({ level: 'info', text: 'this node is the primary now' }),
   'reminder.fail': ({ actor, name, code: why, failures }) => ({
     level: 'warn',

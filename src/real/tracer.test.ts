@@ -56,3 +56,12 @@ test('a line names node and event type, and counters share one line', () => {
   expect(lines()[1]).toMatchObject({ msg: 'counters', counters: { a: 1, b: 2 } });
   expect(Object.keys(lines()[1]?.['counters'] as object)).toEqual(['a', 'b']);
 });
+
+test('work that keeps failing gets one warning for each type of actor, with its error', () => {
+  const { tracer, lines } = logged();
+  for (const actor of ['old:a', 'old:b', 'other:a', 'old:a']) {
+    tracer.emit({ type: 'work.fail', work: 'reminder-delivery', actor, code: 'node-unavailable' } as ProgramEvent, 'no such type');
+  }
+  expect(lines().map(({ level }) => level)).toEqual([40, 20, 40, 20]);
+  expect(lines()[0]).toMatchObject({ notice: expect.stringContaining('old:a'), error: 'no such type' });
+});

@@ -16,9 +16,12 @@ export interface LogTracerOptions {
 const UNESCAPED = /[\u007f-\u009f\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
+const TOPIC_PAUSE_MILLIS = 60_000;
+
 export class LogTracer implements Tracer {
   readonly log: Logger;
   readonly #counters = new Map<string, number>();
+  readonly #topicsLoggedAt = new Map<string, number>();
 
   constructor({ node, level, destination }: LogTracerOptions) {
     const options = { level, base: { node, pid: process.pid } };
@@ -30,8 +33,16 @@ export class LogTracer implements Tracer {
   emit(event: ProgramEvent, error?: string): void {
     const notice = noticeOf(event);
     // In a field of its own, so that fields of the event cannot replace those of the logger.
-    if (notice === undefined) this.log.debug({ event }, event.type);
+    if (notice === undefined || this.#isRepeated(notice.topic)) this.log.debug({ event }, event.type);
     else this.log[notice.level]({ event, notice: notice.text, error }, event.type);
+  }
+
+  #isRepeated(topic: string | undefined): boolean {
+    if (topic === undefined) return false;
+    const now = performance.now();
+    if (now - (this.#topicsLoggedAt.get(topic) ?? Number.NEGATIVE_INFINITY) < TOPIC_PAUSE_MILLIS) return true;
+    this.#topicsLoggedAt.set(topic, now);
+    return false;
   }
 
   count(name: string, amount = 1): void {

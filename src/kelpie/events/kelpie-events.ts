@@ -19,6 +19,7 @@ import {
   type WalEvent,
 } from './agent-events.js';
 import { AUDIT_SENTENCES, type AuditEvent, type StoredValue } from './audit-events.js';
+import { BACKGROUND_SENTENCES, type BackgroundEvent } from './background-events.js';
 import { CLAIM_SENTENCES, type ClaimDecision, type ClaimEvent, LEASE_SENTENCES, type LeaseEvent } from './claim-events.js';
 import { CLIENT_SENTENCES, type ClientEvent, OPERATION_SENTENCES, type OperationEvent } from './client-events.js';
 import {
@@ -328,6 +329,7 @@ export type {
 /** Every event of Kelpie. */
 export type KelpieEvent =
   | AuditEvent
+  | BackgroundEvent
   | ProbeEvent
   | AgentEvent
   | MemoryEvent
@@ -357,6 +359,7 @@ export const SENTENCES: Sentences<EventBody> = {
   ...WORLD_SENTENCES,
   ...OPERATION_SENTENCES,
   ...AUDIT_SENTENCES,
+  ...BACKGROUND_SENTENCES,
   ...PROBE_SENTENCES,
   ...AGENT_SENTENCES,
   ...MEMORY_SENTENCES,

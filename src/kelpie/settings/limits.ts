@@ -81,6 +81,8 @@ export const CALLS_IN_FLIGHT_MAX = 10;
 
 /** Shortest time for which outcomes of requests and idempotency keys are kept. */
 export const OUTCOME_KEPT_MICROS: Micros = 3_600 * SECOND;
+/** Expired outcomes that one transaction deletes. */
+export const OUTCOMES_DELETED_AT_ONCE = 1_000;
 export const WAL_KEPT_MICROS: Micros = 24 * 3_600 * SECOND;
 
 /** Attempts of an invocation that conflicts before its call fails. */

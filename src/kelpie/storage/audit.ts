@@ -22,8 +22,9 @@ const AUDIT_MICROS: Micros = 20_000_000;
 const MISPLACED_MAX = 20;
 
 const ALL = span(utf8('kelpie/'));
-/** Not audited: the membership view, which its primary emits, signs of life, removed nodes, the index of agents, and clocks. */
-const PASSED_OVER = /^kelpie\/(registry\/(members\/|failovers\/|presence\/|terms\/|cluster$|removed$)|agents\/|(reminders\/)?clock$)/;
+/** Not audited: the membership view, which its primary emits, signs of life, removed nodes, the indexes of agents and expiry, and clocks. */
+const PASSED_OVER =
+  /^kelpie\/(registry\/(members\/|failovers\/|presence\/|terms\/|cluster$|removed$)|agents\/|expiry\/|(reminders\/)?clock$)/;
 const NODE_KEY = /^kelpie\/registry\/nodes\/([^/]+)$/;
 const REGISTRY_KEY = /^kelpie\/registry\/(actors|leases)\/([^/]+)$/;
 const HELD_KEY = /^kelpie\/registry\/held\/([^/]+)\/([^/]+)$/;

@@ -13,6 +13,12 @@ import { clockRecord } from './records.js';
 /** Runs the body in a transaction, again after each conflict. Rejects with a `KelpieError`. */
 export type ChangeClock = <T>(body: (transaction: Transaction) => Promise<T>) => Promise<{ readonly value: T }>;
 
+export interface ClockListener {
+  /** This node has moved the clock. No other node reports the same stretch of time. */
+  advanced(fromMicros: Micros, toMicros: Micros): void;
+  failed(error: KelpieError): void;
+}
+
 const TICK_MICROS_MIN: Micros = 100_000;
 const TICK_MICROS_MAX: Micros = 60_000_000;
 /** Ticks in the shortest time that is measured. Durations are measured up to four ticks too short. */
@@ -51,14 +57,15 @@ export class ClusterClock {
   }
 
   /** Reads the clock, and advances it regularly from then on until `close`. */
-  async start(change: ChangeClock): Promise<void> {
+  async start(change: ChangeClock, listener?: ClockListener): Promise<void> {
     try {
-      await this.#tick(change);
+      await this.#tick(change, listener);
     } catch (error) {
       // Without a reading nothing expires. A later tick may find the database again.
       if (!(error instanceof KelpieError)) throw error;
+      if (!this.#closed) listener?.failed(error);
     }
-    if (!this.#closed) this.#timer = this.#clock.after(this.#tickMicros, () => void this.start(change));
+    if (!this.#closed) this.#timer = this.#clock.after(this.#tickMicros, () => void this.start(change, listener));
   }
 
   close(): void {
@@ -66,7 +73,7 @@ export class ClusterClock {
     this.#timer?.cancel();
   }
 
-  async #tick(change: ChangeClock): Promise<void> {
+  async #tick(change: ChangeClock, listener: ClockListener | undefined): Promise<void> {
     const before = this.#seen;
     const { value } = await change(async (transaction) => {
       const micros = clockRecord.decode(await transaction.get(registryKeys.clock))?.micros ?? 0;
@@ -77,5 +84,6 @@ export class ClusterClock {
       return now;
     });
     this.#seen = { micros: value.micros, at: value.at ?? this.#clock.monotonicMicros() };
+    if (before !== undefined && value.at !== undefined) listener?.advanced(before.micros, value.micros);
   }
 }

@@ -11,6 +11,7 @@ import type { ActorRef, CommitId, RequestId } from '../values/ids.js';
 import { checkDigest, type KeyedRequest, writeDigest } from '../calls/keyed-request.js';
 import { join } from './keys.js';
 import type { WriteSet } from './kv.js';
+import { mayHaveLargeEpochs, writeExpiry } from './outcome-expiry.js';
 import type { LeaseParts } from '../ownership/lease-judge.js';
 import { mayServe } from '../ownership/lease-renewal.js';
 import { TRANSACTION_BYTES_MAX, TRANSACTION_KEYS_MAX } from '../settings/limits.js';
@@ -169,7 +170,10 @@ function writePlan(runtime: Runtime<CommitParts>, transaction: Transaction, plan
   }
   if (state !== 'unchanged') runtime.parts.index(transaction, held.actor, state);
   writeKv(transaction, held, writes, before.chunked);
-  if (request !== null && outcome !== null) runtime.parts.outcomes.write(transaction, held, plan.after, request, outcome, keyed);
+  if (request !== null && outcome !== null) {
+    runtime.parts.outcomes.write(transaction, held, plan.after, request, outcome, keyed);
+    writeExpiry(runtime, transaction, keys, plan.after);
+  }
   if (plan.forgetEpoch !== null) {
     const { begin, end } = keys.outcomes(plan.forgetEpoch);
     transaction.clearRange(begin, end);
@@ -271,6 +275,6 @@ export function nextHead(
   const epoch = head.epoch + 1;
   return {
     after: { ...after, ...epochBegan(epoch, stamp), epoch, epochMicros: 0, chunked },
-    forgetEpoch: head.epoch === 0 ? null : head.epoch - 1,
+    forgetEpoch: head.epoch === 0 || mayHaveLargeEpochs(head) ? null : head.epoch - 1,
   };
 }

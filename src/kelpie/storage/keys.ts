@@ -10,6 +10,8 @@
  *     kelpie/registry/leases/{actor}         Lease; kept after a release, so that its token never decreases
  *     kelpie/registry/held/{node}/{actor}    index of placements by node
  *     kelpie/clock                           ClusterReading
+ *     kelpie/expiry/actors/{actor}           Expiry: until when its outcomes are kept
+ *     kelpie/expiry/cursor                   the next lease whose actor may have outcomes without an Expiry
  *     kelpie/actor/{actor}/head              Head: last commit and versions
  *     kelpie/actor/{actor}/state             state, sealed
  *     kelpie/actor/{actor}/kv/{key}          key-value space, sealed
@@ -29,6 +31,7 @@ const TERMS = 'kelpie/registry/terms/';
 const ACTORS = 'kelpie/registry/actors/';
 const LEASES = 'kelpie/registry/leases/';
 const HELD = 'kelpie/registry/held/';
+const EXPIRY = 'kelpie/expiry/actors/';
 const REMOVED = utf8('kelpie/registry/removed');
 const CLOCK = utf8('kelpie/clock');
 
@@ -72,10 +75,13 @@ export const registryKeys = {
   placement: (actor: ActorKey): Bytes => utf8(ACTORS + actor),
   placements: span(utf8(ACTORS)),
   lease: (actor: ActorKey): Bytes => utf8(LEASES + actor),
+  leases: span(utf8(LEASES)),
   held: (node: NodeId, actor: ActorKey): Bytes => utf8(`${HELD}${node}/${actor}`),
   heldBy: (node: NodeId): KeySpan => span(utf8(`${HELD}${node}/`)),
   clock: CLOCK,
 } as const;
+
+export const expiryKeys = { records: span(utf8(EXPIRY)), cursor: utf8('kelpie/expiry/cursor') } as const;
 
 /** The actor in a key under `heldBy`. */
 export const heldActorName = (key: string, node: NodeId): string => key.slice(HELD.length + node.length + 1);
@@ -94,6 +100,10 @@ export class ActorKeys {
 
   get lease(): Bytes {
     return registryKeys.lease(this.actor);
+  }
+
+  get expiry(): Bytes {
+    return utf8(EXPIRY + this.actor);
   }
 
   get head(): Bytes {
@@ -146,6 +156,10 @@ export class ActorKeys {
 
   outcome(epoch: number, request: RequestId): Bytes {
     return utf8(`${this.#prefix}done/${epoch}/${request}`);
+  }
+
+  get allOutcomes(): KeySpan {
+    return span(utf8(`${this.#prefix}done/`));
   }
 
   outcomes(epoch: number): KeySpan {

@@ -109,6 +109,13 @@ export const EARLIER_TOKENS_MAX = 8;
 
 export const EMPTY_HEAD: Head = { version: 0, token: 0, sequence: 0, earlier: [], epoch: 0, epochMicros: 0, chunked: false };
 
+/** The outcomes of an actor's commits up to `version` are kept for `keptMicros` from `stamp` on the clock of the cluster. */
+export interface Expiry {
+  readonly version: number;
+  readonly stamp: Micros;
+  readonly keptMicros: Micros;
+}
+
 /** Reading of the cluster's clock. */
 export interface ClusterReading {
   readonly micros: Micros;
@@ -129,6 +136,7 @@ const PRESENCE = { node: 'string', life: 'number', version: 'number', micros: 'n
 const REMOVED = { life: 'number' } as const;
 const TERM_STAMP = { life: 'number', number: 'number' } as const;
 const READING = { micros: 'number' } as const;
+const EXPIRY = { version: 'number', stamp: 'number', keptMicros: 'number' } as const;
 const HEAD = {
   version: 'number',
   token: 'number',
@@ -182,6 +190,12 @@ export const headRecord = {
   encode: (head: Head): Bytes => encodeRecord(head),
   decode: (bytes: Bytes | undefined, actor: ActorKey): Head | undefined =>
     optional(bytes, (stored) => decodeRecord<Head>(stored, `head of ${actor}`, HEAD)),
+} as const;
+
+export const expiryRecord = {
+  encode: (expiry: Expiry): Bytes => encodeRecord(expiry),
+  decode: (bytes: Bytes | undefined, actor: ActorKey): Expiry | undefined =>
+    optional(bytes, (stored) => decodeRecord<Expiry>(stored, `expiry of the outcomes of ${actor}`, EXPIRY)),
 } as const;
 
 export const clockRecord = {

@@ -1,5 +1,6 @@
 /** Names and help texts of the counters of a node as Prometheus has them. */
 import type { KelpieCounter } from '../../emitter.js';
+import type { BackgroundWork } from '../../events/background-events.js';
 
 export interface RuntimeMetric {
   readonly name: string;
@@ -8,6 +9,12 @@ export interface RuntimeMetric {
   /** For what also falls. All others are counters. */
   readonly isGauge?: true;
 }
+
+const failedWork = (work: BackgroundWork): RuntimeMetric => ({
+  name: 'kelpie_background_failures_total',
+  help: 'Failed attempts at work that no caller waits for',
+  labels: { work },
+});
 
 const KELPIE: Readonly<Record<KelpieCounter, RuntimeMetric>> = {
   activations: { name: 'kelpie_activations_total', help: 'Actors that became active on this node', labels: { outcome: 'active' } },
@@ -39,6 +46,14 @@ const KELPIE: Readonly<Record<KelpieCounter, RuntimeMetric>> = {
   'reminders.failed': { name: 'kelpie_reminders_total', help: '', labels: { outcome: 'failed' } },
   sandboxes: { name: 'kelpie_sandboxes_total', help: 'Sandboxes by the outcome of their start', labels: { outcome: 'started' } },
   'sandboxes.failed': { name: 'kelpie_sandboxes_total', help: '', labels: { outcome: 'failed' } },
+  'work.failed.agent-step': failedWork('agent-step'),
+  'work.failed.agent-sweep': failedWork('agent-sweep'),
+  'work.failed.cluster-clock': failedWork('cluster-clock'),
+  'work.failed.outcome-expiry': failedWork('outcome-expiry'),
+  'work.failed.registry-sweep': failedWork('registry-sweep'),
+  'work.failed.reminder-delivery': failedWork('reminder-delivery'),
+  'work.failed.reminder-search': failedWork('reminder-search'),
+  'work.failed.sandbox-sweep': failedWork('sandbox-sweep'),
   'rpc.sent': { name: 'kelpie_rpc_messages_total', help: 'Messages of the runtime to and from other nodes', labels: { direction: 'sent' } },
   'rpc.received': { name: 'kelpie_rpc_messages_total', help: '', labels: { direction: 'received' } },
   'rpc.dropped': { name: 'kelpie_rpc_dropped_total', help: 'Messages that could not be read' },

@@ -1,0 +1,23 @@
+/** Events of work that no caller waits for. */
+import type { Sentences } from '../../core/trace.js';
+
+export type BackgroundWork =
+  | 'agent-step'
+  | 'agent-sweep'
+  | 'cluster-clock'
+  | 'outcome-expiry'
+  | 'registry-sweep'
+  | 'reminder-delivery'
+  | 'reminder-search'
+  | 'sandbox-sweep';
+
+export type BackgroundEvent =
+  /** `actor` is null for work that concerns no single actor. */
+  | { readonly type: 'work.fail'; readonly work: BackgroundWork; readonly actor: string | null; readonly code: string }
+  /** The node has found that the outcomes of all commits up to this one have been kept long enough, and tries to delete them. */
+  | { readonly type: 'outcomes.expire'; readonly actor: string; readonly stateVersion: number };
+
+export const BACKGROUND_SENTENCES: Sentences<BackgroundEvent> = {
+  'work.fail': ({ work, actor, code }) => `fails in its ${work.replace('-', ' ')}${actor === null ? '' : ` for ${actor}`}: ${code}`,
+  'outcomes.expire': ({ actor }) => `deletes the expired outcomes of ${actor}`,
+};
