@@ -166,6 +166,8 @@ class Draft {
   readonly kv: Map<string, unknown>;
   readonly reminders: Map<string, ModelReminder>;
   readonly #execution: Execution;
+  /** Fields that the run has assigned. A new state has new `items`. */
+  readonly #assigned = new Set<string>();
 
   constructor(before: ActorData, execution: Execution) {
     this.state = execution.state;
@@ -182,11 +184,14 @@ class Draft {
       case 'state.delete':
         this.state = undefined;
         return undefined;
+      case 'state.rewrite':
+        this.#existingState();
+        return void this.#assigned.add('items');
       case 'state.append':
         return void this.#existingState().items.push(build(step.value));
       case 'state.assign':
         this.#existingState()[step.field] = build(step.value);
-        return undefined;
+        return void this.#assigned.add(step.field);
       case 'kv.get':
         return this.kv.get(keyOf(build(step.key)));
       case 'kv.has':
@@ -233,6 +238,7 @@ class Draft {
   }
 
   #existingState(): State {
+    if (this.state === undefined) this.#assigned.add('items');
     this.state ??= initialState(this.#execution.version);
     return this.state;
   }
@@ -265,7 +271,11 @@ class Draft {
       hasResult ? rejectionOf(() => transferred(result, MESSAGE_BYTES)) : undefined,
     ].filter((code) => code !== undefined);
     if (errors.length > 0) return { errors };
-    const isUnchanged = state !== undefined && shown(state) === shown(stateOf(before, version));
+    const found = stateOf(before, version);
+    // An assignment stores an initial or migrated state even if it changes nothing, because other code may derive another one.
+    const isDerived = before.state === undefined || before.version !== version;
+    const mustStore = isDerived && Object.keys(found).some((field) => this.#assigned.has(field));
+    const isUnchanged = state !== undefined && !mustStore && shown(state) === shown(found);
     const stored = isUnchanged ? before : { state: state && (asJson(state) as State), version };
     const reminders = new Map([...this.reminders].filter(([, { origin }]) => state !== undefined || origin.startsWith(`${run}.`)));
     const after = { state: stored.state, version: stored.version, kv: this.kv, reminders };

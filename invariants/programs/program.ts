@@ -36,6 +36,8 @@ type ListOptions = { readonly limit?: number; readonly reverse?: true };
 
 export type Action =
   | { readonly do: 'state.read' | 'state.delete' }
+  /** Assigns the state, or its field `items`, the value that it has. */
+  | { readonly do: 'state.rewrite'; readonly what: 'state' | 'field' }
   /** Adds to `state.items`: through `ctx.state`, in a new state, or through a reference that it took earlier. */
   | { readonly do: 'state.append'; readonly value: Value; readonly how: 'in-place' | 'replace' | 'reference' }
   /** The schema of `checked` wants a number in `count`, takes any `note`, and strips `extra`. */

@@ -65,6 +65,7 @@ import { walPartialReplay } from './wal-partial-replay.js';
 import { walPrematureComplete } from './wal-premature-complete.js';
 import { walReusedId } from './wal-reused-id.js';
 import { wallClockLease } from './wall-clock-lease.js';
+import { writeOfDefault } from './write-of-default.js';
 
 export const bugs: readonly KelpieBug[] = [
   activateBeforeMove,
@@ -95,6 +96,7 @@ export const bugs: readonly KelpieBug[] = [
   migrationNoAbort,
   noFencing,
   noRollback,
+  writeOfDefault,
   nonAtomicMemoryTxn,
   pendingUnbounded,
   phantomList,

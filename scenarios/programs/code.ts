@@ -42,6 +42,8 @@ export function stepCode(step: Step): string {
       return 'ctx.state';
     case 'state.delete':
       return 'ctx.state = undefined';
+    case 'state.rewrite':
+      return step.what === 'state' ? 'ctx.state = { ...ctx.state }' : 'ctx.state.items = [...ctx.state.items]';
     case 'state.append':
       if (step.how === 'replace') return `ctx.state = { ...ctx.state, items: [...ctx.state.items, ${valueCode(step.value)}] }`;
       return `${step.how === 'reference' ? 'stateFromEarlier' : 'ctx.state'}.items.push(${valueCode(step.value)})`;

@@ -136,6 +136,8 @@ export class ProgramRun {
         ctx.state = undefined;
         this.#reference = undefined;
         return undefined;
+      case 'state.rewrite':
+        return this.#rewrite(step.what);
       case 'state.append':
         return this.#append(step);
       case 'state.assign':
@@ -212,6 +214,13 @@ export class ProgramRun {
     this.#ctx.state ??= initialState(this.#instance.version);
     this.#reference = this.#ctx.state;
     return this.#reference;
+  }
+
+  #rewrite(what: 'state' | 'field'): void {
+    const state = this.#state();
+    if (what === 'field') return void Object.assign(state, { items: [...state.items] });
+    this.#reference = { ...state };
+    this.#ctx.state = this.#reference;
   }
 
   #append({ how, value }: Extract<Action, { readonly do: 'state.append' }>): void {

@@ -38,6 +38,7 @@ const step = (required: Fields = {}, optional: Fields = {}): Schema =>
 const STEPS: Fields = {
   'state.read': step(),
   'state.delete': step(),
+  'state.rewrite': step({ what: oneOf('state', 'field') }),
   'state.append': step({ value, how: oneOf('in-place', 'replace', 'reference') }),
   'state.assign': step({ value, field: oneOf('count', 'note', 'extra') }),
   'kv.get': step({ key: value }),

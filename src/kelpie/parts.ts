@@ -5,6 +5,7 @@
 import type { Clock } from '../core/ports.js';
 import { releaseFailed, saveOnDeactivate } from './actor/activation.js';
 import { loadActor, rollback } from './actor/actor-memory.js';
+import { watchAssignments } from './actor/assignment-watch.js';
 import { indexAgents } from './agents/agent-index.js';
 import { type AgentParts, agentParts } from './agents/agent-parts.js';
 import { shareDelivery } from './calls/call.js';
@@ -82,6 +83,7 @@ export const correctParts: KelpieParts = {
   // Invocation and commit.
   kv: makeBufferedKv,
   rollback,
+  watchAssignments,
   awaitStoppedCode: (ended) => ended,
   fence: readFence,
   commit: commitWrites,

@@ -1,6 +1,7 @@
 /** The state of an active actor, in memory and as it was last committed. */
 import type { Bytes } from '../../core/ports.js';
 import type { ActorType } from './actor.js';
+import { type AssignmentWatch, type WatchAssignments, watchAssignments } from './assignment-watch.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError } from '../values/errors.js';
 import { checkTextBytes, fromUtf8, toJsonText, utf8 } from '../values/json.js';
@@ -27,11 +28,18 @@ export class ActorMemory {
   #committed: string | undefined;
   /** The same as the code reads it: a state of an earlier version is migrated. */
   #current: string | undefined;
+  #isMigrated: boolean;
+  readonly #startWatch: WatchAssignments;
+  /** Present while the state is the initial or a migrated one. */
+  #watch: AssignmentWatch | undefined;
 
-  constructor(committed: string | undefined, initial: () => unknown, current = committed) {
+  /** @param migrated the committed state after `migrate`, if code of an earlier version has stored it. */
+  constructor(committed: string | undefined, initial: () => unknown, migrated?: string, startWatch = watchAssignments) {
+    this.#startWatch = startWatch;
     this.initial = initial;
     this.#committed = committed;
-    this.#current = current;
+    this.#current = migrated ?? committed;
+    this.#isMigrated = migrated !== undefined;
     this.restore();
   }
 
@@ -42,17 +50,33 @@ export class ActorMemory {
   set committed(text: string | undefined) {
     this.#committed = text;
     this.#current = text;
+    this.#isMigrated = false;
+    this.#watch?.end();
+    this.#watch = undefined;
     // The next invocation must find what it would find after a new activation.
     if (text === undefined) this.restore();
   }
 
   /** Restores the state that was last committed. */
   restore(): void {
-    this.state = this.#current === undefined ? unshared(this.initial()) : JSON.parse(this.#current);
+    this.adopt(this.#current === undefined ? unshared(this.initial()) : JSON.parse(this.#current));
+  }
+
+  /** Replaces the state without counting that as a write. */
+  adopt(state: unknown): void {
+    this.#watch?.end();
+    this.state = state;
+    this.#watch = this.#committed === undefined || this.#isMigrated ? this.#startWatch(state) : undefined;
+  }
+
+  /** Replaces the state for the actor's code. */
+  assign(state: unknown): void {
+    this.state = state;
+    if (this.#watch !== undefined) this.#watch.isAssigned = true;
   }
 
   /**
-   * The state as JSON text if it differs from the committed one, with an undefined text if it is to be deleted. Errors: `invalid-argument`,
+   * The state as JSON text if it must be committed, with an undefined text if it is to be deleted. Errors: `invalid-argument`,
    * `too-large`.
    */
   changed(actor: string): { readonly text: string | undefined } | 'unchanged' {
@@ -61,9 +85,8 @@ export class ActorMemory {
       return this.committed === undefined && this.initial() === undefined ? 'unchanged' : { text: undefined };
     }
     const text = toJsonText(this.state, `the state of ${actor}`);
-    if (text === this.#current) return 'unchanged';
-    // Reading the initial state is not a change.
-    if (this.committed === undefined && text === JSON.stringify(this.initial())) return 'unchanged';
+    // Reading an initial or migrated state does not store it.
+    if (this.#watch?.isAssigned !== true && text === (this.#current ?? JSON.stringify(this.initial()))) return 'unchanged';
     checkTextBytes(text, STATE_BYTES_MAX, `the state of ${actor}`);
     return { text };
   }
@@ -115,12 +138,12 @@ export const loadActor: LoadActor = async (runtime, held) => {
 };
 
 /**
- * The stored state as JSON text that the code of this type reads. Errors: `node-unavailable` when newer code wrote it, `actor-error` when it
- * cannot be migrated.
+ * The stored state as JSON text after `migrate`; undefined if it needs none. Errors: `node-unavailable` when newer code wrote it,
+ * `actor-error` when it cannot be migrated.
  */
-export function currentText({ version = 0, migrate }: ActorType, actor: string, { head, text }: LoadedActor): string | undefined {
+export function migratedText({ version = 0, migrate }: ActorType, actor: string, { head, text }: LoadedActor): string | undefined {
   const { schemaVersion: stored = 0 } = head;
-  if (text === undefined || stored === version) return text;
+  if (text === undefined || stored === version) return undefined;
   const what = `the state of ${actor} has version ${stored}, and the code of this node has version ${version}`;
   if (stored > version) throw new KelpieError('node-unavailable', `${what}; a node with newer code can serve it`);
   if (migrate === undefined) throw new KelpieError('actor-error', `${what} and no \`migrate\``);

@@ -6,7 +6,7 @@ import { KelpieError, checkCallOptions } from '../values/errors.js';
 import { type ActorRef, actorRef } from '../values/ids.js';
 import { type Json, toJsonText } from '../values/json.js';
 import { checkedBy, checkIsSchema, type Schema } from './schema.js';
-import { type StripReporter, strippedField } from './stripped-fields.js';
+import { type SchemaContext, strippedField } from './stripped-fields.js';
 import { misspelledFields, type OptionNames, wrongShape } from '../../core/options.js';
 import { isObject } from '../../core/values.js';
 import { type Ignored, ignoredField, keepIgnored } from '../../core/ignored-input.js';
@@ -152,8 +152,10 @@ export function defineActor<const Name extends string, State, Operations extends
     ...(stateSchema === undefined
       ? {}
       : {
-          async onActivate(ctx) {
-            ctx.state = await fittingState(stateSchema, ctx, true);
+          async onActivate(ctx: ActorContext<State> & Partial<SchemaContext>) {
+            const output = await fittingState(stateSchema, ctx, true);
+            if (ctx.adoptState === undefined) ctx.state = output;
+            else ctx.adoptState(output);
             await hooks.onActivate?.(ctx);
           },
         }),
@@ -191,7 +193,7 @@ function removeUnusable(name: string, fields: Record<string, unknown>): readonly
 /** Checks what the next activation will load. A `Date` that passed `z.date()` would come back as a string, and fail every activation. */
 async function fittingState<State>(
   schema: Schema<unknown, State>,
-  ctx: ActorContext<State> & Partial<StripReporter>,
+  ctx: ActorContext<State> & Partial<SchemaContext>,
   replacesState: boolean,
 ): Promise<State> {
   const { actor, state } = ctx;

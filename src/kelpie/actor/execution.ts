@@ -3,8 +3,9 @@
  * again. The activation makes sure that one task runs at a time.
  */
 import { DatabaseError, databaseErrorCode, type Micros } from '../../core/ports.js';
-import { ActorMemory, currentText, type LoadedActor, parseOutcome, type Rollback, sealState } from './actor-memory.js';
+import { ActorMemory, type LoadedActor, migratedText, parseOutcome, type Rollback, sealState } from './actor-memory.js';
 import type { Actor, ActorType } from './actor.js';
+import type { WatchAssignments } from './assignment-watch.js';
 import { buggified, mayWait } from '../buggify.js';
 import type { Call } from '../calls/call.js';
 import type { HeldClaim } from '../ownership/claims.js';
@@ -47,6 +48,7 @@ export interface ExecutionParts extends InvocationParts, CommitParts {
   readonly commit: CommitWrites;
   readonly resolve: ResolveCommit;
   readonly rollback: Rollback;
+  readonly watchAssignments: WatchAssignments;
 }
 
 export interface ExecutorOptions {
@@ -103,7 +105,8 @@ export class Executor {
     this.#committedMicros = runtime.platform.clock.monotonicMicros();
     this.#earlyUntilMicros = this.#committedMicros + runtime.config.invocationMicros;
     this.#schemaVersion = type.version ?? 0;
-    this.memory = new ActorMemory(loaded.text, () => instance.initialState(), currentText(type, held.actor.key, loaded));
+    const migrated = migratedText(type, held.actor.key, loaded);
+    this.memory = new ActorMemory(loaded.text, () => instance.initialState(), migrated, runtime.parts.watchAssignments);
   }
 
   /** Number of commits of the actor. */
@@ -214,6 +217,7 @@ export class Executor {
         const failed = conflictError(this.#actor, step.error, tries);
         return this.#emitEnd(request, markUncertain({ kind: 'failed', error: failed }, called));
       }
+      invocation.view.close();
       if (step.kind === 'failed') emitter.count('invocations.failed');
       if (step.kind !== 'done' && !this.#over) this.#rollBack(task, step.kind === 'failed' ? step.error.code : step.kind);
       return this.#emitEnd(request, markUncertain(step, actorThrew ? calledBefore : called));

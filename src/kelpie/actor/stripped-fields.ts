@@ -5,7 +5,9 @@
 import { isObject } from '../../core/values.js';
 
 /** What the runtime's context offers to `defineActor`, beside the public interface. */
-export interface StripReporter {
+export interface SchemaContext {
+  /** Replaces the state with the output of its schema. Unlike an assignment, that is a write only if the two differ. */
+  adoptState(state: unknown): void;
   /** `isLost` is false while the field is still stored. */
   reportStripped(field: string, isLost: boolean): void;
 }

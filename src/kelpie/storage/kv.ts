@@ -35,6 +35,7 @@ export class StoreView {
   #transaction: Transaction | undefined;
   #begunMicros: Micros = 0;
   #replaced = false;
+  #openReads = 0;
   /** The first failed read. The invocation cannot commit after it, even if its code catches the error. */
   failure: unknown;
   /** Number of keys read from the database. */
@@ -70,12 +71,25 @@ export class StoreView {
 
   /** Runs a read. Errors: `transaction-conflict`, `store-unavailable`, and those of the read itself. */
   async read<T>(read: (transaction: Transaction, readValue: ReadValue) => Promise<T>): Promise<T> {
+    this.#openReads += 1;
     try {
       return await read(this.transaction, this.#runtime.parts.readValue);
     } catch (error) {
       this.failure ??= error;
       throw readError(error);
+    } finally {
+      this.#openReads -= 1;
     }
+  }
+
+  /**
+   * Ends the transaction. The embedded store would keep its snapshot for five seconds, and reuse no page meanwhile. A read that the code has
+   * not awaited is left to end by itself.
+   */
+  close(): void {
+    if (this.#openReads > 0) return;
+    this.#transaction?.cancel();
+    this.#transaction = undefined;
   }
 }
 
