@@ -204,3 +204,16 @@ describe('concurrent operations on the memory of one agent', () => {
     await expect(next).resolves.toBeUndefined();
   });
 });
+
+it.each([
+  [10, 1_000],
+  [150_000, 3_001],
+])('a write of %i bytes to a working memory full of small expired entries deletes %i of them', async (bytes, deleted) => {
+  const time = { now: 0 };
+  const { kv, memory } = memoryAt(time);
+  for (let i = 10_000; i < 30_000; i++) await memory.working.set(String(i), 'x'.repeat(43), { ttlMicros: 1 });
+  const before = kv.map.size;
+  time.now = 1;
+  await memory.working.set('new', 'x'.repeat(bytes));
+  expect(kv.map.size).toBe(before + 1 - deleted);
+});

@@ -15,6 +15,10 @@ const END = 'memory/working0';
 const USED = 'memory/working-bytes';
 /** Entries that are read at once when space is reclaimed. */
 const SWEEP_PAGE = 500;
+/** Expired entries that one write deletes if there are so many, so that the next writes need not search. */
+const DROPPED_MIN = 1_000;
+/** The most that one write deletes. They fit into a commit, and free enough for the largest value of a model however small they are. */
+const DROPPED_MAX = 8_000;
 
 type Entry = { readonly value: Json; readonly bytes: number; readonly expiresMicros: Micros | null };
 
@@ -95,21 +99,24 @@ export class WorkingMemory {
     if (bytes > WORKING_BYTES_MAX) throw full(key, bytes);
     const old = await this.#stored(key);
     let others = (await this.#used()) - (old?.bytes ?? 0);
-    if (others + bytes > WORKING_BYTES_MAX) others -= await this.#parts.reclaim(() => this.#dropExpired(key));
+    const lacking = others + bytes - WORKING_BYTES_MAX;
+    if (lacking > 0) others -= await this.#parts.reclaim(() => this.#dropExpired(key, lacking));
     if (others + bytes > WORKING_BYTES_MAX) throw full(key, others + bytes);
     await this.#kv.set(PREFIX + key, { value, bytes, expiresMicros } satisfies Entry);
     await this.#kv.set(USED, others + bytes);
   }
 
-  /** Deletes all other expired entries and returns their size. */
-  async #dropExpired(except: string): Promise<number> {
-    const expired: [string, Entry][] = [];
-    for await (const [key, entry] of this.#entries()) if (key !== except && this.#isExpired(entry)) expired.push([key, entry]);
+  /** Deletes a batch of other expired entries and returns their size. */
+  async #dropExpired(except: string, lackingBytes: number): Promise<number> {
+    const expired: string[] = [];
     let bytes = 0;
-    for (const [key, entry] of expired) {
-      await this.#kv.delete(PREFIX + key);
+    for await (const [key, entry] of this.#entries()) {
+      if (key === except || !this.#isExpired(entry)) continue;
+      expired.push(key);
       bytes += entry.bytes;
+      if (expired.length >= (bytes >= lackingBytes ? DROPPED_MIN : DROPPED_MAX)) break;
     }
+    for (const key of expired) await this.#kv.delete(PREFIX + key);
     await this.#kv.set(USED, (await this.#used()) - bytes);
     return bytes;
   }
