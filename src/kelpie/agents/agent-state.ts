@@ -71,6 +71,8 @@ export type AgentWork = {
 export type AgentState = {
   /** Tells this agent from others that had its id. */
   readonly incarnation: string;
+  /** The deleted agent that had this id, if that was not forgotten yet. */
+  readonly replaces?: string;
   /** Number of changes, from 1. */
   readonly version: number;
   /** Number of the last turn of the conversation. */

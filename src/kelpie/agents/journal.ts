@@ -69,19 +69,18 @@ export class Journal {
 
   /** Runs a step and journals it if possible. Errors: those of `apply`. */
   async execute(request: WalRequest, apply: () => Promise<string>): Promise<void> {
-    let applied = false;
-    const once = (): Promise<string> => {
-      applied = true;
-      return apply();
-    };
+    let applied: Promise<string> | undefined;
+    const once = (): Promise<string> => (applied ??= apply());
     try {
       await this.#wal?.execute(request, once);
     } catch (error) {
-      if (applied || this.#closed) throw error;
+      // A step that has succeeded has been given the next one, which would count as interrupted if the driver began again.
+      await applied;
+      if (this.#closed) throw error;
       this.#unusable('journal', error);
     }
-    // The journal failed, or it has recorded the end of a step that the agent still has open.
-    if (!applied) await apply();
+    // The journal has failed, has recorded the end of a step that the agent still has open, or has kept an error of the step to itself.
+    await once();
   }
 
   /** Ends the entry of a step that another driver has now. */

@@ -4,7 +4,7 @@
  */
 import type { AgentEvent } from '../events/kelpie-events.js';
 import { type Bytes, type Clock, type Micros, type Random, ServiceError, type ServiceResponse, type Services } from '../../core/ports.js';
-import { fromUtf8, type Json, toJsonText, utf8 } from '../values/json.js';
+import { checkNesting, fromUtf8, type Json, toJsonText, utf8 } from '../values/json.js';
 import { AGENT_TEXT_BYTES_MAX } from './agent-state.js';
 import { described } from './built-in-tools.js';
 import type { ModelRequest, Outcome, Todo } from './loop.js';
@@ -31,7 +31,7 @@ const UNSURE: ReadonlySet<string> = new Set(['timeout', 'reset', 'truncated', 't
 
 type Asked = { readonly kind: 'body'; readonly body: Bytes } | { readonly kind: 'failed'; readonly code: string; readonly message: string };
 
-/** Calls the model. Failures of the peer are outcomes. */
+/** Calls the model. Failures of the peer are outcomes. Errors: `invalid-argument` for arguments that are nested too deeply. */
 export async function askModel(access: PeerAccess, request: ModelRequest): Promise<Outcome> {
   const asked = await ask(access, 'model', 'chat', utf8(JSON.stringify({ ...request, tools: request.tools.map(described) })), true);
   if (asked.kind === 'failed') return asked;
@@ -41,6 +41,7 @@ export async function askModel(access: PeerAccess, request: ModelRequest): Promi
   }
   if (answer?.['type'] === 'tool-call' && typeof answer['name'] === 'string') {
     const args = answer['arguments'] ?? {};
+    checkNesting(args, 'the arguments of a tool');
     return fits(JSON.stringify(args), 'model') ?? { kind: 'tool-call', name: answer['name'].slice(0, 256), arguments: args };
   }
   return { kind: 'failed', code: 'model-malformed', message: 'the model answered neither a text nor a call of a tool' };

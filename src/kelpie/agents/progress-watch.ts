@@ -2,7 +2,7 @@
 import type { Micros } from '../../core/ports.js';
 
 /** Limit of watched names. */
-const WATCHED_MAX = 10_000;
+const WATCHED_MAX = 100_000;
 
 interface Seen {
   readonly mark: string;
@@ -18,11 +18,16 @@ export class ProgressWatch {
     return Math.max(this.#seen.size, this.#before.size);
   }
 
+  /** Further names of this round are not watched. */
+  get isFull(): boolean {
+    return this.#seen.size >= WATCHED_MAX;
+  }
+
   /** How long the name has had this mark; undefined when the mark is new. */
   unchangedMicros(name: string, mark: string, now: Micros): Micros | undefined {
     const before = this.#seen.get(name) ?? this.#before.get(name);
     const same = before?.mark === mark ? before : undefined;
-    if (this.#seen.size < WATCHED_MAX) this.#seen.set(name, same ?? { mark, sinceMicros: now });
+    if (!this.isFull) this.#seen.set(name, same ?? { mark, sinceMicros: now });
     return same === undefined ? undefined : now - same.sinceMicros;
   }
 

@@ -220,6 +220,7 @@ export class Rpc {
       return undefined;
     } catch (error) {
       if (error instanceof PortError) return error;
+      if (error instanceof RangeError) return new PortError('too-large', `the message cannot be encoded: ${error.message}`);
       throw error;
     }
   }

@@ -14,10 +14,13 @@ export type BackgroundWork =
 export type BackgroundEvent =
   /** `actor` is null for work that concerns no single actor. */
   | { readonly type: 'work.fail'; readonly work: BackgroundWork; readonly actor: string | null; readonly code: string }
+  /** A sweep has found a deleted agent whose id is in use again. */
+  | { readonly type: 'sweep.replaced'; readonly actor: string; readonly incarnation: string }
   /** The node has found that the outcomes of all commits up to this one have been kept long enough, and tries to delete them. */
   | { readonly type: 'outcomes.expire'; readonly actor: string; readonly stateVersion: number };
 
 export const BACKGROUND_SENTENCES: Sentences<BackgroundEvent> = {
   'work.fail': ({ work, actor, code }) => `fails in its ${work.replace('-', ' ')}${actor === null ? '' : ` for ${actor}`}: ${code}`,
+  'sweep.replaced': ({ actor }) => `cleans up after an earlier ${actor}`,
   'outcomes.expire': ({ actor }) => `deletes the expired outcomes of ${actor}`,
 };

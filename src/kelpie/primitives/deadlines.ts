@@ -104,7 +104,7 @@ export class Deadlines {
       pop(this.#heap);
       const bucket = this.#buckets.get(first);
       this.#buckets.delete(first);
-      if (bucket !== undefined) reached.push(...bucket);
+      for (const entry of bucket ?? []) reached.push(entry);
     }
     // A callback may clear deadlines that were reached at the same time, or set new ones.
     for (const entry of reached) {

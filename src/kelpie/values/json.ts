@@ -30,14 +30,31 @@ export const fromUtf8 = (bytes: Uint8Array): string => decoder.decode(bytes);
  */
 export function toJsonText(value: unknown, what: string): string {
   let text: string | undefined;
+  let lost: string | undefined;
   try {
     text = JSON.stringify(value === undefined ? null : value);
+    // Either may exhaust the stack on a deeply nested value.
+    lost = isKept(value) ? undefined : lostIn(value, '');
   } catch (error) {
     throw new KelpieError('invalid-argument', `${what} must be plain JSON: ${messageOf(error)}`);
   }
   if (text === undefined) throw new KelpieError('invalid-argument', `${what} must be plain JSON, is a ${typeof value}`);
-  if (!isKept(value)) throw new KelpieError('invalid-argument', `${what} must be plain JSON: ${lostIn(value, '')} would be lost`);
+  if (lost !== undefined) throw new KelpieError('invalid-argument', `${what} must be plain JSON: ${lost} would be lost`);
   return text;
+}
+
+/** Levels that the messages and records of the runtime may add around a value, with room for the calls that encode them. */
+const ENVELOPE_LEVELS = 50;
+
+/** Parsing takes any depth, but encoding only as much as the stack allows. Errors: `invalid-argument`. */
+export function checkNesting(parsed: Json, what: string): void {
+  let wrapped = parsed;
+  for (let level = 0; level < ENVELOPE_LEVELS; level++) wrapped = [wrapped];
+  try {
+    JSON.stringify(wrapped);
+  } catch (error) {
+    throw new KelpieError('invalid-argument', `${what} must be less deeply nested`, { cause: error });
+  }
 }
 
 /** Whether JSON text holds everything in the value. JSON.stringify makes `{}` of a map and null of NaN, and leaves functions out. */
