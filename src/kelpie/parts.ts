@@ -5,6 +5,7 @@
 import type { Clock } from '../core/ports.js';
 import { releaseFailed, saveOnDeactivate } from './actor/activation.js';
 import { loadActor, rollback } from './actor/actor-memory.js';
+import { watchAssignments } from './actor/assignment-watch.js';
 import { indexAgents } from './agents/agent-index.js';
 import { type AgentParts, agentParts } from './agents/agent-parts.js';
 import { shareDelivery } from './calls/call.js';
@@ -15,6 +16,7 @@ import type { DispatcherParts } from './calls/dispatcher.js';
 import { type SweepEarlierIncarnations, sweepEarlierIncarnations } from './ownership/earlier-incarnations.js';
 import { type Admission, CountingAdmission, CountingIntake, type Intake } from './calls/intake.js';
 import { makeBufferedKv } from './storage/kv.js';
+import { type ExpireOutcomes, expireOutcomes } from './storage/outcome-expiry.js';
 import { Lane, type TaskLane } from './primitives/lane.js';
 import { monotonicLeaseTerm, ObservingLeaseJudge } from './ownership/lease-judge.js';
 import { type RenewalParts, renewLeases } from './ownership/lease-renewal.js';
@@ -45,6 +47,7 @@ export interface KelpieParts
     AgentParts {
   readonly register: RegisterNode;
   readonly sweep: SweepEarlierIncarnations;
+  readonly expireOutcomes: ExpireOutcomes;
   /** Orders the claims and releases of a node. */
   readonly registryLane: () => TaskLane;
   readonly intake: (config: KelpieConfig) => Intake;
@@ -80,11 +83,13 @@ export const correctParts: KelpieParts = {
   // Invocation and commit.
   kv: makeBufferedKv,
   rollback,
+  watchAssignments,
   awaitStoppedCode: (ended) => ended,
   fence: readFence,
   commit: commitWrites,
   resolve: resolveCommit,
   outcomes: outcomeLog,
+  expireOutcomes,
   index: indexAgents,
   // Reminders.
   reminders: makeReminders,
