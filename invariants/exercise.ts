@@ -59,7 +59,6 @@ const EXERCISES: Readonly<Record<string, Exercise>> = {
   'capacity-consistency': at('claim.commit'),
   'checkpoint-atomicity': at('checkpoint.restore', 'checkpoint.damaged'),
   'checkpoint-state-consistency': at('checkpoint.save'),
-  'claims-share-transactions': at('claim.read'),
   'closed-intake': at('node.stop'),
   'conflict-detection': commits,
   conservation: operationOf(/^audit$/),

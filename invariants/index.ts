@@ -26,7 +26,6 @@ import { checkpointAtomicity } from './checkpoint/checkpoint-atomicity.js';
 import { checkpointStateConsistency } from './checkpoint/checkpoint-state-consistency.js';
 import { claimsEndOnce } from './safety/claims-end-once.js';
 import { claimsKnowTheirPast } from './decisions/claims-know-their-past.js';
-import { claimsShareTransactions } from './limits/claims-share-transactions.js';
 import { closedIntake } from './safety/closed-intake.js';
 import { configurationAtomicity } from './sandbox/configuration-atomicity.js';
 import { conflictDetection } from './fdb-transaction/conflict-detection.js';
@@ -137,7 +136,6 @@ const all: readonly Invariant[] = [
   checkpointAtomicity,
   checkpointStateConsistency,
   claimsEndOnce,
-  claimsShareTransactions,
   closedIntake,
   configurationAtomicity,
   conflictDetection,

@@ -4,6 +4,7 @@ import type { Invariant } from '../src/core/invariant.js';
 /** The former id, then the invariant that stands for it. */
 export const MERGED: Readonly<Record<string, string>> = {
   'calls-end-in-time': 'memory-returns',
+  'claims-share-transactions': 'as-good-as-before',
   'no-lost-wake-up': 'work-succeeds',
   'placement-agrees-with-activation': 'single-activation',
   'reads-see-one-version': 'snapshot-reads',

@@ -62,7 +62,7 @@ export const ordinaryDays: Scenario<KelpieParts> = {
     const client = workload.clients + 1;
     const sizes = { client, nodes: workload.nodes, chaosMicros, kinds: 2, restartsMax: 2 * workload.nodes };
     const maintenance = drawMaintenance(random.fork('maintenance'), sizes);
-    return { ...workload, isMeasured: true, clients: client, operations: [...workload.operations, ...maintenance] };
+    return { ...workload, isMeasured: true, hasCrowd: true, clients: client, operations: [...workload.operations, ...maintenance] };
   },
   async setUp(platform, stage) {
     const fleet = startFleet(stage);

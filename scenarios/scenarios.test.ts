@@ -81,6 +81,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'membership-churn': ['node let in by a member', 'member failed', 'primary elected again'],
   'memory-tiers': ['writes rolled back', 'actor deactivated for idleness', 'more than three keys written in one invocation'],
   migration: ['actor moved'],
+  'ordinary-days': ['member left in order'],
   'phantom-list': ['list met a limit', 'list of nothing', 'writes rolled back'],
   placement: [
     'claim sent elsewhere by placement',
@@ -104,6 +105,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'slow-reminders': ['reminder that had failed, fired'],
   'snapshot-disks': ['suspended sandbox restored from the disk'],
   'split-brain': [],
+  'steady-load': [],
   'stuck-commits': ['actor taken over from a holder that was gone'],
   teleport: ['actor moved', 'sandbox ended for a teleport'],
   'damaged-snapshots': ['writes rolled back'],

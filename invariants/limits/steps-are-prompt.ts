@@ -73,9 +73,12 @@ class StepsArePromptChecker implements Checker {
       case 'request.accept':
         begin('the start of the next call', on(body.actor));
         return end('the delivery', on(body.request));
+      case 'forward.fail':
+        begin('the start of the next call', on(body.actor));
+        // Without a fault, no call is sent to a node that has gone.
+        return end('the delivery', on(body.request, body.to));
       case 'activate.done':
       case 'request.duplicate':
-      case 'forward.fail':
       case 'invoke.code-end':
       case 'invoke.overrun':
         return begin('the start of the next call', on(body.actor));

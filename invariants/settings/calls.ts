@@ -175,6 +175,8 @@ const forwardsWait: Rule = {
   start({ settings, truth }, setting) {
     /** Several copies of a request may be on their way, so this has the one that may be given up first. */
     const earliest = new Map<string, { readonly event: TraceEvent; readonly value: Micros }>();
+    /** A node that says that it has ended is not silent. */
+    const departures = new Map<string, Micros>();
     return {
       on: {
         forward({ request, to, leftMicros = Number.POSITIVE_INFINITY }, event) {
@@ -184,7 +186,9 @@ const forwardsWait: Rule = {
             earliest.set(localKey(event, request, to), { event, value });
           return undefined;
         },
+        'node.hear-stop': ({ member }, event) => void departures.set(localKey(event, member), event.at),
         'forward.fail'({ request, to, why }, event) {
+          if (departures.get(localKey(event, to)) === event.at) return undefined;
           const first = earliest.get(localKey(event, request, to));
           // A node that has restarted says so at once, and the sender reports that as a timeout. So does a sender that stops.
           if (first === undefined || why !== 'timeout' || truth.lastChangeOf(to)?.incarnation !== 1 || truth.isStopping(event.node))

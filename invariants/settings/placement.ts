@@ -228,6 +228,10 @@ const silenceIsForgiven: Rule = {
         'node.list': (list, event) => void (list.nodes === nodes.size ? complete.add(localKey(event)) : complete.delete(localKey(event))),
         'node.avoid': ({ member }, event) => silent(event, member),
         'forward.fail': ({ to }, event) => silent(event, to),
+        // It is left out for another reason now, until it has restarted and been considered again.
+        'node.hear-stop'({ member }, event): undefined {
+          for (const [key, known] of considered) if (key.startsWith(localKey(event, ''))) known.delete(member);
+        },
         'heartbeat.suspect': ({ member }, event) => void suspicions.set(localKey(event, member), event),
         'heartbeat.trust'({ member }, event) {
           suspicions.delete(localKey(event, member));

@@ -19,7 +19,9 @@ import { firedTwice } from './fired-twice.js';
 import { heartbeatLeaseUncoordinated } from './heartbeat-lease-uncoordinated.js';
 import { joinNoop } from './join-noop.js';
 import { keptBuffer } from './kept-buffer.js';
+import { keptOutcomes } from './kept-outcomes.js';
 import { kvWriteThrough } from './kv-write-through.js';
+import { lastingOverload } from './lasting-overload.js';
 import { lateAfterOutage } from './late-after-outage.js';
 import { listBesideWrite } from './list-beside-write.js';
 import { lostOnMove } from './lost-on-move.js';
@@ -43,6 +45,7 @@ import { sandboxCheckThenAct } from './sandbox-check-then-act.js';
 import { sharedResult } from './shared-result.js';
 import { shutdownRace } from './shutdown-race.js';
 import { shutdownSignalMissed } from './shutdown-signal-missed.js';
+import { silentDeparture } from './silent-departure.js';
 import { snapshotWeakChecksum } from './snapshot-weak-checksum.js';
 import { splitElection } from './split-election.js';
 import { splitRenewal } from './split-renewal.js';
@@ -50,6 +53,7 @@ import { staleBlobWins } from './stale-blob-wins.js';
 import { staleRegistry } from './stale-registry.js';
 import { stateOnlyCommit } from './state-only-commit.js';
 import { teleportTwice } from './teleport-twice.js';
+import { trialForEveryKey } from './trial-for-every-key.js';
 import { unknownCommitAsFailure } from './unknown-commit-as-failure.js';
 import { unknownCommitBlindRetry } from './unknown-commit-blind-retry.js';
 import { unscopedKeys } from './unscoped-keys.js';
@@ -87,7 +91,9 @@ export const bugs: readonly KelpieBug[] = [
   heartbeatLeaseUncoordinated,
   joinNoop,
   keptBuffer,
+  keptOutcomes,
   kvWriteThrough,
+  lastingOverload,
   lateAfterOutage,
   listBesideWrite,
   lostOnMove,
@@ -112,6 +118,7 @@ export const bugs: readonly KelpieBug[] = [
   sharedResult,
   shutdownRace,
   shutdownSignalMissed,
+  silentDeparture,
   snapshotWeakChecksum,
   splitElection,
   splitRenewal,
@@ -119,6 +126,7 @@ export const bugs: readonly KelpieBug[] = [
   staleRegistry,
   stateOnlyCommit,
   teleportTwice,
+  trialForEveryKey,
   unknownCommitAsFailure,
   unknownCommitBlindRetry,
   unscopedKeys,

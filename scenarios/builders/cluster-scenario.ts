@@ -41,6 +41,7 @@ import { sandboxNode } from './sandbox-scenario.js';
 import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import { clusterProbe } from '../fitness/cluster-probe.js';
+import { measureCrowd } from '../fitness/crowd.js';
 import { meterType } from '../fitness/meter.js';
 import { nodesInService } from '../operators/fleet.js';
 
@@ -151,6 +152,7 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
       ...(programs.length === 0 ? [] : [user.programs.finish(programs)]),
     ]);
     await clusterProbe(stage)?.measureAgain(user.context, nodesInService(stage));
+    if (workloadOf(stage).hasCrowd === true) await measureCrowd(user.context, stage);
     await user.bank.probe(ledgers, accounts);
     // Read all ledgers again: money may have moved between them during `finishTransfers`.
     for (const name of ledgers) await user.bank.auditUntilAnswered(name);

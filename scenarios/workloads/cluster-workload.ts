@@ -34,6 +34,10 @@ export type ClusterWorkload = Workload & {
   readonly alarms?: readonly string[];
   /** Actors with sandboxes. Without the field, nodes have no sandboxes. */
   readonly boxes?: readonly string[];
+  /** The healed cluster is compared with how it was before. */
+  readonly isMeasured?: true;
+  /** Many actors start at once before the final reads. */
+  readonly hasCrowd?: true;
   /** A client skips operations that are later than this. It skips none when this is left out. */
   readonly lateMicrosMax?: Micros;
   readonly operations: readonly ClusterOperation[];

@@ -6,6 +6,7 @@ import { failure } from './calls/call.js';
 import { ClusterClock } from './storage/cluster-clock.js';
 import { kelpieConfig, type KelpieConfig } from './settings/config.js';
 import { checkTimeout, Deadlines } from './primitives/deadlines.js';
+import { onDeparture, STOPPING } from './calls/departure.js';
 import { Dispatcher } from './calls/dispatcher.js';
 import { Emitter } from './emitter.js';
 import { KelpieError, shuttingDown } from './values/errors.js';
@@ -24,8 +25,8 @@ import { Presence, SilenceJudge } from './ownership/presence.js';
 import { Releases } from './ownership/releases.js';
 import type { ReminderClock } from './reminders/reminder-clock.js';
 import { pauseMicros } from './primitives/retry.js';
-import { Rpc } from './calls/rpc.js';
-import type { Runtime } from './runtime.js';
+import { CLOSED, Rpc } from './calls/rpc.js';
+import type { Home, Runtime } from './runtime.js';
 import { numbersOf } from './settings/settings.js';
 import type { StopSignal } from './primitives/stop-signal.js';
 import { inTransaction } from './storage/store.js';
@@ -51,6 +52,7 @@ class NodeRuntime implements Runtime<KelpieParts> {
     readonly config: KelpieConfig,
     readonly parts: KelpieParts,
     readonly namespaces: readonly string[],
+    readonly home: Home | undefined,
   ) {
     this.node = nodeId(platform.node);
     this.emitter = new Emitter(platform.tracer);
@@ -70,6 +72,8 @@ export interface NodeOptions {
   readonly parts: KelpieParts;
   readonly actors: readonly ActorType[];
   readonly services?: readonly NodeService<KelpieParts>[];
+  /** May be left out where the platform never runs two processes under one name. */
+  readonly home?: Home;
 }
 
 type Phase = 'new' | 'starting' | 'serving' | 'stopping' | 'stopped';
@@ -93,6 +97,7 @@ export class KelpieNode {
   readonly #signal: StopSignal;
   #phase: Phase = 'new';
   #boots = 0;
+  #wasReplaced = false;
   #isExpiring = false;
   #stopRequested = false;
   #end: () => void = () => {};
@@ -102,9 +107,9 @@ export class KelpieNode {
   });
 
   /** Errors: `invalid-argument` for an illegal setting or actor type, `too-large` for a name. */
-  constructor(platform: Platform, { config, parts, actors, services = [] }: NodeOptions) {
+  constructor(platform: Platform, { config, parts, actors, services = [], home }: NodeOptions) {
     const types = typesByNamespace(actors);
-    const runtime = new NodeRuntime(platform, kelpieConfig(config), parts, [...types.keys()]);
+    const runtime = new NodeRuntime(platform, kelpieConfig(config), parts, [...types.keys()], home);
     this.#runtime = runtime;
     this.#rpc = new Rpc(platform, runtime.deadlines, runtime.emitter);
     this.#nodes = new NodeList(runtime);
@@ -128,6 +133,11 @@ export class KelpieNode {
     return this.#phase;
   }
 
+  /** Whether it stops because another process has taken its name. */
+  get wasReplaced(): boolean {
+    return this.#wasReplaced;
+  }
+
   /** Resolves when the node has stopped, on request or because no member admitted it to the cluster. */
   get ended(): Promise<void> {
     return this.#ended;
@@ -144,6 +154,10 @@ export class KelpieNode {
       return this.#ended;
     });
     this.#rpc.handle(INVOKE, (body, { fresh }) => this.#invoked(body, fresh));
+    onDeparture(this.#rpc, (node, incarnation) => {
+      this.#nodes.departs(node, incarnation);
+      this.#dispatcher.forgetRoutes(node);
+    });
     for (const service of this.#services) service.listen?.(this.#rpc);
     this.#rpc.listen();
     const registered = await this.#register();
@@ -225,6 +239,11 @@ export class KelpieNode {
         return !this.#signal.raised;
       } catch (error) {
         const { code, retriable, message } = KelpieError.from(error);
+        this.#wasReplaced = code === 'already-exists';
+        if (this.#wasReplaced) {
+          this.requestStop();
+          return false;
+        }
         if (!retriable) throw error;
         if (message !== reported) emitter.emit({ type: 'node.register-fail', code, reason: message });
         reported = message;
@@ -294,8 +313,9 @@ export class KelpieNode {
     }
     this.#signal.raise();
     this.#phase = 'stopping';
-    const { config, emitter, node, incarnation } = this.#runtime;
+    const { config, emitter, node, incarnation, parts } = this.#runtime;
     const dispatcher = this.#dispatcher;
+    parts.announceDeparture(this.#rpc, STOPPING, incarnation);
     await Promise.all(this.#services.map((service) => service.drain?.() ?? Promise.resolve()));
     emitter.emit({ type: 'node.stop', pending: this.#intake.open, active: dispatcher.activations.length });
     const drained = this.#intake.close();
@@ -327,6 +347,7 @@ export class KelpieNode {
     emitter.emit({ type: 'node.leave', nodeLife: incarnation, abandoned, unreleased, recorded });
     this.#leases.close();
     this.#releases.close();
+    parts.announceDeparture(this.#rpc, CLOSED, incarnation);
     this.#rpc.close();
     this.#runtime.deadlines.close();
     this.#runtime.clusterClock.close();

@@ -32,7 +32,9 @@ import { callForReminder, type ReminderServiceParts } from './reminders/reminder
 import { afterFailedForward } from './calls/routed-call.js';
 import { type SandboxParts, sandboxParts } from './sandboxes/sandbox-parts.js';
 import { LatchedStopSignal, type StopSignal } from './primitives/stop-signal.js';
-import { retryRemoval } from './actor/trials.js';
+import { awaitsTrial, retryRemoval } from './actor/trials.js';
+import { neededAfter } from './actor/overload.js';
+import { type AnnounceDeparture, announceDeparture } from './calls/departure.js';
 
 /** Each file declares the parts that it uses; this is all of them, and those that only the node itself uses. */
 export interface KelpieParts
@@ -53,6 +55,7 @@ export interface KelpieParts
   readonly intake: (config: KelpieConfig) => Intake;
   readonly admission: (config: KelpieConfig) => Admission;
   readonly reminderClock: (clock: Clock) => ReminderClock;
+  readonly announceDeparture: AnnounceDeparture;
   readonly stopSignal: () => StopSignal;
 }
 
@@ -74,6 +77,7 @@ export const correctParts: KelpieParts = {
   leaseTerm: monotonicLeaseTerm,
   leaseJudge: (clock: Clock) => new ObservingLeaseJudge(clock),
   retryRemoval,
+  awaitsTrial,
   // Activation, from the first read to the last write.
   readValue: (transaction, key) => transaction.get(key),
   load: loadActor,
@@ -103,7 +107,9 @@ export const correctParts: KelpieParts = {
   admission: (config) => new CountingAdmission(config.pendingPerActor),
   afterFailedForward,
   shareDelivery,
+  neededAfter,
   place: (config) => placementStrategies[config.placement],
   // Shutdown.
+  announceDeparture,
   stopSignal: () => new LatchedStopSignal(),
 };

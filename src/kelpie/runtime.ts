@@ -12,6 +12,13 @@ import type { LeaseJudge } from './ownership/lease-judge.js';
 import type { ReminderClock } from './reminders/reminder-clock.js';
 import type { TermStamps } from './ownership/term-stamps.js';
 
+/** A place in which only one process can run at a time, such as a locked directory: see `ownership/namesakes.ts`. */
+export interface Home {
+  readonly id: string;
+  /** Whether a node has run there before. */
+  readonly isUsed: boolean;
+}
+
 export interface Runtime<Parts = unknown> {
   readonly platform: Platform;
   readonly config: KelpieConfig;
@@ -26,6 +33,7 @@ export interface Runtime<Parts = unknown> {
   readonly registryLane: TaskLane;
   readonly reminderClock: ReminderClock;
   readonly node: NodeId;
+  readonly home?: Home | undefined;
   /** The namespaces of the actors that this node serves. */
   readonly namespaces: readonly string[];
   /** Number of this registration under the node's name, from 1; 0 until the node is registered. Stored as `life`. */

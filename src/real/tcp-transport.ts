@@ -196,6 +196,7 @@ export class TcpTransport implements Transport {
         const isClient = this.#options.addressOf(peer) === undefined;
         const refusal = uncertified(this.#options, socket, peer, isClient);
         if (refusal !== undefined) return refusal;
+        this.#links.get(peer)?.endPause();
         if (isClient) {
           const queue = new OutgoingQueue(
             this.#options.clock,
@@ -364,6 +365,14 @@ class OutgoingLink {
     this.queue.clear();
   }
 
+  /** Connects at once if messages wait. A peer that has just restarted would otherwise get no response for seconds. */
+  endPause(): void {
+    this.#pause?.cancel();
+    this.#pause = undefined;
+    this.queue.expire();
+    if (!this.queue.empty) this.#open();
+  }
+
   /** Connects, unless the link is connected, is connecting, or has just failed. */
   #open(): void {
     if (this.#closed || this.#connection !== undefined || this.#pause !== undefined) return;
@@ -411,11 +420,7 @@ class OutgoingLink {
     const half = this.#pauseMicros / 2;
     const micros = half + this.#options.random.int(half);
     this.#pauseMicros = Math.min(this.#pauseMicros * 2, RECONNECT_MICROS_MAX);
-    this.#pause = this.#options.clock.after(micros, () => {
-      this.#pause = undefined;
-      this.queue.expire();
-      if (!this.queue.empty) this.#open();
-    });
+    this.#pause = this.#options.clock.after(micros, () => this.endPause());
   }
 }
 

@@ -28,7 +28,7 @@ import type { Runtime } from '../runtime.js';
 import { type Sealed, seal } from '../storage/sealed.js';
 import { inTransaction } from '../storage/store.js';
 import { type Execution, markUncertain, mayHaveOutcome, type Task } from './task.js';
-import { refusedAfterTrial, type Trial } from './trials.js';
+import { type AwaitsTrial, refusedAfterTrial, type Trial } from './trials.js';
 
 export type { Execution, Task };
 
@@ -45,6 +45,7 @@ export type AwaitStoppedCode = (ended: Promise<void> | undefined) => Promise<voi
 
 export interface ExecutionParts extends InvocationParts, CommitParts {
   readonly awaitStoppedCode: AwaitStoppedCode;
+  readonly awaitsTrial: AwaitsTrial;
   readonly commit: CommitWrites;
   readonly resolve: ResolveCommit;
   readonly rollback: Rollback;
@@ -90,6 +91,8 @@ export class Executor {
   /** Until then, the callers of a lost owner repeat their calls. */
   readonly #earlyUntilMicros: Micros;
   #trial: Trial | undefined;
+  #hadTrial = false;
+  #isAbandoned = false;
   #committing = false;
   #over = false;
 
@@ -145,6 +148,12 @@ export class Executor {
         resolve();
       });
     });
+  }
+
+  /** Like `stop`, and starts no call from now on, not even after a commit that conflicts or was lost. Hooks still run. */
+  abandon(): boolean {
+    this.#isAbandoned = true;
+    return this.stop('ended');
   }
 
   /** Starts no more code: the activation has ended. A commit under way is still resolved. */
@@ -226,7 +235,7 @@ export class Executor {
 
   /** Why the task must not start now; undefined when it may. */
   #mayNotStart(task: Task): Execution | undefined {
-    if (this.#over) return ENDED;
+    if (this.#over || (this.#isAbandoned && task.call !== null)) return ENDED;
     if (!mayServe(this.#runtime, this.#held)) return this.#stopServing();
     const late = this.#runtime.platform.clock.monotonicMicros() >= task.deadlineMicros;
     return late ? { kind: 'failed', error: this.#timeoutError(task) } : undefined;
@@ -276,10 +285,14 @@ export class Executor {
   }
 
   /** Puts a call on trial that a lost node may have been serving. Returns its refusal if a node was lost during such a trial. */
-  async #beginTrial({ request, operation }: Call): Promise<Execution | undefined> {
+  async #beginTrial(call: Call): Promise<Execution | undefined> {
+    const { request, operation } = call;
     const { trials } = this.#held;
     const isEarly = this.#runtime.platform.clock.monotonicMicros() < this.#earlyUntilMicros;
     if (trials === 'none' || (trials === 'early' && !isEarly)) return undefined;
+    const mayTryAtOnce = isEarly && !this.#leases.trials.isBusy;
+    if (!mayTryAtOnce && !this.#runtime.parts.awaitsTrial(call, this.#held, !this.#hadTrial)) return undefined;
+    this.#hadTrial = true;
     this.#trial = await this.#leases.trials.begin(this.#held, request);
     const { refusedMicros } = this.#trial;
     return refusedMicros > 0 ? { kind: 'failed', error: refusedAfterTrial(operation, this.#actor, refusedMicros) } : undefined;

@@ -3,6 +3,8 @@
  * call that a lost node may have been serving is on trial where it is started again: the lease of its actor names it, and no other call is
  * on trial on this node. If this node is lost as well before the trial ends, the name stays, and the call is suspected.
  *
+ * Any call with a key may be such a call, but nearly all are new. They get a trial only if none is running, unless `awaitsTrial` picks them.
+ *
  * A trial ends with the call, or when the node has shown life beside it for a while. So only a call that takes its node down at once is
  * refused, and not a long one whose nodes failed for other reasons.
  *
@@ -15,6 +17,7 @@
 import type { Clock, Micros } from '../../core/ports.js';
 import { SECOND } from '../../core/time.js';
 import { buggified } from '../buggify.js';
+import type { Call } from '../calls/call.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError } from '../values/errors.js';
 import type { ActorRef, RequestId } from '../values/ids.js';
@@ -67,6 +70,12 @@ export const retryRemoval: TrialParts['retryRemoval'] = async (attempt, clock) =
   while (!(await attempt()));
 };
 
+/** Whether a call waits for its turn. `isFirst`: no call of this activation has asked for a trial yet. */
+export type AwaitsTrial = (call: Call, held: HeldClaim, isFirst: boolean) => boolean;
+
+export const awaitsTrial: AwaitsTrial = ({ isRetry, request }, { suspects }, isFirst) =>
+  isFirst || isRetry === true || suspects?.includes(request) === true;
+
 const NO_TRIAL: Trial = { refusedMicros: 0, end: () => Promise.resolve() };
 
 /** A time in the future comes from a clock that is wrong. It must not prolong a refusal by the error of that clock. */
@@ -106,6 +115,10 @@ export class Trials {
     this.#runtime = runtime;
     this.#leases = leases;
     runtime.emitter.gauge('waiting trials', 'work', () => this.#waiting.size + Number(this.#busy));
+  }
+
+  get isBusy(): boolean {
+    return this.#busy;
   }
 
   /** Begins the trial of a call that is about to start. Never rejects: without the database there is none. */

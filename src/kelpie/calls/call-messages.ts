@@ -27,6 +27,7 @@ export function encodeCall(call: Call, timeoutMicros: Micros): Json {
     mayRepeat: call.mayRepeat,
     place: call.place,
     ...(call.keyed === undefined ? {} : { keyed: { ...call.keyed } }),
+    ...(call.isRetry === undefined ? {} : { isRetry: true }),
     ...(call.chosenId === undefined ? {} : { chosenId: true }),
   };
 }
@@ -34,9 +35,8 @@ export function encodeCall(call: Call, timeoutMicros: Micros): Json {
 /** `fresh`: the message certainly came for the first time. Errors: `invalid-argument`, `too-large`. */
 export function decodeCall(body: unknown, fresh: boolean, nowMicros: Micros, invocationMicros = INVOCATION_MICROS_MAX): Call {
   if (typeof body !== 'object' || body === null) throw new KelpieError('invalid-argument', 'an invoke message must be an object');
-  const { actor, request, operation, payload, chain, hops, timeoutMicros, mayRepeat, place, keyed, chosenId, reminder } = body as Readonly<
-    Record<string, unknown>
-  >;
+  const { actor, request, operation, payload, chain, hops, timeoutMicros, mayRepeat, isRetry, place, keyed, chosenId, reminder } =
+    body as Readonly<Record<string, unknown>>;
   if (!Array.isArray(chain) || chain.length > CALL_DEPTH_MAX) {
     throw new KelpieError('invalid-argument', `chain must be a list of at most ${CALL_DEPTH_MAX} actors`);
   }
@@ -52,6 +52,7 @@ export function decodeCall(body: unknown, fresh: boolean, nowMicros: Micros, inv
     mayRepeat: mayRepeat !== false || !fresh,
     place: place === true,
     ...(keyed === undefined ? {} : { keyed: keyedRequest(keyed) }),
+    ...(isRetry === true ? { isRetry } : {}),
     ...(chosenId === true ? { chosenId } : {}),
     ...(reminder === undefined ? {} : { reminder: dueReminder(reminder) }),
   };

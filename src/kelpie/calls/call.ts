@@ -28,6 +28,8 @@ export interface Call {
   readonly deadlineMicros: Micros;
   /** An earlier attempt may have served the request, so its stored outcome must be looked up before the actor runs. */
   readonly mayRepeat: boolean;
+  /** A client or node knows that it has sent the request before. With `mayRepeat` alone, it may just have a new key. */
+  readonly isRetry?: true;
   /** The sender wants this node to claim the actor if no node owns it. */
   readonly place: boolean;
   /** Set when the call delivers a reminder to its actor, which has the payload. */

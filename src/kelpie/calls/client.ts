@@ -4,6 +4,7 @@
  */
 import type { Micros, NodeId, Platform } from '../../core/ports.js';
 import { checkedPayload, decodeAnswer, encodeCall, INVOKE } from './call-messages.js';
+import { onDeparture } from './departure.js';
 import { Deadlines } from '../primitives/deadlines.js';
 import { Emitter } from '../emitter.js';
 import { isFromNodeWithoutType, isTransient, KelpieError, type KelpieErrorData, unserved } from '../values/errors.js';
@@ -72,6 +73,9 @@ export class KelpieClient {
     this.#deadlines = new Deadlines(platform.clock);
     this.#emitter = new Emitter(platform.tracer);
     this.#rpc = new Rpc(platform, this.#deadlines, this.#emitter);
+    onDeparture(this.#rpc, (node) => {
+      if (this.#nodeOf(this.#turn) === node) this.#turnFrom(this.#turn);
+    });
     this.#rpc.listen();
     const random = platform.random.fork('client');
     // A restarted client must not repeat the request ids of its earlier incarnation.
@@ -222,6 +226,7 @@ export class KelpieClient {
           deadlineMicros: deadline,
           mayRepeat: isChosen || attempt > 1,
           place: false,
+          ...(attempt > 1 && { isRetry: true }),
           ...(isChosen ? { chosenId: true } : {}),
         },
         Math.min(left, INVOCATION_MICROS_MAX),

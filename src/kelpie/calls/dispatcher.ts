@@ -241,6 +241,7 @@ export class Dispatcher implements ActivationHost {
         hops: 0,
         deadlineMicros: outgoing.deadlineMicros,
         mayRepeat: outgoing.mayRepeat || tries > 1,
+        ...(tries > 1 && { isRetry: true }),
         place: false,
       });
       if (answer.ok) return answer.result;

@@ -64,7 +64,7 @@ export class LocalCaller {
     let unsure = false;
     let last: KelpieErrorData;
     for (let tries = 1; ; tries++) {
-      const answer = await this.#attempt({ mayRepeat: mayRepeat || tries > 1, ...call });
+      const answer = await this.#attempt({ mayRepeat: mayRepeat || tries > 1, ...(tries > 1 && { isRetry: true }), ...call });
       if (answer.ok) return { kind: 'ok', result: answer.result };
       last = answer.error;
       // An attempt without a certain answer may take effect later, whatever later attempts return.

@@ -55,6 +55,8 @@ interface Envelope {
 
 /** Names requests that are being handled. Sent without a number, because nodes of earlier versions do not know this kind. */
 const WORKING = 'working';
+/** The last message of a process that stops gracefully. It may have a handler too. */
+export const CLOSED = 'closed';
 const REPLY = 'reply';
 /** Answer to a request that was meant for another incarnation, or for none, and so was not handled. */
 const UNMET = 'unmet';
@@ -200,16 +202,33 @@ export class Rpc {
     return !this.#closed && this.#send(to, kind, 0, this.#peers.get(to)?.latest ?? 0, body) === undefined;
   }
 
+  /** Like `notify`, for every node and client that this process has heard from. */
+  notifyAll(kind: MessageKind, body: Json): void {
+    for (const peer of this.#peers.keys()) if (peer !== this.#platform.node) this.notify(peer, kind, body);
+  }
+
   /** Ends open requests with `timeout`. Sends and handles nothing more. */
   close(): void {
     this.#closed = true;
     this.#reporting?.clear();
-    for (const { settle, deadline, silence } of this.#pending.values()) {
-      deadline.clear();
-      silence?.clear();
-      settle({ kind: 'timeout' });
+    this.#giveUp(() => true);
+  }
+
+  #giveUp(isHopeless: (request: PendingRequest) => boolean): void {
+    for (const [number, request] of this.#pending) {
+      if (!isHopeless(request)) continue;
+      this.#pending.delete(number);
+      request.deadline.clear();
+      request.silence?.clear();
+      request.settle({ kind: 'timeout' });
     }
-    this.#pending.clear();
+  }
+
+  #hearOfClose(from: NodeId, { i, b }: Envelope): void {
+    const peer = this.#peers.get(from);
+    if (peer?.latest === i) peer.latest = 0;
+    void this.#handlers.get(CLOSED)?.(b, { from, fresh: false });
+    this.#giveUp(({ to, incarnation }) => to === from && incarnation === i);
   }
 
   #send(to: NodeId, kind: MessageKind, n: number, incarnation: number, body: Json): PortError | undefined {
@@ -233,6 +252,7 @@ export class Rpc {
     this.#emitter.count('rpc.received');
     if (envelope.k === REPLY || envelope.k === UNMET) return this.#takeReply(from, envelope);
     if (envelope.k === WORKING) return this.#hearOfWork(from, envelope);
+    if (envelope.k === CLOSED) return this.#hearOfClose(from, envelope);
     const age = this.#ageOf(from, envelope);
     if (age === 'repeated') return this.#drop(from, 'repeated');
     if (envelope.n !== 0 && envelope.t !== this.#incarnation) {

@@ -24,6 +24,8 @@ export type NodeEvent =
   | { readonly type: 'node.list'; readonly nodes: number }
   /** Placement leaves a silent node out for `suspectMicros`, or chooses it again after an answer. */
   | { readonly type: 'node.avoid' | 'node.trust'; readonly member: NodeId }
+  /** That incarnation has announced its graceful stop, so placement no longer chooses it. */
+  | { readonly type: 'node.hear-stop'; readonly member: NodeId; readonly nodeLife: number }
   | {
       readonly type: 'node.register';
       readonly nodeLife: number;
@@ -214,6 +216,7 @@ export const NODE_SENTENCES: Sentences<NodeEvent> = {
   'node.sizes': ({ collections }) =>
     `has in memory: ${collections.map(({ name, entries }) => `${entries} ${name}`).join(', ') || 'nothing'}`,
   'node.list': ({ nodes }) => `knows of ${nodes} nodes for new actors`,
+  'node.hear-stop': ({ member }) => `learns that ${member} stops`,
   'node.avoid': ({ member }) => `places no actors on ${member} for a while`,
   'node.trust': ({ member }) => `places actors on ${member} again`,
   'node.register': ({ capacity }) => `registers with capacity for ${capacity} actors`,

@@ -50,6 +50,7 @@ const IMPORTANCE: Readonly<Record<string, number>> = {
   'probe.removed': 4,
   'probe.stopped': 4,
   'node.avoid': 14,
+  'node.hear-stop': 14,
   'node.trust': 14,
   'node.stop': 58,
   'failover.actor': 56,

@@ -15,6 +15,7 @@ import { deferred } from '../../real/deferred.js';
 import type { StopOutcome } from '../../real/lifecycle.js';
 import type { NodeConfig } from '../../real/node-config.js';
 import type { RealPlatform } from '../../real/platform.js';
+import { homeIn } from './home.js';
 import type { OpenHttpFront } from './http-front/open-front.js';
 import type { RuntimeSettings } from './runtime-settings.js';
 import { ignoredIn, reportIgnored } from '../../core/ignored-input.js';
@@ -45,6 +46,11 @@ const notAdmitted: NodeEnd = {
   reason: 'no member admitted this node to the cluster; check the field peers of the configuration, and that one of them runs',
 };
 
+const replaced: NodeEnd = {
+  kind: 'not-admitted',
+  reason: 'another process has taken the name of this node while it was silent; if both are meant to run, give them different names',
+};
+
 /** Starts a node. Resolves when it serves and its first attempt to join the cluster has ended, or when it has been asked to stop before. */
 export async function serveNode(platform: RealPlatform, { config, settings, actors: own, openFront }: NodeProgram): Promise<ServedNode> {
   const { log } = platform.tracer;
@@ -53,6 +59,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
       log.warn(`services.${name} is ignored, because agents call only ${AGENT_SERVICES.join(', ')}; rename or remove it`);
   }
   reportIgnored(ignoredIn(...own));
+  const home = await homeIn(config.dataDirectory);
   const agents = new AgentNode(platform, correctParts, settings.agents);
   const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });
   const actors = [...own, ...agents.actors, ...(sandboxes?.actors ?? [])];
@@ -70,7 +77,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     { name: 'calls', start: (started: NodeAccess) => void (access = started) },
     ...(front === undefined ? [] : [front]),
   ];
-  const node = new KelpieNode(platform, { config: settings.kelpie, parts: correctParts, actors, services });
+  const node = new KelpieNode(platform, { config: settings.kelpie, parts: correctParts, actors, services, home });
   const counters = logCounters(platform);
   try {
     await node.start();
@@ -94,7 +101,9 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     // A node that no member admits stops by itself.
     const outcome = await Promise.race([
       platform.stopped,
-      node.ended.then((): NodeEnd | Promise<NodeEnd> => (platform.lifecycle.stopping ? platform.stopped : notAdmitted)),
+      node.ended.then((): NodeEnd | Promise<NodeEnd> =>
+        platform.lifecycle.stopping ? platform.stopped : node.wasReplaced ? replaced : notAdmitted,
+      ),
     ]);
     counters.stop();
     sandboxes?.cancelSweeps();

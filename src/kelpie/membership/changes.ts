@@ -54,8 +54,8 @@ export async function foundCluster(runtime: Runtime, change: string): Promise<bo
 }
 
 /**
- * Replaces an earlier incarnation of this node as a member. That one cannot still run, since two processes cannot both have the node's
- * address. No member has to admit it, so that a cluster can start again after all its nodes went down. Returns whether it did. Errors:
+ * Replaces an earlier incarnation of this node as a member. That one cannot still serve, by the rule in
+ * `ownership/namesakes.ts`. No member has to admit it, so that a cluster can start again after all its nodes went down. Returns whether it did. Errors:
  * `store-unavailable`, `corrupted`.
  */
 export async function resumeMembership(runtime: Runtime, change: string): Promise<boolean> {

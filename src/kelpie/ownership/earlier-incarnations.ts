@@ -11,8 +11,8 @@ import type { Runtime } from '../runtime.js';
 import { inTransaction, readRange } from '../storage/store.js';
 
 /**
- * Removes every placement of an earlier incarnation of this node. No such process can still serve: two processes cannot both have the
- * node's address, and the fence refuses the commits of one that hangs. Damaged records are left as they are. Errors: `store-unavailable`.
+ * Removes every placement of an earlier incarnation of this node. No such process can still serve: `namesakes.ts` has made sure of
+ * that, and the fence refuses the commits of one that hangs. Damaged records are left as they are. Errors: `store-unavailable`.
  */
 export type SweepEarlierIncarnations = (runtime: Runtime) => Promise<void>;
 

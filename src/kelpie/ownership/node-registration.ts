@@ -1,6 +1,7 @@
 /** How a node enters the registry under a new incarnation, and how it leaves. */
 import { KelpieError } from '../values/errors.js';
 import { type Remaining, removeGoneNodes } from './gone-nodes.js';
+import { requireFreeName } from './namesakes.js';
 import { registryKeys } from '../storage/keys.js';
 import { NODES_MAX } from '../settings/limits.js';
 import { encodePresence, type SilenceJudge } from './presence.js';
@@ -12,18 +13,20 @@ import { inTransaction } from '../storage/store.js';
 /**
  * Registers this node and returns the number of its new incarnation. `boot` names the registration, the same for all its attempts.
  * `silence` keeps what the attempts have seen of other nodes. Errors: `store-unavailable`, `corrupted`, `overloaded` when the registry is
- * full.
+ * full, and those of `requireFreeName`.
  */
 export type RegisterNode = (runtime: Runtime, boot: string, silence: SilenceJudge) => Promise<number>;
 
 export const registerNode: RegisterNode = async (runtime, boot, silence) => {
   const { node, emitter } = runtime;
   const { capacity } = runtime.config;
+  const home = runtime.home && { home: runtime.home.id };
   let earlier: NodeStatus | null = null;
   let remaining: Remaining | undefined;
   const { value: incarnation, version } = await inTransaction(runtime, `registration of node ${node}`, async (transaction) => {
     const record = await readNode(transaction, node);
     if (record?.boot === boot) return record.life;
+    if (record !== undefined) await requireFreeName(runtime, transaction, record, silence);
     earlier = record?.status ?? null;
     remaining = record === undefined ? await removeGoneNodes(runtime, transaction, silence) : undefined;
     if (remaining !== undefined && remaining.nodes >= NODES_MAX) {
@@ -35,7 +38,7 @@ export const registerNode: RegisterNode = async (runtime, boot, silence) => {
     }
     const next = (record?.life ?? remaining?.incarnation ?? 0) + 1;
     // Placements of earlier incarnations are void, so the count starts at 0.
-    transaction.set(registryKeys.node(node), nodeRecord.encode({ node, life: next, boot, status: 'active', capacity, count: 0 }));
+    transaction.set(registryKeys.node(node), nodeRecord.encode({ node, life: next, boot, status: 'active', capacity, count: 0, ...home }));
     transaction.set(registryKeys.presence(node), encodePresence(runtime, next, 0));
     return next;
   });
