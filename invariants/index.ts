@@ -4,7 +4,7 @@
  * Bounds on time and work come from fixed limits, the run's settings and the longest latency of its network. Timeouts and retry delays are also
  * checked under faults that do not delay timers; `bookkeeping/undisturbed.ts` says when the tightest bounds apply.
  *
- * Known gaps: `settings/` names the promises of settings that nothing checks, and no invariant bounds the time between agent steps.
+ * Known gaps: `settings/` names the promises of settings that nothing checks, and only a probe bounds the time between agent steps.
  * Invariants trust the runtime's counts of missed heartbeats and attempts to join, and `memory-returns` sees only collections with a gauge.
  */
 import { activationFindsCommits } from './safety/activation-finds-commits.js';

@@ -231,3 +231,14 @@ describe('correct actors pass', () => {
     expect(seenIn(await firstFailure(simulation, 2))).toBeUndefined();
   });
 });
+
+test('correct actors are as good as before', async () => {
+  const counter = counterWith((state, amount) => Promise.resolve((state.sum += amount)));
+  expect(seenIn(await firstFailure(kelpieSimulation('right', { ...addTo(counter), asGoodAsBefore: true }), 3))).toBeUndefined();
+});
+
+test('a thousand actors may start at once', { tags: 'full' }, async () => {
+  const counter = counterWith((state, amount) => Promise.resolve((state.sum += amount)));
+  const setUp = ({ actor }) => Promise.all(Array.from({ length: 1_000 }, (_, i) => actor(counter, `c${i}`).add(1)));
+  expect(seenIn(await firstFailure(kelpieSimulation('many', { ...addTo(counter), setUp, faults: 'none' }), 1))).toBeUndefined();
+});

@@ -90,15 +90,20 @@ export class Tally {
     const result = await operation();
     const micros = this.#clock.monotonicMicros() - startMicros;
     this.#operations += 1;
-    this.#successes += Number(isSuccess(result));
-    this.#totalMicros += micros;
+    if (isSuccess(result)) {
+      this.#successes += 1;
+      this.#totalMicros += micros;
+    }
     this.longestMicros = Math.max(this.longestMicros, micros);
     return result;
   }
 
-  /** With the mean time of an operation. */
+  /** With the mean time of those that succeeded, since one timeout would outweigh all others. */
   figures(): Required<Pick<Figures, 'micros' | 'successPercent'>> {
     const operations = Math.max(1, this.#operations);
-    return { micros: Math.ceil(this.#totalMicros / operations), successPercent: Math.floor((100 * this.#successes) / operations) };
+    return {
+      micros: Math.ceil(this.#totalMicros / Math.max(1, this.#successes)),
+      successPercent: Math.floor((100 * this.#successes) / operations),
+    };
   }
 }

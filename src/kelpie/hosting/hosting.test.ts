@@ -350,3 +350,16 @@ test('a node logs the failures of hooks that no caller sees', async () => {
     await expect.poll(() => lines.join(''), { timeout: 10_000 }).toMatch(line);
   }
 });
+
+test('a second process under the name of a node says why it waits, and serves when the first has stopped', async () => {
+  const first = await startNode({ ...optionsOf(0), peers: {} });
+  open.push(first);
+  await first.actor(Counter, 'a').add(1);
+  const lines: string[] = [];
+  const starting = startNode({ ...optionsOf(1), node: 'n1', peers: {}, ...logged(lines) });
+  await vi.waitFor(() => expect(lines.join()).toContain('another process may still run as node n1'), { timeout: 30_000 });
+  await first.stop();
+  const second = await starting;
+  open.push(second);
+  expect(await second.actor(Counter, 'a').add(1)).toBe(2);
+});

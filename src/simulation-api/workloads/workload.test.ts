@@ -326,3 +326,10 @@ test('withinMs limits the final reads', async () => {
   const [run] = await runsOf(onStore('convergence', 'drops', { withinMs: 1_234 }), 1);
   expect(run?.violations[0]?.expected).toContain('within 1234 ms');
 });
+
+test.each(Object.keys(STORES))('a correct but unreliable %s is as good as before', async (guarantee) => {
+  const scenario = workload('w', { guarantee, faults: 'none', asGoodAsBefore: true }, () => ({ nodes, ...STORES[guarantee]('') }));
+  const runs = await runsOf(scenario, 3);
+  expect(runs.flatMap(({ violations }) => violations)).toEqual([]);
+  expect(runs.map(({ judgements }) => judgements['as-good-as-before'])).toEqual(['holds', 'holds', 'holds']);
+});
