@@ -235,7 +235,7 @@ class ProgramGenerator {
       [1, undefined, () => ({ do: 'return', value: this.#value() })],
       [8, 'state', () => ({ do: 'state.append', value: this.#smallValue(), how: how() })],
       [3, 'state', () => ({ do: 'state.assign', field: random.pick(['note', 'extra'] as const), value: this.#value() })],
-      [2, 'state', () => ({ do: 'state.rewrite', what: random.pick(['state', 'field'] as const) })],
+      [1, undefined, () => ({ do: 'state.rewrite', what: random.pick(['state', 'field'] as const) })],
       [1, 'state', () => ({ do: 'state.assign', field: 'count', value: count() })],
       [8, 'kv', () => ({ do: 'kv.set', key: this.#key(), value: this.#value() })],
       [7, 'kv', () => ({ do: random.pick(['kv.get', 'kv.get', 'kv.has', 'kv.delete'] as const), key: this.#key() })],

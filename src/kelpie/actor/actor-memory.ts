@@ -3,7 +3,7 @@ import type { Bytes } from '../../core/ports.js';
 import type { ActorType } from './actor.js';
 import { type AssignmentWatch, type WatchAssignments, watchAssignments } from './assignment-watch.js';
 import type { HeldClaim } from '../ownership/claims.js';
-import { KelpieError } from '../values/errors.js';
+import { KelpieError, OutdatedCodeError } from '../values/errors.js';
 import { checkTextBytes, fromUtf8, toJsonText, utf8 } from '../values/json.js';
 import { STATE_BYTES_MAX } from '../settings/limits.js';
 import { EMPTY_HEAD, type Head, headRecord } from '../storage/records.js';
@@ -145,7 +145,7 @@ export function migratedText({ version = 0, migrate }: ActorType, actor: string,
   const { schemaVersion: stored = 0 } = head;
   if (text === undefined || stored === version) return undefined;
   const what = `the state of ${actor} has version ${stored}, and the code of this node has version ${version}`;
-  if (stored > version) throw new KelpieError('node-unavailable', `${what}; a node with newer code can serve it`);
+  if (stored > version) throw new OutdatedCodeError(`${what}; a node with newer code can serve it`);
   if (migrate === undefined) throw new KelpieError('actor-error', `${what} and no \`migrate\``);
   try {
     const migrated: unknown = migrate(JSON.parse(text), stored);

@@ -1,5 +1,5 @@
 /**
- * Errors that `ctx` gave to the code of an actor: failed calls, and uses after the operation has ended. If the code leaves one unhandled,
+ * Errors that `ctx` gave to the code of an actor: failed calls and writes, and uses after the operation has ended. If the code leaves one unhandled,
  * the runtime is still intact, so a node need not end. The error is marked and not its promise, because code derives other promises from that.
  */
 import { isObject } from '../../core/values.js';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ActorType } from './actor.js';
+import { KelpieClient } from '../calls/client.js';
 import { KelpieError } from '../values/errors.js';
 import { simulateCluster } from '../fixtures/simulated-cluster.js';
 import { actorRef } from '../values/ids.js';
@@ -65,4 +66,30 @@ test('newer code migrates a state, and older code leaves it alone from its first
   });
   const refused = 'the state of cart:c has version 2, and the code of this node has version 0; a node with newer code can serve it';
   expect(result).toEqual([1, 2, [0, 0], [0, 0], 2, 3, [0, 0, 2], refused, [0, 0, 2]]);
+});
+
+test.each([
+  ['least-loaded', 'n3'],
+  ['least-loaded', 'n1'],
+  ['affinity', 'n1'],
+] as const)('with placement %s, a call through %s reaches the only node with newer code', async (placement, via) => {
+  const { result } = await simulateCluster({
+    nodes: 0,
+    serve: (platform) => {
+      const actors = [platform.node === 'n3' ? second : first] as readonly ActorType[];
+      return new KelpieNode(platform, { parts: correctParts, actors, config: { placement, nodeListMicros: 0 } }).run();
+    },
+    script: async ({ platform, start }) => {
+      let nodes = ['n3'];
+      const client = new KelpieClient(platform, { nodes: () => nodes });
+      start('n3');
+      await client.invoke(actorRef('cart', 'c'), 'add', null);
+      start('n1');
+      start('n2');
+      await platform.clock.sleep(1_000_000);
+      nodes = [via];
+      return client.invoke(actorRef('cart', 'c'), 'get', null, { deadlineMicros: 2_000_000 });
+    },
+  });
+  expect(result).toEqual({ kind: 'ok', result: [2] });
 });

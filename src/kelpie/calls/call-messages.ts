@@ -82,12 +82,13 @@ function integer(field: string, value: unknown, max: number): number {
 export const encodeAnswer = (answer: Answer): Json =>
   answer.ok ? { ok: true, result: answer.result, durable: answer.durable } : { ok: false, error: encodeError(answer.error) };
 
-const encodeError = ({ code, message, chain, unsure, unserved }: KelpieErrorData): Json => ({
+const encodeError = ({ code, message, chain, unsure, unserved, outdated }: KelpieErrorData): Json => ({
   code,
   message,
   ...(chain === undefined ? {} : { chain }),
   ...(unsure === undefined ? {} : { unsure }),
   ...(unserved === undefined ? {} : { unserved }),
+  ...(outdated === undefined ? {} : { outdated }),
 });
 
 /** A malformed body becomes an error after which the call may have taken effect. */
@@ -97,7 +98,7 @@ export function decodeAnswer(body: unknown): Answer {
     return { ok: true, result: (answer.result === undefined ? null : answer.result) as Json, durable: answer.durable === true };
   }
   const error = (typeof answer.error === 'object' && answer.error !== null ? answer.error : {}) as Readonly<Record<string, unknown>>;
-  const { code, message, chain, unsure, unserved } = error;
+  const { code, message, chain, unsure, unserved, outdated } = error;
   if (answer.ok !== false || typeof code !== 'string' || !isKelpieErrorCode(code) || typeof message !== 'string') {
     return { ok: false, error: { code: 'node-unavailable', message: 'the response from the node is malformed', unsure: true } };
   }
@@ -109,6 +110,7 @@ export function decodeAnswer(body: unknown): Answer {
       ...(Array.isArray(chain) ? { chain: chain.filter((actor) => typeof actor === 'string') } : {}),
       ...(unsure === true ? { unsure: true } : {}),
       ...(unserved === true ? { unserved: true } : {}),
+      ...(outdated === true ? { outdated: true } : {}),
     },
   };
 }

@@ -269,6 +269,8 @@ export class Dispatcher implements ActivationHost {
   }
 
   choose(actor: ActorRef): NodeId {
+    const newer = this.#nodes.notOutdated(actor);
+    if (newer !== undefined) return newer;
     const elsewhere = buggified(this.#runtime.platform, 'dispatch/elsewhere') ? this.#nodes.fallback(actor) : undefined;
     if (elsewhere !== undefined) return elsewhere;
     return this.#runtime.config.placement === 'affinity' ? this.#runtime.node : this.#nodes.choose(actor);

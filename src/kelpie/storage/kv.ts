@@ -4,6 +4,7 @@
  */
 import { type Bytes, DatabaseError, databaseErrorCode, type Micros, type Transaction } from '../../core/ports.js';
 import type { ActorKv, KvEntry, ListOptions } from '../actor/actor.js';
+import { givenToCode } from '../actor/context-errors.js';
 import { buggified } from '../buggify.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError, checkCallOptions } from '../values/errors.js';
@@ -181,17 +182,26 @@ class BufferedKv implements InvocationKv {
   }
 
   async set(key: string, value: Json): Promise<void> {
-    this.#check();
-    checkKey(key);
-    const text = toJsonText(value, `the value of key ${key.slice(0, 80)}`);
-    checkTextBytes(text, KV_VALUE_BYTES_MAX, `the value of key ${key.slice(0, 80)}`);
-    this.#write(key, seal(utf8(text)), text);
+    this.#change(key, () => {
+      const text = toJsonText(value, `the value of key ${key.slice(0, 80)}`);
+      checkTextBytes(text, KV_VALUE_BYTES_MAX, `the value of key ${key.slice(0, 80)}`);
+      this.#write(key, seal(utf8(text)), text);
+    });
   }
 
   async delete(key: string): Promise<void> {
-    this.#check();
-    checkKey(key);
-    this.#write(key, null, undefined);
+    this.#change(key, () => this.#write(key, null, undefined));
+  }
+
+  /** Code that does not await its writes works until a caller sends an illegal key or value, and that must not end the node. */
+  #change(key: string, write: () => void): void {
+    try {
+      this.#check();
+      checkKey(key);
+      write();
+    } catch (error) {
+      throw givenToCode(error, this.#held.actor.key);
+    }
   }
 
   async clear(): Promise<void> {

@@ -56,6 +56,8 @@ export interface KelpieErrorData {
   readonly unsure?: true;
   /** No living node serves the namespace of the actor. A retry helps only after such a node was started, so nobody repeats the call unasked. */
   readonly unserved?: true;
+  /** The code of the responding node is older than the state of the called actor, so the next attempt should place it elsewhere. */
+  readonly outdated?: true;
 }
 
 export interface KelpieErrorOptions {
@@ -116,10 +118,30 @@ export class KelpieError extends Error {
 
   /** Converts anything thrown. Errors and codes from outside of Kelpie become `actor-error`, because only actor code may throw them. */
   static from(error: unknown): KelpieError {
-    if (!(error instanceof KelpieError)) return new KelpieError('actor-error', messageOf(error), { cause: error });
+    if (!(error instanceof KelpieError)) return new KelpieError('actor-error', thrownMessage(error), { cause: error });
     // JavaScript accepts any code. Other nodes would reject the response as malformed, and repeat the call.
     const code: string = error.code;
     return isKelpieErrorCode(code) ? error : new KelpieError('actor-error', `${code}: ${error.message}`, { cause: error });
+  }
+}
+
+/** The mark is lost in `fromData`, because it does not hold for an actor that passes the error on. */
+export class OutdatedCodeError extends KelpieError {
+  constructor(message: string) {
+    super('node-unavailable', message);
+  }
+
+  override toData(): KelpieErrorData {
+    return { ...super.toData(), outdated: true };
+  }
+}
+
+/** Code may throw a value of its caller, such as `{ "toString": 1 }`. */
+function thrownMessage(thrown: unknown): string {
+  try {
+    return messageOf(thrown);
+  } catch {
+    return 'a value was thrown that cannot be converted to a string; throw an Error';
   }
 }
 
