@@ -53,6 +53,14 @@ describe('the embedded store', () => {
     return expect.fail(`expected DatabaseError ${expected}, but nothing failed`);
   }
 
+  test('a long series of reads lets the rest of the process run', async () => {
+    const transaction = openAt(await folder()).transaction();
+    let hasRun = false;
+    setImmediate(() => (hasRun = true));
+    for (let i = 0; i < 5_000; i++) await transaction.get(bytes(`key ${i}`));
+    expect(hasRun).toBe(true);
+  });
+
   test('committed data are there after a restart', async () => {
     const directory = await folder();
     const first = openAt(directory);

@@ -217,3 +217,11 @@ it.each([
   await memory.working.set('new', 'x'.repeat(bytes));
   expect(kv.map.size).toBe(before + 1 - deleted);
 });
+
+it('a search of a huge archive ends after a minute, with the newer matches or an error', async () => {
+  let now = 0;
+  const { archival } = new AgentMemory(slowKv(), () => (now += 30_000_000));
+  for (let i = 1; i <= 600; i++) await archival.append({ 1: 'old tea', 300: 'new tea' }[i] ?? 'other');
+  expect(await archival.search('tea')).toMatchObject([{ id: 300 }]);
+  await expect(archival.search('old')).rejects.toMatchObject({ code: 'too-large' });
+});

@@ -3,13 +3,15 @@ import type { Micros } from '../../core/ports.js';
 import type { ActorKv } from '../actor/actor.js';
 import { KelpieError } from '../values/errors.js';
 import { checkTextBytes } from '../values/json.js';
-import { ARCHIVAL_PASSAGE_BYTES_MAX } from '../settings/limits.js';
+import { ARCHIVAL_PASSAGE_BYTES_MAX, INVOCATION_MICROS_MAX } from '../settings/limits.js';
 import type { MemoryLane } from './memory-parts.js';
 
 const PREFIX = 'memory/archival/';
 const END = 'memory/archival0';
 const LAST = 'memory/archival-last';
 const PAGE = 200;
+/** Half of the longest call. A search that timed out with its call would be repeated for ever, and block the agent. */
+const SEARCH_MICROS_MAX: Micros = INVOCATION_MICROS_MAX / 2;
 const DIGITS = 12;
 
 export type Passage = { readonly id: number; readonly text: string; readonly tags: readonly string[]; readonly atMicros: Micros };
@@ -49,7 +51,10 @@ export class ArchivalMemory {
     return this.#lane.run(async () => (await this.#kv.get(PREFIX + String(id).padStart(DIGITS, '0'))) as Passage | undefined);
   }
 
-  /** The newest passages that contain every word of the query, in upper or lower case. An empty query matches all passages. */
+  /**
+   * The newest passages that contain every word of the query, in upper or lower case. An empty query matches all passages. It searches for at
+   * most a minute. Errors: `too-large` if it has found nothing by then.
+   */
   search(query: string, options: SearchOptions = {}): Promise<readonly Passage[]> {
     return this.#lane.run(async () => {
       const { limit = 10, tags = [] } = options;
@@ -62,6 +67,7 @@ export class ArchivalMemory {
         .filter((word) => word.length > 0);
       const found: Passage[] = [];
       let end = END;
+      const untilMicros = this.#now() + SEARCH_MICROS_MAX;
       for (;;) {
         const page = await this.#kv.range(PREFIX, end, { limit: PAGE, reverse: true });
         for (const { value } of page) {
@@ -73,7 +79,10 @@ export class ArchivalMemory {
         const last = page.at(-1);
         if (page.length < PAGE || last === undefined) return found;
         end = last.key;
+        if (this.#now() >= untilMicros) break;
       }
+      if (found.length > 0) return found;
+      throw new KelpieError('too-large', 'the newer passages have no match, and the archive is too large to search all; try other words');
     });
   }
 }

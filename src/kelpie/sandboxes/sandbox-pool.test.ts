@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { sandboxCluster } from '../fixtures/sandbox-cluster.js';
 import type { KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
+import { SandboxError } from '../../core/ports.js';
 import { SECOND } from '../../core/time.js';
 
 /** The states of the sandboxes of an actor, in order. */
@@ -27,4 +28,20 @@ test('files that arrive after their call has timed out start no sandbox', async 
     return { restored: eventLog.some(({ body }) => body.type === 'sandbox.restore'), ownerless: statesOf(eventLog, null) };
   });
   expect(result).toEqual({ restored: true, ownerless: [] });
+});
+
+test('an orphan that cannot be removed is reported, and the others are removed', async () => {
+  const { result, eventLog } = await sandboxCluster(async ({ platformOf, sleep }) => {
+    const { sandboxes } = platformOf('n1');
+    const removed: string[] = [];
+    sandboxes.list = async () => ['stuck', 'other'].filter((id) => !removed.includes(id));
+    sandboxes.destroy = async (id) => {
+      if (id === 'stuck') throw new SandboxError('unavailable', 'a test');
+      removed.push(id);
+    };
+    await sleep(3 * SECOND);
+    return removed;
+  });
+  expect(result).toEqual(['other']);
+  expect(eventLog.find(({ body }) => body.type === 'work.fail')?.body).toMatchObject({ work: 'sandbox-sweep' });
 });

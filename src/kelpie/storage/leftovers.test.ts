@@ -1,6 +1,6 @@
-/** What the commits of an actor leave in the database when long values go. */
+/** What the calls of an actor leave in the database. */
 import { expect, test } from 'vitest';
-import { transact } from '../../core/ports.js';
+import { databaseErrorCode, transact, type Transaction } from '../../core/ports.js';
 import { lab } from '../fixtures/lab.js';
 import { utf8 } from '../values/json.js';
 import { span } from './keys.js';
@@ -35,3 +35,20 @@ test.each([
   });
   expect(result).toEqual([2, 2, 0]);
 });
+
+test.each(['read', 'readAndThrow'])(
+  'the call %s leaves no open transaction, which would hold a snapshot of the store',
+  async (operation) => {
+    let used: Transaction;
+    const { result } = await lab({
+      nodes: 1,
+      parts: { readValue: (transaction, key) => (used = transaction).get(key) },
+      operations: { readAndThrow: (ctx, key) => ctx.kv.get(key).then(() => Promise.reject(new Error('no'))) },
+      async script({ call }) {
+        await call('a', operation, 'key');
+        return used.get(utf8('other')).catch(({ code }) => code);
+      },
+    });
+    expect(result).toBe(databaseErrorCode.transactionCancelled);
+  },
+);

@@ -11,8 +11,10 @@ import { keyOf, nameOf, rangeOf } from './key-order.js';
 import { type Snapshot, tooOld, VERSION_LIFE_MICROS } from './snapshots.js';
 import type { TransactionStore } from './transaction-store.js';
 
-/** Items after which a scan lets other work of the process run. */
+/** Items after which reads let other work of the process run, such as the renewal of leases. */
 const ITEMS_A_TURN = 4_096;
+/** A long value counts as one more item for each so many bytes. */
+const BYTES_AN_ITEM = 4_096;
 
 export class EmbeddedSession implements Session {
   version: number | undefined;
@@ -43,7 +45,12 @@ export class EmbeddedSession implements Session {
   }
 
   get(key: string, waiter: Waiter<Bytes | undefined>): void {
-    this.#serve(waiter, async () => this.#store.records.get(keyOf(key), this.#snapshot().lmdb));
+    this.#serve(waiter, async () => {
+      if (this.#itemsInTurn >= ITEMS_A_TURN) await this.#pause();
+      const value = this.#store.records.get(keyOf(key), this.#snapshot().lmdb);
+      this.#count(value);
+      return value;
+    });
   }
 
   scan({ begin, end, limits }: Stretch, reverse: boolean, waiter: Waiter<Scan>): void {
@@ -54,7 +61,7 @@ export class EmbeddedSession implements Session {
       for (const { key, value } of this.#store.records.scan(rangeOf([begin, end]), reverse, this.#snapshot().lmdb)) {
         items.push({ key: nameOf(key), value });
         bytes += ITEM_BYTES + key.length + value.length;
-        this.#itemsInTurn++;
+        this.#count(value);
         if (isFull(limits, items.length, bytes)) return { items, more: true };
       }
       return { items, more: false };
@@ -127,6 +134,10 @@ export class EmbeddedSession implements Session {
       this.version = this.#held.version;
     } else if (this.#store.clock.monotonicMicros() - this.#heldSince >= VERSION_LIFE_MICROS) throw tooOld();
     return this.#held;
+  }
+
+  #count(value: Bytes | undefined): void {
+    this.#itemsInTurn += 1 + Math.floor((value?.length ?? 0) / BYTES_AN_ITEM);
   }
 
   #release(): void {
