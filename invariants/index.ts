@@ -13,6 +13,7 @@ import { agentLinearizability } from './responses/agent-linearizability.js';
 import { actorsFollowTheModel } from './programs/actors-follow-the-model.js';
 import { callsTakeTheirTime } from './programs/calls-take-their-time.js';
 import { answersFitRequests } from './responses/answers-fit-requests.js';
+import { asGoodAsBefore } from './limits/as-good-as-before.js';
 import { atomicCommit } from './fdb-transaction/atomic-commit.js';
 import { atomicVisibility } from './wal/atomic-visibility.js';
 import { auditsMatchRequests } from './responses/audits-match-requests.js';
@@ -25,7 +26,6 @@ import { checkpointAtomicity } from './checkpoint/checkpoint-atomicity.js';
 import { checkpointStateConsistency } from './checkpoint/checkpoint-state-consistency.js';
 import { claimsEndOnce } from './safety/claims-end-once.js';
 import { claimsKnowTheirPast } from './decisions/claims-know-their-past.js';
-import { claimsShareTransactions } from './limits/claims-share-transactions.js';
 import { closedIntake } from './safety/closed-intake.js';
 import { configurationAtomicity } from './sandbox/configuration-atomicity.js';
 import { conflictDetection } from './fdb-transaction/conflict-detection.js';
@@ -124,6 +124,7 @@ const all: readonly Invariant[] = [
   actorLinearizability,
   agentLinearizability,
   answersFitRequests,
+  asGoodAsBefore,
   atomicCommit,
   atomicVisibility,
   auditsMatchRequests,
@@ -135,7 +136,6 @@ const all: readonly Invariant[] = [
   checkpointAtomicity,
   checkpointStateConsistency,
   claimsEndOnce,
-  claimsShareTransactions,
   closedIntake,
   configurationAtomicity,
   conflictDetection,
