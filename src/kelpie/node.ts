@@ -16,7 +16,7 @@ import type { Json } from './values/json.js';
 import type { TaskLane } from './primitives/lane.js';
 import type { LeaseJudge } from './ownership/lease-judge.js';
 import { HeldLeases } from './ownership/lease-renewal.js';
-import { IDLE_MICROS_MAX } from './settings/limits.js';
+import { ACTORS_PER_TRANSACTION_MAX, IDLE_MICROS_MAX } from './settings/limits.js';
 import { NodeList } from './ownership/node-list.js';
 import { leaveRegistry } from './ownership/node-registration.js';
 import type { NodeAccess, NodeService } from './node-service.js';
@@ -332,7 +332,7 @@ export class KelpieNode {
       config.drainMicros + config.storeMicros,
       Promise.all(dispatcher.activations.map((activation) => activation.deactivate('shutdown'))),
     );
-    await this.#settlesWithin(config.storeMicros, this.#releases.idle());
+    await this.#awaitReleases();
     // The last calls: every accepted call is answered.
     abandoned += dispatcher.abandon('all');
     for (const service of this.#services) await service.leave?.();
@@ -353,6 +353,15 @@ export class KelpieNode {
     this.#runtime.clusterClock.close();
     this.#phase = 'stopped';
     await this.#runtime.platform.transport.close();
+  }
+
+  /** Waits as long as whole batches get through. The next call of an actor that is left behind has to wait for a whole lease. */
+  async #awaitReleases(): Promise<void> {
+    for (;;) {
+      const before = this.#releases.size;
+      if (await this.#settlesWithin(this.#runtime.config.storeMicros, this.#releases.idle())) return;
+      if (before - this.#releases.size < ACTORS_PER_TRANSACTION_MAX) return;
+    }
   }
 
   /** Returns whether the promise settled within this time. */

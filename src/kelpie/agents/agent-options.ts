@@ -11,7 +11,7 @@ export interface AgentOptions {
   readonly keptMicros: Micros;
   /** Longest pause between two sweeps, which look for messages that no node works on and for idempotency keys to delete. The shortest is half of it. */
   readonly sweepMicros: Micros;
-  /** Agents that one sweep looks at. */
+  /** Agents that one sweep looks at. If it finds an abandoned message, it looks at all. */
   readonly sweepPage: number;
   /** Another node takes over a step that has made no progress for this long. It must be longer than any step takes, and at least `peerMicros` times `peerTries`. */
   readonly takeOverMicros: Micros;

@@ -93,3 +93,30 @@ test('messages that are misdelivered, malformed or unexpected are dropped with a
     'unexpected',
   ]);
 });
+
+test.each([
+  ['restarts of its sender', 10, () => 'a', [false, true, true]],
+  ['other senders', 11_000, (i) => `c${i}`, [false, true, true]],
+  ['more senders in an hour than are remembered at all', 101_000, () => 'a', [false, false, false]],
+])('a late copy of a request is not fresh after many %s', (_, count, senderOf, expected) => {
+  const { join, deliver } = wire(0);
+  const serving = join('b');
+  const seen: boolean[] = [];
+  serving.handle('ask', (__, { fresh }) => void seen.push(fresh));
+  serving.listen();
+  const t =
+    1 +
+    randomOf(1)
+      .fork('b')
+      .fork('rpc')
+      .int(2 ** 52);
+  const send = (from: NodeId, i: number, n: number) =>
+    deliver(from, 'b', Buffer.from(JSON.stringify({ v: 1, to: 'b', k: 'ask', i, t, n })));
+  send('a', 1, 1);
+  for (let i = 2; i < count; i++) send(senderOf(i), i, 1);
+  // The copy, a new request of the same process, and one of a new process.
+  send('a', 1, 1);
+  send('a', 1, 2);
+  send('a', count, 1);
+  expect(seen.slice(-3)).toEqual(expected);
+});

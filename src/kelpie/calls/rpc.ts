@@ -13,6 +13,7 @@ import { type Micros, type NodeId, type Platform, PortError } from '../../core/p
 import { buggified } from '../buggify.js';
 import type { Deadline, Deadlines } from '../primitives/deadlines.js';
 import type { Emitter } from '../emitter.js';
+import { ForgottenSenders } from './forgotten-senders.js';
 import { fromUtf8, type Json } from '../values/json.js';
 import { dropOldest } from '../primitives/oldest.js';
 import { pooledUtf8 } from '../values/pooled-text.js';
@@ -105,15 +106,13 @@ interface Peer {
   /** The incarnation that sent the last message. */
   latest: number;
   readonly incarnations: Map<number, ReceivedRequests>;
-  /** An incarnation was forgotten, so a request of an unknown one may have been received before. */
-  forgotSome: boolean;
 }
 
 /** Requests of one incarnation that are remembered by number. */
 const RECEIVED_MAX = 4_096;
 /** Incarnations of one peer that are remembered. */
 const INCARNATIONS_MAX = 4;
-/** Peers that are remembered. Requests of a forgotten one count as possible repetitions. */
+/** Peers that are remembered. Earlier requests of a forgotten one count as possible repetitions. */
 const PEERS_MAX = 10_000;
 
 /** How often a sender gets a message that its request is being handled. */
@@ -133,8 +132,8 @@ export class Rpc {
   readonly #handled = new Set<HandledRequest>();
   readonly #peers = new Map<NodeId, Peer>();
   readonly #incarnation: number;
+  readonly #forgotten: ForgottenSenders;
   #reporting: Deadline | undefined;
-  #forgotSome = false;
   #sequence = 0;
   #closed = false;
 
@@ -142,6 +141,7 @@ export class Rpc {
     this.#platform = platform;
     this.#deadlines = deadlines;
     this.#emitter = emitter;
+    this.#forgotten = new ForgottenSenders(platform.clock);
     this.#incarnation = 1 + platform.random.fork('rpc').int(2 ** 52);
     emitter.gauge('open requests', 'work', () => this.#pending.size + this.#handled.size);
     emitter.gauge('known peers', 'peer', () => this.#peers.size);
@@ -329,18 +329,29 @@ export class Rpc {
   #received(from: NodeId, incarnation: number): ReceivedRequests {
     let peer = this.#peers.get(from);
     if (peer === undefined) {
-      peer = { latest: incarnation, incarnations: new Map(), forgotSome: this.#forgotSome };
+      peer = { latest: incarnation, incarnations: new Map() };
       this.#peers.set(from, peer);
-      if (dropOldest(this.#peers, PEERS_MAX).length > 0) this.#forgotSome = true;
+      const before = this.#peers.size > PEERS_MAX ? new Map(this.#peers) : undefined;
+      for (const name of dropOldest(this.#peers, PEERS_MAX)) this.#forget(before?.get(name)?.incarnations, 0);
     }
     peer.latest = incarnation;
     let seen = peer.incarnations.get(incarnation);
     if (seen === undefined) {
-      seen = { floor: peer.forgotSome ? Number.POSITIVE_INFINITY : 0, numbers: new Set() };
+      seen = { floor: this.#forgotten.take(incarnation), numbers: new Set() };
       peer.incarnations.set(incarnation, seen);
-      if (dropOldest(peer.incarnations, INCARNATIONS_MAX).length > 0) peer.forgotSome = true;
+      this.#forget(peer.incarnations, INCARNATIONS_MAX);
     }
     return seen;
+  }
+
+  /** Reduces all but the newest `kept` incarnations to the highest number of their requests. */
+  #forget(incarnations: Peer['incarnations'] | undefined, kept: number): void {
+    if (incarnations === undefined) return;
+    for (const [incarnation, { floor, numbers }] of incarnations) {
+      if (incarnations.size <= kept) return;
+      incarnations.delete(incarnation);
+      this.#forgotten.add(incarnation, Math.max(floor, ...numbers));
+    }
   }
 
   /** Whether a request came for the first time. `unsure` when too much has been forgotten to tell. */
@@ -351,7 +362,7 @@ export class Rpc {
     if (n <= seen.floor) return 'unsure';
     seen.numbers.add(n);
     for (const oldest of dropOldest(seen.numbers, RECEIVED_MAX)) seen.floor = Math.max(seen.floor, oldest);
-    return 'fresh';
+    return this.#forgotten.hasDoubt ? 'unsure' : 'fresh';
   }
 
   #drop(from: NodeId, why: 'misdelivered' | 'malformed' | 'unexpected' | 'repeated'): void {

@@ -2,9 +2,12 @@
 import type { Sentences } from '../../core/trace.js';
 
 export type BackgroundWork =
+  | 'actor-release'
   | 'agent-step'
   | 'agent-sweep'
   | 'cluster-clock'
+  | 'lease-renewal'
+  | 'membership'
   | 'outcome-expiry'
   | 'registry-sweep'
   | 'reminder-delivery'

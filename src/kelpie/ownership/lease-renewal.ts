@@ -242,7 +242,8 @@ export class HeldLeases {
     let results: readonly (RenewalResult | undefined)[] = [];
     try {
       results = await parts.renew(this.#runtime, batch);
-    } catch {
+    } catch (error) {
+      emitter.workFailed('lease-renewal', KelpieError.from(error));
       // The leases keep their end. The next renewal extends them, or their deadlines end them.
       emitter.count('lease.renewals.failed');
     }
