@@ -8,7 +8,7 @@ import { beginInspections, type CounterCall } from '../fitness/inspection.js';
 import { type Fleet, type FleetHost, fleets } from './fleet.js';
 
 /**
- * - `restart`: `times` nodes stop gracefully, one after the other, and each stays down for `micros`.
+ * - `restart`: so many `times`, a node stops gracefully and stays down for `micros`. With a `stride` of 0, it is always the same one.
  * - `shutdown`: all nodes stop, and stay down for `micros`, which is past their pending timers.
  * - `replace`: a node on a new machine starts `micros` before its predecessor stops.
  */
@@ -17,6 +17,7 @@ export type Maintenance = Operation & {
   readonly op: string;
   readonly place: number;
   readonly times: number;
+  readonly stride: number;
   readonly micros: Micros;
 };
 
@@ -52,6 +53,7 @@ export function drawMaintenance(random: Random, { client, nodes, chaosMicros, ki
       place: random.int(nodes),
       times: kind === 'restart' ? random.between(1, restartsMax) : 1,
       micros: random.pick(DURATIONS[kind]),
+      stride: random.int(2),
     }));
 }
 
@@ -82,11 +84,11 @@ class Operator {
     this.#inspect = inspect;
   }
 
-  async perform({ kind, place, times, micros }: Maintenance): Promise<void> {
+  async perform({ kind, place, times, stride, micros }: Maintenance): Promise<void> {
     const { places } = this.#fleet;
     if (kind === 'shutdown') return this.#restart(places, micros);
     if (kind === 'replace') return this.#replace(place % places.length, micros);
-    for (let nth = 0; nth < times; nth++) await this.#restart([this.#at(place + nth)], micros);
+    for (let nth = 0; nth < times; nth++) await this.#restart([this.#at(place + nth * stride)], micros);
   }
 
   #at(place: number): FleetHost {

@@ -13,6 +13,7 @@ export type KelpieCounter =
   | 'invocations.failed'
   | 'pending'
   | 'requests.refused'
+  | 'requests.shed'
   | 'requests.duplicate'
   | 'forwards'
   | 'forwards.failed'

@@ -9,6 +9,7 @@ import type { WholeRun } from '../whole-run.js';
 import { button, drawing, element } from './dom.js';
 import { RunChart, SYMBOLS } from './run-chart.js';
 import type { Period } from './time-axis.js';
+import { measurementText } from '../../../src/core/measurement.js';
 
 const SYMBOL_WORDS: Readonly<Record<keyof typeof SYMBOLS, string>> = {
   death: 'dies',
@@ -87,6 +88,7 @@ function headerOf(run: WholeRun, kind: string, caveats: readonly string[]): HTML
   const struck = [fired === 0 ? 'none fired' : `${counted(fired, 'kind')} fired`, ...(run.omitted === 0 ? effects : [])];
   const rows: readonly (readonly [string, string])[] = [
     ...(operations.total === 0 ? [] : [['Operations', `${outcomesText(operations)} (${kindsText(operations)})`] as const]),
+    ...(run.measurements ?? []).map((one) => ['Measured', measurementText(one)] as const),
     ['Faults', struck.join(', ')],
     ...(checks === undefined ? [] : [['Checked', checksText(checks)] as const]),
     ...(tlc === undefined ? [] : [['Cross-check', crossCheckLines(tlc).join('; ')] as const]),

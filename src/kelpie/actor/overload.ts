@@ -5,19 +5,20 @@
  */
 import type { Micros } from '../../core/ports.js';
 
-/** Of a call that has run past its deadline. */
-export interface LateCall {
+/** Of a call whose turn has come. */
+export interface Turn {
   readonly waitedMicros: Micros;
   /** From its start to its deadline. */
   readonly hadMicros: Micros;
 }
 
-/** The time that the next calls must have left to be started. */
-export type NeededAfter = (late: LateCall) => Micros;
+/** The time that the next calls must have left to be started, after one has run past its deadline. */
+export type NeededAfter = (late: Turn) => Micros;
 
-/** A call that had this many times longer than it waited is slow by itself. */
-const SLOW_CALL_FACTOR = 4;
+const LEFT_PER_WAIT_MAX = 4;
+
+/** Whether the mailbox has used up a fifth of a call's time. Other calls are slow or hurried by themselves. */
+export const hasWaitedLong = ({ waitedMicros, hadMicros }: Turn): boolean => hadMicros > 0 && hadMicros <= LEFT_PER_WAIT_MAX * waitedMicros;
 
 /** Doubles with each miss, but stays below the whole time of that call, so that a fresh one like it is started. */
-export const neededAfter: NeededAfter = ({ waitedMicros, hadMicros }) =>
-  hadMicros <= 0 || hadMicros > SLOW_CALL_FACTOR * waitedMicros ? 0 : hadMicros + Math.min(hadMicros, Math.floor(waitedMicros / 2));
+export const neededAfter: NeededAfter = ({ waitedMicros, hadMicros }) => hadMicros + Math.min(hadMicros, Math.floor(waitedMicros / 2));

@@ -265,3 +265,7 @@ test.each<[WorkloadOptions, string]>([
   [{ guarantee: 'rate-limit', limit: 101, windowMs: 1 }, 'limit must be an integer from 1 to 100'],
   [{ guarantee: 'rate-limit', limit: 1, windowMs: 1, window: 'bucket' as never }, 'window must be one of fixed,'],
 ])('refuses %j', (options, message) => expect(() => workload('w', options, () => ({ nodes }))).toThrow(message));
+
+test.each(Object.keys(SYSTEMS))('a correct %s is as good as before', { tags: 'slow' }, async (name) => {
+  expect(seenIn(await firstFailure(name, '', scaled(10), { asGoodAsBefore: true }))).toBe('pass');
+});
