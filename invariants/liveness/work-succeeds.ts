@@ -3,7 +3,7 @@
  * valid requests must succeed. A final refusal needs a cause in the request itself. A retriable one is allowed only for a bounded time, or
  * while other operations are served.
  */
-import type { Micros } from '../../src/core/ports.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
 import { bodyOf, type EventBody, type OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { FaultFreeTime, FAULT_FREE_TYPES } from '../bookkeeping/fault-free-time.js';
@@ -57,6 +57,9 @@ class WorkSucceedsChecker implements Checker {
   #lastServedAt: Micros | undefined;
   /** When an operation last began in a crowd. */
   #crowdAt = Number.NEGATIVE_INFINITY;
+  /** Nodes that accept calls, and since when there has been one. Nothing can succeed while an operator has stopped them all. */
+  readonly #serving = new Set<NodeId>();
+  #upSince: Micros = 0;
   #violation: ViolationDetails | undefined;
 
   constructor(knobs: Knobs) {
@@ -67,6 +70,13 @@ class WorkSucceedsChecker implements Checker {
     this.#faultFree.observe(event);
     const body = bodyOf(event);
     switch (body.type) {
+      case 'node.register':
+        this.#serving.add(event.node);
+        this.#upSince = Math.min(this.#upSince, event.at);
+        return undefined;
+      case 'node.stop':
+        if (this.#serving.delete(event.node) && this.#serving.size === 0) this.#upSince = Number.POSITIVE_INFINITY;
+        return undefined;
       case 'choice':
         this.#buggified = true;
         return undefined;
@@ -138,7 +148,7 @@ class WorkSucceedsChecker implements Checker {
       return violationAt(event, `${operation} succeeds, because there was no fault since its invocation`, seen, undefined, events);
     }
     if (!this.#faultFree.hadFault && this.#buggified) return undefined;
-    const durationMicros = event.at - faultFreeSince;
+    const durationMicros = event.at - Math.max(faultFreeSince, this.#upSince);
     // Each further target is another call in a row.
     const furtherMicros = Math.max(0, invocation.writes.length - 1) * faultlessMicros(this.#knobs);
     const boundMicros = Math.max(this.#boundMicros(code) + furtherMicros, this.#crowdAt >= invokedAt ? crowdMicros(this.#knobs) : 0);
@@ -180,6 +190,8 @@ export const workSucceeds: Invariant<EventBody> = {
   kind: 'eventually',
   eventTypes: [
     ...FAULT_FREE_TYPES,
+    'node.register',
+    'node.stop',
     'choice',
     'lease.expire-local',
     'op.invoke',

@@ -172,6 +172,8 @@ interface SetReminder {
   event: TraceEvent;
   readonly afterMicros: Micros;
   readonly skippedMicros: Micros;
+  /** How often another node has continued the clock of reminders since. Each loses the time until its next poll. */
+  handovers: number;
   /** Absent until it is written. */
   plannedBy?: number | undefined;
 }
@@ -184,14 +186,20 @@ const remindersAreFound: Rule = {
     const { settings, messageMicros = 0 } = facts;
     const calendar = new CalendarTime();
     const unfound = new Map<string, SetReminder>();
+    /** The start of the first node after all were down. */
+    let restart: TraceEvent | undefined;
     return {
       on: {
         skip: (_, event) => void calendar.of(event),
         'reminder.set': ({ actor, name, afterMicros }, event) =>
-          void unfound.set(`${actor} ${name}`, { event, afterMicros, skippedMicros: calendar.skippedMicros }),
+          void unfound.set(`${actor} ${name}`, { event, afterMicros, skippedMicros: calendar.skippedMicros, handovers: 0 }),
         // The code of the call may have taken long since it set the reminder.
         'reminder.write': ({ actor, name, after }, event) =>
           void Object.assign(unfound.get(`${actor} ${name}`) ?? {}, { event, plannedBy: after?.plannedBy }),
+        'reminder.clock'({ how }, { node }): undefined {
+          for (const set of unfound.values()) set.handovers++;
+          if (how === 'wall-clock') restart = facts.truth.lastChangeOf(node);
+        },
         rollback() {
           unfound.clear();
           return undefined;
@@ -203,7 +211,9 @@ const remindersAreFound: Rule = {
           unfound.delete(`${actor} ${name}`);
           if (!facts.isUndisturbed || settings.of(event, 'mailbox') < MAILBOX_MIN) return undefined;
           const plus = set.afterMicros - (calendar.skippedMicros - set.skippedMicros) + MESSAGES_TO_FIND * messageMicros;
-          return settings.atMost(set.event, event, this.what, { setting, times: POLLS_TO_FIND, plus });
+          const downMicros = (restart?.at ?? 0) - set.event.at + MESSAGES_TO_FIND * messageMicros;
+          const bound = { setting, times: POLLS_TO_FIND + set.handovers, plus: Math.max(plus, downMicros) };
+          return settings.atMost(set.event, event, this.what, bound);
         },
       },
     };

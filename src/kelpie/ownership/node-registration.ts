@@ -37,8 +37,12 @@ export const registerNode: RegisterNode = async (runtime, boot, silence) => {
       );
     }
     const next = (record?.life ?? remaining?.incarnation ?? 0) + 1;
+    const again = runtime.incarnation > 0 && record !== undefined && { firstBoot: record.firstBoot ?? record.boot };
     // Placements of earlier incarnations are void, so the count starts at 0.
-    transaction.set(registryKeys.node(node), nodeRecord.encode({ node, life: next, boot, status: 'active', capacity, count: 0, ...home }));
+    transaction.set(
+      registryKeys.node(node),
+      nodeRecord.encode({ node, life: next, boot, status: 'active', capacity, count: 0, ...home, ...again }),
+    );
     transaction.set(registryKeys.presence(node), encodePresence(runtime, next, 0));
     return next;
   });

@@ -4,14 +4,16 @@
  */
 import type { Transaction } from '../../core/ports.js';
 import { KelpieError } from '../values/errors.js';
-import { listNodes } from '../ownership/registry-reads.js';
+import { listNodes, readNodes } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
+import type { NodeRecord } from '../storage/records.js';
 import { inTransaction } from '../storage/store.js';
 import type { ClockRecord } from './reminder-clock.js';
 import { clockRecord, reminderKeys } from './reminder-records.js';
 
 /** Polls without a write after which a node that could reach the database has stopped. */
 const SILENT_POLLS = 3;
+const WITNESSES_MAX = 100;
 
 /** Reads the record, and writes it if this node counts or has to. Errors: `store-unavailable`. */
 export async function countTime(runtime: Runtime): Promise<void> {
@@ -47,10 +49,14 @@ export async function countTime(runtime: Runtime): Promise<void> {
 export async function stopCounting(runtime: Runtime): Promise<void> {
   const { reminderClock } = runtime;
   if (reminderClock.counted === undefined) return;
+  // A node knows the time after two new versions. One that has only just started could not continue without this one.
+  await countTime(runtime);
   await inTransaction(runtime, 'end of the clock of reminders', async (transaction) => {
     const stored = await readRecord(transaction);
     if (stored === undefined || !isOwn(runtime, stored)) return;
-    transaction.set(reminderKeys.clock, clockRecord.encode({ node: '', life: 0, leaseMicros: 0, ...reminderClock.count(stored) }));
+    const witnesses = otherProcesses(runtime, await readNodes(transaction.snapshot));
+    const stopped = { node: '', life: 0, leaseMicros: 0, ...(witnesses.length <= WITNESSES_MAX && { witnesses }) };
+    transaction.set(reminderKeys.clock, clockRecord.encode({ ...stopped, ...reminderClock.count(stored) }));
   });
   reminderClock.follow();
 }
@@ -74,11 +80,14 @@ async function hasStopped(runtime: Runtime, record: ClockRecord): Promise<boolea
   const unchangedMicros = reminderClock.unchangedMicros(record);
   if (reminderClock.known) return unchangedMicros >= record.leaseMicros;
   // A node that has seen the clock run knows the time better than a wall clock does, so it goes first.
-  return unchangedMicros >= record.leaseMicros + config.storeMicros || isAlone(runtime);
+  return unchangedMicros >= record.leaseMicros + config.storeMicros || hasNoWitness(runtime, record);
 }
 
-/** Whether all other nodes have left the registry. */
-async function isAlone(runtime: Runtime): Promise<boolean> {
-  const nodes = await listNodes(runtime);
-  return nodes.every(({ node, status }) => node === runtime.node || status === 'left');
+/** A process that was declared failed registers again, and still knows the time. */
+const otherProcesses = (runtime: Runtime, nodes: readonly NodeRecord[]): readonly string[] =>
+  nodes.filter(({ node, status }) => node !== runtime.node && status !== 'left').map(({ boot, firstBoot = boot }) => firstBoot);
+
+/** Whether no other node can have seen the clock run, as after a restart of the whole cluster. */
+async function hasNoWitness(runtime: Runtime, { witnesses }: ClockRecord): Promise<boolean> {
+  return otherProcesses(runtime, await listNodes(runtime)).every((process) => witnesses?.includes(process) === false);
 }

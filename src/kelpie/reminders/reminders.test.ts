@@ -362,6 +362,23 @@ describe('reminders', () => {
     expect(eventsOf(eventLog, 'reminder.clock').map(({ body }) => body.how)).toEqual(['wall-clock', 'continued']);
   });
 
+  test('go on at once after a restart of the whole cluster, and after another stop right then', async () => {
+    const { eventLog } = await remindedLab({
+      script: async ({ sleep, world, eventLog: log }) => {
+        await sleep(3 * SECOND);
+        for (const node of world.nodes) world.stop(node);
+        await sleep(SECOND);
+        for (const node of world.nodes) world.restart(node);
+        await sleep(SECOND / 5);
+        world.stop(eventsOf(log, 'reminder.clock').at(-1)?.node ?? '');
+        await sleep(SECOND);
+      },
+    });
+    const [restarted, continued] = eventsOf(eventLog, 'reminder.clock').slice(-2);
+    expect([restarted?.body.how, continued?.body.how]).toEqual(['wall-clock', 'continued']);
+    expect(continued?.at).toBeLessThan(6 * SECOND);
+  });
+
   test('neither fire early nor late when wall clocks jump', async () => {
     const { eventLog } = await remindedLab({
       script: async ({ call, sleep, world }) => {

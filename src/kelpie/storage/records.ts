@@ -50,6 +50,8 @@ export interface NodeRecord {
   readonly life: number;
   /** Name of the registration. A node finds its own registration by it when the answer was lost. */
   readonly boot: string;
+  /** That of the first registration of the same process, if it has registered again after it was failed. */
+  readonly firstBoot?: string;
   /** See `Home.id`. Absent before 0.7.0. */
   readonly home?: string;
   readonly status: NodeStatus;
