@@ -1,4 +1,5 @@
 /** Measures a whole cluster: concurrent reads and writes through every node, with and without keys, and a message to an agent. */
+import { ALL_SUCCEED } from '../../src/checkers/fitness/comparison.js';
 import { Probe, type ProbeDesign, Tally } from '../../src/checkers/fitness/probe.js';
 import { Attached } from '../../src/core/attached.js';
 import type { Hosts } from '../../src/core/hosts.js';
@@ -23,7 +24,7 @@ const ROOM_MIN = 50;
 const CALLS: ProbeDesign = {
   name: 'a round of calls',
   roundsBefore: 1,
-  margins: { micros: 20_000, transactions: 10 },
+  margins: { micros: 20_000, transactions: 10, ...ALL_SUCCEED },
   recoveryMicros: 10 * SECOND,
 };
 /** The simulated model mostly takes up to 0.3 s, and the client polls for the end. */

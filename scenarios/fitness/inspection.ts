@@ -1,4 +1,5 @@
 /** The probe that an operator runs after each step. It gets no time to recover, since nothing has failed. */
+import { ALL_SUCCEED } from '../../src/checkers/fitness/comparison.js';
 import { Probe, type ProbeDesign, Tally } from '../../src/checkers/fitness/probe.js';
 import type { Figures } from '../../src/core/measurement.js';
 import type { NodeId, Platform } from '../../src/core/ports.js';
@@ -11,7 +12,7 @@ import { numbered } from '../workloads/draw-operations.js';
 const INSPECTION: ProbeDesign = {
   name: 'writes, and reads that see them',
   roundsBefore: 1,
-  margins: { micros: SECOND },
+  margins: { micros: SECOND, ...ALL_SUCCEED },
   recoveryMicros: 0,
 };
 const COUNTERS = numbered('inspected', 3);

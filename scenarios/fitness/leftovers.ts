@@ -18,8 +18,8 @@ import type { ClientContext } from '../builders/kelpie-system.js';
 const ID = 'short-lived';
 /** Any copy of this exceeds the remainder. */
 const CONTENTS = 'x'.repeat(2_000);
-/** Each of the two keeps its lease and its head, so that its tokens and versions never decrease. */
-const REMAINDER_BYTES = 1_200;
+/** Each of the two keeps its lease and its head, so that its tokens and versions never decrease. These four keys have about 660 bytes. */
+const REMAINDER_BYTES = 720;
 const KEYS_MAX = 10_000;
 const LEFTOVERS: ProbeDesign = {
   name: 'a deleted actor and agent',
@@ -54,11 +54,16 @@ export async function createAndDelete({ platform, client }: ClientContext, stage
   probes.set(stage.hosts, probe);
   await probe.measureBefore(() => storedFigures(platform));
   const restore = stage.evenOutNetwork?.();
-  for (const operation of ['open', 'close']) await client.invoke(actorRef(sessionType.namespace, ID), operation, null);
+  const session = actorRef(sessionType.namespace, ID);
   const agents = new AgentService(client, platform.clock);
-  await agents.create(ID, { name: ID, system: CONTENTS }, { key: 'create' });
-  await agents.sendMessage(ID, CONTENTS, { key: 'send' });
-  await agents.delete(ID, { key: 'delete' });
+  const results = [
+    await client.invoke(session, 'open', null),
+    await client.invoke(session, 'close', null),
+    await agents.create(ID, { name: ID, system: CONTENTS }, { key: 'create' }),
+    await agents.sendMessage(ID, CONTENTS, { key: 'send' }),
+    await agents.delete(ID, { key: 'delete' }),
+  ];
+  for (const result of results) if (result.kind !== 'ok') throw result.error;
   restore?.();
 }
 

@@ -216,6 +216,10 @@ interface Calling {
 
 const isCausedByFaults = (error: unknown): boolean => error instanceof KelpieError && (error.retriable || error.unsure);
 
+/** A deliberate rejection, such as of an overdraft, may become more frequent as the data changes. */
+const isServed = (result: CallResult): boolean =>
+  result.kind === 'ok' || !(isCausedByFaults(result.error) || result.error.code === 'actor-error' || result.error.code === 'corrupted');
+
 /** One machine of a client. */
 class Client {
   readonly #platform: Platform;
@@ -249,7 +253,7 @@ class Client {
     await this.#attempt(operation, { random, deadlineMicros });
   }
 
-  /** Performs every operation once in the name of each client, and measures their calls. A rejection by an actor is a response too. */
+  /** Performs every operation once in the name of each client, and measures their calls. */
   async round(): Promise<Figures> {
     const tally = new Tally(this.#platform.clock);
     const round = ++this.#rounds;
@@ -259,7 +263,12 @@ class Client {
         await this.#attempt(operation, { name, random, deadlineMicros: PROBE_DEADLINE_MICROS, tally });
       }
     };
-    await Promise.all(numbered('c', this.#stage.workload.clients).map(performAll));
+    const { hosts, workload } = this.#stage;
+    const nodes = serverIds(workload);
+    // Actors that shared a node before the faults may be apart after them, which is no flaw.
+    hosts.changeLinks(nodes, nodes, { latencyMicros: 0 });
+    await Promise.all(numbered('c', workload.clients).map(performAll));
+    hosts.changeLinks(nodes, nodes, { latencyMicros: undefined });
     return tally.figures();
   }
 
@@ -302,7 +311,7 @@ class Client {
           checkServed(program.actors, 'a client', target);
           called.set(target.key, target);
           const invoke = (): Promise<CallResult> => recorded.invoke(target, ...others);
-          return tally?.count(invoke, (result) => result.kind === 'ok' || !isCausedByFaults(result.error)) ?? invoke();
+          return tally?.count(invoke, isServed) ?? invoke();
         },
       },
       this.#platform.clock,

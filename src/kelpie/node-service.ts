@@ -17,6 +17,8 @@ export interface NodeService<Parts = unknown> {
   stop?(): Promise<void> | void;
   /** The node has released its actors, or its time for that is over. Messages can still be sent. */
   leave?(): Promise<void> | void;
+  /** The node has left the registry, so no actor can be moved to it any more. It waits for the releases that this starts. */
+  left?(): void;
 }
 
 /** What a service may use of its node. */

@@ -344,6 +344,10 @@ export class KelpieNode {
         () => true,
         () => false,
       ));
+    if (recorded && unreleased === 0) {
+      for (const service of this.#services) service.left?.();
+      await this.#settlesWithin(config.storeMicros, this.#releases.idle());
+    }
     emitter.emit({ type: 'node.leave', nodeLife: incarnation, abandoned, unreleased, recorded });
     this.#leases.close();
     this.#releases.close();

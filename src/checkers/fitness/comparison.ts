@@ -5,6 +5,8 @@ import { type Figures, figuresText, type MeasurementEvent, measurementText } fro
 
 /** How much of each figure a system may have, in percent of what it had before. */
 const ALLOWED_PERCENT = { micros: 200, transactions: 150, storedBytes: 100, successPercent: 80 } as const;
+/** The margin of a probe in which no operation may fail. */
+export const ALL_SUCCEED: Figures = { successPercent: 100 - ALLOWED_PERCENT.successPercent };
 const NAMES = Object.keys(ALLOWED_PERCENT) as readonly (keyof Figures)[];
 
 const isWorse = (name: keyof Figures, value: number, than: number): boolean => (name === 'successPercent' ? value < than : value > than);

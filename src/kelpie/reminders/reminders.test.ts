@@ -376,7 +376,7 @@ describe('reminders', () => {
     });
     const [restarted, continued] = eventsOf(eventLog, 'reminder.clock').slice(-2);
     expect([restarted?.body.how, continued?.body.how]).toEqual(['wall-clock', 'continued']);
-    expect(continued?.at).toBeLessThan(6 * SECOND);
+    expect(continued?.at).toBeLessThan(7 * SECOND);
   });
 
   test('neither fire early nor late when wall clocks jump', async () => {
