@@ -1,7 +1,8 @@
 /** The failures of a storm by kind and by cause, as `storm --json` has them, and the words that all its reports share. */
 import { ABSENCES, isAbsenceKind } from '../src/core/absence-kinds.js';
 import { EFFECT_WORDS, isFaultEffect, OUTAGES, severityOf } from '../src/core/fault-effects.js';
-import type { Seed, Verdict } from '../src/core/run.js';
+import { groupedBy } from '../src/core/grouped-by.js';
+import type { Caveat, Seed, Verdict } from '../src/core/run.js';
 import { groupTitle } from './group-title.js';
 import { counted } from './text.js';
 
@@ -27,14 +28,20 @@ export interface FailureCause extends FailureRuns {
   readonly faults: readonly string[];
   /** The team's reason. */
   readonly accepted?: string;
+  /** The id that has accepted them. It differs from `id` if 0.6.0 has made it. */
+  readonly acceptedAs?: string;
+  /** How many of the accepted runs did not go on to their later checks. */
+  readonly cutShort?: number;
 }
 
-/** Failures of one kind: the same scenario, check and form of message. */
+/** Failures of one kind: the same scenario, check and place. */
 export interface FailureGroup extends FailureRuns {
   readonly scenario: string;
   /** Of the smallest. */
   readonly signature: string;
   readonly verdict: Verdict;
+  /** The failing line of the user's code and its callers, as `file:line`. */
+  readonly place?: readonly string[];
   /** Absent for a run with which only TLC disagrees. */
   readonly causes?: readonly FailureCause[];
   readonly acceptedFile?: string;
@@ -115,7 +122,7 @@ function optionLines(causes: readonly FailureCause[]): readonly string[] {
 }
 
 /** What a group needs and its share of the seeds, its ids, and how to leave it out. */
-export function causeLines({ causes, count, runs, accepted }: ListedGroup): readonly string[] {
+function needLines({ causes, count, runs, accepted }: ListedGroup): readonly string[] {
   const [first, ...others] = causes;
   if (first === undefined) return [];
   const percent = Math.floor((100 * count) / runs);
@@ -126,6 +133,7 @@ export function causeLines({ causes, count, runs, accepted }: ListedGroup): read
       `${share}; needs ${effectsText(first)}`,
       `id: ${first.id}`,
       ...(accepted === undefined ? optionLines(causes) : [`accepted: ${accepted}`]),
+      ...(first.cutShort ? [`it cut ${counted(first.cutShort, 'run')} short, so later checks may have been missed`] : []),
     ];
   return [
     `${share}; needs a late or lost message, through one of these:`,
@@ -133,4 +141,21 @@ export function causeLines({ causes, count, runs, accepted }: ListedGroup): read
     `ids: ${first.id}, and the same with ${others.map(({ needs }) => `@${needs?.join('+')}`).join(', ')}`,
     ...optionLines(causes),
   ];
+}
+
+export const causeLines = (group: ListedGroup): readonly string[] => [
+  ...(group.kind.place === undefined ? [] : [`at ${group.kind.place.join(', called from ')}`]),
+  ...needLines(group),
+];
+
+/** An id of 0.6.0 names the form of a message, which several checks may have. */
+export function sharedIdCaveats(kinds: readonly FailureGroup[]): readonly (Caveat & { readonly runs: number })[] {
+  const accepted = kinds.flatMap(({ causes = [], place }) => (place === undefined ? [] : causes.filter((cause) => !isOpen(cause))));
+  return [...groupedBy(accepted, ({ acceptedAs = '' }) => acceptedAs)]
+    .filter(([, causes]) => causes.length > 1)
+    .map(([id, causes]) => ({
+      id: `shared-id/${id}`,
+      text: `The accepted id ${id} covers ${causes.length} places. Replace it with those that you accept: ${causes.map((one) => one.id).join(', ')}`,
+      runs: Math.max(...causes.map(({ count }) => count), new Set(causes.flatMap(({ seeds }) => seeds)).size),
+    }));
 }

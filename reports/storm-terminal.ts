@@ -138,7 +138,7 @@ function figures(storm: StormReport, verbose: boolean): (readonly [string, strin
     ...notCovered(
       'never seen',
       (storm.accepted?.unseen ?? []).map((id) => `accepted group ${printable(id)}`),
-      false,
+      true,
     ),
     ['faults', `${fired} of ${faults.length} generated faults fired`],
     ...notCovered('never fired', storm.inert, needsFaultEffects(coverage)),
@@ -190,6 +190,7 @@ const BRIEF_LINES_MAX = 12;
 const KEPT = [
   'stopped',
   'caveat',
+  'never seen',
   'examined',
   'version',
   'cross-check',

@@ -7,7 +7,6 @@ import { counted } from '../text.js';
 import { fieldOf, type Happening, type Happenings, hostIn, isTrouble, patternOf, requestText } from './happenings.js';
 import type { Transaction } from './in-flight.js';
 import type { Operation } from './operations.js';
-import { WITHOUT_FAULTS } from '../../src/core/invariant.js';
 
 const WAITS_MAX = 8;
 const REPEATED_MAX = 3;
@@ -17,8 +16,7 @@ const LOOP_MIN = 3;
 const WAIT_MICROS_MIN: Micros = 1_000_000;
 
 export const isStall = ({ verdict, violations: [violation], pending, waiting }: Run): boolean =>
-  waiting !== undefined ||
-  (violation === undefined ? verdict !== 'crash' && pending.length > 0 : violation.expected.endsWith(WITHOUT_FAULTS));
+  waiting !== undefined || (violation === undefined ? verdict !== 'crash' && pending.length > 0 : violation.isTimeout === true);
 
 export interface Loops {
   /** The latest turn of each thing that goes on repeating, with how often it came since the last progress. */

@@ -87,6 +87,7 @@ export const CASE_SCHEMA = z.strictObject({
   choices: z.record(z.string(), z.int().min(1)).optional(),
   chaosMicros: z.int().min(1),
   limits: z.strictObject({ events: z.int().min(1), simMicros: z.int().min(1), queueLength: z.int().min(1) }),
+  past: z.array(z.string()).optional(),
 });
 
 const CASE_FILE = z.strictObject({
@@ -100,6 +101,7 @@ const CASE_FILE = z.strictObject({
       .string()
       .transform((id) => FORMER_INVARIANT_IDS.get(id) ?? id)
       .nullable(),
+    identity: z.string().optional(),
     signature: z.string(),
     traceHash: z.union([z.literal(''), z.string().regex(/^[0-9a-f]{16}$/)]),
   }),

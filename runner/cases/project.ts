@@ -34,6 +34,8 @@ export interface Project {
   flagsOf(id: string, seed?: Seed): readonly string[];
   /** The module of a scenario, relative to the current folder. Undefined for a built-in one. */
   moduleOf(id: string): string | undefined;
+  /** A module may have further scenarios, which were not loaded. */
+  readonly isPartial?: boolean;
 }
 
 const shown = (path: string): string => {
@@ -202,6 +204,7 @@ export async function loadProject({ named, modules }: ProjectPlace): Promise<Pro
     flagOf,
     flagsOf: (id) => flagWords('scenario', flagOf(id)),
     moduleOf: (id) => pathOf.get(id),
+    isPartial: modules.some(({ only }) => only !== undefined),
   };
 }
 

@@ -4,7 +4,7 @@ import { find } from './catalogue.js';
 import { type Project, scenarioFor } from './project.js';
 import { isModulePath } from './bundle.js';
 import { draw } from './draw.js';
-import { once } from '../commands/flags.js';
+import { once, PAST_FLAG } from '../commands/flags.js';
 import { parseSeed } from './seed.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { flagWords } from '../../reports/shell-command.js';
@@ -17,6 +17,7 @@ export const SEED_CASE_FLAGS = {
     coerce: once('scenario'),
   },
   bug: { type: 'string', describe: "Known bug to run the seed with; 'list bugs' shows them", coerce: once('bug') },
+  past: PAST_FLAG,
 } as const;
 
 interface SeedCaseArguments {

@@ -1,6 +1,7 @@
 /** Flags that several commands have, and functions that read flags. */
 import { availableParallelism } from 'node:os';
 import { UsageError } from '../../src/core/usage-error.js';
+import { IDENTITY } from '../../src/core/failure-identity.js';
 
 /** Rejects a repeated flag. yargs would collect its values in a list, and using only one of them would hide a mistake. */
 export function once(flag: string): (value: string | readonly string[] | undefined) => string | undefined {
@@ -123,3 +124,15 @@ export function shardOf(text: string): { readonly index: number; readonly of: nu
   if (index < 1 || index > of) throw new UsageError(`--shard '${text}' is none; write i/n with i from 1 to n, such as 2/4`);
   return { index, of };
 }
+
+export const PAST_FLAG = {
+  type: 'string',
+  describe: 'Go on past these accepted failures; a storm prints the flag for a failure that follows them',
+  coerce(given: string | readonly string[]): readonly string[] {
+    const identities = String(given).split(',');
+    if (identities.every((one) => IDENTITY.test(one))) return identities;
+    throw new UsageError(
+      `--past takes identities such as 0a1b2c3d, not '${String(given)}'; copy the command from the summary of the storm`,
+    );
+  },
+} as const;

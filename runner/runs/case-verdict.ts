@@ -1,12 +1,17 @@
 /** A short result of a case, sufficient to decide whether two cases fail in the same way. */
+import { checkIdentity, type FailedCheck } from '../../src/core/failure-identity.js';
 import type { Run, Verdict } from '../../src/core/run.js';
+import { hostsOf } from '../../src/core/scenario-mode.js';
+import { placeOf } from '../../src/node/places/place.js';
 import type { Horizon, Moment } from './horizon.js';
-import { signatureOf, THROWN_AT } from './signature.js';
+import { haveLikeSignatures, signatureOf } from './signature.js';
 
 export interface CaseVerdict {
   readonly verdict: Verdict;
   /** The first violated invariant. */
   readonly invariant: string | null;
+  /** See `identityOf`. Absent in the files of versions before 0.7.0. */
+  readonly identity?: string | undefined;
   readonly signature: string;
   /** Empty if the run did not complete. */
   readonly traceHash: string;
@@ -22,58 +27,53 @@ export interface CaseVerdict {
 }
 
 /** The earlier result with which a later run of the same case is compared. */
-export type Expected = Pick<CaseVerdict, 'verdict' | 'invariant' | 'signature' | 'traceHash'>;
+export type Expected = Pick<CaseVerdict, 'verdict' | 'invariant' | 'identity' | 'signature' | 'traceHash'>;
 
-export const expectedOf = ({ verdict, invariant, signature, traceHash }: Expected): Expected => ({
+export const expectedOf = ({ verdict, invariant, identity, signature, traceHash }: Expected): Expected => ({
   verdict,
   invariant,
+  ...(identity === undefined ? {} : { identity }),
   signature,
   traceHash,
 });
 
-type Judged = Pick<Run, 'verdict' | 'violations' | 'reason' | 'traceHash' | 'events'> & Partial<Moment>;
+type FailedRun = Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown'> & Partial<Pick<Run, 'case'>>;
+type Judged = FailedRun & Pick<Run, 'traceHash' | 'events'> & Partial<Moment>;
 
 export function verdictOf(run: Judged, effects = ''): CaseVerdict {
   const { verdict, violations, traceHash, events, simMicros = 0, traceEvents = 0 } = run;
   const end = traceEvents === 0 ? {} : { end: { simMicros, traceEvents } };
-  return { verdict, invariant: violations[0]?.invariant ?? null, signature: signatureOf(run), traceHash, events, effects, ...end };
+  const invariant = violations[0]?.invariant ?? null;
+  return { verdict, invariant, identity: identityOf(run), signature: signatureOf(run), traceHash, events, effects, ...end };
 }
 
 /** The verdict of a run that had this horizon, if any. */
 export const verdictWithin = (verdict: CaseVerdict, horizon: Horizon | undefined): CaseVerdict =>
   horizon?.isPassed === true ? { ...verdict, verdict: 'pass', invariant: null, signature: 'pass', isCut: true } : verdict;
 
-/**
- * These verdicts name no invariant, so the reason distinguishes their failures. The reasons of the other verdicts (what has not converged,
- * what came from outside the simulation) differ from case to case.
- */
-const DISTINGUISHED_BY_REASON: readonly Verdict[] = ['crash', 'unknown'];
+/** Without a violation, the verdict is the check. */
+export function failedCheckOf({ verdict, violations: [first], reason = '', thrown }: FailedRun): FailedCheck {
+  if (first !== undefined) return first;
+  const place = verdict === 'crash' ? placeOf({ stack: reason }) : undefined;
+  return { invariant: verdict, ...(place && { place, finding: thrown ?? '' }) };
+}
 
-/**
- * Whether two failures violate the same invariant. Without a violation, verdict and, where it distinguishes failures, reason must be the
- * same. All assertions are one invariant, so their messages distinguish them.
- */
+/** Each stands for any number of checks. */
+const UNNAMED: readonly string[] = ['assert', 'crash', 'unknown'];
+
+/** Undefined for a pass, and if only its message says what has failed, as for an error with none of the user's code on its stack. */
+export function identityOf(run: FailedRun): string | undefined {
+  const check = failedCheckOf(run);
+  if (run.verdict === 'pass' || (UNNAMED.includes(check.invariant) && (check.place ?? check.finding) === undefined)) return undefined;
+  return checkIdentity(check, run.case === undefined ? [] : hostsOf(run.case));
+}
+
+type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'identity' | 'signature'>;
+
+/** The one comparison of failures, for the needs of groups, shrinking, explanations and `replay`. */
 export function failsAlike(one: Failure, other: Failure): boolean {
-  if (one.verdict === 'pass' || one.verdict !== other.verdict || one.invariant !== other.invariant) return false;
-  if (one.invariant === 'assert') return areSimilar(one.signature, other.signature);
-  return (
-    one.invariant !== null ||
-    !DISTINGUISHED_BY_REASON.includes(one.verdict) ||
-    one.signature === other.signature ||
-    isSameThrow(one.signature, other.signature)
-  );
+  if (one.verdict === 'pass' || one.verdict !== other.verdict) return false;
+  if (one.identity !== undefined && other.identity !== undefined) return one.identity === other.identity;
+  const check = one.invariant ?? one.verdict;
+  return one.invariant === other.invariant && (!UNNAMED.includes(check) || haveLikeSignatures(check, one.signature, other.signature));
 }
-
-type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'signature'>;
-
-/** A message may quote values, which change as a case shrinks. So it suffices that half of the words of the shorter one are in the other. */
-function areSimilar(one: string, other: string): boolean {
-  const wordsOf = (signature: string): ReadonlySet<string> => new Set(signature.match(/\p{L}+/gu)?.slice(1));
-  const [words, others] = [wordsOf(one), wordsOf(other)];
-  if (words.size === 0 || others.size === 0) return words.size === others.size;
-  return 2 * [...words].filter((word) => others.has(word)).length >= Math.min(words.size, others.size);
-}
-
-/** Whether one signature is the other without the line that threw. */
-const isSameThrow = (one: string, other: string): boolean =>
-  one.startsWith(`${other}${THROWN_AT}`) || other.startsWith(`${one}${THROWN_AT}`);

@@ -71,18 +71,13 @@ export function judgeRechecked(expected: Expected, run: Run, { tried, runs, othe
   return { outcome: 'unknown', explanation, recheck };
 }
 
-export const isSameFailure = (expected: Expected, other: Expected): boolean => failsAlike(withoutLine(expected), withoutLine(other));
-
 /** Whether the same invariant is violated again, not necessarily first. */
 function failsAgain(expected: Expected, run: Run): boolean {
   if (run.verdict === 'pass') return expected.verdict === 'pass';
   const failures = run.violations.length === 0 ? [run] : run.violations.map((violation) => ({ ...run, violations: [violation] }));
   const verdicts = failures.flatMap((failure) => [verdictOf(failure), { ...verdictOf(failure), signature: unmaskedSignatureOf(failure) }]);
-  return verdicts.some((verdict) => isSameFailure(expected, verdict));
+  return verdicts.some((verdict) => failsAlike(expected, verdict));
 }
-
-/** An edit above a `throw` moves it. No other number is left in a signature. */
-const withoutLine = (failure: Expected): Expected => ({ ...failure, signature: failure.signature.replace(/:\d+$/, '') });
 
 /** The first line in which two logs differ. `saved` may be cut at its end, and masked. */
 export function firstDifference(saved: readonly string[], now: readonly string[]): FirstDifference | undefined {

@@ -1,4 +1,4 @@
-/** Identifies the cause of a failure: the violated invariant and what was seen, without the parts that differ from seed to seed. */
+/** Describes a failure in one line: the violated invariant and what was seen, without the parts that differ from seed to seed. */
 import { masked } from '../../reports/credentials.js';
 import { MESSAGE_LENGTH_MAX } from '../../reports/group-title.js';
 import type { Run, Violation } from '../../src/core/run.js';
@@ -57,4 +57,16 @@ function abstracted(text: string): string {
     .replace(/#(?:, ?#)+/g, '#')
     .replace(/\bon the world\b/g, 'on #')
     .trim();
+}
+
+/** For failures without an identity. The message of an assertion may quote values, so half of the words of the shorter one suffice. */
+export function haveLikeSignatures(check: string, ...signatures: [string, string]): boolean {
+  if (check !== 'assert') {
+    // An edit above a `throw` moves its line, and older signatures have none.
+    const [shorter = '', longer = ''] = signatures.map((one) => one.replace(/:\d+$/, '')).sort((a, b) => a.length - b.length);
+    return longer === shorter || longer.startsWith(`${shorter}${THROWN_AT}`);
+  }
+  const [words = [], others = []] = signatures.map((one) => [...new Set(one.match(/\p{L}+/gu)?.slice(1))]);
+  if (words.length === 0 || others.length === 0) return words.length === others.length;
+  return 2 * words.filter((word) => others.includes(word)).length >= Math.min(words.length, others.length);
 }

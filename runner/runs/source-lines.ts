@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { unguarded } from '../../src/sim/guard/gate.js';
 import { keptBeside } from '../../src/sim/trace/event-sources.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { EXAMPLES, SINGLE_MODULE } from '../../src/node/call-sites.js';
+import { EXAMPLES, FRAME, SINGLE_MODULE } from '../../src/node/call-sites.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { withSourceFiles } from './source-frames.js';
 import { BUILT_IN_SOURCES } from '../cases/built-in.js';
@@ -13,7 +13,6 @@ import { withRealPaths } from '../../src/sim/hosts/stack-paths.js';
 const OWN = packageRoot();
 /** Enough to include frames below those of the tool itself. */
 const FRAMES_MAX = 40;
-const FRAME = /^at (?:async )?(?:(.*?) \()?((?:file:\/\/|[a-z]:\\|\/)(?:[^()]|\([^()]*\))*?):(\d+):\d+\)?$/i;
 /** A function that only emits says nothing; its caller does. */
 const EMITS = /(?:^|[.#])emit$/;
 

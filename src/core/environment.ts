@@ -4,7 +4,7 @@
  */
 import type { CallTracker } from './calls.js';
 import type { Micros, NodeId, Platform } from '../core/ports.js';
-import type { Caveat } from '../core/run.js';
+import type { Caveat, FailurePlace } from '../core/run.js';
 import type { Ambient, Call } from '../core/ambient.js';
 import type { TcpStack } from '../core/tcp.js';
 import type { UdpStack } from './udp.js';
@@ -147,4 +147,9 @@ export interface Environment {
   readonly callSite?: () => string;
   /** Whether the running call of `sim.assert` or `sim.sometimes` has a function written in its parentheses. */
   readonly isFunctionInCheck?: () => boolean;
+  /**
+   * Where the user's code has made this error. Undefined if its stack has none of that code.
+   * @param complaint what a callback of the innermost call has returned.
+   */
+  readonly placeOf?: (error: Pick<Error, 'stack'>, complaint?: string) => FailurePlace | undefined;
 }

@@ -106,6 +106,3 @@ export const violationAt = (
   nodes: nodes ?? (event.node === '' ? [] : [event.node]),
   event: event.index,
 });
-
-/** Ends the expectation of a check that waited in vain. */
-export const WITHOUT_FAULTS = 'ms without faults';

@@ -116,6 +116,8 @@ export interface Case {
   /** The final reads begin no sooner than this after healing, so that the deadlines of checks can expire. */
   readonly quietMicros?: Micros;
   readonly limits: Limits;
+  /** Identities of failures that do not end the run, because a team has accepted them. */
+  readonly past?: readonly string[];
 }
 
 /** The healthy network. Latencies are one-way. */
@@ -179,6 +181,22 @@ export interface Violation extends FormerViolationFields {
   readonly history?: HistoryEvidence;
   /** Of a workload: the first of the values that are lost, repeated or unexpected. */
   readonly wrongValues?: readonly WrongValue[];
+  /** What is wrong, if the check can find several things, such as `lost` or `duplicated`. */
+  readonly finding?: string;
+  /** Of a check that the user's code states. */
+  readonly place?: FailurePlace;
+  /** The check has waited in vain. */
+  readonly isTimeout?: true;
+}
+
+/** Where the user's code has failed. It is no part of the trace. */
+export interface FailurePlace {
+  /** A digest of the failing code and of the calls that led to it. It stays when lines move. */
+  readonly id: string;
+  /** The same as `file:line`, the innermost first. */
+  readonly lines: readonly string[];
+  /** The check has returned a string whose origin is unknown. */
+  readonly isVague?: true;
 }
 
 /** A value of a workload that a node lacks, has twice, or should not have. */
@@ -266,6 +284,8 @@ export interface Run {
   readonly withinBudget: boolean;
   /** One sentence that explains a verdict without a violation (crash, hang, limits). */
   readonly reason?: string;
+  /** The name and any code of the uncaught error that has ended the run, such as `Error ENOENT`. */
+  readonly thrown?: string;
   readonly violations: readonly Violation[];
   /** What had not converged at the end, in one sentence each. */
   readonly pending: readonly string[];

@@ -23,6 +23,8 @@ const PACKAGE = /^.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
 const COMPILED = /[\\/]node_modules[\\/]\.cache[\\/]kelpie-dst[\\/]/;
 /** A file of the loader. Any other file with a source map of ours is a bundle, which may contain packages. */
 export const SINGLE_MODULE = /\.loaded\.js$/;
+/** A line of a stack without its indentation: function, file, line and column. */
+export const FRAME = /^at (?:async )?(?:(.*?) \()?((?:file:\/\/|[a-z]:\\|\/)(?:[^()]|\([^()]*\))*?):(\d+):(\d+)\)?$/i;
 
 let ownRoot: string | undefined;
 
@@ -32,7 +34,7 @@ export function findRoot(): string {
   return directory;
 }
 
-function authorOfFile(address: string): Author {
+export function authorOfFile(address: string): Author {
   const path = address.startsWith('file:') ? fileURLToPath(address) : address;
   if (!/^(?:[a-z]:)?[\\/]/i.test(path)) return PLATFORM;
   if (COMPILED.test(path)) return USER;

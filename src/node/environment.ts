@@ -11,6 +11,7 @@ import { NOT_PROVIDED } from '../sim/guard/guard.js';
 import { DISPATCHER } from '../sim/guard/dispatchers.js';
 import { REFUSAL, through } from '../sim/guard/gate.js';
 import { callSite } from './call-sites.js';
+import { placeOf } from './places/place.js';
 import { isFunctionInCheck } from './inline-arguments.js';
 import { CURRENT_PROCESS } from './process/current-process.js';
 import { NEW_KEYS } from './crypto/new-keys.js';
@@ -285,6 +286,7 @@ export const nodeEnvironment: Environment = {
   },
   callSite,
   isFunctionInCheck,
+  placeOf,
   attach(process) {
     const own = ownOf(process);
     return (api, call) => {

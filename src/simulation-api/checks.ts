@@ -5,7 +5,7 @@ import type { Violation } from '../core/run.js';
 import type { TraceEvent } from '../core/trace.js';
 import type { CheckEvent } from './simulation-events.js';
 
-export type Evidence = Partial<Pick<Violation, 'history' | 'wrongValues' | 'statement' | 'expected'>>;
+export type Evidence = Partial<Pick<Violation, 'history' | 'wrongValues' | 'statement' | 'expected' | 'finding' | 'place' | 'isTimeout'>>;
 
 /** Evidence of failed checks. It is no part of their events, because it would change the hash of the trace. */
 const evidenceOf = new WeakMap<object, Evidence>();

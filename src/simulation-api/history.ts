@@ -15,6 +15,7 @@ const SHOWN_MAX = 6;
 export interface HistoryViolation {
   /** What does not hold. */
   readonly check: string;
+  readonly finding?: string;
   readonly expected: string;
   readonly seen: string;
   readonly evidence: HistoryEvidence | undefined;
@@ -50,7 +51,7 @@ export function weakViolation(
   { statement, violations }: Pick<WeakResult, 'statement' | 'violations'>,
 ): HistoryViolation | undefined {
   const [worst] = violations;
-  return worst && { check, expected: statement, seen: findingsText(violations), evidence: evidenceOf(worst) };
+  return worst && { check, finding: worst.kind, expected: statement, seen: findingsText(violations), evidence: evidenceOf(worst) };
 }
 
 export class RecordedHistory implements OperationHistory {
@@ -164,6 +165,7 @@ export class RecordedHistory implements OperationHistory {
     const transactions = worst.transactions.map((index, at) => `T${at + 1} is ${inWords(invocationOf(index))}`);
     const violation = {
       check: this.check,
+      finding: worst.name,
       expected: `transactions without the anomalies that ${this.#consistency} forbids`,
       seen: [`${anomalyTitle(worst)}.`, ...anomalySentences(worst), `${transactions.join('; ')}.`].join(' '),
       evidence,

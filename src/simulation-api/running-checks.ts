@@ -12,7 +12,6 @@ import { type Evidence, keepEvidence } from './checks.js';
 import { type HistoryViolation, NAMESAKE, RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
-import { WITHOUT_FAULTS } from '../core/invariant.js';
 import { ignoredField, reportIgnored } from '../core/ignored-input.js';
 import { running } from '../sim/guard/gate.js';
 
@@ -85,13 +84,29 @@ function whenReady(check: () => unknown): unknown {
   }
 }
 
-const historyOf = ({ evidence }: HistoryViolation): Evidence => (evidence === undefined ? {} : { history: evidence });
+const historyOf = ({ evidence, finding }: HistoryViolation): Evidence => ({
+  ...(evidence && { history: evidence }),
+  ...(finding !== undefined && { finding }),
+});
+
+/** Enough for the callers of a helper, which may lie below frames of Node and of the simulator. */
+const FRAMES_MAX = 50;
+
+/** Its stack costs little until it is read. */
+function callStack(): Error {
+  const limit = Error.stackTraceLimit;
+  Error.stackTraceLimit = FRAMES_MAX;
+  const here = new Error('a check');
+  Error.stackTraceLimit = limit;
+  return here;
+}
 
 export class Checks {
   readonly #platform: Platform;
   readonly #stage: Stage<unknown>;
   readonly #isFunctionInCheck: () => boolean;
-  readonly #always = new Map<string, () => boolean | string | void>();
+  readonly #placeOf: Environment['placeOf'];
+  readonly #always = new Map<string, { readonly check: () => boolean | string | void; readonly call: Error }>();
   /** Invariants that were never evaluated so far. */
   readonly #unchecked = new Set<string>();
   /** Calls of `eventually` that have not seen their condition. */
@@ -105,19 +120,19 @@ export class Checks {
     this.#platform = platform;
     this.#stage = stage;
     this.#isFunctionInCheck = environment?.isFunctionInCheck ?? (() => true);
+    this.#placeOf = environment?.placeOf;
   }
 
   assert(condition: unknown, message: string): void {
     if (typeof message !== 'string' || message === '') this.#refuse('sim.assert needs a message that says what went wrong');
     running()?.asserts?.();
     if (this.#holds('assert', message, condition)) return this.#stage.held?.('assert', 1);
-    this.#fail('assert', 'the assertion holds', message);
-    throw new AssertionFailed(message);
+    if (this.#failUnlessPast('assert', 'the assertion holds', message, this.#located(callStack()))) throw new AssertionFailed(message);
   }
 
   always(name: string, check: () => boolean | string | void): void {
     if (this.#always.has(name)) throw new UsageError(`there is an invariant '${name}' already; give each a name of its own`);
-    this.#always.set(name, check);
+    this.#always.set(name, { check, call: callStack() });
     this.#unchecked.add(name);
     this.#stage.held?.(name, 0);
   }
@@ -133,6 +148,7 @@ export class Checks {
       throw new UsageError(`sim.eventually('${name}') needs intervalMs above 0`);
     const { clock } = this.#platform;
     const firstMicros = clock.monotonicMicros();
+    const call = callStack();
     const wait = { name };
     this.#waits.add(wait);
     this.#stage.held?.(name, 0);
@@ -155,11 +171,12 @@ export class Checks {
       if (since === undefined || since !== this.#stage.quietSinceMicros()) quietMicros = 0;
       else if (isPromise(result)) quietMicros += clock.monotonicMicros() - begun;
       if (quietMicros >= withinMicros) {
-        const message = `${name} within ${withinMicros / 1_000} ${WITHOUT_FAULTS}`;
+        const message = `${name} within ${withinMicros / 1_000} ms without faults`;
         this.#fail(
           name,
           message,
           typeof seen === 'string' ? seen : `it did not happen${seen === false ? '' : `; the check returned ${String(seen)}`}`,
+          { ...this.#located(call, seen), isTimeout: true },
         );
         throw new AssertionFailed(message);
       }
@@ -216,14 +233,16 @@ export class Checks {
   /** Called after every step of the run. */
   step(): void {
     if (this.#failed) return;
-    for (const [name, check] of this.#always) {
+    for (const [name, { check, call }] of this.#always) {
       let seen: unknown;
+      let thrown: Evidence | undefined;
       try {
         seen = check();
       } catch (error) {
         // In its last step, the function may have closed what the check reads.
         if (error instanceof NotReadyError || (this.#hasEnded && !isAssertion(error))) continue;
         seen = messageOf(error);
+        if (error instanceof Error) thrown = this.#located(error);
       }
       this.#unchecked.delete(name);
       if (isPromise(seen)) {
@@ -231,8 +250,10 @@ export class Checks {
         seen = 'sim.always cannot wait for a promise; pass a function that is not async, or use sim.eventually';
       }
       if (seen === null || seen === 0 || Number.isNaN(seen)) this.#stage.caveat(falsyResult(name, seen));
-      if (seen === false || typeof seen === 'string') return this.#fail(name, name, seen === false ? 'it does not hold' : seen);
-      this.#stage.held?.(name, 1);
+      if (seen === false || typeof seen === 'string') {
+        const evidence = thrown?.place === undefined ? this.#located(call, seen) : thrown;
+        if (this.#failUnlessPast(name, name, seen === false ? 'it does not hold' : seen, evidence)) return;
+      } else this.#stage.held?.(name, 1);
     }
   }
 
@@ -249,7 +270,7 @@ export class Checks {
       this.#stage.held?.(history.check, history.hasResult && whyUndecided === undefined && violation === undefined ? 1 : 0);
       if (violation === undefined || this.#failed) continue;
       if (violation === 'unknown') this.#emit({ type: 'history.undecided' });
-      else this.#fail(violation.check, violation.expected, violation.seen, historyOf(violation));
+      else this.#failUnlessPast(violation.check, violation.expected, violation.seen, historyOf(violation));
     }
     for (const name of this.#unchecked) {
       const text = `The invariant '${name}' was never checked: the simulation ended first, or its database was locked or not ready all the time.`;
@@ -283,6 +304,18 @@ export class Checks {
   #refuse(message: string): never {
     this.#fail('assert', 'a condition that is true or false', message);
     throw new UsageError(message);
+  }
+
+  #located(call: Error, returned?: unknown): Evidence {
+    const place = this.#placeOf?.(call, typeof returned === 'string' ? returned : undefined);
+    return place === undefined ? {} : { place };
+  }
+
+  /** For a check that only looks. What follows a wait needs what it has waited for. Returns whether the run has failed. */
+  #failUnlessPast(check: string, expected: string, seen: string, evidence: Evidence): boolean {
+    if (this.#stage.goesPast?.({ invariant: check, ...evidence }) === true) return false;
+    this.#fail(check, expected, seen, evidence);
+    return true;
   }
 
   #fail(check: string, expected: string, seen: string, evidence?: Evidence): void {

@@ -9,7 +9,7 @@ import type { CaseFile } from '../../cases/case.js';
 import { find } from '../../cases/catalogue.js';
 import type { Project } from '../../cases/project.js';
 import { CasePool } from '../../runs/case-pool.js';
-import { isSameFailure } from '../../runs/replay.js';
+import { failsAlike } from '../../runs/case-verdict.js';
 import type { Refusal } from '../../runs/simulate-case.js';
 import { WatchedPool } from '../../runs/watched-pool.js';
 import { WORK_PER_SECOND, WORK_PER_STATEMENT, WorkBudget } from '../../runs/work.js';
@@ -60,7 +60,7 @@ async function search(file: CaseFile, threads: WatchedPool, { catalogue, workers
   const needsFault = hadFaults(file);
   const known = new Set([canonical(file.case)]);
   const others = new Set<string>();
-  /** A reworded assertion, or an invariant that trips first, makes the same bug look like another. */
+  /** An edited assertion, or an invariant that trips first, makes the same bug look like another. */
   let otherFailing: Case | undefined;
   let runs = 0;
   const result = (): Recheck => ({
@@ -79,7 +79,7 @@ async function search(file: CaseFile, threads: WatchedPool, { catalogue, workers
     budget.spend(rerun.verdict.work && rerun.verdict.work - WORK_PER_STATEMENT * (rerun.statements ?? 0));
     // Only a new thread shows why a run has ended its own.
     const verdict = rerun.verdict.work === undefined ? await pool.judge(nearby) : rerun.verdict;
-    const isAlike = isSameFailure(file.expected, verdict);
+    const isAlike = failsAlike(file.expected, verdict);
     if (isAlike || !needsFault || rerun.hasFired === true) runs++;
     if (isAlike) return { ...result(), failing: nearby };
     if (verdict.verdict !== 'pass') others.add(verdict.signature);

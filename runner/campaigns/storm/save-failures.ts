@@ -8,7 +8,6 @@ import { masked } from '../../../reports/credentials.js';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
 import type { Seed } from '../../../src/core/run.js';
-import { withoutReferences } from '../../../src/core/secrets/references.js';
 import { withoutSecrets } from '../../../src/core/secrets/known-secrets.js';
 import { CasePool } from '../../runs/case-pool.js';
 import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
@@ -24,8 +23,8 @@ import { shrunkText } from '../shrink/shrunk-text.js';
 import type { CaseFile } from '../../cases/case.js';
 import { writeResult } from '../../files/write-whole.js';
 import { logOf, readCaseFile, recordedPartsOf, writeCaseFile } from '../../cases/case-file.js';
-import { caseAt, type Plan } from './plan.js';
-import type { Failure } from './seed-result.js';
+import type { Plan } from './plan.js';
+import { caseOfFailure, type Failure } from './seed-result.js';
 import { slug } from './slug.js';
 import { reproduceOf } from './tally.js';
 import { savedReport } from '../../output/printable-reporters.js';
@@ -69,10 +68,7 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
   let minimised = 0;
   for (const [index, example] of examples.slice(0, SAVED_MAX).entries()) {
     const signature = example.signature ?? example.verdict;
-    const run =
-      example.case === undefined
-        ? caseAt(plan, example.position, options.catalogue)
-        : withoutReferences(example.case, 'a case of the storm');
+    const run = caseOfFailure(example, plan, options.catalogue);
     const reproduce = reproduceOf(example, options.commandOf);
     const stem = join(folder, `${String(index + 1).padStart(2, '0')}-${slug(withoutSecrets(signature))}`);
     const moduleOf = options.moduleOf ?? (() => undefined);

@@ -4,11 +4,15 @@ import { absencesOf } from '../../../src/core/absence-kinds.js';
 import { resultsOf } from '../../../reports/overview/checks.js';
 import { FORMER_INVARIANT_IDS } from '../../../src/core/former-fields.js';
 import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../../src/core/run.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
+import { withoutReferences } from '../../../src/core/secrets/references.js';
+import { goingPast } from '../../cases/case.js';
 import { CASE_SCHEMA } from '../../cases/case-file.js';
-import { SEED_SCHEMA } from './plan.js';
+import { caseAt, type Plan, SEED_SCHEMA } from './plan.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';
+import { failedCheckOf, identityOf } from '../../runs/case-verdict.js';
 import { messageOf, signatureOf } from '../../runs/signature.js';
-import { kindOf, kindOfSignature } from './causes/kind.js';
+import { formKindOf, kindOf, kindOfSignature } from './causes/kind.js';
 import type { StepSightings } from './step-coverage.js';
 
 export interface SeedResult {
@@ -28,6 +32,11 @@ export interface SeedResult {
   readonly message?: string | undefined;
   /** See `causes/kind.ts`. Absent before 0.6.0. */
   readonly kind?: string | undefined;
+  /** Its kind in 0.6.0, and the lines of its place. Absent if it has no place. */
+  readonly placed?: { readonly formerKind: string; readonly lines: readonly string[] } | undefined;
+  readonly identity?: string | undefined;
+  /** See `Case.past`. Only a rerun has it. */
+  readonly past?: readonly string[] | undefined;
   /** The first violated invariant. */
   readonly invariant: string | null;
   readonly drawn: readonly string[];
@@ -57,25 +66,6 @@ export interface SeedResult {
   readonly case?: Case | undefined;
 }
 
-/** What a storm keeps in memory of a run that failed. */
-export type Failure = Pick<
-  SeedResult,
-  | 'position'
-  | 'scenario'
-  | 'seed'
-  | 'verdict'
-  | 'events'
-  | 'traceHash'
-  | 'signature'
-  | 'message'
-  | 'kind'
-  | 'invariant'
-  | 'fired'
-  | 'absences'
-  | 'twin'
-  | 'case'
->;
-
 export const SEED_RESULT_SCHEMA = z.strictObject({
   position: z.int().min(0),
   scenario: z.string(),
@@ -87,6 +77,9 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   signature: z.string().nullable(),
   message: z.string().optional(),
   kind: z.string().optional(),
+  placed: z.strictObject({ formerKind: z.string(), lines: z.array(z.string()).readonly() }).optional(),
+  identity: z.string().optional(),
+  past: z.array(z.string()).readonly().optional(),
   invariant: z
     .string()
     .transform((id) => FORMER_INVARIANT_IDS.get(id) ?? id)
@@ -108,6 +101,34 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   case: CASE_SCHEMA.transform((run) => run as Case).optional(),
 });
 
+/** What a storm keeps in memory of a run that failed. */
+export const FAILURE_SCHEMA = z.object(SEED_RESULT_SCHEMA.shape).pick({
+  position: true,
+  scenario: true,
+  seed: true,
+  verdict: true,
+  events: true,
+  traceHash: true,
+  signature: true,
+  message: true,
+  kind: true,
+  placed: true,
+  identity: true,
+  past: true,
+  invariant: true,
+  fired: true,
+  absences: true,
+  twin: true,
+});
+
+export type Failure = Pick<SeedResult, keyof typeof FAILURE_SCHEMA.shape | 'case'>;
+
+function failureOf(run: Run): Pick<SeedResult, 'message' | 'kind' | 'placed' | 'identity'> {
+  const [formerKind, identity, { place }] = [formKindOf(run), identityOf(run), failedCheckOf(run)];
+  const placed = place && { formerKind, lines: place.lines };
+  return { message: messageOf(run), kind: kindOf(formerKind, identity, place), placed, identity };
+}
+
 export function resultOf(run: Run, position: number): SeedResult {
   const absences = run.verdict === 'pass' ? [] : absencesOf(run.case.workload);
   return {
@@ -119,7 +140,7 @@ export function resultOf(run: Run, position: number): SeedResult {
     traceHash: run.traceHash,
     ...(run.outputHash === undefined ? {} : { outputHash: run.outputHash }),
     signature: run.verdict === 'pass' ? null : signatureOf(run),
-    ...(run.verdict === 'pass' ? {} : { message: messageOf(run), kind: kindOf(run) }),
+    ...(run.verdict === 'pass' ? {} : failureOf(run)),
     invariant: run.violations[0]?.invariant ?? null,
     drawn: run.faults.map(({ id }) => id),
     fired: run.faults.filter(({ fired }) => fired > 0).map(({ id }) => id),
@@ -153,7 +174,13 @@ export function afterCheck(result: SeedResult, outcome: DeterminismOutcome): See
     signature: outcome.signature,
     message: outcome.signature,
     kind: kindOfSignature(outcome.signature, 'nondeterminism', []),
+    placed: undefined,
+    identity: undefined,
     invariant: null,
     twin: outcome.report,
   };
+}
+
+export function caseOfFailure({ case: guided, position, past }: Failure, plan: Plan, catalogue: Catalogue): Case {
+  return goingPast(past, guided === undefined ? caseAt(plan, position, catalogue) : withoutReferences(guided, 'a case of the storm'));
 }

@@ -3,12 +3,14 @@
  * not grow with the number of runs that pass.
  */
 import { EXIT } from '../../../src/core/run.js';
+import { sharedIdCaveats } from '../../../reports/failure-groups.js';
 import { failsCoverage, type FaultFigures, newFailuresOf, type StormReport, whyUndecided } from '../../../reports/storm-report.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
 import { CrossCheckSample } from '../../spec-checking/cross-check/sample.js';
 import { CheckTally } from './check-tally.js';
 import { coverageRule } from './coverage-rule.js';
 import type { Origin } from '../../../reports/origin.js';
+import { flagWords } from '../../../reports/shell-command.js';
 import { packageVersion } from '../../files/current-origin.js';
 import { untriedOf } from './means.js';
 import { newBehaviour, Sightings } from './new-behaviour.js';
@@ -132,7 +134,7 @@ export class Tally {
     const untried = this.#tried.size === 0 ? undefined : untriedOf(scenarios, this.#tried);
     const goals = [...scenarios.flatMap((one) => Object.keys(one.sometimes ?? {})), ...this.#reached.keys(), ...this.#missed];
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
-    const caveats = [...this.#caveats.all(), ...this.#idle.caveats(scenarios)];
+    const caveats = [...this.#caveats.all(), ...this.#idle.caveats(scenarios), ...sharedIdCaveats(kinds)];
     const steps = this.#steps.figures();
     return {
       ...(origin === undefined ? {} : { origin }),
@@ -187,10 +189,11 @@ export class Tally {
     const causes = kinds.flatMap((kind) => kind.causes ?? []);
     const runsIn = (some: typeof causes): number => some.reduce((sum, cause) => sum + cause.count, 0);
     const { reruns, rerunsMax } = this.failures;
-    const ids = [...(acceptance?.reasons.keys() ?? [])];
+    const ids = [...(acceptance?.reasons.keys() ?? []), ...(acceptance?.strays ?? [])];
     const accepted = {
-      runs: runsIn(causes.filter((cause) => cause.accepted !== undefined)),
-      unseen: ids.filter((id) => causes.every((cause) => cause.id !== id)),
+      // A run may have several accepted failures, and at most one other.
+      runs: this.failed - runsIn(causes.filter((cause) => cause.accepted === undefined)),
+      unseen: ids.filter((id) => causes.every((cause) => cause.acceptedAs !== id)),
     };
     return {
       ...(this.failed === 0
@@ -227,8 +230,8 @@ export function exitCodeOf(report: StormReport): number {
 }
 
 /** A single run cannot show nondeterminism. `replay`, which repeats a guided run, checks for it by itself. */
-export function reproduceOf({ scenario, seed, verdict, case: guided }: Failure, commandOf: Session['commandOf']): string {
-  const command = commandOf(scenario, seed, guided !== undefined);
+export function reproduceOf({ scenario, seed, verdict, case: guided, past }: Failure, commandOf: Session['commandOf']): string {
+  const command = [commandOf(scenario, seed, guided !== undefined), ...flagWords('past', past?.join())].join(' ');
   return verdict === 'nondeterminism' && guided === undefined ? `${command} --check-determinism` : command;
 }
 

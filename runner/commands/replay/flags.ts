@@ -20,7 +20,7 @@ export const REPLAY_HELP: Help<keyof typeof REPLAY_FLAGS> = {
   needs: "a case file of 'storm --out', or a seed",
   groups: {
     'With a seed': ['scenario', 'bug'],
-    Checks: ['tlc', 'tlc-jar'],
+    Checks: ['tlc', 'tlc-jar', 'past'],
     Debugging: ['logs', 'when', 'debug', 'at', 'debug-port'],
     Output: ['html', 'verbose', 'json', 'color'],
   },

@@ -2,7 +2,7 @@
 import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
 import type { Case } from '../../../src/core/run.js';
 import type { Commands } from '../../campaigns/recheck/recheck-case.js';
-import type { CaseFile } from '../../cases/case.js';
+import { type CaseFile, goingPast } from '../../cases/case.js';
 import { namedBy, type Project } from '../../cases/project.js';
 import { readSavedCase } from '../../cases/saved-case.js';
 import { refuseSeedFlags, seedCase, seedFlagsOf } from '../../cases/seed-case.js';
@@ -28,11 +28,11 @@ export interface Request {
 }
 
 export async function requestOf(args: ReplayArguments, signal: AbortSignal): Promise<Request> {
-  const { what, scenario, bug, html, json } = args;
+  const { what, html } = args;
   const debugging = debuggingOf(args);
   const usesTlc = wantsTlc(args, debugging !== undefined);
   const page = html === undefined ? undefined : await FailureFile.probe(html);
-  const before = await beforeOf(what, { scenario, bug, json }, signal);
+  const before = await beforeOf(what, args, signal);
   const checker = usesTlc ? await crossCheckerOf(args, before.project.catalogue, [before.run.scenario], signal) : undefined;
   return { args, signal, before, debugging, checker, page };
 }
@@ -46,25 +46,27 @@ interface Before {
   readonly file?: CaseFile;
 }
 
-async function beforeOf(what: string, flags: Pick<ReplayArguments, 'scenario' | 'bug' | 'json'>, signal: AbortSignal): Promise<Before> {
-  if (isWrittenAsSeed(what)) {
-    // A seed has nothing saved: what it does first is what it must do again.
-    const project = await openOneWithNotice(namedBy(flags), flags.json);
-    const run = seedCase(what, flags, project);
+async function beforeOf(what: string, flags: ReplayArguments, signal: AbortSignal): Promise<Before> {
+  /** Nothing is saved for such a case: what it does first is what it must do again. */
+  async function unsaved(project: Project, given: Case, words: readonly string[]): Promise<Before> {
+    const run = goingPast(flags.past, given);
     await exploreFirst(signal, project.catalogue);
     const { run: first } = await runCase(run, { ...project.workers, signal });
-    const same = [what, ...seedFlagsOf(run, project)];
-    return {
-      project,
-      run,
-      expected: expectedOf(verdictOf(first)),
-      commands: { reproduce: toolCommand('replay', ...same), shrink: toolCommand('shrink', ...same) },
-    };
+    const same = [...words, ...flagWords('past', flags.past?.join())];
+    const commands = { reproduce: toolCommand('replay', ...same), shrink: toolCommand('shrink', ...same) };
+    return { project, run, expected: expectedOf(verdictOf(first)), commands };
+  }
+
+  if (isWrittenAsSeed(what)) {
+    const project = await openOneWithNotice(namedBy(flags), flags.json);
+    const run = seedCase(what, flags, project);
+    return unsaved(project, run, [what, ...seedFlagsOf(run, project)]);
   }
   refuseSeedFlags(what, flags);
   const { file, project } = await readSavedCase(what, flags.scenario);
   const { case: run, expected } = file;
   const same = [pathWord(what), ...flagWords('scenario', flags.scenario)];
+  if (flags.past !== undefined) return unsaved(project, run, same);
   const isSmall = what.endsWith('.min.json');
   return {
     project,

@@ -3,7 +3,7 @@ import type { InferredOptionTypes } from 'yargs';
 import { HANG_TIMEOUT_MS } from '../../runs/stall.js';
 import type { Help } from '../command.js';
 import { DEBUG_FLAGS, LOGS_FLAG } from '../debug-flags.js';
-import { COLOUR_FLAG, formerName, HTML_FLAG, JSON_FLAG, once, PROFILE_FLAG, VERBOSE_FLAG, WHEN_FLAG } from '../flags.js';
+import { COLOUR_FLAG, formerName, HTML_FLAG, JSON_FLAG, once, PAST_FLAG, PROFILE_FLAG, VERBOSE_FLAG, WHEN_FLAG } from '../flags.js';
 import { tlcFlags } from '../tlc-flags.js';
 
 export const RUN_FLAGS = {
@@ -28,6 +28,7 @@ export const RUN_FLAGS = {
     coerce: once('sim-time'),
   },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
+  past: PAST_FLAG,
   ...tlcFlags('Have TLC confirm the steps of the run against the TLA+ specs; needs Java'),
   'check-determinism': {
     alias: formerName('twin'),
@@ -62,7 +63,7 @@ export const RUN_HELP: Help<keyof typeof RUN_FLAGS> = {
   groups: {
     'What to run': ['scenario', 'seed', 'bug'],
     Faults: ['fault', 'profile', 'sim-time', 'strategy'],
-    Checks: ['tlc', 'tlc-jar', 'check-determinism', 'hang-timeout'],
+    Checks: ['tlc', 'tlc-jar', 'check-determinism', 'hang-timeout', 'past'],
     Debugging: ['logs', 'fault-effects', 'when', 'debug', 'at', 'debug-port'],
     Output: ['html', 'trace', 'verbose', 'json', 'color'],
   },

@@ -13,6 +13,7 @@ export function commandOf(args: RunArguments, drawn: Case, ofTlc: readonly strin
     ['strategy', args.strategy],
     ['sim-time', args['sim-time']],
     ['bug', args.bug],
+    ['past', args.past?.join()],
     ['hang-timeout', args['hang-timeout']],
   ];
   const modes = [...(args['check-determinism'] ? ['--check-determinism'] : []), ...(args['fault-effects'] ? ['--fault-effects'] : [])];
@@ -23,5 +24,6 @@ export function commandOf(args: RunArguments, drawn: Case, ofTlc: readonly strin
 export function shrinkCommandOf(args: RunArguments, { verdict, seed }: Run): { readonly shrink?: string } {
   const drawnOtherwise = [args.profile, args.fault, args.strategy, args['sim-time']].some((flag) => flag !== undefined);
   if (drawnOtherwise || verdict === 'pass' || verdict === 'nondeterminism') return {};
-  return { shrink: toolCommand('shrink', String(seed), ...flagWords('scenario', args.scenario), ...flagWords('bug', args.bug)) };
+  const flags = [...flagWords('scenario', args.scenario), ...flagWords('bug', args.bug), ...flagWords('past', args.past?.join())];
+  return { shrink: toolCommand('shrink', String(seed), ...flags) };
 }

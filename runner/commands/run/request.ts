@@ -57,6 +57,7 @@ async function askedCaseOf(args: RunArguments): Promise<AskedCase> {
       ...(args['sim-time'] === undefined ? {} : { chaosMicros: parseDuration('--sim-time', args['sim-time']) }),
       ...(args.bug === undefined ? {} : { bug: args.bug }),
     },
+    past: args.past,
     seed: args.seed === undefined ? freshSeed() : parseSeed(args.seed),
   };
 }

@@ -29,6 +29,7 @@ export const SHRINK_HELP: Help<keyof typeof SHRINK_FLAGS> = {
   needs: "a case file of 'storm --out', or a seed that fails",
   groups: {
     'With a seed': ['scenario', 'bug'],
+    Checks: ['past'],
     Time: ['budget', 'runs', 'workers'],
     Output: ['out', 'html', 'when', 'verbose', 'json', 'color'],
   },

@@ -4,6 +4,7 @@ import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command
 import type { Case } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { UsageError } from '../../../src/core/usage-error.js';
+import { goingPast } from '../../cases/case.js';
 import { find } from '../../cases/catalogue.js';
 import { namedBy, type Project } from '../../cases/project.js';
 import { readSavedCase } from '../../cases/saved-case.js';
@@ -37,7 +38,7 @@ export async function requestOf(args: ShrinkArguments, signal: AbortSignal): Pro
   const budgetMs = args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000;
   await probeWritable(given.path, 'small case');
   const page = args.html === undefined ? undefined : await FailureFile.probe(args.html);
-  return { ...given, args, signal, scenario, workers, runsMax, budgetMs, page };
+  return { ...given, run: goingPast(args.past, given.run), args, signal, scenario, workers, runsMax, budgetMs, page };
 }
 
 interface Given {
@@ -74,5 +75,11 @@ async function givenOf({ what, scenario, bug, out, json }: ShrinkArguments): Pro
   };
 }
 
-export const commandOf = (name: 'shrink' | 'replay', { what, scenario, bug }: ShrinkArguments): string =>
-  toolCommand(name, isWrittenAsSeed(what) ? what : pathWord(what), ...flagWords('scenario', scenario), ...flagWords('bug', bug));
+export const commandOf = (name: 'shrink' | 'replay', { what, scenario, bug, past }: ShrinkArguments): string =>
+  toolCommand(
+    name,
+    isWrittenAsSeed(what) ? what : pathWord(what),
+    ...flagWords('scenario', scenario),
+    ...flagWords('bug', bug),
+    ...flagWords('past', past?.join()),
+  );

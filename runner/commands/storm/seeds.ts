@@ -4,8 +4,7 @@ import { GuidedBatches } from '../../campaigns/guided/guided-batches.js';
 import { saveGuidedFailures } from '../../campaigns/guided/guided-failures.js';
 import { stoppedOf } from '../../campaigns/shared-storm/sharing.js';
 import { batchSize } from '../../campaigns/storm/batches.js';
-import { acceptsSomeOf } from '../../campaigns/storm/causes/acceptance.js';
-import { kindIdOf } from '../../campaigns/storm/causes/causes.js';
+import { mayBeAccepted } from '../../campaigns/storm/causes/acceptance.js';
 import { runsOf } from '../../campaigns/storm/plan.js';
 import { type ProgressView, progressView } from '../../campaigns/storm/progress-view.js';
 import type { Failure, SeedResult } from '../../campaigns/storm/seed-result.js';
@@ -50,9 +49,7 @@ export async function runSeeds(storm: Begun, pool: WatchedPool): Promise<Ran> {
   }
 }
 
-/** Whether a failure of an accepted kind is accepted shows only when it is examined, after the last seed. */
-const isNew = ({ scenario, kind = '' }: Failure, { acceptance }: Begun): boolean =>
-  !acceptsSomeOf(acceptance.reasons, kindIdOf(scenario, kind));
+const isNew = (failure: Failure, { acceptance }: Begun): boolean => !mayBeAccepted(failure, acceptance);
 
 const mustStop = (storm: Begun): boolean =>
   storm.args['fail-fast'] && storm.gathered.tally.failures.some((failure) => isNew(failure, storm));

@@ -17,6 +17,8 @@ export interface Crash {
   readonly text: string;
   /** The text with its stack. */
   readonly whole: string;
+  /** See `Run.thrown`. */
+  readonly kind: string;
 }
 
 /** Node keeps the emitter of an unhandled 'error' event behind a symbol, and prints it with the crash. The stack only has the error's origin. */
@@ -34,7 +36,9 @@ export function crashOf(error: unknown): Crash {
   keepBeside(event, { stack });
   const emitter = emitterOf(error);
   const unheard = emitter === undefined ? '' : `Nothing listens for the 'error' events of this ${emitter}.`;
-  return { event, text, whole: [text, unheard, stack].filter((part, at) => at === 0 || part !== '').join('\n') };
+  const code: unknown = error instanceof Error ? Reflect.get(error, 'code') : undefined;
+  const kind = typeof code === 'string' || typeof code === 'number' ? `${event.error} ${code}` : event.error;
+  return { event, text, kind, whole: [text, unheard, stack].filter((part, at) => at === 0 || part !== '').join('\n') };
 }
 
 /**

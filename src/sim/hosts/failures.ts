@@ -26,7 +26,7 @@ export interface FailuresOptions {
   readonly machines: ReadonlyMap<NodeId, Machine>;
   readonly caveat: (caveat: Caveat) => void;
   /** Ends the run with the verdict `crash`. */
-  readonly failRun: (reason: string) => void;
+  readonly failRun: (reason: string, thrown?: string) => void;
 }
 
 /** An error of a check reaches the program that emitted the event. If that caught it or was restarted, the run would pass unchecked. */
@@ -80,19 +80,19 @@ export class Failures {
       error = fromHandler;
     }
     if (!process.alive && (!process.hasReturned || hosts.isSupervised(process.node))) return;
-    const { event, text, whole } = crashOf(error);
+    const { event, text, whole, kind } = crashOf(error);
     kernel.emit(process, event, () => ({ error: text }));
     this.#options.ledger?.failed(process, whole);
     const machine = machines.get(process.node);
     this.refusal ??= refusalIn(text);
     if (this.refusal === undefined && machine !== undefined && hosts.failed(process, machine)) {
-      if (this.#reportUncaught(process, text, whole)) this.#restarts(process, whole);
+      if (this.#reportUncaught(process, text, whole, kind)) this.#restarts(process, whole);
       return;
     }
     if (process.failsRun && error instanceof UsageError) this.#badInput = error.message;
     // A Node program has no `sim`, so its errors are those of the system.
     else if (error instanceof UsageError && process.idle === undefined) this.#misuse ??= error.message;
-    failRun(`${process.node} crashed: ${whole}`);
+    failRun(`${process.node} crashed: ${whole}`, kind);
   }
 
   /** A program has used something real. */
@@ -149,11 +149,11 @@ export class Failures {
   }
 
   /** A process that is restarted has died of this error. Returns whether the run goes on. @param whole with its stack */
-  #reportUncaught({ node }: Process, error: string, whole = error): boolean {
+  #reportUncaught({ node }: Process, error: string, whole = error, kind?: string): boolean {
     const { scenario, caveat, failRun } = this.#options;
     if (scenario.judgesRestarts === true) return true;
     if (isOn(scenario.failsOnCrash)) {
-      failRun(`${node} crashed: ${whole}\n${FOR_INTENDED_CRASH}`);
+      failRun(`${node} crashed: ${whole}\n${FOR_INTENDED_CRASH}`, kind);
       return false;
     }
     const named = this.#uncaught.caveatOf(node, error, scenario.failsOnCrash === false);

@@ -3,13 +3,12 @@ import { type Case, type Caveat, type FaultReport, type Run, type Verdict } from
 import type { InvariantChecker } from '../trace/invariant-checker.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { RunConformance } from '../simulate-options.js';
-import { WITHOUT_FAULTS } from '../../core/invariant.js';
 
 export interface ResultInput {
   readonly run: Case;
   readonly withinBudget: boolean;
   /** Why the run ended early, if it did. */
-  readonly ended: { readonly verdict: Verdict; readonly reason: string } | undefined;
+  readonly ended: { readonly verdict: Verdict; readonly reason: string; readonly thrown?: string | undefined } | undefined;
   readonly pending: readonly string[];
   readonly tcp: { waiting(): readonly string[]; halfOpen(): readonly { readonly node: string; readonly to: string }[] };
   readonly invariants: InvariantChecker;
@@ -43,7 +42,7 @@ export function resultOf(input: ResultInput): Run {
   const hang = stuck && `${stuck.node} did not exit, and its connection to ${stuck.to} is half-open`;
   const cause = hang === undefined ? ended?.reason : ended?.reason?.replace(/client \S+ has not completed its operations/, hang);
   const reason = violations.length > 0 ? undefined : cause;
-  const isLate = (verdict !== 'pass' && input.pending.length > 0) || violations.some(({ expected }) => expected.endsWith(WITHOUT_FAULTS));
+  const isLate = (verdict !== 'pass' && input.pending.length > 0) || violations.some(({ isTimeout }) => isTimeout);
   const waiting = isLate
     ? [...input.tcp.waiting(), ...(hang === undefined ? [] : [`${hang}: its peer is gone, and only keep-alive or a timeout would end it`])]
     : [];
@@ -56,6 +55,7 @@ export function resultOf(input: ResultInput): Run {
     verdict,
     withinBudget: input.withinBudget,
     ...(reason === undefined ? {} : { reason }),
+    ...(verdict === 'crash' && input.ended?.thrown !== undefined && { thrown: input.ended.thrown }),
     violations,
     pending: input.pending,
     ...(waiting.length === 0 ? {} : { waiting }),

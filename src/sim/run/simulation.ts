@@ -28,7 +28,7 @@ import { Phases, phaseControl } from './phases.js';
 import { randomOf, redrawnRandomOf } from '../random.js';
 import { Recording } from '../trace/recording.js';
 import { RejectionCatcher } from '../kernel/rejections.js';
-import { resultOf } from './run-result.js';
+import { type ResultInput, resultOf } from './run-result.js';
 import type { Budget } from '../../core/seams.js';
 import { SimServices } from '../services/services.js';
 import { SimTcp } from '../network/tcp/tcp.js';
@@ -38,7 +38,8 @@ import type { Simulated, SimulateOptions, Tracking } from '../simulate-options.j
 import type { Watching } from '../../core/watching.js';
 import { BuggifyPoints } from '../injection/buggify-points.js';
 import { listenForIgnored } from '../../core/ignored-input.js';
-import { modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
+import { hostsOf, modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
+import { checkIdentity, type FailedCheck } from '../../core/failure-identity.js';
 
 export class Simulation<Parts> {
   readonly #case: Case;
@@ -76,7 +77,7 @@ export class Simulation<Parts> {
   readonly #failures: Failures;
   readonly #audit: Audit | undefined;
   #isCut = false;
-  #verdict: { verdict: Verdict; reason: string } | undefined;
+  #verdict: ResultInput['ended'];
 
   constructor(run: Case, options: SimulateOptions<Parts> & Watching & Tracking) {
     const { scenario } = options;
@@ -91,7 +92,8 @@ export class Simulation<Parts> {
     const random = redraw === undefined || isRedrawn === undefined ? randomOf(run.seed) : redrawnRandomOf(run.seed, isRedrawn, redraw.nth);
     this.#random = random;
     this.#buggify = new BuggifyPoints(run.choices ?? {}, random.fork('buggify'));
-    this.#invariants = new InvariantChecker(scenario.invariants, run.knobs, options.invariantBatch, messageMicrosOf(run));
+    const goesPast = (failure: FailedCheck): boolean => run.past?.includes(checkIdentity(failure, hostsOf(run))) === true;
+    this.#invariants = new InvariantChecker(scenario.invariants, run.knobs, options.invariantBatch, messageMicrosOf(run), goesPast);
     this.#convergence = scenario.convergence?.();
     this.#goals = new Goals(scenario.sometimes ?? {});
     this.#endsAt = scenario.endsAt?.();
@@ -162,7 +164,7 @@ export class Simulation<Parts> {
       scenario,
       ledger: this.#audit?.ledger,
       caveat: (caveat) => this.#stage.caveat(caveat),
-      failRun: (reason) => this.#crash(reason),
+      failRun: (reason, thrown) => this.#crash(reason, thrown),
     });
     this.#stage = {
       workload: withoutAbsences(run.workload, options.disabled),
@@ -182,6 +184,7 @@ export class Simulation<Parts> {
         ),
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
       held: (name, times) => this.#invariants.held(name, times),
+      goesPast,
     };
     this.#phases = new Phases(this.#kernel, scenario, {
       run,
@@ -382,8 +385,8 @@ export class Simulation<Parts> {
     return machine;
   }
 
-  #crash(reason: string): void {
-    this.#decide('crash', reason);
+  #crash(reason: string, thrown?: string): void {
+    this.#verdict ??= { verdict: 'crash', reason, thrown };
     this.#kernel.stop();
   }
 

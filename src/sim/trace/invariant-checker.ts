@@ -1,5 +1,6 @@
 /** Runs the checkers of a scenario's invariants over a trace, during a run or over a stored one. */
 import { type Checker, idsOf, type Invariant, type ViolationDetails } from '../../core/invariant.js';
+import type { FailedCheck } from '../../core/failure-identity.js';
 import type { Micros } from '../../core/ports.js';
 import type { Case, Caveat, Judgement, Violation } from '../../core/run.js';
 import type { TraceEvent } from '../../core/trace.js';
@@ -65,12 +66,20 @@ export class InvariantChecker {
   readonly #checkers: readonly Entry[];
   /** Takes the events to the checkers: at once, or later. */
   readonly #route: Subscribers<Entry> | EventBatch;
+  readonly #goesPast: ((failure: FailedCheck) => boolean) | undefined;
 
   /**
    * With a batch of more than one event, each checker sees that many in a row. Its code and data then stay in the processor cache, which saves
    * much time where there are many checkers. A violation is found up to a batch late.
    */
-  constructor(invariants: readonly Invariant[], knobs: Readonly<Record<string, number>>, batch = 1, messageMicros?: Micros) {
+  constructor(
+    invariants: readonly Invariant[],
+    knobs: Readonly<Record<string, number>>,
+    batch = 1,
+    messageMicros?: Micros,
+    goesPast?: (failure: FailedCheck) => boolean,
+  ) {
+    this.#goesPast = goesPast;
     this.#checkers = invariants.map((invariant) => ({
       invariant,
       checker: invariant.start(knobs, messageMicros),
@@ -168,8 +177,11 @@ export class InvariantChecker {
         `invariant '${entry.invariant.id}': ${method} returned ${wrong}; return { expected, seen, atMicros, nodes, event }, or undefined`,
       );
     }
-    entry.judgement = 'violated';
     const { id, statement, spec } = entry.invariant;
+    const failure = { invariant: id, ...violation };
+    // Stated checks decide that themselves, since only some can go on.
+    if (idsOf(entry.invariant).includes(failure.invariant) && this.#goesPast?.(failure) === true) return;
+    entry.judgement = 'violated';
     this.violations.push({
       invariant: id,
       statement,

@@ -5,7 +5,6 @@
 import { checkWeak, isWeak } from '../../checkers/weak/check-weak.js';
 import { CONSISTENCY_DEFAULT } from '../../checkers/transactions/transaction.js';
 import type { HostHandle } from '../../core/hosts.js';
-import { WITHOUT_FAULTS } from '../../core/invariant.js';
 import type { Random } from '../../core/ports.js';
 import type { WrongValue } from '../../core/run.js';
 import { startedMicrosOf } from '../../sim/hosts/hosts.js';
@@ -320,8 +319,8 @@ export class WorkloadRun<Name extends GuaranteeName> {
       if (isLate) {
         // A wrong history explains more than the wait that follows from it.
         this.#checkWeakHistory();
-        const expected = `${check} within ${withinMs} ${WITHOUT_FAULTS}`;
-        return checks.judge(check, { check, expected, seen, evidence: undefined }, evidenceOf(this.#lostValues()));
+        const expected = `${check} within ${withinMs} ms without faults`;
+        return checks.judge(check, { check, expected, seen, evidence: undefined }, { ...evidenceOf(this.#lostValues()), isTimeout: true });
       }
       await host.sleep(Math.max(1, Math.min(pauseMs, endMs - sim.now())));
     }

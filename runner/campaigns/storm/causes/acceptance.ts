@@ -1,6 +1,8 @@
 /** The groups of failures that a team has accepted: a JSON file beside each simulation, with a reason for each id. */
 import type { Project } from '../../../cases/project.js';
 import { acceptedPathOf, readAccepted } from '../../../files/accepted.js';
+import type { Failure } from '../seed-result.js';
+import { groupIdOf, kindIdOf, type Needs } from './causes.js';
 
 /** For built-in scenarios, in the current directory. */
 const BUILT_IN_FILE = 'kelpie-dst.accepted.json';
@@ -9,25 +11,42 @@ const EXAMPLE_ID = 'store/assert-0a1b2c3d@unsynced-loss';
 export interface Acceptance {
   /** By the id of the group. */
   readonly reasons: ReadonlyMap<string, string>;
+  /** Ids that fit no scenario of their file. */
+  readonly strays?: readonly string[];
   fileOf(scenario: string): string;
 }
 
 /** Throws UsageError for a file with another form, and for an entry without a reason. */
-export async function readAcceptance(scenarios: readonly string[], project: Pick<Project, 'moduleOf'>): Promise<Acceptance> {
+export async function readAcceptance(
+  scenarios: readonly string[],
+  project: Pick<Project, 'moduleOf' | 'catalogue' | 'isPartial'>,
+): Promise<Acceptance> {
   const fileOf = (scenario: string): string => {
     const module = project.moduleOf(scenario);
     return module === undefined ? BUILT_IN_FILE : acceptedPathOf(module);
   };
   const reasons = new Map<string, string>();
+  const strays: string[] = [];
+  const known = project.catalogue.scenarios.map(({ id }) => id);
   for (const file of new Set(scenarios.map(fileOf))) {
-    const own = scenarios.filter((scenario) => fileOf(scenario) === file);
     for (const [id, reason] of await readAccepted(file, EXAMPLE_ID)) {
-      if (own.some((scenario) => id.startsWith(`${scenario}/`))) reasons.set(id, reason);
+      const fits = (scenario: string): boolean => id.startsWith(`${scenario}/`) && fileOf(scenario) === file;
+      if (scenarios.some(fits)) reasons.set(id, reason);
+      else if (project.isPartial !== true && !known.some(fits)) strays.push(id);
     }
   }
-  return { reasons, fileOf };
+  return { reasons, strays, fileOf };
 }
 
-/** Whether a failure of this kind may turn out to be accepted. */
-export const acceptsSomeOf = (reasons: Acceptance['reasons'], kindId: string): boolean =>
-  [...reasons.keys()].some((id) => id.startsWith(kindId));
+const kindIdsOf = ({ scenario, kind, placed }: Failure): readonly string[] =>
+  [kind, placed?.formerKind].flatMap((one) => (one === undefined ? [] : kindIdOf(scenario, one)));
+
+/** The id that accepts the failure if it has these needs: its own, or else that of 0.6.0. */
+export const acceptingId = (failure: Failure, needs: Needs, acceptance: Acceptance | undefined): string | undefined =>
+  kindIdsOf(failure)
+    .map((kindId) => groupIdOf(kindId, needs))
+    .find((id) => acceptance?.reasons.has(id));
+
+/** Whether it is accepted shows only when it is examined, after the last seed. */
+export const mayBeAccepted = (failure: Failure, acceptance: Acceptance | undefined): boolean =>
+  kindIdsOf(failure).some((kindId) => [...(acceptance?.reasons.keys() ?? [])].some((id) => id.startsWith(kindId)));

@@ -1,11 +1,9 @@
 /** Spends a storm's budget of reruns on its failures, first on those that no known group explains. */
-import { withoutReferences } from '../../../../src/core/secrets/references.js';
 import type { CasePool } from '../../../runs/case-pool.js';
 import { failsAlike, verdictOf } from '../../../runs/case-verdict.js';
-import { caseAt } from '../plan.js';
-import type { Failure } from '../seed-result.js';
-import { acceptsSomeOf } from './acceptance.js';
-import { type Examination, type Examined, groupIdOf, type Needs } from './causes.js';
+import { caseOfFailure, type Failure, FAILURE_SCHEMA, resultOf } from '../seed-result.js';
+import { acceptingId, mayBeAccepted } from './acceptance.js';
+import type { Examination, Examined, Needs } from './causes.js';
 import { groupedBy } from '../../../../src/core/grouped-by.js';
 import { type Failures, type Grouping, isRepeatable, smaller } from './failures.js';
 import { effectsOf, needsOf } from './needs.js';
@@ -33,45 +31,59 @@ interface Alike {
   readonly waiting: Failure[];
   /** The groups of the kind so far. */
   readonly known: Map<string, Needs>;
-  readonly isAccepted: (needs: Needs) => boolean;
-  readonly mayBeAccepted: boolean;
   taken: number;
 }
 
+/** Also adds what it finds to `failures`. */
 export async function examine(failures: Failures, options: ExamineOptions): Promise<Examination> {
-  const queues = queuesOf(failures, options);
-  const acceptable = queues.reduce((sum, { mayBeAccepted, waiting }) => sum + (mayBeAccepted ? waiting.length : 0), 0);
-  const rerunsMax = options.rerunsMax ?? RERUNS_DEFAULT + RERUNS_PER_ACCEPTABLE * acceptable;
   const examined: Examined[] = [];
   const errors: unknown[] = [];
-  for (let left = rerunsMax; left > 1 && errors.length === 0; ) {
-    const allowance = Math.min(left, RERUNS_PER_FAILURE_MAX);
-    const round = takeRound(queues, Math.min(ROUND_MAX, Math.floor(left / allowance)));
-    if (round.length === 0) break;
-    const results = await Promise.allSettled(round.map(({ failure, queue }) => examineOne(failure, queue, allowance, options)));
-    for (const result of results) {
+  let rerunsMax = options.rerunsMax ?? RERUNS_DEFAULT;
+  let spent = 0;
+  const settle = async (round: readonly Promise<Examined>[], costOf: (result: Examined) => number): Promise<void> => {
+    for (const result of await Promise.allSettled(round)) {
       if (result.status === 'rejected') errors.push(result.reason);
       else {
         examined.push(result.value);
-        // A rerun that hangs takes as long as many others.
-        left -= result.value.causes.length === 0 ? allowance : result.value.reruns;
+        failures.addExamination({ failures: [result.value], rerunsMax });
+        spent += costOf(result.value);
       }
+    }
+  };
+  const left = (): number => (errors.length === 0 ? rerunsMax - spent : 0);
+
+  for (let depth = 0; ; depth++) {
+    const kinds = failures.kinds(options).map((kind) => kind.failures.filter(({ past = [] }) => past.length === depth));
+    if (kinds.flat().length === 0) break;
+    const acceptable = kinds.flat().filter((one) => mayBeAccepted(one, options.acceptance) && failures.examined(one)?.sequel === undefined);
+    if (options.rerunsMax === undefined) rerunsMax += RERUNS_PER_ACCEPTABLE * acceptable.length;
+    const queues = queuesOf(kinds, failures, options);
+    while (left() > 1) {
+      const allowance = Math.min(left(), RERUNS_PER_FAILURE_MAX);
+      const round = takeRound(queues, Math.min(ROUND_MAX, Math.floor(left() / allowance)));
+      if (round.length === 0) break;
+      const examining = round.map(({ failure, queue }) => examineOne(failure, queue, allowance, options));
+      // A rerun that hangs takes as long as many others.
+      await settle(examining, ({ causes, reruns }) => (causes.length === 0 ? allowance : reruns));
+    }
+    const accepted = acceptable.filter((one) => mayGoOn(one) && failures.acceptingId(one, options.acceptance) !== undefined);
+    while (left() > 0 && accepted.length > 0) {
+      const round = accepted.splice(0, Math.min(ROUND_MAX, left())).map((one) => goPast(one, failures.examined(one), options));
+      await settle(round, () => 1);
     }
   }
   if (errors.length > 0) options.onError(errors[0]);
   return { failures: examined, rerunsMax };
 }
 
-function queuesOf(failures: Failures, grouping: Grouping): readonly Alike[] {
-  const reasons = grouping.acceptance?.reasons ?? new Map<string, string>();
+function queuesOf(kinds: readonly (readonly Failure[])[], failures: Failures, grouping: Grouping): readonly Alike[] {
   const effectsIn = ({ fired, absences = [] }: Failure): Set<string> =>
     new Set([...absences, ...fired.flatMap((id) => effectsOf(id, grouping.catalogue.faults))]);
-  return failures.kinds(grouping).flatMap((kind) => {
-    const isAccepted = (needs: Needs): boolean => reasons.has(groupIdOf(kind.id, needs));
+  return kinds.flatMap((kind) => {
     const known = new Map<string, Needs>();
     const unexamined: Failure[] = [];
-    for (const failure of kind.failures) {
-      const needs = failures.needsOf(failure, isAccepted);
+    for (const failure of kind) {
+      const needs = failures.needsOf(failure, grouping.acceptance);
       if (needs !== undefined) known.set(needs.join(), needs);
       else if (isRepeatable(failure)) unexamined.push(failure);
     }
@@ -79,8 +91,6 @@ function queuesOf(failures: Failures, grouping: Grouping): readonly Alike[] {
       effects: effectsIn(own[0]),
       waiting: own.toReversed(),
       known,
-      isAccepted,
-      mayBeAccepted: acceptsSomeOf(reasons, kind.id),
       taken: 0,
     }));
   });
@@ -109,20 +119,34 @@ function takeRound(queues: readonly Alike[], size: number): readonly { readonly 
   return round;
 }
 
-async function examineOne(failure: Failure, queue: Alike, allowance: number, { plan, catalogue, pool }: ExamineOptions): Promise<Examined> {
-  const { position, verdict, invariant, signature } = failure;
+async function examineOne(failure: Failure, queue: Alike, allowance: number, options: ExamineOptions): Promise<Examined> {
+  const { plan, catalogue, pool, acceptance } = options;
+  const address = { position: failure.position, depth: failure.past?.length };
   // The first rerun shows that the failure repeats, and which faults the run has placed at steps.
-  const { run } = await pool.runHere(
-    failure.case === undefined ? caseAt(plan, position, catalogue) : withoutReferences(failure.case, 'a case of the storm'),
-  );
-  if (!failsAlike({ verdict, invariant, signature: signature ?? verdict }, verdictOf(run)))
-    return { position, causes: [], isComplete: false, reruns: 1 };
+  const { run } = await pool.runHere(caseOfFailure(failure, plan, catalogue));
+  if (!failsAlike({ ...failure, signature: failure.signature ?? failure.verdict }, verdictOf(run)))
+    return { ...address, causes: [], isComplete: false, reruns: 1 };
   const found = await needsOf(run, {
     faults: catalogue.faults,
     rerun: pool.rerunner(run.case),
     rerunsMax: allowance - 1,
-    isAccepted: queue.isAccepted,
+    isAccepted: (needs) => acceptingId(failure, needs, acceptance) !== undefined,
   });
   for (const needs of found.causes) queue.known.set(needs.join(), needs);
-  return { position, ...found, reruns: found.reruns + 1 };
+  return { ...address, ...found, reruns: found.reruns + 1 };
+}
+
+const mayGoOn = ({ verdict, identity }: Failure): boolean => verdict === 'violation' && identity !== undefined;
+
+/** Runs the case of an accepted failure again, past that failure. */
+async function goPast(failure: Failure, before: Examined | undefined, { plan, catalogue, pool }: ExamineOptions): Promise<Examined> {
+  const { position, seed, identity = '' } = failure;
+  const past = [...(failure.past ?? []), identity];
+  const { run } = await pool.runHere(caseOfFailure({ ...failure, past }, plan, catalogue));
+  const next = FAILURE_SCHEMA.parse({ ...resultOf(run, position), seed, past });
+  // Code may rely on what a check has stated, so a crash or a stall behind it proves nothing. A further check speaks for itself.
+  const isCheck = run.verdict === 'violation' || run.thrown?.startsWith('AssertionError') === true;
+  const ending = run.verdict === 'pass' ? 'passes' : 'cut-short';
+  const sequel = isCheck && !past.includes(next.identity ?? '') ? next : ending;
+  return { position, depth: failure.past?.length, causes: [], isComplete: true, ...before, reruns: (before?.reruns ?? 0) + 1, sequel };
 }

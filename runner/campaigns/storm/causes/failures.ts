@@ -12,8 +12,8 @@ import {
 import type { Catalogue } from '../../../../src/core/catalogue.js';
 import { hostsOf } from '../../../../src/core/scenario-mode.js';
 import { caseAt, type Plan } from '../plan.js';
-import type { Failure, SeedResult } from '../seed-result.js';
-import type { Acceptance } from './acceptance.js';
+import { type Failure, FAILURE_SCHEMA, type SeedResult } from '../seed-result.js';
+import { type Acceptance, acceptingId } from './acceptance.js';
 import { type Examination, type Examined, groupIdOf, kindIdOf, type Needs } from './causes.js';
 import { kindOfSignature } from './kind.js';
 import { effectsOf } from './needs.js';
@@ -46,31 +46,17 @@ export const smaller = (a: Failure, b: Failure): number =>
 /** A run that hung would take the whole hang timeout again, and one that does not repeat itself tells nothing. */
 export const isRepeatable = ({ traceHash, verdict }: Failure): boolean => traceHash !== '' && verdict !== 'nondeterminism';
 
+const keyOf = (position: number, depth = 0): string => `${position} ${depth}`;
+
 export class Failures {
   /** The largest budget that a command had. */
   rerunsMax = 0;
   readonly #all: Failure[] = [];
-  readonly #examined = new Map<number, Examined>();
+  readonly #examined = new Map<string, Examined>();
 
   /** Keeps only the fields of a `Failure`. */
   add(result: SeedResult): void {
-    const { position, scenario, seed, verdict, events, traceHash, signature, message, kind, invariant, fired, twin } = result;
-    this.#all.push({
-      position,
-      scenario,
-      seed,
-      verdict,
-      events,
-      traceHash,
-      signature,
-      message,
-      kind,
-      invariant,
-      fired,
-      absences: result.absences,
-      twin,
-      case: result.case,
-    });
+    this.#all.push({ ...FAILURE_SCHEMA.parse(result), case: result.case });
   }
 
   some(fits: (failure: Failure) => boolean): boolean {
@@ -81,8 +67,9 @@ export class Failures {
   addExamination({ failures, rerunsMax }: Examination): void {
     this.rerunsMax = Math.max(this.rerunsMax, rerunsMax);
     for (const examined of failures) {
-      const before = this.#examined.get(examined.position)?.causes.length ?? 0;
-      if (examined.causes.length >= before) this.#examined.set(examined.position, examined);
+      const key = keyOf(examined.position, examined.depth);
+      const before = this.#examined.get(key)?.causes.length ?? 0;
+      if (examined.causes.length >= before) this.#examined.set(key, examined);
     }
   }
 
@@ -90,52 +77,73 @@ export class Failures {
     return [...this.#examined.values()].reduce((sum, { reruns }) => sum + reruns, 0);
   }
 
-  kinds({ plan, catalogue }: Grouping): readonly Kind[] {
+  examined({ position, past }: Failure): Examined | undefined {
+    return this.#examined.get(keyOf(position, past?.length));
+  }
+
+  /** Of the first failure of each run, and of those that follow an accepted one. */
+  kinds({ plan, catalogue, acceptance }: Grouping): readonly Kind[] {
     const hosts = new Map<string, readonly string[]>();
     const formerKindOf = ({ scenario, position, signature, invariant, verdict }: Failure): string => {
       const hasHosts = plan.modules !== undefined && catalogue.scenarios.some(({ id }) => id === scenario);
       if (hasHosts && !hosts.has(scenario)) hosts.set(scenario, hostsOf(caseAt(plan, position, catalogue)));
       return kindOfSignature(signature ?? verdict, invariant ?? verdict, hosts.get(scenario) ?? []);
     };
-    const kinds = groupedBy(this.#all.toSorted(smaller), (failure) => kindIdOf(failure.scenario, failure.kind ?? formerKindOf(failure)));
+    const all = this.#all.map((failure) => ({ ...failure, kind: failure.kind ?? formerKindOf(failure) }));
+    for (const failure of all) {
+      const sequel = this.examined(failure)?.sequel;
+      if (typeof sequel === 'object' && this.acceptingId(failure, acceptance) !== undefined)
+        all.push({ ...sequel, kind: sequel.kind ?? '', case: failure.case });
+    }
+    const kinds = groupedBy(all.sort(smaller), ({ scenario, kind }) => kindIdOf(scenario, kind));
     return [...kinds].map(([id, failures]) => ({ id, failures }));
   }
 
   /** Its first cause that is not accepted. Undefined if it was not examined, or if an accepted cause may hide another one. */
-  needsOf(failure: Failure, isAccepted: (needs: Needs) => boolean): Needs | undefined {
+  needsOf(failure: Failure, acceptance: Acceptance | undefined): Needs | undefined {
     if (!isRepeatable(failure)) return undefined;
     if (failure.fired.length === 0 && failure.absences === undefined) return [];
-    const { causes = [], isComplete = false } = this.#examined.get(failure.position) ?? {};
-    return causes.find((needs) => !isAccepted(needs)) ?? (isComplete ? causes[0] : undefined);
+    const { causes = [], isComplete = false } = this.examined(failure) ?? {};
+    return causes.find((needs) => acceptingId(failure, needs, acceptance) === undefined) ?? (isComplete ? causes[0] : undefined);
+  }
+
+  /** Undefined unless the failure is accepted. */
+  acceptingId(failure: Failure, acceptance: Acceptance | undefined): string | undefined {
+    const needs = this.needsOf(failure, acceptance);
+    return needs && acceptingId(failure, needs, acceptance);
   }
 
   /** @param reproduce the command that runs a failure again. */
   groups(grouping: Grouping, reproduce: (failure: Failure) => string): Groups {
+    const { acceptance } = grouping;
+    const causeOf = (failure: Failure): string =>
+      JSON.stringify([this.needsOf(failure, acceptance), this.acceptingId(failure, acceptance)]);
     const examples = new Map<FailureCause, Failure>();
     const kinds = this.kinds(grouping).map(({ id, failures }) => {
-      const reasonOf = (needs: Needs): string | undefined => grouping.acceptance?.reasons.get(groupIdOf(id, needs));
-      const needsOf = (failure: Failure): Needs | undefined => this.needsOf(failure, (needs) => reasonOf(needs) !== undefined);
-      const causes = [...groupedBy(failures, (failure) => JSON.stringify(needsOf(failure) ?? null)).values()].map((own) => {
-        const needs = needsOf(own[0]);
+      const causes = [...groupedBy(failures, causeOf).values()].map((own) => {
+        const needs = this.needsOf(own[0], acceptance);
         const example = (needs && own.find((failure) => hasOnly(failure, needs, grouping.catalogue))) ?? own[0];
-        const accepted = needs && reasonOf(needs);
+        const acceptedAs = this.acceptingId(example, acceptance) ?? '';
+        const accepted = acceptance?.reasons.get(acceptedAs);
+        const cutShort = own.filter((failure) => (this.examined(failure)?.sequel ?? 'cut-short') === 'cut-short').length;
         const cause: FailureCause = {
           id: needs === undefined ? null : groupIdOf(id, needs),
           needs: needs ?? null,
           faults: faultsBehind(own, needs ?? [], grouping.catalogue),
-          ...(accepted === undefined ? {} : { accepted }),
+          ...(accepted === undefined ? {} : { accepted, acceptedAs, cutShort }),
           ...runsOf(own, example, reproduce),
         };
         examples.set(cause, example);
         return cause;
       });
       const [smallest] = failures as readonly [Failure]; // a kind has a failure
-      const { scenario, signature, verdict } = smallest;
-      const acceptedFile = grouping.acceptance?.fileOf(scenario);
+      const { scenario, signature, verdict, placed } = smallest;
+      const acceptedFile = acceptance?.fileOf(scenario);
       return {
         scenario,
         signature: signature ?? verdict,
         verdict,
+        ...(placed && { place: placed.lines }),
         ...runsOf(failures, smallest, reproduce),
         causes: causes.sort(byUrgency) as [FailureCause, ...FailureCause[]],
         ...(acceptedFile === undefined ? {} : { acceptedFile }),

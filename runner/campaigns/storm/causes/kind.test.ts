@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Run } from '../../../../src/core/run.js';
 import { messageOf, signatureOf } from '../../../runs/signature.js';
-import { kindOf, kindOfSignature } from './kind.js';
+import { formKindOf, kindOfSignature } from './kind.js';
 
 const hosts = ['east', 'west', 'a'];
 const failing = (seen: string, invariant = 'check'): Run =>
@@ -17,7 +17,7 @@ test.each([
   ['missing keys: count, note/1; unexpected keys: none', 'missing keys: owner'],
   ["1 entry of 'alice' is lost", "2 entries of 'bob' are lost"],
 ])('%s is the same kind as %s', (one, other) => {
-  expect(kindOf(failing(one))).toBe(kindOf(failing(other)));
+  expect(formKindOf(failing(one))).toBe(formKindOf(failing(other)));
 });
 
 test.each([
@@ -27,15 +27,15 @@ test.each([
   [failing('wrong; the total', 'assert'), failing('wrong; the owner', 'assert')],
   [failing("no properties (reading 'id')", 'assert'), failing("no properties (reading 'name')", 'assert')],
 ])('another check or form is another kind, %#', (one, other) => {
-  expect(kindOf(one)).not.toBe(kindOf(other));
+  expect(formKindOf(one)).not.toBe(formKindOf(other));
 });
 
 test('a check that is stated for each host is one kind, also in a stored signature', () => {
   const run = failing('it did not happen', 'east has every member');
-  expect(kindOf(run)).toMatch(/^has-every-member-/);
-  expect(kindOf(failing('it did not happen', 'west has every member'))).toBe(kindOf(run));
-  expect(kindOf(failing('it did not happen', 'east has a leader'))).not.toBe(kindOf(run));
-  expect(kindOfSignature(signatureOf(run), 'east has every member', hosts)).toBe(kindOf(run));
+  expect(formKindOf(run)).toMatch(/^has-every-member-/);
+  expect(formKindOf(failing('it did not happen', 'west has every member'))).toBe(formKindOf(run));
+  expect(formKindOf(failing('it did not happen', 'east has a leader'))).not.toBe(formKindOf(run));
+  expect(kindOfSignature(signatureOf(run), 'east has every member', hosts)).toBe(formKindOf(run));
 });
 
 test('the title of a group has what was expected, unless the check states just that', () => {
@@ -50,6 +50,6 @@ test('the title of a group has what was expected, unless the check states just t
 
 test('a stored signature gives the same kind, whose name stays as users have accepted it', () => {
   const run = failing('east lacks 2, 3, which were acknowledged', 'every node has every element that was acknowledged or read');
-  expect(kindOf(run)).toBe('every-node-has-every-element-825be3c4');
-  expect(kindOfSignature(signatureOf(run), run.violations[0]?.invariant ?? '', hosts)).toBe(kindOf(run));
+  expect(formKindOf(run)).toBe('every-node-has-every-element-825be3c4');
+  expect(kindOfSignature(signatureOf(run), run.violations[0]?.invariant ?? '', hosts)).toBe(formKindOf(run));
 });

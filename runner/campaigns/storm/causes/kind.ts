@@ -1,8 +1,11 @@
-/** The kind of a failure: its check and the form of its message, without names of hosts, values and counts. */
-import { createHash } from 'node:crypto';
+/**
+ * The kind of a failure, which names its groups. That is its identity if it has an exact place. Otherwise the form of its message, without names
+ * of hosts, values and counts, divides the check further. In 0.6.0 it did so for all failures, and the ids of that release keep matching.
+ */
 import { masked } from '../../../../reports/credentials.js';
 import { FINDING_KINDS } from '../../../../src/checkers/weak/weak-checker.js';
-import type { Run } from '../../../../src/core/run.js';
+import { shortDigest, withoutHosts, WORD } from '../../../../src/core/failure-identity.js';
+import type { FailurePlace, Run } from '../../../../src/core/run.js';
 import { hostsOf } from '../../../../src/core/scenario-mode.js';
 import { THROWN_AT } from '../../../runs/signature.js';
 import { userLine } from '../../../runs/source-lines.js';
@@ -10,10 +13,8 @@ import { slug } from '../slug.js';
 
 /** Of the check, in the name of a kind. */
 const WORDS_MAX = 5;
-const DIGITS = 8;
 const LINE_LENGTH_MAX = 1_000;
 
-const WORD = /[\p{L}\d_]+(?:[.-][\p{L}\d_]+)*/gu;
 /** Checkers of histories name what is wrong, and then list operations. */
 const HISTORY_FINDING = new RegExp(`^(?:${FINDING_KINDS.join('|')})(?=: )|is impossible(?= after | at the beginning)`);
 /** The name of a property in an error of V8 is part of the code, and no value. */
@@ -26,22 +27,19 @@ const LABELLED_LIST = /(?<=s): \S+(?:, \S+)*$/;
 const NOT_FORM = /^(?:\p{L}|null|nil|undefined|nothing|true|false|NaN|and|or|to|only|more|other)$/u;
 const SINGULARS: Readonly<Record<string, string>> = { were: 'was', are: 'is', have: 'has', do: 'does' };
 
-export function kindOf({
-  verdict,
-  violations: [first],
-  reason = '',
-  case: run,
-}: Pick<Run, 'verdict' | 'violations' | 'reason' | 'case'>): string {
+/** @param form see `formKindOf`. */
+export function kindOf(form: string, identity: string | undefined, place: FailurePlace | undefined): string {
+  if (identity === undefined || place === undefined) return form;
+  return form.slice(0, -identity.length) + (place.isVague === true ? shortDigest([identity, form]) : identity);
+}
+
+export function formKindOf({ verdict, violations: [first], reason = '', case: run }: Run): string {
   const place = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
   const message = masked(first?.seen ?? reason, () => '0');
   const hosts = hostsOf(run);
   const check = first === undefined ? verdict : withoutHosts(first.invariant, hosts);
   return kindFrom(check, message, [...hosts, ...(first?.nodes ?? [])], place);
 }
-
-/** A simulation may state one check for each host, under a name such as "east has every member". */
-export const withoutHosts = (check: string, hosts: readonly string[]): string =>
-  hosts.includes(check) ? check : check.replace(WORD, (word) => (hosts.includes(word) ? '#' : word));
 
 /** For a result that has no kind, as those of versions before 0.6.0. */
 export function kindOfSignature(signature: string, check: string, hosts: readonly string[]): string {
@@ -54,8 +52,8 @@ function kindFrom(check: string, message: string, hosts: readonly string[], plac
   const [line = ''] = message.slice(0, LINE_LENGTH_MAX).split('\n');
   // All assertions are one check, so only their whole messages tell them apart.
   const form = check === 'assert' || check === 'crash' ? wordsOf(withoutValues(line), hosts) : formOf(line, hosts);
-  const digest = createHash('sha256').update(JSON.stringify([check, form, place.replaceAll('\\', '/')]));
-  return `${slug(masked(check)).split('-').slice(0, WORDS_MAX).join('-')}-${digest.digest('hex').slice(0, DIGITS)}`;
+  const name = slug(masked(check)).split('-').slice(0, WORDS_MAX).join('-');
+  return `${name}-${shortDigest([check, form, place.replaceAll('\\', '/')])}`;
 }
 
 function formOf(line: string, hosts: readonly string[]): readonly string[] {

@@ -7,12 +7,10 @@ import { allowsAnywhere } from '../../../../src/core/effect-limits.js';
 import type { Fault } from '../../../../src/core/fault.js';
 import { isFaultEffect, mainEffects, mildestFirst, SIDE_EFFECTS } from '../../../../src/core/fault-effects.js';
 import type { FaultDraw, Run } from '../../../../src/core/run.js';
-import { hostsOf } from '../../../../src/core/scenario-mode.js';
-import { type CaseVerdict, failsAlike, verdictOf } from '../../../runs/case-verdict.js';
+import { failsAlike, verdictOf } from '../../../runs/case-verdict.js';
 import type { Rerunner } from '../../../runs/reruns.js';
 import { WORK_PER_SECOND } from '../../../runs/work.js';
 import type { Examined, Needs } from './causes.js';
-import { withoutHosts } from './kind.js';
 
 /** Without a fault, a run may go on for much longer. One that does more work than this tells nothing. */
 const workMaxOf = ({ events }: Run): number => 10 * (events + WORK_PER_SECOND);
@@ -131,12 +129,8 @@ class Trials {
     ];
     const { verdict, limited } = await this.#rerun({ disabled }, false, { work: workMaxOf(this.#run), busyMs: Number.POSITIVE_INFINITY });
     if (limited !== undefined || verdict.traceHash === '') return undefined;
-    const fails = failsAlike(this.#onAnyHost(verdictOf(this.#run)), this.#onAnyHost(verdict));
+    const fails = failsAlike(verdictOf(this.#run), verdict);
     this.#known.set(acting.join(), fails);
     return fails;
-  }
-
-  #onAnyHost(verdict: CaseVerdict): CaseVerdict {
-    return { ...verdict, invariant: verdict.invariant && withoutHosts(verdict.invariant, hostsOf(this.#run.case)) };
   }
 }

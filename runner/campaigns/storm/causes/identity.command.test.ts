@@ -1,0 +1,65 @@
+/** Checks whose messages are alike, from their groups to `replay`. */
+// @module-tag slow
+import { afterAll, expect, test } from 'vitest';
+import type { StormReport } from '../../../../reports/storm-report.js';
+import { UserProject } from '../../../fixtures/user-project.js';
+
+const project = new UserProject();
+afterAll(() => project.remove());
+
+function write(body: string, accepted: readonly (string | null | undefined)[] = []): void {
+  project.write({
+    'shop.sim.js': `import assert from 'node:assert'; import fc from 'fast-check'; import { simulation } from 'kelpie-dst';
+      export default simulation('shop', async (sim) => {\n${body}\n});`,
+    'shop.sim.accepted.json': JSON.stringify(Object.fromEntries(accepted.map((id) => [id, 'known']))),
+  });
+}
+
+function storm() {
+  const { code, output } = project.shell('npx kelpie-dst storm --seeds 4 --workers 1 --json 2>/dev/null');
+  const report = JSON.parse(output) as StormReport;
+  return { code, report, causes: report.failures.flatMap((kind) => kind.causes ?? []) };
+}
+
+const HELPER = "const same = async (seen, n) => { await sim.sleep(1); sim.assert(seen === n, 'expected ' + n + ', got ' + seen); };";
+
+test('an accepted assertion survives an edit, and hides no later one with the same words', () => {
+  write(`${HELPER} await same(9, 10);`);
+  const id = storm().causes[0]?.id;
+  write(`\n${HELPER}\nawait same(9, 10);\nawait same(70, 40);`, [id, 'shpo/assert-0a1b2c3d@kill']);
+  const { code, causes, report } = storm();
+  expect(code).toBe(1);
+  expect(causes).toMatchObject([{ message: 'assert: expected 40, got 70' }, { id, accepted: 'known', count: 4, cutShort: 0 }]);
+  expect(report.failures[0]?.place).toEqual(['shop.sim.js:4', 'shop.sim.js:6']);
+  expect(report.accepted).toEqual({ runs: 0, unseen: ['shpo/assert-0a1b2c3d@kill'] });
+  expect(project.shell(causes[0]?.reproduce ?? '')).toMatchObject({ code: 1, output: expect.stringContaining('expected 40, got 70') });
+});
+
+test('an id of 0.6.0 matches with a warning, and a crash behind it only cuts the run short', () => {
+  write(`${HELPER} await same(9, 10); await same(70, 40); null.total;`, ['shop/assert-66dd43fb@no-fault']);
+  const { code, causes, report } = storm();
+  expect({ code, cutShort: causes.map(({ cutShort }) => cutShort) }).toEqual({ code: 0, cutShort: [0, 4] });
+  expect(report.caveats).toMatchObject([{ text: expect.stringContaining('covers 2 places') }]);
+});
+
+test.for([
+  ["sim.always('n', () => false); await sim.sleep(5);", 1, 0],
+  ["await sim.eventually('n', () => false, { withinMs: 50 });", 0, 4],
+  ['assert.ok(sim.now() < 0);', 0, 4],
+] as const)('goes on past %s only if that is sound', { tags: 'full' }, ([check, code, cutShort]) => {
+  write(check);
+  write(`\n${check} assert.equal(1, 2);`, [storm().causes[0]?.id]);
+  const again = storm();
+  expect([again.code, again.causes.at(-1)?.cutShort]).toEqual([code, cutShort]);
+});
+
+test('shrink keeps its failure, and replay tells it from a similar one', () => {
+  const body = (limit: number): string => `const [items, limit] = [sim.draw(fc.integer({ min: 0, max: 1000 })), ${limit}];
+    sim.assert(items < limit, 'the order was charged twice');
+    sim.assert(items < 3, 'the order was never shipped');`;
+  write(body(20));
+  project.shell('npx kelpie-dst shrink 1 --workers 1 --out small.json');
+  expect(JSON.parse(project.read('small.json')).expected.signature).toBe('assert: the order was charged twice');
+  write(body(2_000));
+  expect(project.shell('npx kelpie-dst replay small.json --json').output).toMatch(/"outcome": *"changed"/);
+});
