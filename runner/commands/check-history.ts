@@ -59,7 +59,7 @@ const CHECK_HISTORY_HELP: Help<keyof typeof CHECK_HISTORY_FLAGS> = {
   needs: 'a file with a recorded history, or - for standard input',
   groups: {
     'What to check': ['model', 'consistency', 'initial', 'steps'],
-    'Locks and rate limits': ['permits', 'lease-ms', 'limit', 'window-ms', 'window', 'time-unit', 'clock-error-ms'],
+    'Locks and rate limits': ['permits', 'lease-ms', 'lock-value', 'limit', 'window-ms', 'window', 'time-unit', 'clock-error-ms'],
     Output: ['html', 'json'],
   },
   common: ['model', 'consistency', 'html', 'json'],

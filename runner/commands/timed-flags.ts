@@ -1,6 +1,6 @@
 /** The flags of `check-history` for the models that mention time. */
 import type { InferredOptionTypes } from 'yargs';
-import type { TimedInput, TimedModel, TimedModelName } from '../../src/checkers/timed/check-timed.js';
+import { LOCK_VALUES, type TimedInput, type TimedModel, type TimedModelName } from '../../src/checkers/timed/check-timed.js';
 import { WINDOW_KINDS } from '../../src/checkers/timed/rate-windows.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { once, oneOf, wholeNumber } from './flags.js';
@@ -13,6 +13,7 @@ const flag = (name: string, describe: string) => ({ type: 'string', describe, co
 export const TIMED_FLAGS = {
   permits: flag('permits', 'For lock: how many may hold it together; 1 by default'),
   'lease-ms': flag('lease-ms', 'For lock: how long a holder may count on it after acquire or renew; until its release by default'),
+  'lock-value': flag('lock-value', 'For lock: what the value of a call is: holder, or name (of the lock)'),
   limit: flag('limit', 'For rate-limit: the requests that a window admits'),
   'window-ms': flag('window-ms', 'For rate-limit: the length of a window'),
   window: flag('window', `For rate-limit: where windows begin: ${WINDOW_KINDS.join(', ')}; fixed by default`),
@@ -26,6 +27,7 @@ type FlagName = keyof typeof TIMED_FLAGS;
 const MODELS_OF_FLAGS: Readonly<Record<FlagName, readonly TimedModelName[]>> = {
   permits: ['lock'],
   'lease-ms': ['lock'],
+  'lock-value': ['lock'],
   limit: ['rate-limit'],
   'window-ms': ['rate-limit'],
   window: ['rate-limit'],
@@ -47,8 +49,9 @@ function integer(args: TimedArguments, name: FlagName, min: number): number | un
 }
 
 function modelOf(name: TimedModelName, args: TimedArguments): TimedModel {
+  const value = args['lock-value'] === undefined ? undefined : oneOf('lock-value', LOCK_VALUES, args['lock-value']);
   if (name === 'lock')
-    return { name, permits: integer(args, 'permits', 1) ?? 1, leaseMs: integer(args, 'lease-ms', 0) ?? Number.POSITIVE_INFINITY };
+    return { name, value, permits: integer(args, 'permits', 1) ?? 1, leaseMs: integer(args, 'lease-ms', 0) ?? Number.POSITIVE_INFINITY };
   const limit = integer(args, 'limit', 1);
   const windowMs = integer(args, 'window-ms', 1);
   if (limit === undefined || windowMs === undefined)

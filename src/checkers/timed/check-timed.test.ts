@@ -22,6 +22,18 @@ const CONTENDED: Row[] = [
   ['q', 'acquire', 10, 'fail'],
 ];
 
+const [A, B] = [{ value: 'a' }, { value: 'b' }];
+const SHARED: Row[] = [
+  ['p', 'acquire', 0, true, A],
+  ['q', 'acquire', 10, true, A],
+  ['r', 'acquire', 20, false, B],
+];
+const NAMED: Row[] = [
+  ['p', 'acquire', 0, 'a', A],
+  ['q', 'acquire', 10, false, A],
+  ['q', 'acquire', 20, 'b', B],
+];
+
 // biome-ignore format: a table
 test.each<[string, TimedModel, Row[], RegExp]>([
   ['holders that take turns', LOCK, [...CONTENDED, ['p', 'release', 20], ['q', 'acquire', 30], ['q', 'release', 40], ['p', 'acquire', 50]], /^yes/],
@@ -32,6 +44,17 @@ test.each<[string, TimedModel, Row[], RegExp]>([
   ['two locks', LOCK, [...CONTENDED, ['q', 'acquire', 20, true, { key: 'other' }]], /^yes/],
   ['a lower token', LOCK, [['p', 'acquire', 0, 2], ['q', 'acquire', 2_000, 1]], /tokens increase/],
   ['responses that repeat their holder', LOCK, [['p', 'acquire', 0, 2, { value: 2 }], ['q', 'acquire', 2_000, 1, { value: 1 }]], /^nobody asked/],
+  ['a token that equals its holder', LOCK, [['p', 'acquire', 0, 5, { value: 1 }], ['q', 'acquire', 2_000, 2, { value: 2 }]], /tokens increase/],
+  ['a single holder', LOCK, [['p', 'acquire', 0], ['p', 'acquire', 10, false]], /^nobody asked/],
+  ['two processes with one value', LOCK, SHARED, /a holder or the name/],
+  ['the same as one holder', { ...LOCK, value: 'holder' }, SHARED, /^yes/],
+  ['the same as one lock', { ...LOCK, value: 'name' }, SHARED, /more holders/],
+  ['values that work only as names', LOCK, NAMED, /a holder or the name/],
+  ['the same as names', { ...LOCK, value: 'name' }, NAMED, /^yes/],
+  ['two named holders', LOCK, [['p', 'acquire', 0, true, A], ['q', 'acquire', 10, true, B]], /more holders/],
+  ['1 and 0 as responses', LOCK, [['p', 'acquire', 0, 1], ['q', 'acquire', 10, 0], ['q', 'acquire', 2_000, 1]], /a grant or a denial/],
+  ['true and nil as responses', LOCK, [['p', 'acquire', 0, true], ['q', 'acquire', 10]], /a grant or a denial/],
+  ['an overlap in both readings', LOCK, [['p', 'acquire', 0, 1], ['q', 'acquire', 10, 0], ['r', 'acquire', 20, 1]], /more holders/],
   ['a rejected request', RATE, [['p', 'take', 0], ['q', 'take', 10, false], ['q', 'take', 1_100]], /^yes/],
   ['too many requests', RATE, [['p', 'take', 0], ['q', 'take', 10]], /no window admits more/],
   ['two keys', RATE, [['p', 'take', 0], ['q', 'take', 10, true, { key: 'other' }]], /no request was rejected/],

@@ -2,15 +2,24 @@
 import { type HistoryEvent, type Invocation, misread, type Undecided } from '../histories/history.js';
 import { type Json, valueText } from '../linearizability/value-text.js';
 import type { WeakResult } from '../weak/check-weak.js';
-import { byValue, hasFailed, hasSucceeded, wrongValue } from '../weak/weak-checker.js';
-import { checkLeases, type LockTerms, wasContended } from './leases.js';
+import { byValue, callsOf, hasFailed, hasSucceeded, wrongValue } from '../weak/weak-checker.js';
+import { checkLeases, type LockTerms, sharesHolder, wasContended } from './leases.js';
 import { checkRate, type RateTerms } from './rate-windows.js';
 import { type Breach, certainMs, type TimedHistory } from './timed-history.js';
 
 export const TIMED_MODELS = ['lock', 'rate-limit'] as const;
 export type TimedModelName = (typeof TIMED_MODELS)[number];
 
-export type TimedModel = ({ readonly name: 'lock' } & LockTerms) | ({ readonly name: 'rate-limit' } & RateTerms);
+/** What the value of a call on a lock may be. */
+export const LOCK_VALUES = ['holder', 'name'] as const;
+
+interface LockModel extends LockTerms {
+  readonly name: 'lock';
+  /** By default the holder, unless the history casts doubt on that. */
+  readonly value?: (typeof LOCK_VALUES)[number] | undefined;
+}
+
+export type TimedModel = LockModel | ({ readonly name: 'rate-limit' } & RateTerms);
 
 export interface TimedInput {
   /** Names the history in errors. */
@@ -38,16 +47,16 @@ function subjectOf(file: string, model: TimedModelName, call: HistoryEvent): Jso
   return call.value ?? call.process;
 }
 
-/** Jepsen's responses repeat their input, which then only says that the operation has succeeded. */
-function resultOf(file: string, call: HistoryEvent, answer: HistoryEvent): Json {
+/** Jepsen's responses repeat their input, which then only says that the operation has succeeded. A token may equal it by chance. */
+function resultOf(file: string, call: HistoryEvent, answer: HistoryEvent, hasTokens: boolean): Json {
   const { value } = answer;
   if (answer.type !== 'ok' || call.f === 'release' || typeof value === 'boolean') return value;
+  if (call.f === 'acquire' && typeof value === 'number' && hasTokens) return value;
   if (value === null || valueText(value) === valueText(call.value)) return true;
-  if (call.f === 'acquire' && typeof value === 'number') return value;
   throw wrongValue(file, answer, call.f === 'acquire' ? 'true, false or a fencing token below 2^53' : 'true or false');
 }
 
-function converted(model: TimedModelName, input: TimedInput, invocation: Invocation): Invocation {
+function converted(model: TimedModelName, input: TimedInput, invocation: Invocation, hasTokens: boolean): Invocation {
   const { call, answer } = invocation;
   const functions: readonly string[] = FUNCTIONS[model];
   if (!functions.includes(call.f)) {
@@ -62,7 +71,7 @@ function converted(model: TimedModelName, input: TimedInput, invocation: Invocat
   return {
     ...invocation,
     call: timed(call, subjectOf(input.file, model, call)),
-    answer: answer && timed(answer, resultOf(input.file, call, answer)),
+    answer: answer && timed(answer, resultOf(input.file, call, answer, hasTokens)),
   };
 }
 
@@ -83,17 +92,67 @@ function resultFrom(statement: string, breaches: readonly (Breach | undefined)[]
   return whyUndecided === undefined ? { verdict: 'yes', ...common } : { verdict: 'unknown', whyUndecided, ...common };
 }
 
-function checkLocks(history: TimedHistory, terms: LockTerms): WeakResult {
-  const locks = [...byValue(history.invocations, ({ call }) => call.fields['key'] ?? null).values()].map((invocations) => ({
-    ...history,
-    invocations,
-  }));
-  const uncontended = { reason: 'nobody asked for the lock while it was certainly taken', remedy: 'Let clients compete for it.' };
-  return resultFrom(
-    'the lock has no more holders than permits',
-    locks.map((lock) => checkLeases(lock, terms, '--lease-ms')),
-    locks.some((lock) => wasContended(lock, terms)) ? undefined : uncontended,
+function historyOf(model: TimedModelName, input: TimedInput, given: readonly Invocation[]): TimedHistory {
+  const hasTokens = callsOf(given, 'acquire').some(
+    ({ call, answer }) => answer?.type === 'ok' && typeof answer.value === 'number' && answer.value !== call.value,
   );
+  const invocations = given.map((one) => converted(model, input, one, hasTokens)).sort((a, b) => a.callAt - b.callAt);
+  return { invocations, clockErrorMs: input.clockErrorMs, nodeOf };
+}
+
+const LOCK_RULE = 'the lock has no more holders than permits';
+const UNCONTENDED: Undecided = {
+  reason: 'nobody asked for the lock while it was certainly taken by another holder, and got a response',
+  remedy: 'Let clients compete for it.',
+};
+const UNCLEAR_CALLS: Undecided = {
+  reason: 'several processes acquire with the same value, which may be a holder or the name of a lock',
+  remedy: 'Say which with --lock-value holder or --lock-value name.',
+};
+const UNCLEAR_RESPONSES: Undecided = {
+  reason: 'acquire has returned 0 or nil, which may be a grant or a denial',
+  remedy: 'Record a denial as false, and a grant as true or a token above 0.',
+};
+
+/** Reads the value of a call as the name of its lock. */
+function asName({ call, answer, ...rest }: Invocation): Invocation {
+  const named = { ...call, value: null, fields: { ...call.fields, key: valueText([call.fields['key'] ?? null, call.value]) } };
+  return {
+    ...rest,
+    call: named,
+    answer: answer && valueText(answer.value) === valueText(call.value) ? { ...answer, value: null } : answer,
+  };
+}
+
+/** Reads 0 and nil as denials, as Redis and MySQL return them. Undefined if the history denies in another way, or has no other grant. */
+function withFalsyDenials(invocations: readonly Invocation[]): readonly Invocation[] | undefined {
+  const acquires = callsOf(invocations, 'acquire');
+  const results = acquires
+    .filter(hasSucceeded)
+    .flatMap(({ call, answer: { value } }) => (value !== null && value === call.value ? [] : [value]));
+  if (acquires.some(hasFailed) || results.includes(false) || !results.some(Boolean) || results.every(Boolean)) return undefined;
+  const isFlag = results.every((value) => !value || value === 1);
+  const read = (answer: HistoryEvent): HistoryEvent => ({ ...answer, value: isFlag ? Boolean(answer.value) : answer.value || false });
+  return invocations.map((one) => (one.call.f === 'acquire' && hasSucceeded(one) ? { ...one, answer: read(one.answer) } : one));
+}
+
+/** A verdict that rests on one of two likely readings of a value is undecided. */
+function checkLocks(input: TimedInput, model: LockModel): WeakResult {
+  const locksOf = (invocations: readonly Invocation[]): readonly TimedHistory[] =>
+    [...byValue(invocations, ({ call }) => call.fields['key'] ?? null).values()].map((own) => historyOf('lock', input, own));
+  const judge = (locks: readonly TimedHistory[]): WeakResult => {
+    const breaches = locks.map((lock) => checkLeases(lock, model, '--lease-ms'));
+    return resultFrom(LOCK_RULE, breaches, locks.some((lock) => wasContended(lock, model)) ? undefined : UNCONTENDED);
+  };
+  const given = model.value === 'name' ? input.invocations.map(asName) : input.invocations;
+  const locks = locksOf(given);
+  const result = judge(locks);
+  const denying = result.verdict === 'no' ? withFalsyDenials(given) : undefined;
+  if (denying !== undefined && judge(locksOf(denying)).verdict !== 'no') return resultFrom(LOCK_RULE, [], UNCLEAR_RESPONSES);
+  if (model.value !== undefined) return result;
+  const mayFail = result.verdict !== 'no' && locks.some((lock) => sharesHolder(lock, model));
+  const mayPass = result.verdict !== 'yes' && judge(locksOf(given.map(asName))).verdict === 'yes';
+  return mayFail || mayPass ? resultFrom(LOCK_RULE, [], UNCLEAR_CALLS) : result;
 }
 
 function whyRateIsUndecided(history: TimedHistory, { windowMs }: RateTerms): Undecided | undefined {
@@ -105,8 +164,7 @@ function whyRateIsUndecided(history: TimedHistory, { windowMs }: RateTerms): Und
 
 /** Reports the first violation of each lock, or of the limit. Throws UsageError for an unknown operation, or a field of the wrong type. */
 export function checkTimed(model: TimedModel, input: TimedInput): WeakResult {
-  const invocations = input.invocations.map((one) => converted(model.name, input, one)).sort((a, b) => a.callAt - b.callAt);
-  const history: TimedHistory = { invocations, clockErrorMs: input.clockErrorMs, nodeOf };
-  if (model.name === 'lock') return checkLocks(history, model);
+  if (model.name === 'lock') return checkLocks(input, model);
+  const history = historyOf(model.name, input, input.invocations);
   return resultFrom('no window admits more than the limit', [checkRate(history, model)], whyRateIsUndecided(history, model));
 }

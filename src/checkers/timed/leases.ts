@@ -4,7 +4,7 @@
  */
 import type { Invocation } from '../histories/history.js';
 import { type Json, valueText } from '../linearizability/value-text.js';
-import { byValue, callsOf, hasSucceeded, type Succeeded } from '../weak/weak-checker.js';
+import { byValue, callsOf, hasFailed, hasSucceeded, type Succeeded } from '../weak/weak-checker.js';
 import { type Breach, certainMs, type TimedHistory, timeOf } from './timed-history.js';
 
 export interface LockTerms {
@@ -127,10 +127,21 @@ export function successorOf(tenures: readonly Tenure[], holder: number, { permit
   return own && others.find((other) => other.grant.callAt > own.grant.answerAt && companyOf(others, other).length >= permits);
 }
 
-/** Whether a lock that grants every request would have failed. */
+/** Whether a holder has asked while others had all permits, and got a response. Without one, it may have got the lock as well. */
 export function wasContended(history: TimedHistory, terms: LockTerms): boolean {
   const tenures = tenuresOf(history, terms);
-  return callsOf(history.invocations, 'acquire').some(
-    ({ call, callAt }) => holdersAt(tenures, callAt, timeOf(call)).length >= terms.permits,
+  return callsOf(history.invocations, 'acquire').some((request) => {
+    const others = holdersAt(tenures, request.callAt, timeOf(request.call)).filter(({ holder }) => holder !== request.call.value);
+    return others.length >= terms.permits && (hasFailed(request) || hasSucceeded(request));
+  });
+}
+
+/** Whether two processes have had the lock at once as one holder. */
+export function sharesHolder(history: TimedHistory, terms: LockTerms): boolean {
+  const tenures = tenuresOf(history, terms);
+  return tenures.some(({ grant: { call, callAt } }) =>
+    tenures.some(
+      ({ grant, releasedAt, untilMs }) => releasedAt === callAt && untilMs === timeOf(call) && grant.call.process !== call.process,
+    ),
   );
 }

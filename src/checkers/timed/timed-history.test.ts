@@ -66,9 +66,10 @@ test('a holder is replaced once later holders have had all permits', () => {
   expect(successor(2, ['acquire', 2, 2_000, 2_010, true], ['acquire', 3, 2_020, 2_030, true])).toBe(3);
 });
 
-test('a lock is contended only by a request within a lease', () => {
-  expect(wasContended(historyOf([FIRST, ['acquire', 2, 500]]), MUTEX)).toBe(true);
-  expect(wasContended(historyOf([FIRST, ['acquire', 2, 1_500]]), MUTEX)).toBe(false);
+test('a lock is contended only by an answered request within a lease', () => {
+  expect(wasContended(historyOf([FIRST, ['acquire', 2, 500, 510, false]]), MUTEX)).toBe(true);
+  expect(wasContended(historyOf([FIRST, ['acquire', 2, 500]]), MUTEX)).toBe(false);
+  expect(wasContended(historyOf([FIRST, ['acquire', 2, 1_500, 1_510, false]]), MUTEX)).toBe(false);
 });
 
 const admitted = (...times: number[]): Row[] => times.map((ms) => ['take', 'key', ms, ms + 1, true]);

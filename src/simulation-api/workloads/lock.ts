@@ -90,7 +90,7 @@ export const lock: Guarantee<'lock', boolean> = {
         wasContended(context.history(), terms)
           ? undefined
           : {
-              reason: 'nobody asked for the lock while it was certainly taken',
+              reason: 'nobody asked for the lock while it was certainly taken, and got a response',
               remedy: "Raise 'operations' or 'leaseMs', or return 'renew'.",
             },
     };
