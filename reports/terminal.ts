@@ -29,7 +29,6 @@ const OF_THE_SIMULATOR = /^\s*at .*(?:\(node:|[\\/]src[\\/](?:sim|simulation-api
 const PENDING_MAX = 6;
 
 const DETAILS_HEADING = '--- Details: the settings of the simulator, its counters and its raw events. Few failures need them. ---';
-const NOT_GENERATED = /^ {2}(?:knobs|buggify) +none$/;
 
 export interface TerminalOptions {
   readonly colour: boolean;
@@ -61,7 +60,7 @@ export function fileReport(input: RunReportInput, shrinking: string, origin?: Or
     '',
     DETAILS_HEADING,
     '',
-    ...openingLines(run.case, paint, origin).filter((line) => !NOT_GENERATED.test(line)),
+    ...openingLines(run.case, paint, origin, []),
     ...statistics(input, paint),
     ...(hasFailed ? detailLines(run, trace, explanation, specState) : []),
   ];
@@ -70,7 +69,7 @@ export function fileReport(input: RunReportInput, shrinking: string, origin?: Or
 
 const joined = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
 
-function openingLines(run: Case, paint: ChalkInstance, origin?: Origin): string[] {
+function openingLines(run: Case, paint: ChalkInstance, origin?: Origin, none = ['none']): string[] {
   const { network, workload } = run;
   const label = labels(paint);
   const drawn = described(run.faults).map((line, at) => (run.faults[at]?.dormant === undefined ? line : `${line}  (dormant)`));
@@ -91,8 +90,8 @@ function openingLines(run: Case, paint: ChalkInstance, origin?: Origin): string[
     label('schedule', describeStrategy(run.strategy)),
     label('network', describeNetwork(network)),
     ...many(label, 'faults', drawn.length === 0 ? ['none generated'] : drawn),
-    ...many(label, 'knobs', knobs.length === 0 ? ['none'] : wrapped(knobs)),
-    ...many(label, 'buggify', buggifyPoints.length === 0 ? ['none'] : wrapped(buggifyPoints)),
+    ...many(label, 'knobs', knobs.length === 0 ? none : wrapped(knobs)),
+    ...many(label, 'buggify', buggifyPoints.length === 0 ? none : wrapped(buggifyPoints)),
     label(
       'limits',
       `${grouped(run.limits.events)} events, ${duration(run.limits.simMicros)} of simulated time, queue of ${grouped(run.limits.queueLength)}`,

@@ -8,6 +8,20 @@ export interface RaceStep {
   readonly text: string;
   /** `file:line` in the user's code. */
   readonly source?: string;
+  /** This and the further fields are the parts of `text`. Results of versions before 0.7.0 lack them. */
+  readonly kind?: 'statement' | 'lock-wait' | 'call' | 'file' | 'arrival' | 'response' | 'event';
+  /** `request` without the number that tells its copies apart. */
+  readonly name?: string;
+  /** The statement, command, request or path. */
+  readonly subject?: string | undefined;
+  /** On a file, such as `read` or `rename`. */
+  readonly operation?: string | undefined;
+  /** The host of a call, with any port. */
+  readonly peer?: string | undefined;
+  readonly result?: string | undefined;
+  /** The result without its rows, such as `UPDATE 1`. */
+  readonly summary?: string | undefined;
+  readonly isError?: true;
 }
 
 export interface RaceFinding {

@@ -3,19 +3,18 @@ import { cut, cutSql, plainSql } from '../../src/wire/cut-sql.js';
 import { isRoutineSql, queriedTables, writtenTables } from '../../src/wire/sql.js';
 import type { RaceFinding, RaceStep } from './races-report.js';
 import { counted } from '../text.js';
+import { withFields } from './stored-steps.js';
 
 const STEPS_MAX = 14;
 const STEP_LENGTH_MAX = 140;
-const RESULT_LENGTH_MAX = 36;
-const ERROR_LENGTH_MAX = 70;
+const RESULT_LENGTH_MAX = 32;
+const ERROR_LENGTH_MAX = 66;
 const COLUMNS_MAX = 3;
 /** The column, then the path within its JSON, and the value. */
 const CELL = /(?<=\s)(\w+)[^\s=]*=(?:"(?:[^"\\]|\\.)*"|\S*)/g;
 const GENERATED_ID = /="?[\w-]{6}\.{3}"?$/;
-/** The arrow is an operator of SQL too. */
-const STEP_OF_SQL = /^(waits for a lock: )?(.*?)( -> (?:[A-Z]+ \d|error |\d+ rows?\b).*|(?<=^waits .*))$/;
 const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file \/?|collection )?([^\s#]*?\w)[^\w\s]*[:#]/;
-const ONLY_READS = /^(?:select|h?get\w*|exists|reads|\S+\.(?:find|findOne|aggregate|count|distinct|getMore))\b/i;
+const ONLY_READS = /^(?:select|h?get\w*|exists|\S+\.(?:find|findOne|aggregate|count|distinct|getMore))\b/i;
 
 /** In the order in which steps are kept. A *decisive* step is a request's first or last write to some data, its first after another request has run, or the step before one of those. */
 const RANK = { event: 0, decisive: 1, ofDiffering: 2, write: 3, readOfWritten: 4, unrelatedRead: 5 } as const;
@@ -37,26 +36,36 @@ function differingColumns({ outcomes }: RaceFinding, table: string | undefined):
   return differing.length > 0 ? columnsOf(differing).slice(0, COLUMNS_MAX) : columnsOf(plain).slice(0, COLUMNS_MAX - 1);
 }
 
+/** Of a statement, a command or a call. */
+export function stepText({ kind, peer, subject = '', result }: Partial<RaceStep>): string {
+  if (kind === 'lock-wait') return `waits for a lock: ${subject}`;
+  if (kind === 'call') return `calls ${peer}: ${subject}`;
+  return result === undefined ? subject : `${subject} -> ${result}`;
+}
+
 /** Keeps some of the statement and of its result. Returned rows say little after a write, and without their columns. */
-function shortened(text: string, finding: RaceFinding): string {
-  const [, wait = '', sent = text, result = ''] = STEP_OF_SQL.exec(text) ?? /^()(.*?)( -> .*)?$/.exec(text) ?? [];
-  const statement = plainSql(sent);
-  if ((wait + statement + result).length <= STEP_LENGTH_MAX) return wait + statement + result;
-  const columns = differingColumns(finding, writtenTables(statement)[0]);
-  const isUnnamed = /^select \.\.\. /i.test(statement) && result.length > RESULT_LENGTH_MAX;
-  const brief = result.replace(isUnnamed ? /^( -> (?:SELECT \d+|\d+ rows?)).*/ : /^( -> (?:INSERT 0|UPDATE|DELETE) \d+).*/, '$1');
-  const end = cut(brief, brief.startsWith(' -> error') ? ERROR_LENGTH_MAX : RESULT_LENGTH_MAX);
-  return wait + cutSql(statement.replace(/\s+returning\s[^)]*$/i, ''), STEP_LENGTH_MAX - wait.length - end.length, columns) + end;
+function shortened(step: RaceStep, finding: RaceFinding): string {
+  const { kind, text, subject, result, summary, isError } = step;
+  if (subject === undefined || kind === 'file') return cut(text, STEP_LENGTH_MAX);
+  const statement = plainSql(subject);
+  const whole = stepText({ ...step, subject: statement });
+  if (whole.length <= STEP_LENGTH_MAX) return whole;
+  const [table] = writtenTables(statement);
+  const isUnnamed = /^select \.\.\. /i.test(statement) && (result?.length ?? 0) > RESULT_LENGTH_MAX;
+  const brief = isUnnamed || table !== undefined ? (summary ?? result) : result;
+  const frame = { ...step, subject: '', result: brief && cut(brief, isError ? ERROR_LENGTH_MAX : RESULT_LENGTH_MAX) };
+  const room = STEP_LENGTH_MAX - stepText(frame).length;
+  return stepText({ ...frame, subject: cutSql(statement.replace(/\s+returning\s[^)]*$/i, ''), room, differingColumns(finding, table)) });
 }
 
 function useOf(step: RaceStep, names: readonly string[]): Use {
-  const { text } = step;
+  const { subject = '', kind, operation } = step;
   // An ORM joins many tables, and names its columns after them.
-  const [table] = [...writtenTables(text), ...queriedTables(text)];
+  const [table] = [...writtenTables(subject), ...queriedTables(subject)];
   const name = names.find((one) =>
-    table === undefined ? text.includes(one) && !text.endsWith(`${one}.lock`) : one.split('/').at(-1) === table,
+    table === undefined ? subject.includes(one) && !subject.endsWith(`${one}.lock`) : one.split('/').at(-1) === table,
   );
-  return { step, isRead: ONLY_READS.test(text), name };
+  return { step, isRead: kind === 'statement' ? ONLY_READS.test(subject) : operation === 'read', name };
 }
 
 function isDecisive(use: Use, all: readonly Use[]): boolean {
@@ -71,7 +80,7 @@ function isDecisive(use: Use, all: readonly Use[]): boolean {
 
 function mostRelevant(steps: readonly RaceStep[], { outcomes }: RaceFinding): ReadonlySet<RaceStep> {
   const differing = outcomes.flatMap(({ facts }) => facts.flatMap((fact) => NAME_OF_FACT.exec(fact)?.[1] ?? []));
-  const names = [...differing, ...steps.flatMap(({ text }) => writtenTables(text))];
+  const names = [...differing, ...steps.flatMap(({ subject = '' }) => writtenTables(subject))];
   const uses = steps.map((step) => useOf(step, names));
   const rankOf = (use: Use): number => {
     const { step, isRead, name } = use;
@@ -93,11 +102,13 @@ function mostRelevant(steps: readonly RaceStep[], { outcomes }: RaceFinding): Re
 }
 
 export function shownSteps(finding: RaceFinding): readonly RaceStep[] {
-  const steps = finding.steps.filter(({ text }) => !isRoutineSql(text));
+  const steps = finding.steps
+    .map(withFields)
+    .filter(({ kind, subject = '' }) => kind !== 'statement' || !isRoutineSql(subject));
   const kept = steps.length <= STEPS_MAX ? new Set(steps) : mostRelevant(steps, finding);
   const left = steps.length - kept.size;
   return [
-    ...steps.filter((step) => kept.has(step)).map((step) => ({ ...step, text: shortened(step.text, finding) })),
+    ...steps.filter((step) => kept.has(step)).map((step) => ({ ...step, text: shortened(step, finding) })),
     ...(left === 0 ? [] : [{ request: '', text: `(${counted(left, 'more step')} in the replay)` }]),
   ];
 }

@@ -1,9 +1,9 @@
 /** An operation on a file is noted when it begins. These are the ones whose process was killed before they took effect. */
 import type { Note } from '../../src/core/observed.js';
 import type { NodeId } from '../../src/core/ports.js';
-import { DISK_VERBS, type TraceEvent } from '../../src/core/trace.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 
-/** In the step of a fault, and in the reason of a kill by a disk. */
+/** In the step of a fault, and in the reason of a kill by a disk. Both are hashed and stored, so they cannot get fields. */
 const BEFORE = /(?:, before its|^disk: killed before) ([a-z-]+) of (.*)$/s;
 
 export interface CutOff {
@@ -23,7 +23,7 @@ export function cutOffNotes(trace: readonly TraceEvent[]): ReadonlyMap<Note, Cut
       const text = String(Reflect.get(naming.body, naming === event ? 'reason' : 'step'));
       const [, operation = '', path] = BEFORE.exec(text) ?? [];
       const note = latest.get(event.node);
-      if (note !== undefined && note.words === `${DISK_VERBS[operation]} ${path}`)
+      if (note?.operation === operation && note.path === path)
         cutOff.set(note, { event: naming.index, hasEffect: text.startsWith(`after its ${operation} of ${path},`) });
       latest.delete(event.node);
     }
@@ -32,5 +32,7 @@ export function cutOffNotes(trace: readonly TraceEvent[]): ReadonlyMap<Note, Cut
   return cutOff;
 }
 
-/** `syncs app/wal` becomes `begins to sync app/wal, but does not finish`. */
-export const unfinishedWords = ({ words }: Note): string => `begins to ${words.replace(/s /, ' ')}, but does not finish`;
+const INFINITIVES: Readonly<Record<string, string>> = { write: 'write to', 'sync-directory': 'sync the directory' };
+
+export const unfinishedWords = ({ operation = '', path }: Note): string =>
+  `begins to ${INFINITIVES[operation] ?? operation} ${path}, but does not finish`;

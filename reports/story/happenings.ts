@@ -40,6 +40,8 @@ export interface Happening {
   readonly event: TraceEvent;
   readonly note?: Note;
   readonly output?: Output;
+  /** What a server has run, or lets wait for a lock. */
+  readonly statement?: string;
   readonly source?: string | undefined;
   readonly peer?: NodeId | undefined;
   /** The request on whose behalf it happens. */
@@ -205,7 +207,7 @@ export class Happenings {
     const { node, body, observed } = event;
     const key = `${node} ${textOf(event, 'request')}`;
     // No event ends a request that was upgraded to another protocol.
-    if (body.type === 'request' && observed?.result?.startsWith('101') === true)
+    if (body.type === 'request' && observed?.status === 101)
       this.#add(event, 'other', { words: `upgrades its connection to ${hostIn(event, 'to')}: ${requestText(event)}` });
     else if (body.type === 'log') this.#addOutput(event);
     else if (observed?.messages !== undefined) this.#add(event, 'message');
@@ -230,7 +232,7 @@ export class Happenings {
     const disk = fieldOf(event, 'disk');
     if (typeof disk === 'string') this.#add(event, kind, { host: disk, words: plainWords(event).replace(`${disk} `, '') });
     else if (this.#cutsOff(event)) this.#add(event, kind, { words: `${plainWords(event)} takes effect` });
-    else this.#add(event, kind, kind === 'lock-wait' ? { peer: hostIn(event, 'from') } : {});
+    else this.#add(event, kind, kind === 'lock-wait' ? { peer: hostIn(event, 'from'), statement: requestText(event) } : {});
   }
 
   /** Its sentence then ends with the operation, as in `before its sync of app/wal`. */
@@ -242,7 +244,8 @@ export class Happenings {
     const { node, observed } = event;
     const peer = hostIn(event, 'from');
     const isHttp = observed?.headers !== undefined;
-    if (!isHttp && observed?.request !== undefined) return void this.#add(event, 'access', { peer, result: observed.result });
+    if (!isHttp && observed?.request !== undefined)
+      return void this.#add(event, 'access', { peer, statement: requestText(event), result: observed.result });
     const asked = isHttp ? this.trace[observed.partner ?? -1] : this.unanswered.get(`${peer} ${textOf(event, 'request')}`);
     const request = requestText(event);
     const handled = this.#add(event, 'request', {
@@ -288,8 +291,8 @@ export const doerOf = ({ kind, host, peer }: Happening): NodeId => (kind === 're
 export const dataOf = ({ reads, writes }: Happening): readonly string[] => [...reads, ...writes];
 
 /** Equal for the same thing in two runs. Transactions are numbered in the order of their beginning, which may differ. */
-export const shapeOf = ({ host, words, kind, result }: Happening): string =>
-  `${host} ${words.replace(/ in transaction \d+/g, '')}${kind === 'request' ? ` -> ${result}` : ''}`;
+export const shapeOf = ({ host, peer, words, statement, result }: Happening): string =>
+  `${host} ${statement === undefined ? words : `${peer}: ${statement}`}${result === undefined ? '' : ` -> ${result}`}`;
 
 /** Equal for repetitions with other ids, counts and times, and with longer lists of them. */
 export const patternOf = (happening: Happening): string =>
@@ -309,8 +312,14 @@ export function wordsOf(message: string): ReadonlySet<string> {
   return new Set(words.flatMap((word) => [word, word.replace(/[.:!?]{1,3}$/, '')]).filter(Boolean));
 }
 
+export const hasStatus5xx = ({ kind, event }: Happening): boolean => kind === 'request' && (event.observed?.status ?? 0) >= 500;
+
+/** Of a statement or a command. */
+export const rejectionOf = ({ statement, event }: Happening): string | undefined =>
+  statement === undefined ? undefined : event.observed?.error;
+
 /** Clients of Redis expect NOSCRIPT, and try subcommands that a server may lack. */
-export const isTrouble = ({ kind, output, result }: Happening): boolean =>
-  kind === 'error' ||
-  output?.isTrouble === true ||
-  (kind === 'request' ? /^5\d\d\b/ : /^error(?! NOSCRIPT| ERR unknown subcommand)/).test(result ?? '');
+const UNEXPECTED = /^(?!NOSCRIPT|ERR unknown subcommand)./;
+
+export const isTrouble = (one: Happening): boolean =>
+  one.kind === 'error' || one.output?.isTrouble === true || hasStatus5xx(one) || UNEXPECTED.test(rejectionOf(one) ?? '');

@@ -1,5 +1,5 @@
 /** Finds where one piece of work reads data, another one changes it, and the first then writes by what it has read. */
-import { doerOf, type Happening, rootOf } from './happenings.js';
+import { doerOf, type Happening, rejectionOf, rootOf } from './happenings.js';
 
 export interface Race {
   readonly data: string;
@@ -17,8 +17,8 @@ export function actorOf(happening: Happening): Happening | string {
 }
 
 /** The numbers and strings after WHERE, which usually say which row is meant. */
-const rowsOf = ({ words, event }: Happening): readonly string[] =>
-  'pid' in event.body ? (/ where (.*?)(?: -> |$)/i.exec(words)?.[1]?.match(/'[^']*'|\b\d+\b/g) ?? []) : [];
+const rowsOf = ({ statement = '', event }: Happening): readonly string[] =>
+  'pid' in event.body ? (/ where (.*)/i.exec(statement)?.[1]?.match(/'[^']*'|\b\d+\b/g) ?? []) : [];
 
 function mayConflict(one: Happening, other: Happening): boolean {
   const [ours, theirs] = [rowsOf(one), rowsOf(other)];
@@ -45,7 +45,7 @@ export function racesOn(data: string, happenings: readonly Happening[]): readonl
           return other === undefined ? [] : [{ data, read, other, write: one }];
         });
       if (race !== undefined) races.push(race);
-      if (one.result?.startsWith('error') !== true) writes.push(one);
+      if (rejectionOf(one) === undefined) writes.push(one);
       openReads.delete(actor);
     }
     if (one.reads.includes(data) && one.kind !== 'lock-wait') {

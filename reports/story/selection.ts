@@ -7,7 +7,19 @@ import type { Run, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { isOfSimulation } from '../../src/core/scenario-mode.js';
 import { type FaultStart, hasFired } from '../fault-starts.js';
-import { dataOf, distinct, doerOf, fieldOf, type Happening, Happenings, isTrouble, patternOf, rootOf, wordsOf } from './happenings.js';
+import {
+  dataOf,
+  distinct,
+  doerOf,
+  fieldOf,
+  type Happening,
+  Happenings,
+  hasStatus5xx,
+  isTrouble,
+  patternOf,
+  rootOf,
+  wordsOf,
+} from './happenings.js';
 import { barsOf, type InFlight, inFlightAt, partsOf, type Transaction } from './in-flight.js';
 import { type Operation, operationsOf, workOf } from './operations.js';
 import { actorOf, type Race, racesOn } from './races.js';
@@ -24,7 +36,7 @@ const ID = /^(?=.*[a-z])(?=.*\d)[\w-]+$/i;
 /** A command that gives a key its TTL. */
 const EXPIRES = /\b(?:p?expire|p?setex|[EP]X)\b/i;
 /** Operations on files that can destroy data. */
-const DISCARDS = /^(?:renames|truncates|removes) /;
+const DISCARDS: ReadonlySet<string | undefined> = new Set(['rename', 'truncate', 'remove']);
 /** Drivers ask these about the database itself. */
 const CATALOGUE = /^table (?:pg_|tables$|columns$)/;
 
@@ -248,7 +260,7 @@ export class Selection {
       this.#weighRequest(request, isCut ? WEIGHT.inFlight : WEIGHT.write, strike.index);
       if (!isCut) continue;
       const retries = later.filter((one) => one.kind === 'request' && one.host === request.host && one.request === request.request);
-      const retry = retries.find(({ result }) => result !== undefined && !result.startsWith('5')) ?? retries.at(-1);
+      const retry = retries.find((one) => one.result !== undefined && !hasStatus5xx(one)) ?? retries.at(-1);
       if (retry !== undefined) this.#weighRequest(retry, WEIGHT.observation);
     }
     for (const { statements } of transactions)
@@ -283,7 +295,7 @@ export class Selection {
   /** A program that takes a write for durable goes on to give up the older copy of its data. */
   #discardsAfter(write: Happening, strike: Happening): readonly Happening[] {
     const between = this.#all.filter(({ host, index }) => host === write.host && index > write.index && index < strike.index);
-    return between.filter(({ note, words }) => note?.kind === 'unsynced' && DISCARDS.test(words)).slice(0, 2);
+    return between.filter(({ note, writes }) => DISCARDS.has(note?.operation) && writes.length > 0).slice(0, 2);
   }
 
   /** What the failure names: the first writes of a value, the steps that contain an id such as `order-7`, and the last output of a host. */
@@ -327,7 +339,8 @@ export class Selection {
       this.#weigh([read, other, write, theirs], weight);
       if (write.within !== undefined) this.#weighRequest(write.within, WEIGHT.write, write.index);
       this.#weigh([previous], WEIGHT.error);
-      const setsTtl = (one: Happening): boolean => one.result !== 'nil' && dataOf(one).includes(data) && EXPIRES.test(one.words);
+      const setsTtl = (one: Happening): boolean =>
+        one.event.observed?.isEmpty !== true && dataOf(one).includes(data) && EXPIRES.test(one.statement ?? '');
       if (other.note?.kind === 'expiry') this.#weighExpired(before.findLast(setsTtl), write);
       const between = this.#all.filter(({ index }) => index > read.index && index < write.index);
       this.#weigh(between.filter((one) => one.kind === 'lock-wait').slice(0, 2), WEIGHT.error);

@@ -7,6 +7,7 @@ import { counted } from '../text.js';
 import { fieldOf, type Happening, type Happenings, hostIn, isTrouble, patternOf, requestText } from './happenings.js';
 import type { Transaction } from './in-flight.js';
 import type { Operation } from './operations.js';
+import { shownText } from '../plain-events.js';
 
 const WAITS_MAX = 8;
 const REPEATED_MAX = 3;
@@ -14,6 +15,9 @@ const REPEATED_MAX = 3;
 const LOOP_MIN = 3;
 /** Shorter waits are the normal work of a host. */
 const WAIT_MICROS_MIN: Micros = 1_000_000;
+
+const exchangeOf = ({ statement, result, words }: Happening): string =>
+  statement ? `${statement}${result ? ` -> ${shownText(result)}` : ''}` : words;
 
 export const isStall = ({ verdict, violations: [violation], pending, waiting }: Run): boolean =>
   waiting !== undefined || (violation === undefined ? verdict !== 'crash' && pending.length > 0 : violation.isTimeout === true);
@@ -117,10 +121,7 @@ export function waitingOf(happenings: Happenings, bars: readonly Transaction[], 
   for (const { kind, host, title, statements, database } of bars.filter(({ to }) => to === -1)) {
     const last = statements.at(-1);
     if (last === undefined || !isLong(last.at)) continue;
-    const text =
-      kind === 'lock-wait'
-        ? `${database} ${title}`
-        : `${host} keeps ${title} open; its last statement was ${last.words.replace(/^.*?: /, '')}`;
+    const text = kind === 'lock-wait' ? `${database} ${title}` : `${host} keeps ${title} open; its last statement was ${exchangeOf(last)}`;
     waits.push({ text: `${text}, ${since(last.at)}`, source: last.source });
   }
   for (const { subscribed, lost } of lostSubscriptions(all)) {
@@ -133,7 +134,7 @@ export function waitingOf(happenings: Happenings, bars: readonly Transaction[], 
     if (node === 'test' || named.has(source) || seen.has(`${node} ${source}`) || !isLong(sinceMicros)) continue;
     seen.add(`${node} ${source}`);
     const sent = all.findLast((one) => one.source === source && one.kind !== 'response' && one.peer === node && one.at >= sinceMicros);
-    const what = sent === undefined ? '' : `; it last sent ${sent.host}: ${sent.words.replace(/^.*?: /, '')}`;
+    const what = sent === undefined ? '' : `; it last sent ${sent.host}: ${exchangeOf(sent)}`;
     waits.push({ text: `${node} awaits a promise ${since(sinceMicros)}${what}`, source });
   }
   const repeated = [...loops.turns].sort(([, a], [, b]) => b - a).slice(0, REPEATED_MAX);

@@ -2,7 +2,7 @@
 import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { counted } from '../text.js';
-import { dataOf, distinct, doerOf, type Happening, Happenings, hostIn, isTrouble, patternOf, shapeOf } from './happenings.js';
+import { dataOf, distinct, doerOf, type Happening, Happenings, hostIn, isTrouble, patternOf, hasStatus5xx, shapeOf } from './happenings.js';
 import { inFlightNotes } from './in-flight.js';
 import { Selection } from './selection.js';
 import { waitingOf } from './stall.js';
@@ -59,7 +59,7 @@ function linesOf(selection: Selection, run: Run): readonly StoryLine[] {
   const numbers = new Map(chosen.filter((one) => parents.has(one)).map((one, nth) => [one, nth + 1]));
   // Most requests show their response in their own line.
   const interrupted = new Set(hits.flatMap(({ inFlight }) => inFlight.requests));
-  const isApart = (one: Happening): boolean => parents.has(one) && (interrupted.has(one) || one.result?.startsWith('5') === true);
+  const isApart = (one: Happening): boolean => parents.has(one) && (interrupted.has(one) || hasStatus5xx(one));
   const responses = chosen
     .filter(isApart)
     .flatMap(({ response }) => (response !== undefined && response.index < (failure?.index ?? Infinity) ? [response] : []));

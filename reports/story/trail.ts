@@ -14,11 +14,12 @@ const DIFFERENCES_MAX = 3;
 const SHAPE_LENGTH = 80;
 
 /** The text in which a value may travel. A response counts if its request asks for news, and brings none itself. */
-function textOf({ kind, words, request = '', result = '', writes, within }: Happening): string {
-  if (kind === 'request') return writes.length > 0 && /\d/.test(request) ? request : `${request} -> ${result.replace(/^\d{3}\b/, '')}`;
+function textOf({ kind, words, statement, request = '', result = '', writes, within, event }: Happening): string {
+  const returned = event.observed?.returned ?? result;
+  if (kind === 'request') return writes.length > 0 && /\d/.test(request) ? request : `${request} -> ${returned}`;
   // A row that the database returns for another request has ids that look like values.
-  if (kind === 'access' && within !== undefined) return words.replace(/ in transaction \d+| -> .*/g, '');
-  return kind === 'response' || kind === 'other' ? '' : words.replace(/ in transaction \d+| -> [A-Z]+(?: \d+)+$/g, '');
+  if (statement !== undefined) return within === undefined ? `${statement} -> ${returned}` : statement;
+  return kind === 'response' || kind === 'other' ? '' : words;
 }
 
 /** The word and the punctuation before each occurrence of the number. `[3,4]` and `[4]` have the same. */
@@ -32,11 +33,7 @@ const partnerOf = (one: Happening): NodeId | undefined => one.peer ?? ('to' in o
 
 /** Equal for the same step with another value. Messages may have random ids. */
 const shapeOf = (one: Happening): string =>
-  one.kind === 'message'
-    ? `${one.host} ${partnerOf(one)}`
-    : patternOf(one)
-        .replace(/ -> .*/, '')
-        .slice(0, SHAPE_LENGTH);
+  one.kind === 'message' ? `${one.host} ${partnerOf(one)}` : patternOf({ ...one, result: undefined }).slice(0, SHAPE_LENGTH);
 
 export class Trail {
   readonly wrong: WrongValue;

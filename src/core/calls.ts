@@ -1,6 +1,7 @@
 /** Contract of the observer that tells a recorded run which line of the user's code is behind each thing that a program does. */
 import type { Micros, NodeId } from './ports.js';
 import type { StepKind } from './steps.js';
+import type { Observed } from './observed.js';
 
 /** It only observes, so a run has the same trace hash with and without it. */
 export interface CallTracker {
@@ -22,7 +23,7 @@ export interface CallTracker {
   /** A Redis host reads or changes a key, or finds that it expired this long ago. */
   usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void;
   /** A Redis host has run the command of its latest event, or one of the commands of that script or transaction. */
-  ranCommand(words: readonly string[], reply: string, isInner: boolean): void;
+  ranCommand(words: readonly string[], reply: string, isInner: boolean, outcome?: Pick<Observed, 'error' | 'isEmpty'>): void;
   /**
    * The `file:line` of the step that is about to happen.
    * @param cause the index of the trace event that led to it.

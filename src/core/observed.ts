@@ -13,6 +13,9 @@ export interface Note extends Access {
   readonly node: NodeId;
   /** `unsynced` changes a file or a name, and `sync` makes the changes of the same data durable. */
   readonly kind: 'read' | 'unsynced' | 'sync' | 'expiry';
+  /** On a file, such as `read` or `rename`. */
+  readonly operation?: string;
+  readonly path?: string;
   readonly words: string;
   readonly source?: string | undefined;
   readonly within?: number | undefined;
@@ -55,6 +58,14 @@ export interface Observed extends Access {
   readonly statement?: string;
   /** Its response, such as `500 {"error":"locked"}`. */
   readonly result?: string;
+  /** The parts of that: the status of HTTP or a summary such as `UPDATE 1`, and the body or the rows. */
+  readonly status?: number;
+  readonly summary?: string;
+  readonly returned?: string;
+  /** The message with which a server has rejected the statement or command. */
+  readonly error?: string | undefined;
+  /** Whether it has found no row, document or value. */
+  readonly isEmpty?: boolean;
   /** Of the request and the response, with credentials masked. */
   readonly headers?: Readonly<Record<string, string>>;
   /** For an HTTP `handle` event, the index of the client's `request` event. For the `send` of a response, that of its `handle` event. */

@@ -64,6 +64,14 @@ function outcomeOf({ body, result, rows, sqlstate }: StatementEvent): string {
   return outcome.toLowerCase() === body.toLowerCase().split(/[ ;]/)[0] ? '' : outcome;
 }
 
+const FINDS_NOTHING = /^(?:(?:SELECT|UPDATE|DELETE) 0|0 (?:rows|documents)(?: \w+)?)$/;
+
+function resultOf(event: StatementEvent): Observed {
+  const { result, rows, sqlstate } = event;
+  if (sqlstate !== undefined) return { result: outcomeOf(event), error: result };
+  return { result: outcomeOf(event), summary: result, returned: rows.map(tuple).join(' '), isEmpty: FINDS_NOTHING.test(result) };
+}
+
 function sentenceOf(event: StatementEvent): string {
   const { body, values, result, sqlstate } = event;
   if (body === '' && sqlstate !== undefined) return `reports error ${sqlstate} to ${nameOf(event)}: ${result}`;
@@ -120,7 +128,7 @@ export class SessionEvents {
     const description = readable === undefined ? usual : { ...usual, sentence: () => sentenceOf(shown()) };
     this.#emit(event, description, {
       sent,
-      observed: () => ({ ...observed(), result: outcomeOf(shown()) }),
+      observed: () => ({ ...observed(), ...resultOf(shown()) }),
       ...(readable && { readable }),
     });
   }

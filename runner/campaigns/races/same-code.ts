@@ -12,8 +12,8 @@ import { concerns } from './steps.js';
 
 /** The lines at which a request uses the wrong data. Undefined unless each such step has one. */
 function linesOf(steps: readonly RaceStep[], name: string, sources: readonly string[]): readonly string[] | undefined {
-  const own = steps.filter(({ request }) => request.replace(/ #\d+$/, '') === shortName(name));
-  const lines = own.filter(({ text }) => sources.some((source) => concerns(text, source))).map(({ source }) => source);
+  const own = steps.filter((step) => step.name === shortName(name));
+  const lines = own.filter((step) => sources.some((source) => concerns(step, source))).map(({ source }) => source);
   return lines.length > 0 && lines.every((line) => line !== undefined) ? unique(lines).toSorted() : undefined;
 }
 

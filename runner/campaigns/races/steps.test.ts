@@ -24,13 +24,16 @@ test('shows each call with its own text, even if it overtakes a held one', () =>
 });
 
 test('shows what a job does with the wrong data, without idle polling and other tables', () => {
-  const statement = (request: string, result: string) => ({ body: { type: 'handle', from: 'app' }, observed: { request, result } });
+  const statement = (request: string, result: string) => ({
+    body: { type: 'handle', from: 'app' },
+    observed: { request, result, isEmpty: result === 'SELECT 0' },
+  });
   const job = statement('update stock set n = n - 1', 'UPDATE 1');
   const others = [statement('select from stock', 'SELECT 0'), statement('delete from stocks', 'DELETE 1')];
   const race = [{ body: { type: 'races.send', name: 'order' } }, { body: { type: 'handle', from: 'test' } }, job, ...others, job];
   const trace = [job, ...race, { body: { type: 'races.end' } }, job].map((event, index) => ({ ...event, index }));
   const shown = { request: '(background)', text: 'update stock set n = n - 1 -> UPDATE 1' };
-  expect(stepsOf(trace as unknown as TraceEvent[], ['stock'])).toEqual([shown, shown]);
+  expect(stepsOf(trace as unknown as TraceEvent[], ['stock'])).toMatchObject([shown, shown]);
 });
 
 test('a statement without an origin belongs to the request of its transaction', () => {
@@ -52,7 +55,7 @@ test.each([
     ['reads a', 'writes to b'],
   ],
 ])('a file is read once, and only in a race that changes one: %j', (words, shown) => {
-  const notes = words.map((one) => ({ kind: one.startsWith('reads') ? 'read' : 'unsynced', words: one, within: 1 }));
+  const notes = words.map((one) => ({ operation: one.startsWith('reads') ? 'read' : 'write', path: one.at(-1), words: one, within: 1 }));
   const events = [{ body: { type: 'races.send', name: 'add' } }, { body: { type: 'handle', from: 'test' }, observed: { notes } }];
   const steps = stepsOf(events.map((event, index) => ({ ...event, index })) as unknown as TraceEvent[]);
   expect(steps.map(({ text }) => text).filter((text) => text !== 'arrives')).toEqual(shown);
@@ -68,4 +71,12 @@ test('can end before the retry, and so without the job that it causes', () => {
   const trace = events.map((event, index) => ({ ...event, index })) as unknown as TraceEvent[];
   expect(stepsOf(trace, ['stock']).at(-1)?.text).toContain('update stock');
   expect(stepsOf(beforeRetry(trace), ['stock']).map(({ text }) => text)).toEqual(['arrives', 'app is killed']);
+});
+
+test('the fields of a step decide, whatever its words are', () => {
+  const command = (request: string) => ({ body: { type: 'handle', from: 'app' }, observed: { request, result: 'a -> b' }, within: 1 });
+  const events = [{ body: { type: 'races.send', name: 'add #7' } }, { body: { type: 'handle', from: 'test' } }, command('reads x')];
+  expect(stepsOf(events.map((event, index) => ({ ...event, index })) as unknown as TraceEvent[])).toMatchObject([
+    { name: 'add #7', kind: 'statement', subject: 'reads x', result: 'a -> b' },
+  ]);
 });

@@ -142,14 +142,11 @@ export class HttpWire {
     for (const { request, response, asked, handled, responded } of [...this.#exchanges.values(), this.#overHttp2].flat()) {
       const { method = '', path = '' } = requestLineOf(request) ?? {};
       const sent = parsed(request, 'REQUEST');
-      const received = parsed(
-        response ?? '',
-        'RESPONSE',
-        finalStatusOf(response ?? '')?.startsWith('5') === true ? ERROR_BODY_MAX : BODY_MAX,
-      );
+      const status = Number(finalStatusOf(response ?? ''));
+      const received = parsed(response ?? '', 'RESPONSE', status >= 500 ? ERROR_BODY_MAX : BODY_MAX);
       const texts = {
         request: `${method} ${path} ${sent.body}`.trim(),
-        ...(response === undefined ? {} : { result: `${finalStatusOf(response)} ${received.body}`.trim() }),
+        ...(response === undefined ? {} : { status, returned: received.body, result: `${status} ${received.body}`.trim() }),
       };
       const url = [`URL ${handled?.node}${path.split('?')[0]}`];
       for (const event of [asked, asked && this.#answers.get(asked)]) if (event !== undefined) observe(event, texts);

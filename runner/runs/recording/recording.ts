@@ -4,7 +4,7 @@
  */
 import type { CallTracker } from '../../../src/core/calls.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
-import type { DescribeMessage, Note } from '../../../src/core/observed.js';
+import type { DescribeMessage, Note, Observed } from '../../../src/core/observed.js';
 import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { StepKind } from '../../../src/core/steps.js';
@@ -134,7 +134,7 @@ export class Recording implements CallTracker {
       ...(OF_NAMES.has(operation) ? [`names ${node}`] : []),
     ];
     const access = kind === 'read' ? { reads: names } : { writes: names };
-    this.#note({ at: this.origins.now, node, kind, words, source, within: origin.request, ...access });
+    this.#note({ at: this.origins.now, node, kind, operation, path, words, source, within: origin.request, ...access });
   }
 
   usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void {
@@ -143,9 +143,9 @@ export class Recording implements CallTracker {
     this.#note({ at, node, kind: 'expiry', words: `the key ${key} expires`, writes: [`key ${key}`] });
   }
 
-  ranCommand(words: readonly string[], reply: string, isInner: boolean): void {
+  ranCommand(words: readonly string[], reply: string, isInner: boolean, outcome?: Observed): void {
     if (isInner) return this.#command?.uses.ranInside(words);
-    if (this.#command !== undefined) observe(this.#command.event, this.#command.uses.ended(words, reply));
+    if (this.#command !== undefined) observe(this.#command.event, { ...this.#command.uses.ended(words, reply), ...outcome });
     this.#command = undefined;
   }
 

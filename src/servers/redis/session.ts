@@ -229,7 +229,10 @@ export class Session implements Connection {
       this.state.commands++;
       this.#log(words);
       const reply = this.#notingWrites(() => this.#run(words));
-      this.state.process.calls?.ranCommand(words, reply === WAITING ? '' : shownReply(reply), false);
+      this.state.process.calls?.ranCommand(words, reply === WAITING ? '' : shownReply(reply), false, {
+        error: reply instanceof ReplyError ? reply.message : undefined,
+        isEmpty: reply === null || reply === NO_ARRAY || (Array.isArray(reply) && reply.length === 0),
+      });
       if (reply !== WAITING && !this.#isExecuting) this.answer(reply);
       this.#isExecuting = false;
       this.state.serveWaiting();
