@@ -1,7 +1,7 @@
 /**
- * What 0.2.0 (dec4951), 0.3.0 (5138d65), 0.4.0 (7c0aaada) and 0.5.0 (959c4da4) have stored still opens, and their programs, commands, documents
- * and exports still work. The samples were made with those releases. Never edit or record their projects again: stored storms and cases have
- * digests of them.
+ * What 0.2.0 (dec4951), 0.3.0 (5138d65), 0.4.0 (7c0aaada), 0.5.0 (959c4da4) and 0.6.0 (eec0c061) have stored still opens, and their programs,
+ * commands, documents and exports still work. The samples were made with those releases. Never edit or record their projects again: stored storms
+ * and cases have digests of them.
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -46,13 +46,17 @@ const replayOf = (name: string, variable?: string): Command => [
 ];
 const trialOf = (kind: string): Command => replayOf(`trial-${kind}`, `KIND=${kind}`);
 const workloadOf = (guarantee: string): Command => replayOf(`workload-${guarantee}`, `GUARANTEE=${guarantee}`);
+const timedCheckOf = (model: string): string => `check-history histories/${model}.jsonl --model ${model} --time-unit ms`;
 
 const second = copyOf('dec4951');
 const third = copyOf('5138d65');
 const fourth = copyOf('7c0aaada');
 const fifth = copyOf('959c4da4');
+const sixth = copyOf('eec0c061');
+// Its description imports the files of the project.
+execFileSync('tar', ['xzf', '../recording.tar.gz'], { cwd: join(sixth, 'project') });
 afterAll(() => {
-  for (const path of [second, third, fourth, fifth]) rmSync(path, { recursive: true });
+  for (const path of [second, third, fourth, fifth, sixth]) rmSync(path, { recursive: true });
 });
 
 const RELEASES: readonly Release[] = [
@@ -150,6 +154,29 @@ const RELEASES: readonly Release[] = [
     programs: ['library.mjs', 'accepted.mjs ../new-races/report.json'],
     hasCluster: false,
   },
+  {
+    version: '0.6.0',
+    samples: sixth,
+    project: join(sixth, 'project'),
+    commands: [
+      ...['recorded', 'rule-by-a-race'].map((name) => replayOf(name)),
+      workloadOf('lock'),
+      ...fullOnly(
+        ...['rule-in-turn', 'rule-by-a-failure'].map((name) => replayOf(name)),
+        ...['jobs', 'rate-limit', 'unique-ids'].map(workloadOf),
+        ['races ./blog.races.js --workers 1 --triples 0 --fail-fast', 1, /lost-update\//],
+      ),
+      ['replay saved/kelpie-node.json --json', 0, PASSES],
+      ['report ../storm-with-causes', 0, /a kill empties the cache/, 'accepted-group'],
+      ['storm --scenario ./cache.sim.js --seeds 6 --workers 1', 0, /accepted: a kill empties the cache/],
+      ['report ../finished', 0, /6 of 6 runs passed/],
+      ['races ./hotel.races.js --workers 1 --triples 0 --out ../new-races', 0, /rule-broken/, 'rules'],
+      [`${timedCheckOf('lock')} --permits 1 --lease-ms 100 --clock-error-ms 1`, 1, /"violations"/, 'history-lock'],
+      [`${timedCheckOf('rate-limit')} --limit 1 --window-ms 100 --window sliding`, 1, /"violations"/, 'history-rate-limit'],
+    ],
+    programs: ['library.mjs', 'accepted.mjs ../new-races/report.json'],
+    hasCluster: false,
+  },
 ];
 
 /** Fields that describe one run, and that another run of the same command need not have. */
@@ -204,6 +231,15 @@ test.skipIf(tlcPlace === undefined)('`run --tlc` has every field of 0.5.0', () =
   expect(lostSince(join(fifth, 'documents', 'run-tlc.json'), stdout)).toEqual([]);
 });
 
+test('a storm of 0.6.0 whose seeds chose their scenarios can be resumed', () => {
+  // That needs a project without simulations.
+  const empty = join(sixth, 'cluster');
+  writeFileSync(join(empty, 'package.json'), '{}');
+  const { code, stdout, stderr } = kelpie(empty, 'storm --seeds 6 --from 4 --workers 1 --out ../unfinished --resume'.split(' '));
+  expect(code, stderr).toBe(0);
+  expect(stdout).toContain('6 of 6 runs passed');
+});
+
 test('a test of 0.3.0 passes under Vitest', () => {
   // Vitest transforms a linked checkout, but not an installed package.
   writeFileSync(join(third, 'vitest.config.mjs'), 'export default { test: { server: { deps: { external: [/\\/dist\\//] } } } };');
@@ -233,10 +269,12 @@ test.skipIf(process.arch !== 'x64').concurrent.each(CLUSTERS)(
   },
 );
 
-test.skipIf(process.arch !== 'x64').concurrent.each(['SIGTERM', 'SIGKILL'])(
-  'a node goes on with the store that 0.5.0 has left after %s',
-  async (signal) => {
-    const cwd = join(fifth, 'cluster');
+const STORES = ['SIGTERM', 'SIGKILL'].flatMap((signal) => [['0.5.0', signal, fifth] as const, ['0.6.0', signal, sixth] as const]);
+
+test.skipIf(process.arch !== 'x64').concurrent.each(STORES)(
+  'a node goes on with the store that %s has left after %s',
+  async (_, signal, samples) => {
+    const cwd = join(samples, 'cluster');
     execFileSync('tar', ['xzf', `after-${signal}.tar.gz`], { cwd });
     const env = { ...process.env, PORT: `${await freePortPair()}` };
     const { stdout } = await promisify(execFile)(process.execPath, ['node.mjs', 'read', `after-${signal}`], { cwd, env });
