@@ -133,10 +133,16 @@ const keyOf = ({ seed, workload }: Case): string => canonical([seed, workload['p
 export const setupKeyOf = ({ background, settleMs, warmUpMs = 0 }: Habits): string => canonical([background, settleMs, warmUpMs]);
 
 /** Undefined if the outcome is acceptable. */
-function objectionTo({ trial }: Plan, rules: Rules, observation: Observation, baselines: readonly Baseline[]): string | undefined {
+interface Failed {
+  readonly text: string;
+  /** Of the problem. Absent in the saved answers of versions before 0.7.0. */
+  readonly id?: string;
+}
+
+function objectionTo({ trial }: Plan, rules: Rules, observation: Observation, baselines: readonly Baseline[]): Failed | undefined {
   const groups = baselines.map(({ outcomes }) => outcomes);
   const { objection } = assessTrial(trial, observation, new Judge(new Comparer(withLearned(rules, groups)), baselines));
-  return objection && objectionText(trial, objection, new Comparer(rules));
+  return objection && { text: objectionText(trial, objection, new Comparer(rules)), id: objection.problem.id };
 }
 
 async function playWarm(playing: Playing, next: NextPlan): Promise<void> {
@@ -224,17 +230,18 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     if (plan.rules === undefined || observation === undefined) return;
     if (current.playing?.stage.hasMissed === true) currentProcess('races').caveat(MISSED);
     const objection = objectionNow(plan, plan.rules, observation);
-    if (objection !== undefined) new Checks(platform, stage).assert(false, objection);
+    if (objection !== undefined) new Checks(platform, stage).assert(false, objection.text, objection.id);
   }
 
   /** A case file has no answers of a real server for its serial runs. It has their verdict on the one outcome that it was saved with. */
-  function objectionNow(plan: Plan, rules: Rules, observation: Observation): string | undefined {
+  function objectionNow(plan: Plan, rules: Rules, observation: Observation): Failed | undefined {
     const { realServers } = currentProcess('races');
     const key = (): string => keyOfAnswer(JSON.stringify([plan, asKeyed(observation)]));
     if (withoutServer !== undefined) {
       const saved = unguarded(() => savedAnswer(key()));
       if (saved === undefined) realServers.abort(withoutServer);
-      return saved && (JSON.parse(saved) as string);
+      const failed = saved === undefined ? undefined : (JSON.parse(saved) as Failed | string);
+      return typeof failed === 'string' ? { text: failed } : failed;
     }
     if (known === undefined) throw new Error('the serial runs of this case are missing; it must be run by a command');
     const objection = objectionTo(plan, rules, observation, known.baselines);

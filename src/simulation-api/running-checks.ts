@@ -123,11 +123,13 @@ export class Checks {
     this.#placeOf = environment?.placeOf;
   }
 
-  assert(condition: unknown, message: string): void {
+  /** @param finding identifies an assertion of this package, which has no place in the user's code. */
+  assert(condition: unknown, message: string, finding?: string): void {
     if (typeof message !== 'string' || message === '') this.#refuse('sim.assert needs a message that says what went wrong');
     running()?.asserts?.();
     if (this.#holds('assert', message, condition)) return this.#stage.held?.('assert', 1);
-    if (this.#failUnlessPast('assert', 'the assertion holds', message, this.#located(callStack()))) throw new AssertionFailed(message);
+    const evidence = finding === undefined ? this.#located(callStack()) : { finding };
+    if (this.#failUnlessPast('assert', 'the assertion holds', message, evidence)) throw new AssertionFailed(message);
   }
 
   always(name: string, check: () => boolean | string | void): void {

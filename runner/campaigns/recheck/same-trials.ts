@@ -10,7 +10,7 @@ import type { Trial } from '../../../src/races/trial.js';
 import { playerOf } from '../../../src/races/trials/lookup.js';
 import type { CaseFile } from '../../cases/case.js';
 import type { Project } from '../../cases/project.js';
-import { type Expected, verdictOf } from '../../runs/case-verdict.js';
+import { type Expected, failsAlike, verdictOf } from '../../runs/case-verdict.js';
 import { acceptedPathOf, readAccepted } from '../../files/accepted.js';
 import type { Found } from '../races/findings.js';
 import { withAcceptance } from '../races/report-of.js';
@@ -50,17 +50,18 @@ class SameTrials implements Share {
   }
 }
 
-/** Such as `left a state that no serial order leaves`. The requests before it may be in another order, and the data after it renamed. */
-function problemOf({ verdict, signature }: Expected, names: readonly string[]): string {
+/**
+ * For a case without an identity, as those before 0.7.0: such as `left a state that no serial order leaves`. The requests before it may be in
+ * another order, and the data after it renamed.
+ */
+function storedProblem({ signature }: Expected, names: readonly string[]): string {
   const [sentence = ''] = signature.split(' | ');
   const isOfSubject = (word: string): boolean =>
     word === 'and' || word.includes('#') || names.some((name) => name.split(' ').includes(word));
-  return verdict === 'violation'
-    ? sentence
-        .split(' ')
-        .filter((word) => !isOfSubject(word))
-        .join(' ')
-    : verdict;
+  return sentence
+    .split(' ')
+    .filter((word) => !isOfSubject(word))
+    .join(' ');
 }
 
 /** @param passed the run of the saved case */
@@ -74,7 +75,12 @@ export async function searchSameTrials(file: CaseFile, passed: Run, project: Pro
   const seed = Number(file.case.seed);
   const runs = new Runs({ seed, isOver: () => false, execute: (order, onBegin) => threads.execute(order, onBegin) });
 
-  const hasSameProblem = ({ recorded }: Found): boolean => problemOf(verdictOf(recorded.run), names) === problemOf(file.expected, names);
+  const hasSameProblem = ({ recorded }: Found): boolean => {
+    const [saved, now] = [file.expected, verdictOf(recorded.run)];
+    // A crash that an edit has moved to other code is still no fix.
+    if (saved.verdict !== 'violation' || now.verdict !== 'violation') return saved.verdict === now.verdict;
+    return saved.identity === undefined ? storedProblem(saved, names) === storedProblem(now, names) : failsAlike(saved, now);
+  };
   const isOpenError = (found: Found): boolean =>
     found.finding.level === 'error' && withAcceptance(found, explorer.findings.all, accepted).accepted === undefined;
   const explorer: Explorer = new Explorer(runs, {

@@ -54,7 +54,12 @@ export function judgedByRule(own: TrialKind): TrialKind {
       const breach = outcome.rules?.find(({ name }) => name === rule?.name)?.breach;
       if (breach === undefined) return { excuses: [] };
       const says = breach.hasThrown ? `made the rule '${rule?.name}' throw an error` : `broke the rule '${rule?.name}'`;
-      const problem = { level: 'error', says, label: breach.moment } as const;
+      const problem = {
+        level: 'error',
+        id: `${breach.hasThrown ? 'rule-threw' : 'rule-broken'}/${rule?.name}`,
+        says,
+        label: breach.moment,
+      } as const;
       return { objection: { problem, outcome, expected: [], sources: sourcesOf(outcome.state), lines: breach.lines }, excuses: [] };
     },
 

@@ -59,6 +59,7 @@ const label = 'in a burst';
 const SHARED: KnownProblem = {
   level: 'error',
   kind: 'transaction without its connection',
+  id: 'shared',
   says: 'began transactions on connections that were in those of other requests',
   label,
   remedy:
@@ -68,6 +69,7 @@ const SHARED: KnownProblem = {
 const UNLIMITED: KnownProblem = {
   level: 'error',
   kind: 'more connections than the server allows',
+  id: 'unlimited',
   says: 'each opened a connection, until the server rejected further ones',
   label,
   scope: 'service',
@@ -78,6 +80,7 @@ const UNLIMITED: KnownProblem = {
 const standstill = (idle: number): KnownProblem => ({
   level: 'error',
   kind: 'exhausted pool',
+  id: 'standstill',
   says: `came to a standstill${idle === 0 ? '' : `, with ${idle} connections idle in a transaction`}`,
   label,
   remedy:

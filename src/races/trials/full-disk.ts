@@ -9,6 +9,7 @@ import type { TrialKind } from './trial-kind.js';
 export const FULL_DISK = {
   level: 'error',
   kind: 'full disk',
+  id: 'full-disk',
   says: "needed more space than 'diskBytes' together",
   label: 'with a full disk',
   scope: 'service',
@@ -19,6 +20,7 @@ const LEFTOVERS = {
   ...FULL_DISK,
   level: 'warning',
   kind: 'full disk after a kill',
+  id: 'leftovers',
   says: 'left files that took the space which later work needed',
   remedy: 'Remove leftover temporary files when the app starts. This is harmless if each restart gets an empty disk.',
 } as const satisfies KnownProblem;

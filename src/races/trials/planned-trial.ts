@@ -27,6 +27,8 @@ export type Level = 'error' | 'warning';
 
 export interface Problem {
   readonly level: Level;
+  /** Tells it from the other problems of its kind of trial. Saved cases depend on it, so it never changes. */
+  readonly id: string;
   /** Completes a sentence about the requests. */
   readonly says: string;
   /** What the report calls the wrong outcome, such as `at the same time`. */

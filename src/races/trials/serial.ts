@@ -11,7 +11,7 @@ import type { PlannedTrial, Planning, Problem } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
 const WARM_WAIT_MS_MAX = 60_000;
-const REPEATED: Problem = { level: 'error', says: 'had its effect twice', label: 'retried' };
+const REPEATED: Problem = { level: 'error', id: 'repeated', says: 'had its effect twice', label: 'retried' };
 const WITH_KEY = {
   kind: 'repeated despite its idempotency key',
   remedy: 'Store the key under a unique index in the same transaction as the work, and respond with the stored result.',

@@ -64,13 +64,14 @@ const common = {
   remedy: 'On SIGTERM, first await server.close(), which waits for the running requests. Only then close pools and clients, and exit.',
 } as const;
 const PROBLEMS = {
-  dropped: { ...common, level: 'error', says: 'was not finished, although the app handles the signal' },
-  givenUp: { ...common, level: 'warning', says: 'was not finished, and takes longer than the grace period' },
-  exits: { ...common, level: 'warning', says: 'was not finished, because the handler of the signal exits at once' },
+  dropped: { ...common, level: 'error', id: 'dropped', says: 'was not finished, although the app handles the signal' },
+  givenUp: { ...common, level: 'warning', id: 'given-up', says: 'was not finished, and takes longer than the grace period' },
+  exits: { ...common, level: 'warning', id: 'exits', says: 'was not finished, because the handler of the signal exits at once' },
   refused: {
     ...common,
     level: 'error',
     kind: 'request refused after SIGTERM',
+    id: 'refused',
     says: 'was not served',
     remedy:
       "On SIGTERM, fail the readiness check but go on serving for 'drainMs'. Only then close the server, and after it pools and clients.",
@@ -86,6 +87,7 @@ function slowShutdown({ gracePeriodMs, isDeclared, isOfResponse }: Overrun, leve
     kind: 'slow shutdown',
     // Earlier versions gave this name to a request that outlasted a minute.
     ...(level === 'error' && { formerKind: common.kind }),
+    id: 'slow-shutdown',
     says: `${what} ${gracePeriodMs / 1_000} s later, ${when}`,
     remedy:
       "Move long work into a job that resumes after a restart. Or give the app more time in production, and declare it as 'gracePeriodMs'.",

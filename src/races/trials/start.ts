@@ -45,9 +45,15 @@ const remedy =
   'Take a lock, such as pg_advisory_lock, before reading what is applied, and keep it until the last write. Or migrate and seed in a step of the deploy.';
 const common = { label: 'started together', remedy } as const;
 const PROBLEMS = {
-  state: { ...common, level: 'error', kind: 'race at startup', says: 'left a state that two starts in turn do not leave' },
-  down: { ...common, level: 'error', kind: 'blocked startup', says: 'did not both come up, even after restarts' },
-  crash: { ...common, level: 'warning', kind: 'crash at startup', says: 'came up only after one had crashed and was restarted' },
+  state: { ...common, level: 'error', kind: 'race at startup', id: 'state', says: 'left a state that two starts in turn do not leave' },
+  down: { ...common, level: 'error', kind: 'blocked startup', id: 'down', says: 'did not both come up, even after restarts' },
+  crash: {
+    ...common,
+    level: 'warning',
+    kind: 'crash at startup',
+    id: 'crash',
+    says: 'came up only after one had crashed and was restarted',
+  },
 } as const satisfies Record<string, KnownProblem>;
 
 const IN_TURN: Start = { kind: 'start', before: [], sent: [], instances: 2, isBaseline: true };

@@ -21,8 +21,13 @@ const common = {
     'Lock the stored token (select ... for update) from reading it until its replacement is stored, and check under the lock whether it is still expired.',
 } as const;
 const PROBLEMS = {
-  fails: { ...common, level: 'error', says: 'both redeemed a token that works only once, and one request failed' },
-  recovers: { ...common, level: 'warning', says: 'both redeemed a token that works only once, for which a provider may revoke the grant' },
+  fails: { ...common, level: 'error', id: 'fails', says: 'both redeemed a token that works only once, and one request failed' },
+  recovers: {
+    ...common,
+    level: 'warning',
+    id: 'recovers',
+    says: 'both redeemed a token that works only once, for which a provider may revoke the grant',
+  },
 } as const satisfies Record<string, KnownProblem>;
 
 async function plan(search: Planning): Promise<readonly PlannedTrial<Token>[]> {

@@ -38,6 +38,7 @@ const says = 'left a state that an undisturbed delivery does not leave';
 const REPEATED = {
   level: 'error',
   kind: 'webhook applied twice',
+  id: 'repeated',
   says,
   label: 'delivered twice',
   remedy: "Store the event's id under a unique index, in the same transaction as its work, and do nothing if it is there already.",
@@ -46,6 +47,7 @@ const PROBLEMS: Readonly<Record<Webhook['delivery'], KnownProblem>> = {
   early: {
     level: 'error',
     kind: 'early webhook',
+    id: 'early',
     says,
     label: 'delivered early',
     remedy:
@@ -56,6 +58,7 @@ const PROBLEMS: Readonly<Record<Webhook['delivery'], KnownProblem>> = {
   late: {
     level: 'error',
     kind: 'webhook out of order',
+    id: 'late',
     says,
     label: 'out of order',
     remedy:
@@ -67,6 +70,7 @@ const EXTRA_ENTRY: KnownProblem = {
   ...REPEATED,
   level: 'warning',
   kind: 'entry for each delivery',
+  id: 'extra-entry',
   says: 'left one more entry than an undisturbed delivery, in data that no request reads',
   isDeclarable: true,
 };

@@ -11,20 +11,38 @@ const label = 'at the same time';
 const ofResponses = { label, showsBodies: true } as const;
 
 export const RACE_PROBLEMS = {
-  state: { level: 'error', says: 'left a state that no serial order leaves', label },
-  status: { level: 'error', says: 'got statuses that no serial order gets', ...ofResponses },
-  deletedTwice: { level: 'warning', says: 'got statuses that no serial order gets', ...ofResponses },
-  furtherEntry: { level: 'warning', says: 'left the right data, apart from a further entry', label, isDeclarable: true },
-  noResponse: { level: 'error', says: 'got no response', ...ofResponses },
-  body: { level: 'warning', says: 'got a body that fits no serial order', ...ofResponses },
-  bodies: { level: 'warning', says: 'got bodies that each fit a serial order, but not the same one', isVague: true, ...ofResponses },
-  rejected: { level: 'warning', says: 'failed without an effect, with a status that does not ask for a retry', ...ofResponses },
+  state: { level: 'error', id: 'state', says: 'left a state that no serial order leaves', label },
+  status: { level: 'error', id: 'status', says: 'got statuses that no serial order gets', ...ofResponses },
+  deletedTwice: { level: 'warning', id: 'status', says: 'got statuses that no serial order gets', ...ofResponses },
+  furtherEntry: {
+    level: 'warning',
+    id: 'further-entry',
+    says: 'left the right data, apart from a further entry',
+    label,
+    isDeclarable: true,
+  },
+  noResponse: { level: 'error', id: 'no-response', says: 'got no response', ...ofResponses },
+  body: { level: 'warning', id: 'body', says: 'got a body that fits no serial order', ...ofResponses },
+  bodies: {
+    level: 'warning',
+    id: 'bodies',
+    says: 'got bodies that each fit a serial order, but not the same one',
+    isVague: true,
+    ...ofResponses,
+  },
+  rejected: {
+    level: 'warning',
+    id: 'rejected',
+    says: 'failed without an effect, with a status that does not ask for a retry',
+    ...ofResponses,
+  },
   dividedPipeline: {
     level: 'warning',
+    id: 'divided-pipeline',
     says: 'left an outcome that no serial order has, though a pipeline this short is seldom divided',
     label,
   },
-  recorded: { level: 'warning', says: 'got a rejection, and left data that no serial order writes', label },
+  recorded: { level: 'warning', id: 'recorded', says: 'got a rejection, and left data that no serial order writes', label },
 } as const satisfies Record<string, Problem>;
 
 const OF_BODIES = { all: undefined, each: RACE_PROBLEMS.bodies, none: RACE_PROBLEMS.body } as const;

@@ -24,6 +24,7 @@ const label = 'disturbed';
 export const EXIT = {
   level: 'warning',
   kind: 'exit on a lost connection',
+  id: 'exit',
   says: 'ended the process',
   label,
   scope: 'service',
@@ -34,6 +35,7 @@ export const EXIT = {
 export const STOPPED = {
   level: 'error',
   kind: 'no recovery from a lost connection',
+  id: 'stopped',
   says: 'did not work again, although the dependency had recovered',
   label: 'afterwards',
   remedy:
@@ -56,6 +58,7 @@ export const PROBLEMS = {
   twice: {
     level: 'error',
     kind: 'repeated after a lost connection',
+    id: 'twice',
     says: 'had its effect twice',
     label,
     remedy:
@@ -64,6 +67,7 @@ export const PROBLEMS = {
   twiceByDelay: {
     level: 'error',
     kind: 'repeated while still in progress',
+    id: 'twice-by-delay',
     says: 'was begun again meanwhile, and had its effect twice',
     label: 'slow',
     remedy:
@@ -72,6 +76,7 @@ export const PROBLEMS = {
   overtaken: {
     level: 'error',
     kind: 'late reply applied',
+    id: 'overtaken',
     says: 'then left a state that no undisturbed run leaves',
     label: 'slow',
     remedy:
@@ -80,6 +85,7 @@ export const PROBLEMS = {
   unfinished: {
     level: 'warning',
     kind: 'unfinished after a failure',
+    id: 'unfinished',
     says: 'stayed half done',
     label,
     remedy:

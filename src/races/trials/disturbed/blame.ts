@@ -25,6 +25,7 @@ export function objectionToStatus(result: Result, peer: string, undisturbed: rea
   const problem: KnownProblem = {
     level: 'error',
     kind: 'client blamed for a failure',
+    id: 'client-blamed',
     says: `got ${result.status}, which blames the client, although it succeeds while ${peer} works`,
     label: 'disturbed',
     scope: 'dependency',

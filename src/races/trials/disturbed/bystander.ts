@@ -61,12 +61,25 @@ const PROBLEMS = {
     level: 'error',
     // One loop or queue is blocked by each dependency that it uses.
     subject: 'background work',
+    id: 'job',
     says: 'does not use that host, but its background work was not done 11 minutes later',
     remedy:
       'Catch the error of each item, and go on with the next. Put a failed item back with a delay, and skip it until then. Or give each dependency a queue of its own.',
   },
-  request: { ...common, level: 'error', says: 'does not use that host, but still failed 11 minutes later', remedy: FOR_REQUESTS },
-  atFirst: { ...common, level: 'warning', says: 'does not use that host, but failed until the others had given up', remedy: FOR_REQUESTS },
+  request: {
+    ...common,
+    level: 'error',
+    id: 'request',
+    says: 'does not use that host, but still failed 11 minutes later',
+    remedy: FOR_REQUESTS,
+  },
+  atFirst: {
+    ...common,
+    level: 'warning',
+    id: 'at-first',
+    says: 'does not use that host, but failed until the others had given up',
+    remedy: FOR_REQUESTS,
+  },
 } as const satisfies Record<string, KnownProblem>;
 
 /** Background work must give way, so the requests that cause it get their responses first. */

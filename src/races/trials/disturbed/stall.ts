@@ -55,13 +55,20 @@ const common = {
   remedy: 'Give the call a deadline that covers its body too: pass signal: AbortSignal.timeout(10_000) to fetch, axios or http.request.',
 } as const;
 const PROBLEMS = {
-  never: { ...common, level: 'error', kind: 'call without a timeout', says: 'got no response in 15 minutes' },
-  slow: { ...common, level: 'warning', kind: 'call with a long timeout', says: 'waited more than two minutes for its response' },
-  hangs: { ...common, level: 'warning', kind: 'call without a timeout', says: 'still waited after 15 minutes' },
+  never: { ...common, level: 'error', kind: 'call without a timeout', id: 'no-response', says: 'got no response in 15 minutes' },
+  slow: {
+    ...common,
+    level: 'warning',
+    kind: 'call with a long timeout',
+    id: 'slow',
+    says: 'waited more than two minutes for its response',
+  },
+  hangs: { ...common, level: 'warning', kind: 'call without a timeout', id: 'hangs', says: 'still waited after 15 minutes' },
   blocks: {
     ...common,
     level: 'error',
     kind: 'call without a timeout',
+    id: 'blocks',
     says: 'still waited after 15 minutes, and later work waited behind it',
   },
 } as const satisfies Record<string, KnownProblem>;

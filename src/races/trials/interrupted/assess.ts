@@ -14,24 +14,50 @@ import type { Retried } from './play.js';
 import { type RecordedFailure, recordedFailureOf } from './recorded-failure.js';
 
 export const INTERRUPTION_PROBLEMS = {
-  halfDone: { level: 'error', says: 'left a state that is neither done nor not done', label: 'interrupted' },
-  lostAfterResponse: { level: 'error', says: 'was acknowledged, and its work was lost', label: 'interrupted' },
-  unstoredAfterCalls: { level: 'error', says: 'was acknowledged and made its calls, but its data was not stored', label: 'interrupted' },
-  leftToNextRequest: { level: 'error', says: 'was acknowledged, but its work waited for the next request', label: 'interrupted' },
-  repairedByRetry: { level: 'warning', says: 'stays half done until it is retried', label: 'interrupted' },
+  halfDone: { level: 'error', id: 'half-done', says: 'left a state that is neither done nor not done', label: 'interrupted' },
+  lostAfterResponse: { level: 'error', id: 'lost-after-response', says: 'was acknowledged, and its work was lost', label: 'interrupted' },
+  unstoredAfterCalls: {
+    level: 'error',
+    id: 'unstored-after-calls',
+    says: 'was acknowledged and made its calls, but its data was not stored',
+    label: 'interrupted',
+  },
+  leftToNextRequest: {
+    level: 'error',
+    id: 'left-to-next-request',
+    says: 'was acknowledged, but its work waited for the next request',
+    label: 'interrupted',
+  },
+  repairedByRetry: { level: 'warning', id: 'repaired-by-retry', says: 'stays half done until it is retried', label: 'interrupted' },
   unreadEntry: {
     level: 'warning',
+    id: 'unread-entry',
     says: 'left one entry too many or too few, in data that no request reads',
     label: 'interrupted',
     isDeclarable: true,
   },
-  lostToken: { level: 'warning', says: 'had redeemed a token that works only once, and lost its replacement', label: 'retried' },
-  recordedFailure: { level: 'warning', says: 'left data that no serial order writes', label: 'interrupted' },
-  leftByFailure: { level: 'warning', says: 'was recorded as failed, but a part of its work stays', label: 'interrupted' },
-  retry: { level: 'error', says: 'was retried, and is then done neither once nor twice', label: 'retried' },
-  retryBlocked: { level: 'error', says: 'then blocked its own retry', label: 'retried' },
-  retryFails: { level: 'warning', says: 'is done, but its retry got an error status that no serial order gets', label: 'retried' },
-  lostTtl: { level: 'warning', says: 'left a key without its TTL, even after a retry', label: 'retried' },
+  lostToken: {
+    level: 'warning',
+    id: 'lost-token',
+    says: 'had redeemed a token that works only once, and lost its replacement',
+    label: 'retried',
+  },
+  recordedFailure: { level: 'warning', id: 'recorded-failure', says: 'left data that no serial order writes', label: 'interrupted' },
+  leftByFailure: {
+    level: 'warning',
+    id: 'left-by-failure',
+    says: 'was recorded as failed, but a part of its work stays',
+    label: 'interrupted',
+  },
+  retry: { level: 'error', id: 'retry', says: 'was retried, and is then done neither once nor twice', label: 'retried' },
+  retryBlocked: { level: 'error', id: 'retry-blocked', says: 'then blocked its own retry', label: 'retried' },
+  retryFails: {
+    level: 'warning',
+    id: 'retry-fails',
+    says: 'is done, but its retry got an error status that no serial order gets',
+    label: 'retried',
+  },
+  lostTtl: { level: 'warning', id: 'lost-ttl', says: 'left a key without its TTL, even after a retry', label: 'retried' },
 } as const satisfies Record<string, Problem>;
 
 const PROBLEMS = INTERRUPTION_PROBLEMS;

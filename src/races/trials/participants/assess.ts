@@ -10,17 +10,23 @@ import type { Assessment, Problem } from '../planned-trial.js';
 import type { Baselines } from '../trial-kind.js';
 import { inOrder, isDueOnce, type Job, type JobObservation, modeOf, withJobsWaiting } from './job-trial.js';
 
-const onTwo = { says: 'did more than on one instance', label: 'two instances', isOfOne: true } as const;
+const onTwo = { id: 'more-on-two', says: 'did more than on one instance', label: 'two instances', isOfOne: true } as const;
 const killed = { label: 'killed', isOfOne: true } as const;
 
 export const JOB_PROBLEMS = {
   twice: { ...onTwo, level: 'error' },
   twiceAsOften: { ...onTwo, level: 'warning' },
-  halfDone: { ...killed, level: 'error', says: 'left a state that its next run did not repair' },
-  unreadEntry: { ...killed, level: 'warning', says: 'left one entry too many or too few, in data that nothing reads', isDeclarable: true },
-  repeatedCall: { ...killed, level: 'error', says: 'repeated a call in its next run' },
-  repeatedMail: { ...killed, level: 'warning', says: 'repeated a mail in its next run' },
-  lostCall: { ...killed, level: 'warning', says: 'never made its call' },
+  halfDone: { ...killed, level: 'error', id: 'half-done', says: 'left a state that its next run did not repair' },
+  unreadEntry: {
+    ...killed,
+    level: 'warning',
+    id: 'unread-entry',
+    says: 'left one entry too many or too few, in data that nothing reads',
+    isDeclarable: true,
+  },
+  repeatedCall: { ...killed, level: 'error', id: 'repeated-call', says: 'repeated a call in its next run' },
+  repeatedMail: { ...killed, level: 'warning', id: 'repeated-mail', says: 'repeated a mail in its next run' },
+  lostCall: { ...killed, level: 'warning', id: 'lost-call', says: 'never made its call' },
 } as const satisfies Record<string, Problem>;
 
 const OWN_FILES: Excuse = { what: 'files beside a job on two instances', why: 'each instance has a disk of its own' };

@@ -38,7 +38,13 @@ const SCHEDULE = z.strictObject({
 export type Schedule = z.infer<typeof SCHEDULE>;
 
 export const SCHEDULE_KIND = 'race with its own work';
-const PROBLEM: Problem = { level: 'error', says: 'left another outcome than in the opposite order', label: 'this order', isOfOne: true };
+const PROBLEM: Problem = {
+  level: 'error',
+  id: 'other-order',
+  says: 'left another outcome than in the opposite order',
+  label: 'this order',
+  isOfOne: true,
+};
 const REMEDIES = {
   job: 'Queue the job after the last write and the commit of the request, so that the worker cannot come before them.',
   branch: 'Await each of these steps before the next one begins.',
