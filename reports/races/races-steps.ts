@@ -102,9 +102,7 @@ function mostRelevant(steps: readonly RaceStep[], { outcomes }: RaceFinding): Re
 }
 
 export function shownSteps(finding: RaceFinding): readonly RaceStep[] {
-  const steps = finding.steps
-    .map(withFields)
-    .filter(({ kind, subject = '' }) => kind !== 'statement' || !isRoutineSql(subject));
+  const steps = finding.steps.map(withFields).filter(({ kind, subject = '' }) => kind !== 'statement' || !isRoutineSql(subject));
   const kept = steps.length <= STEPS_MAX ? new Set(steps) : mostRelevant(steps, finding);
   const left = steps.length - kept.size;
   return [

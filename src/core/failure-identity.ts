@@ -1,7 +1,7 @@
 /** The identity of a failure: its check and its place in the user's code. No message is part of it. Users store it, so it never changes. */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
-import type { Violation } from './run.js';
+import type { Caveat, Violation } from './run.js';
 
 export const IDENTITY = /^[\da-f]{8}$/;
 export const WORD = /[\p{L}\d_]+(?:[.-][\p{L}\d_]+)*/gu;
@@ -16,3 +16,8 @@ export type FailedCheck = Pick<Violation, 'invariant' | 'finding' | 'place'>;
 
 export const checkIdentity = ({ invariant, finding, place }: FailedCheck, hosts: readonly string[]): string =>
   shortDigest([withoutHosts(invariant, hosts), finding, place?.id]);
+
+export const wentPast = (check: string): Caveat => ({
+  id: `went-past/${check}`,
+  text: `The run went on past an accepted failure of '${check}'.`,
+});

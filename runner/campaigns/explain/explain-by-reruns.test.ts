@@ -5,7 +5,12 @@ import { explainFaults } from './explain-by-reruns.js';
 import { Budgeted } from '../../runs/reruns.js';
 
 const drawn = ['network/delay', 'crash/kill'].map((id) => ({ id, label: id, params: {}, fired: 1 }));
-const run = { verdict: 'violation', violations: [{ invariant: 'own', seen: 'wrong' }], faults: drawn, case: { faults: drawn } };
+const run = {
+  verdict: 'violation',
+  violations: [{ invariant: 'own', seen: 'wrong' }],
+  faults: drawn,
+  case: { workload: {}, faults: drawn },
+};
 const failure = { run, trace: drawn.map(({ id, label }, index) => ({ index, body: { type: 'fault', fault: id, label } })) } as never;
 const within = (work: number) =>
   new Budgeted(async ({ disabled = [] }) => {

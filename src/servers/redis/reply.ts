@@ -81,3 +81,10 @@ export function shownReply(reply: Reply): string {
   if ('push' in reply) return shownReply(reply.push);
   return 'entries' in reply ? shownReply(reply.entries.flat()) : 'nil';
 }
+
+export function isEmptyReply(reply: Reply): boolean {
+  if (reply === null || reply === NO_ARRAY) return true;
+  if (typeof reply !== 'object') return false;
+  if (isList(reply)) return reply.length === 0;
+  return 'members' in reply ? reply.members.length === 0 : 'entries' in reply && reply.entries.length === 0;
+}

@@ -4,7 +4,7 @@ import { type Call, type Command, type Commands, WAITING } from './command.js';
 import { CommandReader } from './command-reader.js';
 import { COMMANDS } from './commands/index.js';
 import type { Keyspace } from './keyspace.js';
-import { encode, NO_ARRAY, type Protocol, type Reply, ReplyError, shownReply } from './reply.js';
+import { encode, isEmptyReply, NO_ARRAY, type Protocol, type Reply, ReplyError, shownReply } from './reply.js';
 import type { RedisState } from './redis-state.js';
 import { WatchedKeys } from './watched-keys.js';
 import type { Connection, Peer } from './connection.js';
@@ -231,7 +231,7 @@ export class Session implements Connection {
       const reply = this.#notingWrites(() => this.#run(words));
       this.state.process.calls?.ranCommand(words, reply === WAITING ? '' : shownReply(reply), false, {
         error: reply instanceof ReplyError ? reply.message : undefined,
-        isEmpty: reply === null || reply === NO_ARRAY || (Array.isArray(reply) && reply.length === 0),
+        isEmpty: reply !== WAITING && isEmptyReply(reply),
       });
       if (reply !== WAITING && !this.#isExecuting) this.answer(reply);
       this.#isExecuting = false;

@@ -39,7 +39,7 @@ import type { Watching } from '../../core/watching.js';
 import { BuggifyPoints } from '../injection/buggify-points.js';
 import { listenForIgnored } from '../../core/ignored-input.js';
 import { hostsOf, modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
-import { checkIdentity, type FailedCheck } from '../../core/failure-identity.js';
+import { checkIdentity, type FailedCheck, wentPast } from '../../core/failure-identity.js';
 
 export class Simulation<Parts> {
   readonly #case: Case;
@@ -92,7 +92,7 @@ export class Simulation<Parts> {
     const random = redraw === undefined || isRedrawn === undefined ? randomOf(run.seed) : redrawnRandomOf(run.seed, isRedrawn, redraw.nth);
     this.#random = random;
     this.#buggify = new BuggifyPoints(run.choices ?? {}, random.fork('buggify'));
-    const goesPast = (failure: FailedCheck): boolean => run.past?.includes(checkIdentity(failure, hostsOf(run))) === true;
+    const goesPast = this.#goesPast.bind(this);
     this.#invariants = new InvariantChecker(scenario.invariants, run.knobs, options.invariantBatch, messageMicrosOf(run), goesPast);
     this.#convergence = scenario.convergence?.();
     this.#goals = new Goals(scenario.sometimes ?? {});
@@ -324,6 +324,12 @@ export class Simulation<Parts> {
     this.#invariants.observe(event);
     this.#options.conformance?.observe(event);
     if (this.#isEndedByViolation() || this.#options.endsAt?.(event) === true) this.#kernel.stop();
+  }
+
+  #goesPast(failure: FailedCheck): boolean {
+    const isAccepted = this.#case.past?.includes(checkIdentity(failure, hostsOf(this.#case))) === true;
+    if (isAccepted) this.#stage.caveat(wentPast(failure.invariant));
+    return isAccepted;
   }
 
   #isEndedByViolation(): boolean {

@@ -1,4 +1,6 @@
 /** Spends a storm's budget of reruns on its failures, first on those that no known group explains. */
+import { wentPast } from '../../../../src/core/failure-identity.js';
+import type { Run } from '../../../../src/core/run.js';
 import type { CasePool } from '../../../runs/case-pool.js';
 import { failsAlike, verdictOf } from '../../../runs/case-verdict.js';
 import { caseOfFailure, type Failure, FAILURE_SCHEMA, resultOf } from '../seed-result.js';
@@ -138,15 +140,19 @@ async function examineOne(failure: Failure, queue: Alike, allowance: number, opt
 
 const mayGoOn = ({ verdict, identity }: Failure): boolean => verdict === 'violation' && identity !== undefined;
 
+/** Code may rely on an assertion, so behind one only a further check counts, and no error or stall. Other checks do not change a run. */
+function standsAlone({ verdict, thrown, caveats = [] }: Run): boolean {
+  if (verdict === 'violation' || thrown?.startsWith('AssertionError') === true) return true;
+  return (thrown !== undefined || verdict === 'liveness') && caveats.every(({ id }) => id !== wentPast('assert').id);
+}
+
 /** Runs the case of an accepted failure again, past that failure. */
 async function goPast(failure: Failure, before: Examined | undefined, { plan, catalogue, pool }: ExamineOptions): Promise<Examined> {
   const { position, seed, identity = '' } = failure;
   const past = [...(failure.past ?? []), identity];
   const { run } = await pool.runHere(caseOfFailure({ ...failure, past }, plan, catalogue));
   const next = FAILURE_SCHEMA.parse({ ...resultOf(run, position), seed, past });
-  // Code may rely on what a check has stated, so a crash or a stall behind it proves nothing. A further check speaks for itself.
-  const isCheck = run.verdict === 'violation' || run.thrown?.startsWith('AssertionError') === true;
   const ending = run.verdict === 'pass' ? 'passes' : 'cut-short';
-  const sequel = isCheck && !past.includes(next.identity ?? '') ? next : ending;
+  const sequel = standsAlone(run) && !past.includes(next.identity ?? '') ? next : ending;
   return { position, depth: failure.past?.length, causes: [], isComplete: true, ...before, reruns: (before?.reruns ?? 0) + 1, sequel };
 }

@@ -43,7 +43,7 @@ test('an id of 0.6.0 matches with a warning, and a crash behind it only cuts the
 });
 
 test.for([
-  ["sim.always('n', () => false); await sim.sleep(5);", 1, 0],
+  ["sim.always('n', () => false); await sim.sleep(5); null.total;", 1, 0],
   ["await sim.eventually('n', () => false, { withinMs: 50 });", 0, 4],
   ['assert.ok(sim.now() < 0);', 0, 4],
 ] as const)('goes on past %s only if that is sound', { tags: 'full' }, ([check, code, cutShort]) => {
