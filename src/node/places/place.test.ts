@@ -34,6 +34,7 @@ test.each([
   ['another message of an error', "if (a) throw new Error('lost');", "if (a) {\n throw new Error('gone');\n}"],
   ['another complaint', "sim.always('n', () => a > 1 || 'lost');", "sim.always('n', () => a > 1 || a + ' is gone');"],
   ['a helper that has awaited', `${HELPER} await check(a);`, `${HELPER} a = 2; await check(a);`],
+  ['the same in a list', `${HELPER} await Promise.all([a].map(check));`, `${HELPER} a = 2; await Promise.all([a].map(check));`],
   ['an edit in a callback', "[1].forEach(() => sim.assert(!a, 'x'));", "[1].forEach(() => { b++; sim.assert(!a, 'x'); });"],
   ['a deeper recursion', "const f = (n) => n ? f(n - 1) : sim.assert(n, 'x'); f(a);", "a = 3; const f = (n) => n ? f(n - 1) : sim.assert(n, 'x'); f(a);"],
 ])('a place survives %s', async (_, before, after) => {

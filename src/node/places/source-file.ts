@@ -59,8 +59,9 @@ export class SourceFile {
     const node = this.#nodes.findLast((one) => contains(one, { start, end: start + 1 }) && FRAME_NODE.test(one.type));
     if (node?.type !== 'AwaitExpression') return node;
     const [list] = argumentsOf(node.argument);
-    const isListed = list?.type === 'ArrayExpression' && list.elements.every((one) => one?.type !== 'SpreadElement');
-    return (isListed ? list.elements[element] : undefined) ?? node.argument;
+    if (element === -1 || list === undefined) return node.argument;
+    const isListed = list.type === 'ArrayExpression' && list.elements.every((one) => one?.type !== 'SpreadElement');
+    return (isListed ? list.elements[element] : undefined) ?? list;
   }
 
   /** The expression in a callback of this call that has built the string, if exactly one can have. A `return` leaves no stack. */
