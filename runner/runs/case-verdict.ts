@@ -54,8 +54,8 @@ export const verdictWithin = (verdict: CaseVerdict, horizon: Horizon | undefined
 /** Without a violation, the verdict is the check. */
 export function failedCheckOf({ verdict, violations: [first], reason = '', thrown }: FailedRun): FailedCheck {
   if (first !== undefined) return first;
-  const place = verdict === 'crash' ? placeOf({ stack: reason }) : undefined;
-  return { invariant: verdict, ...(place && { place, finding: thrown ?? '' }) };
+  const place = verdict === 'crash' ? placeOf({ stack: reason }, reason.split('\n    at ')[0]) : undefined;
+  return { invariant: verdict, seen: reason, ...(place && { place, finding: thrown ?? '' }) };
 }
 
 /** Each stands for any number of checks. */

@@ -149,7 +149,7 @@ export interface Environment {
   readonly isFunctionInCheck?: () => boolean;
   /**
    * Where the user's code has made this error. Undefined if its stack has none of that code.
-   * @param complaint what a callback of the innermost call has returned.
+   * @param message of the failure, if it has one.
    */
-  readonly placeOf?: (error: Pick<Error, 'stack'>, complaint?: string) => FailurePlace | undefined;
+  readonly placeOf?: (error: Pick<Error, 'stack'>, message?: string) => FailurePlace | undefined;
 }

@@ -195,7 +195,7 @@ export interface FailurePlace {
   readonly id: string;
   /** The same as `file:line`, the innermost first. */
   readonly lines: readonly string[];
-  /** The check has returned a string whose origin is unknown. */
+  /** None of that code has written the message, so it may pass on those of several checks. */
   readonly isVague?: true;
 }
 

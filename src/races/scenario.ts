@@ -132,13 +132,13 @@ const keyOf = ({ seed, workload }: Case): string => canonical([seed, workload['p
 /** The habits on which the data after the setup depends. */
 export const setupKeyOf = ({ background, settleMs, warmUpMs = 0 }: Habits): string => canonical([background, settleMs, warmUpMs]);
 
-/** Undefined if the outcome is acceptable. */
 interface Failed {
   readonly text: string;
   /** Of the problem. Absent in the saved answers of versions before 0.7.0. */
   readonly id?: string;
 }
 
+/** Undefined if the outcome is acceptable. */
 function objectionTo({ trial }: Plan, rules: Rules, observation: Observation, baselines: readonly Baseline[]): Failed | undefined {
   const groups = baselines.map(({ outcomes }) => outcomes);
   const { objection } = assessTrial(trial, observation, new Judge(new Comparer(withLearned(rules, groups)), baselines));

@@ -128,7 +128,7 @@ export class Checks {
     if (typeof message !== 'string' || message === '') this.#refuse('sim.assert needs a message that says what went wrong');
     running()?.asserts?.();
     if (this.#holds('assert', message, condition)) return this.#stage.held?.('assert', 1);
-    const evidence = finding === undefined ? this.#located(callStack()) : { finding };
+    const evidence = finding === undefined ? this.#located(callStack(), message) : { finding };
     if (this.#failUnlessPast('assert', 'the assertion holds', message, evidence)) throw new AssertionFailed(message);
   }
 
@@ -244,7 +244,7 @@ export class Checks {
         // In its last step, the function may have closed what the check reads.
         if (error instanceof NotReadyError || (this.#hasEnded && !isAssertion(error))) continue;
         seen = messageOf(error);
-        if (error instanceof Error) thrown = this.#located(error);
+        if (error instanceof Error) thrown = this.#located(error, error.message);
       }
       this.#unchecked.delete(name);
       if (isPromise(seen)) {
@@ -272,7 +272,7 @@ export class Checks {
       this.#stage.held?.(history.check, history.hasResult && whyUndecided === undefined && violation === undefined ? 1 : 0);
       if (violation === undefined || this.#failed) continue;
       if (violation === 'unknown') this.#emit({ type: 'history.undecided' });
-      else this.#failUnlessPast(violation.check, violation.expected, violation.seen, historyOf(violation));
+      else this.#fail(violation.check, violation.expected, violation.seen, historyOf(violation));
     }
     for (const name of this.#unchecked) {
       const text = `The invariant '${name}' was never checked: the simulation ended first, or its database was locked or not ready all the time.`;
@@ -308,14 +308,17 @@ export class Checks {
     throw new UsageError(message);
   }
 
-  #located(call: Error, returned?: unknown): Evidence {
-    const place = this.#placeOf?.(call, typeof returned === 'string' ? returned : undefined);
+  #located(call: Error, message?: unknown): Evidence {
+    const place = this.#placeOf?.(call, typeof message === 'string' ? message : undefined);
     return place === undefined ? {} : { place };
   }
 
-  /** For a check that only looks. What follows a wait needs what it has waited for. Returns whether the run has failed. */
+  /**
+   * Returns whether the run has failed. It is not for a wait, since the code behind that needs its result, nor for a history, which reports only
+   * its worst finding.
+   */
   #failUnlessPast(check: string, expected: string, seen: string, evidence: Evidence): boolean {
-    if (this.#stage.goesPast?.({ invariant: check, ...evidence }) === true) return false;
+    if (this.#stage.goesPast?.({ invariant: check, seen, ...evidence }) === true) return false;
     this.#fail(check, expected, seen, evidence);
     return true;
   }

@@ -12,7 +12,7 @@ import { caseAt, type Plan, SEED_SCHEMA } from './plan.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';
 import { failedCheckOf, identityOf } from '../../runs/case-verdict.js';
 import { messageOf, signatureOf } from '../../runs/signature.js';
-import { formKindOf, kindOf, kindOfSignature } from './causes/kind.js';
+import { formKindOf, kindOfSignature } from './causes/kind.js';
 import type { StepSightings } from './step-coverage.js';
 
 export interface SeedResult {
@@ -126,7 +126,8 @@ export type Failure = Pick<SeedResult, keyof typeof FAILURE_SCHEMA.shape | 'case
 function failureOf(run: Run): Pick<SeedResult, 'message' | 'kind' | 'placed' | 'identity'> {
   const [formerKind, identity, { place }] = [formKindOf(run), identityOf(run), failedCheckOf(run)];
   const placed = place && { formerKind, lines: place.lines };
-  return { message: messageOf(run), kind: kindOf(formerKind, identity, place), placed, identity };
+  const kind = place && identity ? formerKind.slice(0, -identity.length) + identity : formerKind;
+  return { message: messageOf(run), kind, placed, identity };
 }
 
 export function resultOf(run: Run, position: number): SeedResult {

@@ -5,10 +5,10 @@ import type { FailurePlace } from '../../core/run.js';
 import { loading } from '../../sim/guard/gate.js';
 import { withRealPaths } from '../../sim/hosts/stack-paths.js';
 import { authorOfFile, FRAME, SINGLE_MODULE, USER } from '../call-sites.js';
-import { SourceFile } from './source-file.js';
+import { passesMessage, SourceFile } from './source-file.js';
 
 const AWAITED_ELEMENT = /^at async Promise\.\w+ \(index (\d+)\)$/;
-/** Complaints contain values, so nothing else bounds them. */
+/** Messages contain values, so nothing else bounds them. */
 const PLACES_KEPT_MAX = 1_000;
 
 /** By path. The code of a thread bounds it. */
@@ -28,7 +28,7 @@ function usersFile(address: string): SourceFile | undefined {
   return files.get(address);
 }
 
-function placeOfLines(lines: readonly string[], complaint: string | undefined): FailurePlace | undefined {
+function placeOfLines(lines: readonly string[], message: string | undefined): FailurePlace | undefined {
   const frames = lines.flatMap((text, at) => {
     const [, , address, line, column] = FRAME.exec(text) ?? [];
     const [, element = -1] = AWAITED_ELEMENT.exec(lines[at - 1] ?? '') ?? [];
@@ -38,23 +38,24 @@ function placeOfLines(lines: readonly string[], complaint: string | undefined): 
   });
   const [check] = frames;
   if (check === undefined) return undefined;
-  const origin = complaint === undefined ? undefined : check.file.originOf(complaint, check.node);
+  const origin = message === undefined ? undefined : check.file.originOf(message, check.node);
+  const isExact = message === undefined || origin !== undefined || frames.some(({ node }) => passesMessage(node, message));
   // The depth of a recursion makes no other place.
   const names = new Set(frames.map(({ file, node }) => file.nameOf(node, node === check.node)));
   return {
     id: shortDigest([origin && check.file.nameOf(origin, true), ...names]),
     lines: [...new Set(frames.map(({ line }) => line))],
-    ...(complaint !== undefined && origin === undefined && { isVague: true }),
+    ...(!isExact && { isVague: true }),
   };
 }
 
 /** See `Environment.placeOf`. */
-export function placeOf(error: Pick<Error, 'stack'>, complaint?: string): FailurePlace | undefined {
+export function placeOf(error: Pick<Error, 'stack'>, message?: string): FailurePlace | undefined {
   return loading(() => {
     const lines = withRealPaths(String(error.stack)).match(/(?<=^\s+)at .*/gm) ?? [];
-    const key = JSON.stringify([lines, complaint]);
+    const key = JSON.stringify([lines, message]);
     if (places.size >= PLACES_KEPT_MAX) places.clear();
-    if (!places.has(key)) places.set(key, placeOfLines(lines, complaint));
+    if (!places.has(key)) places.set(key, placeOfLines(lines, message));
     return places.get(key);
   });
 }

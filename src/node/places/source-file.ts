@@ -24,6 +24,15 @@ function stringParts(node: Node): readonly string[] {
 const isString = (node: Node): boolean => stringParts(node).length > 0;
 const isLiteral = (node: Node): boolean => node.type === 'Literal' || isString(node);
 
+function mayBuild(node: Node, message: string): boolean {
+  const parts = stringParts(node);
+  return /\p{L}/u.test(parts.join('')) && parts.every((part) => message.includes(part));
+}
+
+/** The string before a callback is a name. */
+export const passesMessage = (call: Node, message: string): boolean =>
+  !argumentsOf(call).some(isFunction) && argumentsOf(call).some((argument) => mayBuild(argument, message));
+
 export class SourceFile {
   /** Relative to its project. */
   readonly path: string;
@@ -67,10 +76,8 @@ export class SourceFile {
   /** The expression in a callback of this call that has built the string, if exactly one can have. A `return` leaves no stack. */
   originOf(text: string, call: Node): Node | undefined {
     const callbacks = argumentsOf(call).filter(isFunction);
-    const origins = this.#nodes.filter((node) => {
-      const parts = callbacks.some((callback) => contains(callback, node)) ? stringParts(node) : [];
-      return parts.length > 0 && parts.every((part) => text.includes(part)) && this.#isResult(node);
-    });
+    const inside = this.#nodes.filter((node) => callbacks.some((callback) => contains(callback, node)));
+    const origins = inside.filter((node) => mayBuild(node, text) && this.#isResult(node));
     return origins.length === 1 ? origins[0] : undefined;
   }
 

@@ -15,8 +15,8 @@ function write(body: string, accepted: readonly (string | null | undefined)[] = 
   });
 }
 
-function storm() {
-  const { code, output } = project.shell('npx kelpie-dst storm --seeds 4 --workers 1 --json 2>/dev/null');
+function storm(seeds = 4) {
+  const { code, output } = project.shell(`npx kelpie-dst storm --seeds ${seeds} --workers 1 --json 2>/dev/null`);
   const report = JSON.parse(output) as StormReport;
   return { code, report, causes: report.failures.flatMap((kind) => kind.causes ?? []) };
 }
@@ -40,6 +40,12 @@ test('an id of 0.6.0 matches with a warning, and a crash behind it only cuts the
   const { code, causes, report } = storm();
   expect({ code, cutShort: causes.map(({ cutShort }) => cutShort) }).toEqual({ code: 0, cutShort: [0, 4] });
   expect(report.caveats).toMatchObject([{ text: expect.stringContaining('covers 2 places') }]);
+});
+
+test('one assertion has a group for each message that it passes on, but not for each value of its own message', () => {
+  write(`for (const text of ['the order was charged twice', 'the order was never shipped']) sim.assert(Math.random() > 0.3, text);
+    sim.assert(sim.now() < 0, sim.random.pick(['ann', 'bob', 'eve']) + ' is overdrawn');`);
+  expect(storm(30).causes).toHaveLength(3);
 });
 
 test.for([
