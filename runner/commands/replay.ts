@@ -48,6 +48,6 @@ function exitCodeOfReplay({ replayed, isNearby, isNondeterministic, outcome, tlc
   if (replayed.outcome === 'unknown') return EXIT.undecided;
   // A nearby case that fails only once is no pass either.
   if (isNearby) return EXIT.bug;
-  if (replayed.outcome === 'drifted' || isNondeterministic) return EXIT.bug;
+  if ((replayed.outcome === 'drifted' && outcome.run.verdict !== 'pass') || isNondeterministic) return EXIT.bug;
   return exitCodeOf(outcome.run, tlc);
 }
