@@ -541,3 +541,22 @@ describe('known bugs', () => {
     expect(() => expectOneActivation(eventLog)).toThrow();
   });
 });
+
+test('a target that stops during a migration never keeps the actor', async () => {
+  let movedLate = 0;
+  for (let micros = 2_000; micros <= 8_000; micros += 250) {
+    const script = async ({ client, platform, world, sleep, eventLog: log }) => {
+      const actor = actorRef('counter', 'a');
+      await client.invoke(actor, 'add', null);
+      const target = NODES.find((node) => node !== holderOf(log, actor));
+      platform.clock.after(micros, () => world.stop(target));
+      await client.migrate(actor, target);
+      await sleep(0.1);
+      return (await client.invoke(actor, 'get', null, { deadlineMicros: SECOND })).kind;
+    };
+    const { result, eventLog } = await play(script, correctParts, 1, 4);
+    expect(result, `a stop after ${micros} us`).toBe('ok');
+    if (eventsOf(eventLog, 'migrate.move').length > 0) movedLate += eventsOf(eventLog, 'claim.release-void').length;
+  }
+  expect(movedLate).toBeGreaterThan(0);
+});
