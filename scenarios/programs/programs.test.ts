@@ -41,8 +41,8 @@ describe('generated programs', () => {
 
   it('use every step within 40 seeds, and no seed uses all', () => {
     const stepsOf = (value: unknown) => new Set(JSON.stringify(value).match(/"do":"[^"]+"/g));
-    expect(stepsOf(operations).size).toBe(23);
-    expect(operations.filter((ofSeed) => stepsOf(ofSeed).size === 23)).toEqual([]);
+    expect(stepsOf(operations).size).toBe(24);
+    expect(operations.filter((ofSeed) => stepsOf(ofSeed).size === 24)).toEqual([]);
   });
 
   it('are valid in a saved case, as are their simpler forms', () => {
@@ -140,7 +140,16 @@ it('the model accepts the failure of a reminder that times out while it waits fo
   // Its deadline must pass in the millisecond between the next activation and its turn, so all times of this case matter.
   const knobs = { idleMicros: 300_000, invocationMicros: 10_000_000, reminderPollMicros: 300_000 };
   const network = { ...run.network, latencyMicrosMin: 95, latencyMicrosMax: 136, jitterMicros: 42 };
-  const timed = { ...run, seed: 5_098, strategy: { kind: 'fifo' }, quantumMicros: 1, chaosMicros: 2_591_286, network, knobs };
+  const timed = {
+    ...run,
+    seed: 5_098,
+    strategy: { kind: 'fifo' },
+    quantumMicros: 1,
+    clockReadMicros: 0,
+    chaosMicros: 2_591_286,
+    network,
+    knobs,
+  };
   const result = await simulate(timed, { scenario: generatedActors, faults, record: true });
   expect(result.trace.filter(({ body }) => body.type === 'reminder.fail').map(({ body }) => body.code)).toContain('timeout');
   expect(result.run.violations).toEqual([]);

@@ -108,8 +108,8 @@ export const AIMED_MUTANTS: readonly AimedMutant[] = [
     invariant: 'no-sandbox-is-left',
     defect: 'the sweep ends no sandbox',
     file: 'sandboxes/sandbox-pool.ts',
-    original: 'await platform.sandboxes.destroy(sandbox);',
-    replacement: '',
+    original: 'platform.sandboxes.destroy(sandbox)',
+    replacement: 'Promise.resolve()',
     scenarios: ['sandbox-pools', 'cluster-sandboxes'],
   },
   {
