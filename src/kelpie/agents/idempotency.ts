@@ -97,6 +97,14 @@ export class EpochIdempotencyLog implements IdempotencyLog {
 
   async clearOthers(kv: ActorKv): Promise<void> {
     const kept = await kv.range(PREFIX, END);
+    if (kept.length > KEYS_PER_EPOCH_MAX) {
+      // So many long keys may not fit into one commit, so it deletes the others if they are fewer. All of those sort after the log.
+      const others = (await kv.list('', { limit: kept.length, reverse: true })).filter((key) => !key.startsWith(PREFIX));
+      if (others.length < kept.length) {
+        for (const key of others) await kv.delete(key);
+        return;
+      }
+    }
     await kv.clear();
     for (const { key, value } of kept) await kv.set(key, value);
   }
