@@ -8,7 +8,7 @@ test('an agent with as many long keys as it may have can be deleted, and keeps t
   const { result } = await lab({
     nodes: 1,
     operations: {
-      async fill({ kv }, epoch) {
+      async fill({ kv }, epoch: number) {
         for (const other of ['memory/core', 'profile', 'turns/1']) await kv.set(other, 1);
         for (let i = 0; i < 4_000; i++) await kv.set(`idempotency/keys/00000000000${epoch}/${String(i).padEnd(256, 'k')}`, record);
       },

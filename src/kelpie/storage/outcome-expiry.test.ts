@@ -16,7 +16,9 @@ const SESSIONS = {
   idleMicros: SECOND,
   operations: {
     open: (ctx) => String(++ctx.state.n).repeat(350_000),
-    close: (ctx) => void (ctx.state = undefined),
+    close(ctx) {
+      ctx.state = undefined;
+    },
   },
 };
 
