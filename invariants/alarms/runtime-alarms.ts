@@ -223,15 +223,16 @@ const takenSteps = alarm(
     const nodes = new Set<NodeId>();
     /** Drivers that have left, as marks name them. They have handed their steps over, unless the nodes of the agents were absent. */
     const left = new Set<string>();
-    /** When each agent last had too many calls. Those of its driver are refused like any other. */
-    const refusedMicros = new Map<string, number>();
+    /** When each agent last had too many calls. Those of its driver are refused like any other. A model may time out without a fault, too. */
+    const delayedMicros = new Map<string, number>();
     return {
-      'request.refuse': ({ actor, code }, { at }) => void (code === 'overloaded' && refusedMicros.set(actor, at)),
+      'request.refuse': ({ actor, code }, { at }) => void (code === 'overloaded' && delayedMicros.set(actor, at)),
+      'peer.answer': ({ actor, outcome }, { at }) => void (outcome === 'timeout' && delayedMicros.set(actor, at)),
       'node.register': (_, { node }) => void nodes.add(node),
       'node.leave': ({ nodeLife }, { node }) => void left.add(`${node}/${nodeLife}`),
       'message.step': ({ actor, kind }) => void ((kind === 'ask' || kind === 'pause') && waiting.add(actor)),
       'drive.takeover'({ actor, mark, unchangedMicros }, { at }) {
-        if (at - (refusedMicros.get(actor) ?? Number.NEGATIVE_INFINITY) <= unchangedMicros) return undefined;
+        if (at - (delayedMicros.get(actor) ?? Number.NEGATIVE_INFINITY) <= unchangedMicros) return undefined;
         const [driver = '', life] = mark.split('/').slice(3);
         const hasLeft = left.has(`${driver}/${life}`);
         if (waiting.has(actor) && !hasLeft) return undefined;

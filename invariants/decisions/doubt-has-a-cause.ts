@@ -7,10 +7,13 @@ import { type AnyBody, anyBodyOf } from '../programs/program-events.js';
 /** An invocation ends with these only if its code throws them, or returns what is no JSON. */
 const THROWN: ReadonlySet<string | null> = new Set(['invalid-argument', 'actor-error', 'not-found']);
 
-interface Call {
+interface Call extends Progress {
   readonly invoked: number;
   /** Its client has sent it several times, and each copy has its own outcome. */
   readonly isShared: boolean;
+}
+
+interface Progress {
   hasCalled: boolean;
   /** A run that had called another actor was interrupted. */
   mustDoubt: boolean;
@@ -21,8 +24,8 @@ class DoubtHasACauseChecker implements Checker {
   readonly #calls = new Map<string, Call>();
   /** By incarnation and actor. */
   readonly #running = new Map<string, Call | undefined>();
-  /** By incarnation and actor, for those that activate: whether a call of the hook has failed. Its error goes to the calls that wait. */
-  readonly #hooks = new Map<string, boolean>();
+  /** By incarnation and actor, for those that activate: what the hook has done. Its error goes to the calls that wait. */
+  readonly #hooks = new Map<string, Progress>();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = anyBodyOf(event);
@@ -46,13 +49,16 @@ class DoubtHasACauseChecker implements Checker {
     return violation('has certainly failed, since its actor has rejected it', `'${body.code}' is reported as indeterminate`);
   }
 
-  /** Returns whether the event is an answer with the error of such a hook. */
+  /** Returns whether the event is an answer with the error of a hook that may be indeterminate. */
   #followHook(event: TraceEvent, body: AnyBody): boolean {
-    if (body.type === 'activate.load') this.#hooks.set(localKey(event, body.actor), false);
+    if (body.type === 'activate.load')
+      this.#hooks.set(localKey(event, body.actor), { hasCalled: false, mustDoubt: false, mayDoubt: false });
     else if (body.type === 'activate.done') this.#hooks.delete(localKey(event, body.actor));
-    else if (body.type === 'call.end' && body.outcome !== 'ok' && this.#hooks.has(localKey(event, body.actor)))
-      this.#hooks.set(localKey(event, body.actor), true);
-    return body.type === 'request.answer' && this.#hooks.get(localKey(event, body.actor)) === true;
+    else if (body.type === 'call.start' || body.type === 'call.end' || body.type === 'program.end') {
+      const hook = this.#hooks.get(localKey(event, body.actor));
+      if (hook !== undefined) note(hook, body);
+    }
+    return body.type === 'request.answer' && this.#hooks.get(localKey(event, body.actor))?.mayDoubt === true;
   }
 
   #callOf(event: TraceEvent, body: AnyBody): Call | undefined {
@@ -62,7 +68,7 @@ class DoubtHasACauseChecker implements Checker {
   }
 }
 
-function note(call: Call, body: AnyBody): undefined {
+function note(call: Progress, body: AnyBody): undefined {
   switch (body.type) {
     case 'call.start':
       call.hasCalled = true;

@@ -102,6 +102,8 @@ class CallsTakeTheirTimeChecker implements Checker {
         return;
       case 'program.step':
       case 'program.end':
+        // The commit waits for a step that the code has started and does not await.
+        if (body.type === 'program.step' && body.seen === 'started') time.until = Math.max(time.until, run?.until ?? 0);
         if (run !== undefined) run.until = 0;
         return progress();
       case 'invoke.end':

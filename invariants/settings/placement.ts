@@ -64,12 +64,14 @@ const spreadsActors: Rule = {
     const choosers = new Map<NodeId, { readonly nodes: number; kept?: number | undefined }>();
     /** Actors with the node that another one has chosen for them. */
     const placed = new Set<string>();
+    /** Actors whose state was too new for some node. They go to the others. */
+    const refused = new Set<string>();
     /** Some node may be left out of the choice. */
     let isNarrowed = false;
     const narrow = (isSo = true): undefined => void (isNarrowed ||= isSo);
     const passedOn = (event: TraceEvent, actor: string): Verdict => {
       Object.assign(choosers.get(event.node) ?? {}, { kept: undefined });
-      if (strategy !== AFFINITY) return undefined;
+      if (strategy !== AFFINITY || refused.has(actor)) return undefined;
       const expected = `${event.node} keeps ${actor}, since its placement is affinity`;
       return violationAt(event, expected, 'it ignores placement: it chooses another node');
     };
@@ -86,6 +88,7 @@ const spreadsActors: Rule = {
       on: {
         'node.register': ({ capacity }) => narrow(capacity < CAPACITY_MIN),
         'claim.commit': (claim) => narrow(2 * claim.count > claim.capacity),
+        'activate.fail': ({ actor, code }) => void (code === 'node-unavailable' && refused.add(actor) && narrow()),
         'node.avoid': () => narrow(),
         'node.stop': () => narrow(),
         'node.list': ({ nodes }, { node }) => void (choosers.get(node)?.nodes !== nodes && choosers.set(node, { nodes })),

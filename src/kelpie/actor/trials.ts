@@ -54,7 +54,7 @@ export interface Trial {
 
 export interface TrialLeases {
   mayServe(held: HeldClaim): boolean;
-  /** The last renewal of this lease, which may be under way. */
+  /** Resolves when no renewal of this lease is under way or about to begin. */
   renewal(held: HeldClaim): Promise<void> | undefined;
   /** Whether the node has stopped. */
   isClosed(): boolean;

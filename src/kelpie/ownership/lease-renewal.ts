@@ -92,6 +92,10 @@ interface Holding {
 
 /** Renewals under way at once. They write different leases, so they do not conflict. */
 const RENEWALS_MAX = 4;
+/** A renewal that took longer has met an outage, and says nothing about the next transaction. */
+const IMMINENT_MICROS_MAX: Micros = 500_000;
+/** Enough for one timer to fire after another. */
+const TIMER_GAP_MICROS: Micros = 1_000;
 
 /** Time that this node may still serve the actor; 0 or less when it may not. */
 export const servesFor = (runtime: Runtime<LeaseParts>, held: HeldClaim): Micros =>
@@ -107,6 +111,8 @@ export class HeldLeases {
   #timer: Timer | undefined;
   /** When the timer fires, on the monotonic clock. */
   #dueMicros: Micros = 0;
+  /** How long the last successful renewal took. */
+  #renewalMicros: Micros = 0;
   #renewing = false;
   #closed = false;
 
@@ -114,7 +120,7 @@ export class HeldLeases {
     this.#runtime = runtime;
     this.trials = new Trials(runtime, {
       mayServe: (held) => mayServe(runtime, held),
-      renewal: (held) => this.#held.get(held)?.renewal,
+      renewal: (held) => this.#imminentRenewal(held),
       isClosed: () => this.#closed,
     });
   }
@@ -168,6 +174,14 @@ export class HeldLeases {
     this.#runtime.emitter.count('leases.lost');
     this.#runtime.emitter.emit({ type: 'lease.expire-local', actor: held.actor.key, token: held.token });
     holding.ended('lease-expired');
+  }
+
+  /** Waits for a renewal that is under way, or that would begin during a transaction which starts now. */
+  async #imminentRenewal(held: HeldClaim): Promise<void> {
+    const dueInMicros = this.#dueMicros - this.#now();
+    const isImminent = this.#timer !== undefined && dueInMicros < Math.min(this.#renewalMicros, IMMINENT_MICROS_MAX);
+    if (isImminent && this.#held.has(held)) await this.#runtime.platform.clock.sleep(Math.max(0, dueInMicros) + TIMER_GAP_MICROS);
+    await this.#held.get(held)?.renewal;
   }
 
   #watch(held: HeldClaim): Deadline {
@@ -241,7 +255,9 @@ export class HeldLeases {
     const earlyMicros = Math.ceil(config.leaseRenewMicros / 4);
     let results: readonly (RenewalResult | undefined)[] = [];
     try {
+      const startMicros = this.#now();
       results = await parts.renew(this.#runtime, batch);
+      this.#renewalMicros = this.#now() - startMicros;
     } catch (error) {
       emitter.workFailed('lease-renewal', KelpieError.from(error));
       // The leases keep their end. The next renewal extends them, or their deadlines end them.

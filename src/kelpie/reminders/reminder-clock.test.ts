@@ -132,3 +132,19 @@ test.each([
   end(clock, now);
   expect(await waiting).toBe('known');
 });
+
+test('a node that loses the race to continue the clock sets no reminder by its own attempt', async () => {
+  let now = 0;
+  const clock = new ReminderClock(new ManualClock(() => now, 0));
+  const recordAt = (version) => ({ ...writer, version, micros: version * SECOND, storedMicros: version * SECOND });
+  for (const version of [1, 2, 3]) {
+    now = (version + 0.9) * SECOND;
+    clock.saw(recordAt(version), now, now);
+  }
+  clock.count(recordAt(3));
+  const latest = clock.closeLatest(5 * SECOND);
+  now = 4 * SECOND;
+  clock.saw(recordAt(4), now, now);
+  clock.follow();
+  expect(await latest).toBeGreaterThanOrEqual(now);
+});
