@@ -40,6 +40,12 @@ describe('checkers', () => {
     expect(checker.judgements()).toEqual({ all: 'violated', some: 'violated' });
   });
 
+  it('go on past an accepted violation, and past no other', () => {
+    const checker = new InvariantChecker([invariant('known'), invariant('new')], {}, 1, undefined, (one) => one.invariant === 'known');
+    checker.observe(event('bad'));
+    expect(checker.violations.map((violation) => violation.invariant)).toEqual(['new']);
+  });
+
   it.each([
     [null, 'null'],
     [false, 'a boolean'],
