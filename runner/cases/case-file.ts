@@ -15,6 +15,7 @@ import type { CaseFile } from './case.js';
 import { currentOrigin } from '../files/current-origin.js';
 import { ORIGIN_SCHEMA, SEED_SCHEMA } from '../campaigns/storm/plan.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
+import { RELEASES } from '../../src/core/defaults.js';
 
 const FORMAT = 'kelpie-dst-case';
 const VERSION = 1;
@@ -43,6 +44,7 @@ export const CASE_SCHEMA = z.strictObject({
   scenario: z.string(),
   profile: z.enum(PROFILES),
   bug: z.string().optional(),
+  defaults: z.enum(RELEASES).optional(),
   strategy: STRATEGY,
   quantumMicros: z.int().min(1),
   clockReadMicros: MICROS.optional(),

@@ -8,6 +8,16 @@ import type { Scenario } from '../../src/core/scenario.js';
 import type { SpecOptions } from '../../src/core/mapping.js';
 import { ignoredIn, isOn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
 import { ignoredInSpec } from '../../src/simulation-api/given-specs.js';
+import {
+  type Defaults,
+  defaultsIn,
+  ignoredDefaults,
+  optionOf,
+  RELEASES,
+  SWITCHES,
+  type Switches,
+  switchesIn,
+} from '../../src/core/defaults.js';
 
 /** A spec of the project. Its paths are relative to the config file. */
 export interface ConfigSpec extends SpecOptions {
@@ -15,7 +25,7 @@ export interface ConfigSpec extends SpecOptions {
   readonly scenarios?: readonly string[];
 }
 
-/** The catalogue of a project, for commands. `check` and `simTest` apply only `strict` and `failsOnCrash`, and name the checks that they leave out. */
+/** The catalogue of a project, for commands. `check` and `simTest` apply only `defaults` and its options, and name the checks that they leave out. */
 export interface Config {
   /** Simulations and scenarios, or paths of modules that export them. A path with `*` or `**` selects among the `*.sim.*` files. */
   readonly scenarios?: readonly (Scenario | string)[];
@@ -29,10 +39,20 @@ export interface Config {
   readonly bugs?: readonly KnownBug[];
   /** Describes the events of the project for reports. */
   readonly events?: EventDescriptions;
+  /** Turns on the stricter defaults of a release, such as `strict` with `'0.7'`. A single option overrides it. */
+  readonly defaults?: Defaults;
   /** Makes an unknown or unused option an error instead of a caveat, in every simulation that does not set `strict` itself. */
   readonly strict?: boolean;
   /** Fails a run in which a host dies of an uncaught error and restarts, in every simulation that does not set `failsOnCrash` itself. */
   readonly failsOnCrash?: boolean;
+  /** Fails a run in which an assertion throws inside `host.handle`. Otherwise its client gets an error, and the run a caveat. */
+  readonly failsOnHandlerAssertion?: boolean;
+  /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ. */
+  readonly timeInCallbacks?: boolean;
+  /** Makes a storm undecided if none of its runs has passed, even if all failures are accepted. */
+  readonly needsPassingRun?: boolean;
+  /** No name of a route, table or field excuses an outcome of `races`. Only a protocol or a declaration does. */
+  readonly ignoresNames?: boolean;
 }
 
 export const CONFIG_OPTIONS: OptionNames<Config> = {
@@ -42,8 +62,13 @@ export const CONFIG_OPTIONS: OptionNames<Config> = {
   specs: true,
   bugs: true,
   events: true,
+  defaults: true,
   strict: true,
   failsOnCrash: true,
+  failsOnHandlerAssertion: true,
+  timeInCallbacks: true,
+  needsPassingRun: true,
+  ignoresNames: true,
 };
 
 /** The results of `defineConfig`, which are configs whatever fields they have. */
@@ -56,21 +81,24 @@ export const definedConfigs = new WeakSet<object>();
  */
 export function defineConfig(config: Config): Config {
   checkShape('defineConfig', config, CONFIG_OPTIONS);
-  const ignored = unknownOptions('defineConfig', config, CONFIG_OPTIONS);
-  refuseIfStrict(config.strict, ignored);
+  const ignored = [...unknownOptions('defineConfig', config, CONFIG_OPTIONS), ...ignoredDefaults('defineConfig', config)];
+  refuseIfStrict(optionOf(config, 'strict'), ignored);
   definedConfigs.add(config);
   return keepIgnored(config, ignored);
 }
 
-/** Gives a scenario `strict`, `failsOnCrash` and the ignored fields of its configs. Throws UsageError if it is strict and has ignored input. */
+/** Gives a scenario the defaults, the options that it lacks and the ignored fields of its configs. Throws UsageError if it is strict and has ignored input. */
 export function applyStrictness(scenario: Scenario, configs: readonly Config[]): void {
-  const strict = scenario.strict ?? configs.some((config) => isOn(config.strict));
+  const own: Switches = scenario;
+  const defaults = RELEASES.findLast((release) => configs.some((config) => defaultsIn(config).defaults === release));
+  if (own.defaults === undefined && defaults !== undefined) Reflect.set(scenario, 'defaults', defaults);
+  for (const name of SWITCHES) {
+    const given = configs.flatMap((config) => switchesIn(config, CONFIG_OPTIONS)[name] ?? []);
+    if (own[name] === undefined && given.length > 0) Reflect.set(scenario, name, given.some(isOn));
+  }
   const specs = configs.flatMap((config) => config.specs ?? []);
   const inSpecs = specs.flatMap(({ scenarios: _scenarios, ...spec }) => ignoredInSpec('a spec of the config', spec));
-  if (strict && scenario.strict === undefined) Reflect.set(scenario, 'strict', strict);
-  const failsOnCrash = configs.some((config) => isOn(config.failsOnCrash));
-  if (failsOnCrash && scenario.failsOnCrash === undefined) Reflect.set(scenario, 'failsOnCrash', true);
   keepIgnored(scenario, [...ignoredIn(...configs), ...inSpecs]);
   const parts = configs.flatMap(({ invariants = [], faults = [] }) => [...invariants, ...faults]);
-  refuseIfStrict(strict, ignoredIn(scenario, ...(scenario.invariants ?? []), ...parts));
+  refuseIfStrict(optionOf(scenario, 'strict'), ignoredIn(scenario, ...(scenario.invariants ?? []), ...parts));
 }

@@ -23,6 +23,7 @@ import { checkShape, knownOptions, type OptionNames, unknownOptions } from '../.
 import type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 import type { Watching } from '../../src/core/watching.js';
 import { isIgnoredInput, keepIgnored, refuseIfStrict, reportIgnored } from '../../src/core/ignored-input.js';
+import { optionOf } from '../../src/core/defaults.js';
 
 export { defineFault, defineInvariant, defineScenario, type ScenarioInput } from './definitions.js';
 
@@ -92,7 +93,7 @@ export const draw = (
     DRAW_OPTIONS,
     Reflect.get(options ?? {}, 'scenario') === scenario ? { ...SIMULATE_OPTIONS, ...FORMER_OPTIONS } : {},
   );
-  refuseIfStrict((scenario as Partial<Scenario>).strict, ignored);
+  refuseIfStrict(optionOf(scenario, 'strict'), ignored);
   reportIgnored(ignored);
   checkChoice('profile', options.profile, PROFILES);
   checkChoice('strategy', options.strategy, DRAWN_STRATEGIES);

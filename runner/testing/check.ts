@@ -66,7 +66,14 @@ export function checkOf(
   const isReplayable =
     isExported &&
     !isVariant(given) &&
-    [settings.timeoutMs, settings.crashesMax, settings.failsOnCrash, settings.invariants, settings.specs].every((one) => one === undefined);
+    [
+      settings.timeoutMs,
+      settings.crashesMax,
+      settings.failsOnCrash,
+      settings.failsOnHandlerAssertion,
+      settings.invariants,
+      settings.specs,
+    ].every((one) => one === undefined);
   const source = isReplayable ? (given.definedIn ?? given.declaredIn) : undefined;
 
   // The paths of the test's own specs start at its file, which is known only when it runs.

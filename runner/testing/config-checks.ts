@@ -7,6 +7,9 @@ import { modeOf } from '../../src/core/scenario-mode.js';
 import { applyStrictness, type Config } from '../cases/config.js';
 import { configFile } from '../cases/config-file.js';
 import { inTurn } from './run-here.js';
+import { SWITCHES } from '../../src/core/defaults.js';
+
+const FOR_TESTS = new RegExp(String.raw`\b(?<!use )(?:invariants|specs|defaults|${SWITCHES.join('|')})\b`);
 
 const configs = new Map<string, Promise<Config>>();
 
@@ -14,7 +17,7 @@ async function load(path: string): Promise<Config> {
   const { bundle } = await import('../cases/bundle.js');
   const url = await bundle(path);
   // A config may have nothing for tests, and running it may load the whole project.
-  if (!/\b(?:invariants|specs|failsOnCrash|(?<!use )strict)\b/.test(await readFile(url, 'utf8'))) return {};
+  if (!FOR_TESTS.test(await readFile(url, 'utf8'))) return {};
   const exported = (await import(url.href)) as { readonly default?: Config };
   return exported.default ?? {};
 }
@@ -25,7 +28,7 @@ function configAt(path: string): Promise<Config> {
   return config;
 }
 
-/** `strict` and `failsOnCrash` hold in tests too. Throws UsageError if `strict` rejects an option. */
+/** `defaults` and its options hold in tests too. Throws UsageError if `strict` rejects an option. */
 export async function applyStrictConfig(scenario: Scenario, testFile: string): Promise<void> {
   const path = configFile(dirname(testFile));
   // `configCaveat` reports a config that does not load.

@@ -7,6 +7,7 @@ import type { Random } from '../../src/core/ports.js';
 import type { Profile } from '../../src/core/run.js';
 import type { HostContext } from '../../src/simulation-api/sim.js';
 import type { ActorModel } from './model.js';
+import type { Defaults } from '../../src/core/defaults.js';
 
 /** What an operation of a client works with. */
 export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
@@ -57,6 +58,10 @@ export interface ActorSimulationOptions<Notes = undefined> {
   readonly faults?: Profile | readonly string[];
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */
   readonly timeInCallbacks?: boolean;
+  /** Makes a storm undecided if none of its runs has passed, even if all failures are accepted. */
+  readonly needsPassingRun?: boolean;
+  /** Turns on the stricter defaults of a release, such as `strict` with `'0.7'`. A single option overrides it. By default, the project's config decides. */
+  readonly defaults?: Defaults;
   /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
   readonly strict?: boolean;
 }

@@ -43,6 +43,7 @@ import { checkFaults } from '../../src/simulation-api/settings.js';
 import { mappings } from '../../specs/index.js';
 import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
 import { ignoredIn, keepIgnored } from '../../src/core/ignored-input.js';
+import { ignoredDefaults, switchesIn } from '../../src/core/defaults.js';
 
 /** These need the probes of Kelpie's own scenarios, or assume what their actors do. Of the two tables, the rows with other ids stay. */
 const OF_OWN_WORKLOADS = [
@@ -81,7 +82,9 @@ const OPTIONS: OptionNames<Program> = {
   clients: true,
   hosts: true,
   notes: true,
+  defaults: true,
   strict: true,
+  needsPassingRun: true,
   setUp: true,
   check: true,
   models: true,
@@ -118,8 +121,8 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
   };
   const ignored = [...unknownOptions(`simulation '${name}'`, options, OPTIONS), ...ignoredIn(...options.actors, ...(options.models ?? []))];
   return {
-    ...keepIgnored({ id, name }, ignored),
-    ...(options.strict === undefined ? {} : { strict: options.strict }),
+    ...keepIgnored({ id, name }, [...ignored, ...ignoredDefaults(`simulation '${name}'`, options)]),
+    ...switchesIn(options, OPTIONS),
     summary: name,
     offers: [...KELPIE_OFFERS, 'membership'],
     invariants: [
@@ -133,7 +136,6 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     sometimes: options.sometimes ?? {},
     sentences: SENTENCES,
     ...(options.faults === undefined ? {} : { faults: options.faults }),
-    ...(options.timeInCallbacks === undefined ? {} : { timeInCallbacks: options.timeInCallbacks }),
     chaosMicros: KELPIE_CHAOS_MICROS,
     // With a lower limit than that of real nodes, an operation that makes several calls at once could never succeed.
     knobs: { ...KELPIE_KNOBS, callsInFlight: { ...KELPIE_KNOBS.callsInFlight, isFixed: true } },

@@ -3,6 +3,7 @@ import type { EffectLimits } from './effect-limits.js';
 import type { FormerSpecReportFields, FormerViolationFields } from './former-fields.js';
 import type { Micros, NodeId, TraceValue } from './ports.js';
 import type { StepAddress } from './steps.js';
+import type { Defaults } from './defaults.js';
 
 /** A safe integer from 0, or 40 lower-case hex digits (a git commit). */
 export type Seed = number | string;
@@ -95,6 +96,8 @@ export interface Case {
   readonly seed: Seed;
   readonly scenario: string;
   readonly profile: Profile;
+  /** Those of its scenario when the case was made. It runs with them, even if the scenario now has others. */
+  readonly defaults?: Defaults;
   /** Id of a known bug that is built into the program under test. */
   readonly bug?: string;
   readonly strategy: Strategy;

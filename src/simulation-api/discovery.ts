@@ -12,6 +12,7 @@ import { UsageError } from '../core/usage-error.js';
 import type { Watching } from '../core/watching.js';
 import { type AuditBaseline, NO_BASELINE } from '../core/workload-audit.js';
 import { type Pace, PaceMeter } from './pace.js';
+import { defaultsIn } from '../core/defaults.js';
 
 export interface Discovery {
   /** Hosts whose program does not end by itself, so that faults may crash and restart them. */
@@ -105,7 +106,11 @@ export async function discover(
   };
   const meter = new PaceMeter(LATENCY_MICROS);
   // A run has its timeout once more after the chaos phase. A host that ends in that time is a client too.
-  const plain = { ...plainCase({ id: simulation.id, convergenceMicros: 2 * timeoutMicros }), ...(driven && { workload: driven.workload }) };
+  const plain = {
+    ...plainCase({ id: simulation.id, convergenceMicros: 2 * timeoutMicros }),
+    ...defaultsIn(simulation),
+    ...(driven && { workload: driven.workload }),
+  };
   // A client may end only when its connection times out.
   const { tcpTimeoutMicros } = simulation.network ?? {};
   const run = tcpTimeoutMicros === undefined ? plain : { ...plain, network: { ...plain.network, tcpTimeoutMicros } };

@@ -9,6 +9,7 @@ import { withInvariants } from './given-invariants.js';
 import { ignoredInSpec, withSpecs } from './given-specs.js';
 import { micros, type SimulationOptions } from './sim.js';
 import { type Ignored, ignoredField, ignoredIn, keepIgnored } from '../core/ignored-input.js';
+import { ignoredDefaults, switchesIn } from '../core/defaults.js';
 
 export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   faults: true,
@@ -23,8 +24,11 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   describeMessage: true,
   invariants: true,
   specs: true,
+  defaults: true,
   strict: true,
   failsOnCrash: true,
+  failsOnHandlerAssertion: true,
+  needsPassingRun: true,
   timeInCallbacks: true,
 };
 
@@ -111,15 +115,13 @@ const networkOf = ({ latencyMs, lossPercent, tcpTimeoutMs }: SimulationOptions):
 export function withSettings<S extends Scenario>(owner: string, scenario: S, settings: SimulationOptions): S {
   const options = withNumbers(settings);
   checkValues(owner, options);
-  const { faults, withoutFaults, describeMessage, timeoutMs, crashesMax, invariants, specs, strict, failsOnCrash } = options;
-  const { onlyEffects, withoutEffects, timeInCallbacks } = options;
+  const { faults, withoutFaults, describeMessage, timeoutMs, crashesMax, invariants, specs } = options;
+  const { onlyEffects, withoutEffects } = options;
   // Limits on no faults would pass without testing anything.
   const impliesFaults = effectLimitsOf(owner, options) !== undefined && scenario.faults === 'none';
   const changed: Partial<Scenario> = {
     network: { ...scenario.network, ...networkOf(options) },
-    ...(strict === undefined ? {} : { strict }),
-    ...(failsOnCrash === undefined ? {} : { failsOnCrash }),
-    ...(timeInCallbacks === undefined ? {} : { timeInCallbacks }),
+    ...switchesIn(options, SIMULATION_OPTIONS),
     ...(impliesFaults ? { faults: 'swarm' } : {}),
     ...(faults === undefined ? {} : { faults }),
     ...(onlyEffects === undefined ? {} : { onlyEffects }),
@@ -135,5 +137,10 @@ export function withSettings<S extends Scenario>(owner: string, scenario: S, set
   const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };
   const copy = Object.create(Object.getPrototypeOf(scenario) as object, fields) as S;
   const inSpecs = (specs ?? []).flatMap((spec) => ignoredInSpec(`a spec of ${owner}`, spec));
-  return keepIgnored(copy, [...ignoredIn(settings), ...idleLoss(owner, options.lossPercent), ...inSpecs]);
+  return keepIgnored(copy, [
+    ...ignoredIn(settings),
+    ...ignoredDefaults(owner, options),
+    ...idleLoss(owner, options.lossPercent),
+    ...inSpecs,
+  ]);
 }

@@ -9,6 +9,7 @@ import type { Invariant } from '../core/invariant.js';
 import type { Micros, Platform, Random } from '../core/ports.js';
 import type { ProgramOptions } from '../core/environment.js';
 import type { HostGroup, HostHandle, HostOptions, RestartPolicy } from '../core/hosts.js';
+import type { Defaults } from '../core/defaults.js';
 
 /** A function that runs on a host of its own. It runs again when the host restarts. A host that handles requests stays up after it returns. */
 export type HostProgram<T> = (host: HostContext) => Promise<T> | T;
@@ -164,10 +165,16 @@ export interface SimulationOptions {
   readonly invariants?: readonly (Invariant | readonly Invariant[])[];
   /** TLA+ specs that must allow every step of a run. Their paths are relative to the file that names them. */
   readonly specs?: readonly SpecOptions[];
+  /** Turns on the stricter defaults of a release, such as `strict` with `'0.7'`. A single option overrides it. By default, the project's config decides. */
+  readonly defaults?: Defaults;
   /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
   readonly strict?: boolean;
   /** Fails a run in which a host dies of an uncaught error, even if it would restart. By default, the project's config decides. */
   readonly failsOnCrash?: boolean;
+  /** Fails a run in which an assertion throws inside `host.handle`. Otherwise its client gets an error, and the run a caveat. */
+  readonly failsOnHandlerAssertion?: boolean;
+  /** Makes a storm undecided if none of its runs has passed, even if all failures are accepted. */
+  readonly needsPassingRun?: boolean;
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */
   readonly timeInCallbacks?: boolean;
 }

@@ -5,6 +5,7 @@ import { limitsOf, workloadOf } from '../../cases/draw.js';
 import { effectLimitsIn } from '../../cases/draw-effects.js';
 import { PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import type { Sweep } from './crash-points.js';
+import { defaultsIn } from '../../../src/core/defaults.js';
 
 /** The seed decides the workload, and what the programs draw. */
 export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sweep, 'run' | 'servers' | 'downMax'> {
@@ -19,6 +20,7 @@ export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sw
       seed,
       scenario: scenario.id,
       profile: 'none',
+      ...defaultsIn(scenario),
       ...(bug === undefined ? {} : { bug }),
       strategy: { kind: 'fifo' },
       quantumMicros: PLAIN_QUANTUM_MICROS,

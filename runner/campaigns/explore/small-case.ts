@@ -7,6 +7,7 @@ import type { Case, FaultDraw } from '../../../src/core/run.js';
 import { limitsOf } from '../../cases/draw.js';
 import { plainNetworkOf } from '../../cases/plain-world.js';
 import { UsageError } from '../../../src/core/usage-error.js';
+import { defaultsIn } from '../../../src/core/defaults.js';
 
 /** Times are rounded up to this grid, so that all events that could race are ready together. */
 const LOCKSTEP_MICROS: Micros = 50_000;
@@ -38,6 +39,7 @@ export function smallCase(
     seed,
     scenario: scenario.id,
     profile: 'none',
+    ...defaultsIn(scenario),
     ...(bug === undefined ? {} : { bug }),
     strategy: { kind: 'fifo' },
     quantumMicros: LOCKSTEP_MICROS,

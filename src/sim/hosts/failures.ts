@@ -16,12 +16,15 @@ import type { Machine } from './machine.js';
 import type { Process } from '../kernel/process.js';
 import { failedExit, restarted, UncaughtErrors } from './restart-caveats.js';
 import { type Ignored, isOn, strictError } from '../../core/ignored-input.js';
+import { optionOf, type Switches } from '../../core/defaults.js';
 
 export interface FailuresOptions {
   readonly kernel: Kernel;
   readonly hosts: HostControl;
   readonly plan: FaultPlan;
-  readonly scenario: Pick<Scenario, 'strict' | 'judgesRestarts' | 'failsOnCrash'>;
+  readonly scenario: Pick<Scenario, 'judgesRestarts'> & Switches;
+  /** Those of the scenario, with the defaults of the case. */
+  readonly switches: Switches;
   readonly ledger: Ledger | undefined;
   readonly machines: ReadonlyMap<NodeId, Machine>;
   readonly caveat: (caveat: Caveat) => void;
@@ -107,7 +110,7 @@ export class Failures {
   ignored(input: Ignored): boolean {
     const { kernel, scenario, caveat, failRun } = this.#options;
     if (kernel.current === undefined) return false;
-    if (isOn(scenario.strict)) {
+    if (isOn(optionOf(scenario, 'strict'))) {
       const error = strictError(input);
       this.#badInput = error.message;
       failRun(error.message);
@@ -150,9 +153,9 @@ export class Failures {
 
   /** A process that is restarted has died of this error. Returns whether the run goes on. @param whole with its stack */
   #reportUncaught({ node }: Process, error: string, whole = error, kind?: string): boolean {
-    const { scenario, caveat, failRun } = this.#options;
+    const { scenario, switches, caveat, failRun } = this.#options;
     if (scenario.judgesRestarts === true) return true;
-    if (isOn(scenario.failsOnCrash)) {
+    if (isOn(optionOf(switches, 'failsOnCrash'))) {
       failRun(`${node} crashed: ${whole}\n${FOR_INTENDED_CRASH}`, kind);
       return false;
     }

@@ -40,6 +40,7 @@ import { BuggifyPoints } from '../injection/buggify-points.js';
 import { listenForIgnored } from '../../core/ignored-input.js';
 import { hostsOf, modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
 import { checkIdentity, type FailedCheck, wentPast } from '../../core/failure-identity.js';
+import { ON_SINCE, optionOf, switchesIn } from '../../core/defaults.js';
 
 export class Simulation<Parts> {
   readonly #case: Case;
@@ -87,6 +88,7 @@ export class Simulation<Parts> {
     this.#options = options;
     this.#scenario = scenario;
     this.#mode = modeOf(scenario);
+    const switches = { ...switchesIn(scenario, ON_SINCE), defaults: run.defaults };
     const { redraw } = options;
     const isRedrawn = redraw === undefined ? undefined : (): boolean => this.#now() > redraw.afterMicros;
     const random = redraw === undefined || isRedrawn === undefined ? randomOf(run.seed) : redrawnRandomOf(run.seed, isRedrawn, redraw.nth);
@@ -162,6 +164,7 @@ export class Simulation<Parts> {
       ...parts,
       plan: this.#plan,
       scenario,
+      switches,
       ledger: this.#audit?.ledger,
       caveat: (caveat) => this.#stage.caveat(caveat),
       failRun: (reason, thrown) => this.#crash(reason, thrown),
@@ -183,6 +186,7 @@ export class Simulation<Parts> {
           this.#kernel.now(),
         ),
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
+      option: (name) => optionOf(switches, name),
       held: (name, times) => this.#invariants.held(name, times),
       goesPast,
     };

@@ -6,25 +6,11 @@ import { absenceControlOf } from '../../sim/hosts/hosts.js';
 import type { Running } from '../simulation.js';
 import type { WorkloadOptions } from './workload-types.js';
 
-const HOST_OPTIONS = ['workers', 'lateJoins', 'restarts'] as const;
+type HostOption = 'workers' | 'lateJoins' | 'restarts';
 
-export interface Roles extends Readonly<Record<(typeof HOST_OPTIONS)[number], readonly HostHandle<unknown>[]>> {
+export interface Roles extends Readonly<Record<HostOption, readonly HostHandle<unknown>[]>> {
   /** The nodes that take updates. */
   readonly writable: readonly string[];
-}
-
-const areNames = (value: unknown): boolean => Array.isArray(value) && value.every((name) => typeof name === 'string');
-
-/** Throws UsageError for a value of the wrong type. */
-export function checkRoles(owner: string, options: WorkloadOptions): void {
-  for (const name of [...HOST_OPTIONS, 'readOnlyNodes'] as const) {
-    const value = options[name] ?? [];
-    const takesBoolean = name !== 'readOnlyNodes';
-    if (areNames(value) || (takesBoolean && typeof value === 'boolean')) continue;
-    throw new UsageError(
-      `${owner}: ${name} must be ${takesBoolean ? 'true, false or ' : ''}an array of names, not ${JSON.stringify(value)}`,
-    );
-  }
 }
 
 /** Throws UsageError for a name that the run does not have. */
@@ -34,7 +20,7 @@ export function rolesOf(owner: string, options: WorkloadOptions, nodes: readonly
   if (unknown !== undefined) throw new UsageError(`${owner}: readOnlyNodes names '${unknown}', and the nodes are ${nodes.join(', ')}`);
   const writable = nodes.filter((node) => !readOnly.includes(node));
   if (writable.length === 0) throw new UsageError(`${owner}: readOnlyNodes names every node; leave out one that takes updates`);
-  const hostsOf = (option: (typeof HOST_OPTIONS)[number]): readonly HostHandle<unknown>[] => {
+  const hostsOf = (option: HostOption): readonly HostHandle<unknown>[] => {
     const given = options[option] ?? false;
     return [...new Set(given === true ? nodes : given || [])].map((name) => {
       const host = started.get(name);

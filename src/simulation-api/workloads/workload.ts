@@ -18,12 +18,15 @@ import { planOf } from './plan.js';
 import { queue } from './queue.js';
 import { rateLimit } from './rate-limit.js';
 import { register } from './register.js';
-import { checkRoles, rolesOf } from './roles.js';
+import { rolesOf } from './roles.js';
 import { broadcast, once, set } from './sets.js';
 import { uniqueIds } from './unique-ids.js';
 import { workloadEvents } from './workload-events.js';
 import { clientNames, type Settings, WorkloadRun } from './workload-run.js';
 import type { CallableSetUp, GuaranteeName, WorkloadOptions } from './workload-types.js';
+import { optionOf } from '../../core/defaults.js';
+import { usableOptions } from './later-options.js';
+import { micros } from '../sim.js';
 
 const GUARANTEES: { readonly [Name in GuaranteeName]: Guarantee<Name> } = {
   register,
@@ -41,7 +44,7 @@ const GUARANTEES: { readonly [Name in GuaranteeName]: Guarantee<Name> } = {
   'unique-ids': uniqueIds,
 };
 
-/** Tests of these guarantees are older than `everyNode`, and keep their verdicts unless they set it. */
+/** Tests of these guarantees are older than `everyNode`, and keep their verdicts unless they set it or `defaults`. */
 const BEFORE_EVERY_NODE: readonly GuaranteeName[] = [
   'register',
   'list-append',
@@ -95,8 +98,7 @@ function checkValues(owner: string, options: WorkloadOptions): void {
   for (const name of ['durationMs', 'operationTimeoutMs', 'withinMs'] as const)
     checkNumber(owner, name, options[name], 'at least 1', (ms) => ms >= 1);
   for (const name of ['settleMs', 'idleMs'] as const) checkNumber(owner, name, options[name], 'a number from 0', (ms) => ms >= 0);
-  checkRoles(owner, options);
-  for (const name of ['mayCrash', 'everyNode', 'singleSteps', 'staleReads', 'bestEffort', 'exactlyOnce'] as const) {
+  for (const name of ['mayCrash', 'singleSteps', 'staleReads', 'bestEffort', 'exactlyOnce'] as const) {
     if (typeof (options[name] ?? false) !== 'boolean')
       throw new UsageError(`${owner}: ${name} must be true or false, not ${JSON.stringify(options[name])}`);
   }
@@ -117,39 +119,49 @@ function timeoutOf(settings: Settings, operations: number): number {
 
 export function workload<Name extends GuaranteeName>(
   name: string,
-  options: WorkloadOptions<Name>,
+  written: WorkloadOptions<Name>,
   setUp: CallableSetUp<Name>,
   callExport?: CallExport,
 ): Simulation {
   const owner = `workload '${name}'`;
-  checkShape(owner, options, COMMON_OPTIONS);
+  checkShape(owner, written, COMMON_OPTIONS);
+  const { options, unusable } = usableOptions(owner, written);
   const guarantee = guaranteeOf(owner, options.guarantee);
   if (typeof setUp !== 'function') throw new UsageError(`${owner} needs a function that starts the hosts and returns the operations`);
   const ownOptions = Object.fromEntries((guarantee.options ?? []).map((option) => [option, true] as const));
-  const ignored = unknownOptions(owner, options, { ...COMMON_OPTIONS, ...ownOptions });
+  const ignored = [...unknownOptions(owner, options, { ...COMMON_OPTIONS, ...ownOptions }), ...unusable];
   checkValues(owner, options);
   guarantee.checkOptions?.(owner, options);
   const withinMs = (options.withinMs ?? 60_000) + (guarantee.expiryMs?.(options) ?? 0);
   const { clients = 3, operations = 40, durationMs, operationTimeoutMs = 5_000, settleMs = 2_000, faults = 'swarm' } = options;
-  const byDefault = BEFORE_EVERY_NODE.includes(options.guarantee) ? {} : { everyNode: options.everyNode ?? true };
-  const settings: Settings = { ...options, ...byDefault, operationTimeoutMs, withinMs, settleMs };
-  const { timeoutMs = timeoutOf(settings, operations) } = options;
+  /** @param isDefault whether `defaults` turns `everyNode` on. A config or a test may still set that. */
+  const settingsWith = (isDefault = false): Settings => {
+    const byDefault = isDefault || !BEFORE_EVERY_NODE.includes(options.guarantee) ? { everyNode: options.everyNode ?? true } : {};
+    return { ...options, ...byDefault, operationTimeoutMs, withinMs, settleMs };
+  };
   const absent = { lateJoins: isOn(options.lateJoins), restarts: isOn(options.restarts) };
   const made = simulationOf({
     owner,
     name,
     ignored,
-    options: { ...options, faults, timeoutMs },
+    options: { ...options, faults },
     program: setUp,
     driver: {
       clients,
       clientHosts: clientNames(clients),
       ...planOf({ kinds: guarantee.kinds, clients, operations, durationMs, idleMs: options.idleMs ?? 0, ...absent }),
       run(running, given) {
+        const settings = settingsWith(running.stage.option?.('everyNode'));
         const offered = operationsOf(owner, guarantee, given, running, callExport);
         return new WorkloadRun(running, guarantee, offered, rolesOf(owner, settings, offered.system.nodes, running), settings).run();
       },
     },
   });
+  if (options.timeoutMs === undefined)
+    Object.defineProperty(made, 'convergenceMicros', {
+      get(this: Simulation) {
+        return micros(timeoutOf(settingsWith(optionOf(this, 'everyNode')), operations));
+      },
+    });
   return Object.assign(made, { events: workloadEvents, failsOnCrash: options.failsOnCrash ?? options.mayCrash !== true });
 }
