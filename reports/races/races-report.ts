@@ -47,6 +47,12 @@ export interface RaceFinding {
   readonly remedy: string;
   /** The entries of `bestEffort` with which this trial would pass. */
   readonly bestEffort?: readonly string[];
+  /** The same for `looseResponses`. If it has both, it needs both. */
+  readonly looseResponses?: readonly string[];
+  /** The same for `rejections`. */
+  readonly rejections?: readonly unknown[];
+  /** Whether it is a warning only because of what something is called. */
+  readonly passesByName?: boolean;
   /** Trials with this cause, and their further requests. */
   readonly count: number;
   readonly alsoWith: readonly string[];

@@ -28,8 +28,20 @@ const titleOf = ({ kind, requests }: RaceFinding): string => `${kind} in ${[...n
 const toCopy = (head: string, text: string): readonly string[] =>
   head.length + text.length <= WIDTH ? [head + text] : [...hanging('', head.trimEnd()), `    ${text}`];
 
-const declaration = (paths: readonly string[]): string =>
-  `bestEffort: [${paths.map((path) => `'${path.replace(/['\\]/g, '\\$&')}'`).join(', ')}]`;
+/** When each option is the right answer to a finding. */
+const CONDITIONS = [
+  ['bestEffort', 'such a write may be lost or repeated'],
+  ['looseResponses', 'such responses do no harm'],
+  ['rejections', 'that body is a rejection'],
+] as const;
+
+const literal = (entry: unknown): string => (typeof entry === 'string' ? `'${entry.replace(/['\\]/g, '\\$&')}'` : JSON.stringify(entry));
+
+function declarationLines(finding: RaceFinding): readonly string[] {
+  const needed = CONDITIONS.filter(([option]) => finding[option] !== undefined);
+  const line = needed.map(([option]) => `${option}: [${finding[option]?.map(literal).join(', ')}]`).join(', ');
+  return line === '' ? [] : toCopy(`  If ${needed.map(([, when]) => when).join(' and ')}, add to the description: `, printable(line));
+}
 
 const excuseText = ({ what, why, trials }: RacesReport['excuses'][number]): string =>
   `${what}${trials === undefined ? '' : ` in ${counted(trials, 'trial')}`}: ${why}`;
@@ -46,7 +58,7 @@ function ruleText({ name, checks, trials, unchecked, why }: RuleChecks): string 
 
 export function findingText(finding: RaceFinding, colour: boolean): string {
   const paint = new Chalk({ level: colour ? 1 : 0 });
-  const { level, how, outcomes, remedy, bestEffort, reproduce } = finding;
+  const { level, how, outcomes, remedy, reproduce } = finding;
   const steps = shownSteps(finding);
   const widthOf = (texts: readonly string[]): number => Math.max(0, ...texts.map((text) => printable(text).length));
   const nameWidth = widthOf(steps.map(({ request }) => request));
@@ -74,9 +86,7 @@ export function findingText(finding: RaceFinding, colour: boolean): string {
     ...[stepLines, outcomeLines].flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])),
     '',
     ...(remedy === '' ? [] : hanging('  ', `Usual remedy: ${remedy}`)),
-    ...(bestEffort === undefined
-      ? []
-      : toCopy('  If such a write may be lost or repeated, add to the description: ', printable(declaration(bestEffort)))),
+    ...declarationLines(finding),
     ...(reproduce === undefined ? [] : [`  ${printable(reproduce)}`]),
     '\n',
   ].join('\n');
@@ -121,6 +131,7 @@ export function summaryText({
 }: RacesReport): string {
   const open = findings.filter(({ accepted }) => accepted === undefined);
   const errors = open.filter(({ level }) => level === 'error').length;
+  const byName = open.filter(({ passesByName }) => passesByName === true);
   const counts = [
     counted(errors, 'error'),
     counted(open.length - errors, 'warning'),
@@ -141,6 +152,10 @@ export function summaryText({
   return [
     `${counts.join(', ')} in ${requestsText(tried.requests, requestsLeftOut)}${verdict === 'unknown' ? ', and no result: see what was not tried' : ''}`,
     ...open.flatMap(linesOf),
+    ...labelled(
+      'by name',
+      byName.map(({ id }) => `${id} passes only because of a name; defaults: '0.7' judges it without names`),
+    ),
     ...listed('tried', [work.join(', '), kinds.flatMap(([kind, trials]) => some(trials, `${kind} trial`)).join(', ')].filter(Boolean)),
     ...listed('rules', rules.map(ruleText)),
     ...labelled('participants', participantLines(participants, open)),

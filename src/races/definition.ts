@@ -7,12 +7,13 @@ import { isObject } from '../core/values.js';
 import { fileOfCaller } from '../node/loader/entry-file.js';
 import { PAGE_BYTES } from '../sim/disk/pages.js';
 import { PROGRAM_OPTIONS } from '../simulation-api/host-options.js';
-import type { HostProgram } from '../simulation-api/sim.js';
+import type { HostProgram, JsonValue } from '../simulation-api/sim.js';
 import { type Ignored, refuseIfStrict } from '../core/ignored-input.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from './race-request.js';
 import { USUAL_EPOCH_MS } from './judge/epoch.js';
 import { checkRules, type RaceRule } from './rules/rule.js';
 import { unusedInstances } from './worker-instances.js';
+import { type Defaults, ignoredDefaults } from '../core/defaults.js';
 
 export type { RaceHeaders, RaceRequest, RaceResponse };
 
@@ -75,6 +76,13 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
    * be ones that serial runs write, and everything else is compared as usual. A finding prints the entry that would accept it.
    */
   readonly bestEffort?: readonly string[];
+  /** The requests whose responses need not fit a serial order when they overlap, as with two logouts that both succeed. Their data must still fit. */
+  readonly looseResponses?: readonly string[];
+  /**
+   * Bodies that mean a rejection although the status is below 400, as in `[{ ok: false }]`. A body may have further fields. `'*'` stands for any
+   * field, or any value except `null`, `false`, `0`, `''` and `[]`.
+   */
+  readonly rejections?: readonly JsonValue[];
   /**
    * What must be true of the data, by name, as in `{ 'no negative stock': { always: 'select * from stock where count < 0' } }`. Every trial checks
    * each rule, and so do serial runs. A rule must hold after the setup.
@@ -104,13 +112,19 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
   readonly instances?: 1 | 2;
   /** The work of a request has ended when the service sends nothing for so many simulated milliseconds. By default 1,500, or more if it polls. */
   readonly settleMs?: number;
+  /** No name of a route, table or field excuses an outcome of `races`. Only a protocol or a declaration does. */
+  readonly ignoresNames?: boolean;
+  /** Turns on the stricter defaults of a release, such as `strict` with `'0.7'`. A single option overrides it. By default, the project's config decides. */
+  readonly defaults?: Defaults;
   /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
   readonly strict?: boolean;
 }
 
 const OPTIONS: OptionNames<RacesDefinition> = {
   ...PROGRAM_OPTIONS,
+  defaults: true,
   strict: true,
+  ignoresNames: true,
   app: true,
   url: true,
   hosts: true,
@@ -132,6 +146,8 @@ const OPTIONS: OptionNames<RacesDefinition> = {
   diskBytes: true,
   skip: true,
   bestEffort: true,
+  looseResponses: true,
+  rejections: true,
   instances: true,
   settleMs: true,
 };
@@ -158,6 +174,10 @@ const isNames = (value: unknown): boolean => Array.isArray(value) && value.every
 
 const isMapOf = (value: unknown, isEntry: (entry: unknown) => boolean): boolean =>
   isObject(value) && !Array.isArray(value) && Object.values(value).every(isEntry);
+
+/** An empty object would match every body, and so would a regular expression. */
+const isBodyPattern = (value: unknown): boolean =>
+  isObject(value) ? Object.keys(value).length > 0 && Object.values(value).every(isBodyPattern) : typeof value !== 'function';
 
 /** A time without a zone would depend on the machine. */
 function isDate(value: unknown): boolean {
@@ -208,11 +228,17 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
     `a number of milliseconds below the grace period of ${killedMs}`,
   );
   need(Number.isSafeInteger(diskBytes) && diskBytes >= PAGE_BYTES, 'diskBytes', `a number of bytes from ${PAGE_BYTES}`);
-  need(isNames(definition.retried ?? []), 'retried', "like ['order']");
+  for (const name of ['retried', 'looseResponses'] as const) need(isNames(definition[name] ?? []), name, "like ['order']");
+  const { rejections = [] } = definition;
+  need(Array.isArray(rejections) && rejections.every(isBodyPattern), 'rejections', 'like [{ ok: false }]');
   need(isNames(skip), 'skip', "like ['burst']");
   need([1, 2].includes(instances), 'instances', '1 or 2');
   need(Number.isFinite(settleMs) && settleMs > 0, 'settleMs', 'above 0');
-  const ignored = [...unknownOptions('the description of races', definition, OPTIONS), ...unusedInstances(hosts)];
+  const ignored = [
+    ...unknownOptions('the description of races', definition, OPTIONS),
+    ...ignoredDefaults('the description of races', definition),
+    ...unusedInstances(hosts),
+  ];
   refuseIfStrict(definition.strict, ignored);
   return ignored;
 }

@@ -39,6 +39,8 @@ export interface Result {
   readonly status: number;
   readonly body: JsonValue;
   readonly durationMs: number;
+  /** Whether a protocol or the description calls its body a rejection. If it is absent, the word lists decide. */
+  readonly failsInBody?: boolean;
   /** Whether it gives its client a cookie, and does not only clear one. */
   readonly setsCookie?: true;
   /** What the app sent between this request and the next. */
@@ -50,6 +52,9 @@ export const usualStepsOf = (result: Result | undefined): readonly string[] =>
   (result?.messages ?? []).filter(({ isStep, reads }) => isStep && !reads.has(CATALOG)).map(({ signature }) => signature);
 
 export const sentAfterResponse = ({ messages, durationMs }: Result): readonly Message[] => messages.filter(({ atMs }) => atMs > durationMs);
+
+export const writeCountOf = ({ messages }: Result): number =>
+  messages.filter(({ isWrite, changesNothing }) => isWrite && changesNothing !== true).length;
 
 export const responseFacts = (results: readonly Result[]): readonly Fact[] => results.map(({ name, body }) => [responseSource(name), body]);
 
@@ -130,6 +135,8 @@ export interface Survey {
     readonly retried: readonly string[];
     readonly ignore: readonly string[];
     readonly bestEffort: readonly string[];
+    readonly looseResponses?: readonly string[] | undefined;
+    readonly ignoresNames?: boolean | undefined;
     /** Their names. */
     readonly rules: readonly string[];
     readonly instances: 1 | 2;

@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import type { Environment } from '../core/environment.js';
 import { describing } from '../core/event-descriptions.js';
-import { keepIgnored } from '../core/ignored-input.js';
+import { isOn, keepIgnored } from '../core/ignored-input.js';
 import type { Platform } from '../core/ports.js';
 import { isServerError } from '../core/real-servers.js';
 import type { Case, Caveat, FaultDraw, Run, ServerAnswers, Workload } from '../core/run.js';
@@ -40,6 +40,7 @@ import { type RacesEvent, TrialStage } from './service/stage.js';
 import { Tap } from './service/tap.js';
 import { serialOf } from './trial.js';
 import { assessTrial, samplesOfCase } from './trials/lookup.js';
+import { optionOf, switchesIn } from '../core/defaults.js';
 
 const ID = 'races';
 const TIMEOUT_MS = 7_200_000;
@@ -196,7 +197,8 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       directory: dirname(file),
       remembered,
     };
-    const described = await stage.parts.program();
+    // The config may have set it. The survey reports it, and later runs and saved cases have it in their habits.
+    const described = { ...(await stage.parts.program()), ignoresNames: isOn(optionOf(scenario, 'ignoresNames')) };
     setEpoch(described.date);
     if (epochMs() > USUAL_EPOCH_MS) stage.calendar?.skip((epochMs() - USUAL_EPOCH_MS) * 1_000);
     const service = new Service(described, surroundings, habits.usesSnapshot ? prepared?.snapshot : undefined);
@@ -273,7 +275,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
 
   const scenario: RacesScenario = {
     ...keepIgnored(base as Scenario, ignored),
-    ...(definition.strict === undefined ? {} : { strict: definition.strict }),
+    ...switchesIn(definition, { strict: true, ignoresNames: true }),
     parts: { program: () => definition },
     declaredIn: file,
     environment,

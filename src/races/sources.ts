@@ -11,8 +11,12 @@ const ROUTE_NAME = /^[a-z_-]*\d?[a-z_-]+$/i;
 export const patternOf = (name: string): string =>
   name.replace(ID_LIKE, (part) => (WORDS.test(part) ? part : `${WORDS_AND_ID.exec(part)?.[1] ?? ''}#`));
 
+/** Without its query, and with letters outside ASCII decoded. Their escapes have digits, and would count as ids. */
+export const plainPathOf = (path: string): string =>
+  (path.split('?')[0] ?? '').replace(/(?:%[89a-f][\da-f])+/gi, (escapes) => new URLSearchParams(`=${escapes}`).get('') ?? escapes);
+
 export const routeOf = (method: string, path: string): string =>
-  `${method.toUpperCase()} ${(path.split('?')[0] ?? '').replace(/[^/]+/g, (part) => (ROUTE_NAME.test(part) ? part : patternOf(part)))}`;
+  `${method.toUpperCase()} ${plainPathOf(path).replace(/[^/]+/g, (part) => (ROUTE_NAME.test(part) ? part : patternOf(part)))}`;
 
 export const DAY_MS = 86_400_000;
 /** 13 h 17 min. No usual deadline ends there, so the duration of a run moves none into the next day. */

@@ -11,12 +11,15 @@ const BLOCK_COMMENT = /\/\*[\s\S]*?\*\//g;
 const STRING_OR_COMMENT = /'(?:[^']|'')*'|--.*|\/\*[\s\S]*?\*\//g;
 const VALUE_OR_COMMENT = /'(?:[^']|'')*'|(?<!\$)\b\d+(?:\.\d+)?\b|\/\*[\s\S]*?\*\//g;
 
-const NAME = String.raw`(?:only\s+)?(?:(?:"[^"]+"|\w+)\.)?("[^"]+"|[a-z_]\w*)`;
+/** PostgreSQL and MySQL take every character outside ASCII for a letter. */
+const IDENTIFIER = String.raw`[\w\u0080-\uffff]+`;
+const IDENTIFIERS = new RegExp(IDENTIFIER, 'g');
+const NAME = String.raw`(?:only\s+)?(?:(?:"[^"]+"|${IDENTIFIER})\.)?("[^"]+"|(?!\d)${IDENTIFIER})`;
 const UPDATE = String.raw`(?<!\b(?:for|do|on|key|or|after|before)\s+)update`;
 const REFRESH = String.raw`refresh\s+materialized\s+view(?:\s+concurrently)?`;
 const CHANGES_ROWS = String.raw`insert\s+into|merge\s+into|delete\s+from|${UPDATE}|truncate(?:\s+table)?|${REFRESH}`;
 const CHANGES_TABLE = String.raw`(?:create|alter|drop)\s+table(?:\s+if(?:\s+not)?\s+exists)?`;
-const CALLS_FUNCTION = String.raw`call\b|select\s+[\w."]+\s*\(`;
+const CALLS_FUNCTION = String.raw`call\b|select\s+[\w\u0080-\uffff."]+\s*\(`;
 /** These only look like the call of a function that could write. */
 const AGGREGATES = String.raw`select\s+(?:count|sum|min|max|avg|exists|distinct)\s*\(`;
 
@@ -30,7 +33,7 @@ const READS_WHILE_WRITING = [
   /^(?:update\b.*\bfrom|delete\b.*\busing)\b/i,
   new RegExp(String.raw`^(?!${AGGREGATES})(?:do\b|merge\b|${CALLS_FUNCTION})`, 'i'),
 ];
-const QUALIFIED_RELATION = /\b(?:from|join)\s+([\w."]+)/gi;
+const QUALIFIED_RELATION = /\b(?:from|join)\s+([\w\u0080-\uffff."]+)/gi;
 /** Not the views of locks, sessions, sequences and large objects, which change with the data. */
 const OF_CATALOG = /^(?:information_schema\.|(?:pg_catalog\.)?pg_(?!catalog|lock|stat|sequences|largeobject))/i;
 const ASKS_FOR_SCHEMA = /^select\s+(?:pg_catalog\.)?(?:current_schemas?|current_database|version)\s*\([^()]*\)[^(]*$/i;
@@ -67,7 +70,7 @@ export const queriedTables = (sql: string): readonly string[] => namesAfter(READ
 /** Every word and quoted identifier, in lower case. The tables of the statement are among them. */
 export function identifiersIn(sql: string): ReadonlySet<string> {
   const lower = sql.toLowerCase();
-  const words = lower.match(/[\p{L}\d_]+/gu) ?? [];
+  const words = lower.match(IDENTIFIERS) ?? [];
   const quoted = lower.match(/"[^"]+"/g) ?? [];
   return new Set([...words, ...quoted.map((name) => plainName(name))]);
 }

@@ -32,6 +32,7 @@ import type { Recorded } from './running/order.js';
 import { explainsBreach } from './search/declared-rules.js';
 import { codeOf } from './same-code.js';
 import { cellsOf, gapOf, handlerOf, haveOtherData, haveOtherSubjects, shareHandler, type Site } from './sites.js';
+import { passesByName } from '../../../src/races/trials/concurrent/harmless.js';
 
 /** A finding before it is saved. Its `count` and `alsoWith` still grow. */
 export interface Found extends Saved {
@@ -43,10 +44,15 @@ export interface Found extends Saved {
   readonly cause: Likeness;
 }
 
+/** The options with which a finding would pass. */
+export type Declaration = Pick<RaceFinding, 'bestEffort' | 'looseResponses' | 'rejections'>;
+
 interface Cause extends Diagnosis {
   readonly level: RaceFinding['level'];
   /** Whether its trial rests on an assumption. It is grouped by `level` all the same, and shown as a warning. */
   readonly isAssumed?: true;
+  /** The reverse: it is grouped as a warning, and shown as an error. */
+  readonly isRaised?: true;
   readonly sources: readonly string[];
   readonly isRace: boolean;
   /** The routes that may have the bug. */
@@ -60,7 +66,7 @@ interface Cause extends Diagnosis {
 /** What decides whether one cause explains another. */
 export type Likeness = Pick<
   Cause,
-  'kind' | 'formerKind' | 'scope' | 'level' | 'isAssumed' | 'sources' | 'isRace' | 'routes' | 'otherRoute' | 'site' | 'rule'
+  'kind' | 'formerKind' | 'scope' | 'level' | 'isAssumed' | 'isRaised' | 'sources' | 'isRace' | 'routes' | 'otherRoute' | 'site' | 'rule'
 >;
 
 /** Learns what becomes of each suspicion. */
@@ -131,6 +137,7 @@ function causeOf(suspicion: TrialResult, comparer: Comparer): Cause {
     sources,
     level: statedLevelOf(suspicion) ?? 'warning',
     ...(assumption !== undefined && { isAssumed: true, remedy: `${diagnosis.remedy} ${assumption}`.trim() }),
+    ...(suspicion.objection?.isRaised === true && { isRaised: true }),
     isRace,
     routes: suspects.map(({ route }) => route),
     ...(alternative && { otherRoute: alternative.route }),
@@ -151,9 +158,15 @@ function variesWith(known: Likeness, { sources }: Likeness): boolean {
   return sources.length > 0 && sources.every((source) => known.sources.includes(source));
 }
 
+function shownLevelOf({ level, isAssumed, isRaised }: Likeness): RaceFinding['level'] {
+  if (isAssumed === true) return 'warning';
+  return isRaised === true ? 'error' : level;
+}
+
 export function explains(known: Likeness, cause: Likeness): boolean {
   // A warning must not hide an error.
   if (known.isAssumed === true && cause.isAssumed !== true && cause.level === 'error') return false;
+  if (cause.isRaised === true && shownLevelOf(known) === 'warning') return false;
   if ((known.rule ?? cause.rule) !== undefined) return explainsBreach(known, cause);
   // Data that varies by the schedule alone does so in every trial of its request.
   if (known.kind === SCHEDULE_KIND && cause.kind !== SCHEDULE_KIND) return variesWith(known, cause);
@@ -280,22 +293,24 @@ export class Findings {
     return false;
   }
 
-  add(suspicion: TrialResult, recorded: Recorded, comparer: Comparer, bestEffort: readonly string[] | undefined): Found {
+  add(suspicion: TrialResult, recorded: Recorded, comparer: Comparer, declaration: Declaration | undefined): Found {
     const { planned, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
     const { level, kind, culprit, released, asError } = cause;
     const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${cause.rule ?? describedName(culprit.name)}`;
+    const mayPassByName = objection !== undefined && level === 'warning' && comparer.rules.ignoresNames !== true;
     const finding = {
       id: numbered(idOf(kind), takenIds(this.all)),
       exactId: exactIdOf(idOf(kind), cause),
-      level: cause.isAssumed === true ? ('warning' as const) : level,
+      level: shownLevelOf(cause),
       kind,
       requests: [culprit, ...planned.profiles.toSpliced(planned.profiles.indexOf(culprit), 1)].map((one) => one.name),
       how: howOf(suspicion),
       steps: recorded.recording?.steps ?? [],
       outcomes: objection === undefined ? [] : compare(planned.trial, objection, comparer),
       remedy: cause.remedy,
-      ...(bestEffort && { bestEffort }),
+      ...declaration,
+      ...(mayPassByName && passesByName(objection, planned.profiles, wrongChangesOf(suspicion, comparer)) && { passesByName: true }),
       count: 1,
       alsoWith: [],
     };

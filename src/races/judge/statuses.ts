@@ -1,8 +1,10 @@
 /** Whether a request has succeeded, by its status and, as in GraphQL, by its body. */
 import { isObject } from '../../core/values.js';
 import type { Result } from '../observation.js';
+import { failsByWords } from '../word-lists.js';
+import type { JsonValue } from '../../simulation-api/sim.js';
 
-type Response = Pick<Result, 'status' | 'body'>;
+type Response = Pick<Result, 'status' | 'body' | 'failsInBody'>;
 
 /** By these a service says: somebody else was faster, try again. */
 const CONFLICT_STATUSES: readonly number[] = [409, 412, 423, 429, 503];
@@ -12,23 +14,26 @@ export const isConflict = ({ status }: Response): boolean => CONFLICT_STATUSES.i
 /** By the status alone. */
 export const isSuccess = ({ status }: Pick<Result, 'status'>): boolean => status > 0 && status < 400;
 
-/** A GraphQL mutation may return its expected errors as a member of a union, or in a list beside its result. */
-function isTypedError(payload: unknown): boolean {
-  if (!isObject(payload)) return false;
-  const { __typename: type, errorCode, userErrors, errors } = payload as Readonly<Record<string, unknown>>;
-  const isErrorType = typeof type === 'string' && /(?:Error|ErrorResult|Exception|Failure)$/.test(type);
-  const hasOnlyCode = type === undefined && typeof errorCode === 'string' && !('id' in payload);
-  return isErrorType || hasOnlyCode || [userErrors, errors].some((list) => Array.isArray(list) && list.length > 0);
+/** The errors that the specifications of GraphQL and JSON-RPC define. */
+const OF_GRAPHQL: JsonValue = { errors: [{ message: '*' }] };
+const OF_JSON_RPC: JsonValue = { jsonrpc: '*', error: '*' };
+const GRAPHQL_FIELDS: readonly string[] = ['data', 'errors', 'extensions'];
+
+/** @param pattern an entry of the option `rejections` */
+export function matchesBody(body: unknown, pattern: JsonValue): boolean {
+  if (pattern === '*') return Array.isArray(body) ? body.length > 0 : Boolean(body);
+  if (!isObject(pattern) || !isObject(body)) return body === pattern;
+  return Object.entries(pattern).every(([name, inner]) =>
+    (name === '*' ? Object.values(body) : [Reflect.get(body, name)]).some((field) => matchesBody(field, inner)),
+  );
 }
 
-/** A record may have a field `error` or `errors` too, so these count only in the envelopes of GraphQL and JSON-RPC, or alone. */
-function failsInBody({ body }: Response): boolean {
-  if (!isObject(body)) return false;
-  const { ok, success, error, errors, jsonrpc, data } = body as Readonly<Record<string, unknown>>;
-  const isEnvelope = jsonrpc !== undefined || Object.keys(body).every((key) => /^(?:errors?|data|extensions|message)$/.test(key));
-  if (isEnvelope && isObject(data) && !Array.isArray(data) && Object.values(data).some(isTypedError)) return true;
-  return ok === false || success === false || (isEnvelope && (Boolean(error) || (Array.isArray(errors) && errors.length > 0)));
+export function failsByProtocol(body: unknown): boolean {
+  const isGraphQl = isObject(body) && Object.keys(body).every((name) => GRAPHQL_FIELDS.includes(name));
+  return matchesBody(body, isGraphQl ? OF_GRAPHQL : OF_JSON_RPC);
 }
+
+const failsInBody = (response: Response): boolean => response.failsInBody ?? failsByWords(response.body);
 
 export const isAccepted = (response: Response): boolean => isSuccess(response) && !failsInBody(response);
 

@@ -3,7 +3,7 @@ import type { Clock, Platform, ProgramEvent, Random, Tracer } from '../../core/p
 import type { Caveat } from '../../core/run.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import { FIRST_RANGE } from '../id-ranges.js';
-import { isSuccess } from '../judge/statuses.js';
+import { failsByProtocol, isSuccess, matchesBody } from '../judge/statuses.js';
 import type { Outcome, Result } from '../observation.js';
 import { requestsAmong, setupPointIn } from '../setup-points.js';
 import { responseSource, routeOf } from '../sources.js';
@@ -14,6 +14,8 @@ import type { Service } from './service.js';
 import { passTime } from './settling.js';
 import type { Aim, Tap } from './tap.js';
 import { sleep } from './waiting.js';
+import { failsByWords } from '../word-lists.js';
+import type { RaceResponse } from '../race-request.js';
 
 /** Runs differ by a random wait, so that whatever depends on the time shows as volatile. */
 const SHIFT_MS_MAX = 2_000;
@@ -55,6 +57,11 @@ const assumedRedelivery = (provider: string): Caveat => ({
   id: `races/redelivered/${provider}`,
   text: `The app rejected a webhook of ${provider}, and accepted it when races delivered it again. Stripe does that, and GitHub does not. Say which applies, with 'redelivers: { ${JSON.stringify(provider)}: true }' or false in the description.`,
 });
+
+const UNDECLARED_REJECTION: Caveat = {
+  id: 'races/undeclared-rejection',
+  text: "A response with a status below 400 looks like a rejection, and counts as a success. Declare such bodies, as in 'rejections: [{ ok: false }]', or set 'rejections: []'.",
+};
 
 export class TrialStage {
   readonly service: Service;
@@ -177,6 +184,17 @@ export class TrialStage {
     return { results, callbacks, logins, spent, state, replies: repliesIn(this.tap.calls()), excuses: this.service.excuses.splice(0) };
   }
 
+  #meaningOf(response: RaceResponse): Pick<Result, 'failsInBody'> {
+    const { body } = response;
+    const { rejections } = this.service.definition;
+    if (rejections?.some((pattern) => matchesBody(body, pattern)) === true) return { failsInBody: true };
+    if (this.tap.habits.ignoresNames !== true) return {};
+    const failsInBody = failsByProtocol(body);
+    if (!failsInBody && rejections === undefined && isSuccess(response) && failsByWords(body))
+      currentProcess('races').caveat(UNDECLARED_REJECTION);
+    return { failsInBody };
+  }
+
   #send(sent: Sent, aim: Aim | undefined): Started {
     const { tap } = this;
     const messages = tap.begin(aim);
@@ -191,7 +209,7 @@ export class TrialStage {
       const body = this.service.comparedOf(response, responseSource(sent.name));
       const durationMs = performance.now() - begunMs;
       const cookie = setsCookie(response) && { setsCookie: true as const };
-      const own = { name: sent.name, status: response.status, body, durationMs, messages, ...cookie };
+      const own = { name: sent.name, status: response.status, body, durationMs, messages, ...cookie, ...this.#meaningOf(response) };
       return this.rules?.onResponse(response.status)?.then(() => own) ?? own;
     });
     return { result, isDone: () => isDone, disconnect: () => exchange.disconnect() };

@@ -241,7 +241,8 @@ export class Tap {
 
   /** The HTTP requests and mails that programs have sent to other hosts than the app. */
   calls(): readonly Call[] {
-    return this.#conversations.flatMap((conversation) => callsIn(conversation).slice(conversation.earlier));
+    const calls = this.#conversations.flatMap((conversation) => callsIn(conversation).slice(conversation.earlier));
+    return calls.map((call) => ({ ...call, ignoresNames: this.habits.ignoresNames }));
   }
 
   /** The calls so far are no part of the trial. */

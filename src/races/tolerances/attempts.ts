@@ -19,6 +19,7 @@ import type { SentTwice } from '../profile.js';
 import { isKept, isRead, routeOf } from '../sources.js';
 import { isToStore } from '../stores/lookup.js';
 import type { Tolerance } from './tolerance.js';
+import { identifiersIn } from '../../wire/sql.js';
 
 const TOO_MANY_REQUESTS = 429;
 /** Fewer may share a ledger. */
@@ -228,7 +229,7 @@ export const stampsIn = (changes: readonly Change[]): readonly Change[] =>
       isKept(source) && path !== source && after.length > 0 && after.every(({ value }) => /^"?<time>"?$/.test(shapeOfLeaf(value))),
   );
 
-const isNamedIn = (text: string, { path }: Change): boolean => text.split(/\W+/).includes(path.split('.').at(-1) ?? '');
+const isNamedIn = (text: string, { path }: Change): boolean => identifiersIn(text).has(path.split('.').at(-1)?.toLowerCase() ?? '');
 
 /** Whether the `WHERE` of a statement of these requests names the column. */
 export function isInCondition(change: Change, all: readonly Pick<SentTwice, 'result'>[]): boolean {

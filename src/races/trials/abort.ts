@@ -24,8 +24,11 @@ export const abortKind: TrialKind<Abort> = {
   rounds: [
     {
       rank: 42,
-      plan: ({ profiles }) =>
-        oneOfEachRoute(profiles.filter(({ body }) => body !== 'none')).map((profile) => ({
+      plan: ({ profiles, habits }) =>
+        oneOfEachRoute(
+          profiles.filter(({ body }) => body !== 'none'),
+          habits,
+        ).map((profile) => ({
           trial: { kind: 'abort', ...sending(profile), readsInterrupted: true },
           profiles: [profile],
         })),

@@ -55,6 +55,8 @@ export interface Objection {
   readonly sources?: readonly string[];
   /** What the report shows in place of a comparison, such as the rows that break a rule. */
   readonly lines?: readonly string[];
+  /** Its finding is an error, although its problem is a warning. It is grouped as a warning, so wrong data explains a wrong body and never the reverse. */
+  readonly isRaised?: true;
   /** As in `PlannedTrial`, where only the outcome shows it. */
   readonly assumption?: string;
 }

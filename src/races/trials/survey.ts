@@ -79,6 +79,8 @@ export const surveyPlayer: Player<typeof SURVEY> = {
         drainMs,
         diskBytes,
         hasSetup,
+        looseResponses: service.definition.looseResponses,
+        ignoresNames: service.definition.ignoresNames,
         date: service.definition.date,
       },
     };

@@ -67,6 +67,7 @@ function groupsOf({ requests, options }: Survey, only: readonly string[]): reado
   checkNames('--only', 'request', only, names);
   checkNames("'events'", 'request', options.events.flat(), names);
   checkNames("'retried'", 'request', options.retried, names);
+  checkNames("'looseResponses'", 'request', options.looseResponses ?? [], names);
   checkNames("'skip'", 'kind of trial', options.skip, OPTIONAL_KINDS);
   const divided = options.events.find((events) => new Set(events.map((name) => requests[names.indexOf(name)]?.data)).size > 1);
   if (divided !== undefined) throw new UsageError(`'events': ${divided.join(', ')} have different 'data'; give them the same files`);

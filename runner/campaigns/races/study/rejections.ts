@@ -2,7 +2,7 @@
 import { exactChanges } from '../../../../src/races/judge/changes.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
 import { isRejected } from '../../../../src/races/judge/statuses.js';
-import type { Result } from '../../../../src/races/observation.js';
+import { type Result, writeCountOf } from '../../../../src/races/observation.js';
 import type { WithoutWork } from '../../../../src/races/tolerances/attempts.js';
 import { REPEATS_MAX, repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
 import type { Studying } from './studying.js';
@@ -12,10 +12,7 @@ const REPEATS_FOR_EVIDENCE = 120;
 const MESSAGES_MAX = 1_000;
 const OF_INVALID_REQUESTS: readonly number[] = [400, 401, 403, 415, 422];
 
-const effectsOf = ({ messages }: Result): number =>
-  messages.filter(({ isWrite, changesNothing }) => isWrite && changesNothing !== true).length;
-
-const declines = (first: Result, again: Result): boolean => isRejected(again) || effectsOf(again) < effectsOf(first);
+const declines = (first: Result, again: Result): boolean => isRejected(again) || writeCountOf(again) < writeCountOf(first);
 
 /** Whether an interruption can fall between two of its effects. Otherwise it needs no excuse. */
 export const hasSeveralCommits = ({ messages }: Result): boolean => messages.filter(({ commits }) => commits).length > 1;
@@ -50,9 +47,9 @@ export async function runsWithoutWork(
   again: Result,
   comparer: Comparer,
 ): Promise<readonly WithoutWork[]> {
-  const hasRest = declines(first, again) && effectsOf(again) > 0;
+  const hasRest = declines(first, again) && writeCountOf(again) > 0;
   const repeated = hasRest ? await lastOf(studying, serialOf([first.name, first.name]), 'repeated', comparer) : [];
-  if (isRejected(again) || effectsOf(again) === 0 || !hasSeveralCommits(first)) return repeated;
+  if (isRejected(again) || writeCountOf(again) === 0 || !hasSeveralCommits(first)) return repeated;
   const limited = await atLimit(studying, first, comparer);
   return [...repeated, ...(limited.length > 0 ? limited : await spoiled(studying, first, comparer))];
 }

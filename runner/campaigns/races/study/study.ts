@@ -192,7 +192,8 @@ function profilesOf(
   return all.map((one) => {
     const { request, result, again, twice, steps, workerSteps, workerMessages, observation, state, second } = one;
     const effects = effectsOf(state);
-    const audits = auditsOf(one, isConsulted);
+    const readsNames = survey.options.ignoresNames !== true;
+    const audits = readsNames ? auditsOf(one, isConsulted) : [];
     return profileOf({
       ...request,
       result,
@@ -203,7 +204,7 @@ function profilesOf(
       ...effects,
       isRepeated: isAccepted(again) && second.some(isWork),
       isCounted: isAccepted(again) && second.length > 0,
-      onlyEnds: onlyEnds(one, audits),
+      onlyEnds: request.method === 'DELETE' || (readsNames && onlyEnds(one, audits)),
       audits,
       feedsJob: polledIn(survey).some((source) => joined(result.messages).writes.has(source)),
       usesCacheInMemory:

@@ -4,6 +4,7 @@ import { decoded } from '../../bodies.js';
 import { callSource, structured } from '../../sources.js';
 import { type Mail, mailsIn } from './mail.js';
 import { SMTP } from './protocol.js';
+import { CREDENTIAL_HEADER } from '../../word-lists.js';
 
 export interface Conversation {
   readonly peer: string;
@@ -22,9 +23,10 @@ export interface Call {
   /** The body of its response, if one has come. */
   readonly reply?: string | undefined;
   readonly status?: number | undefined;
+  /** As in the description. Only HTTP's `Authorization` then presents a credential. */
+  readonly ignoresNames?: true | undefined;
 }
 
-const CREDENTIAL_HEADER = /auth|token|api-?key/i;
 /** Providers take a key as a header, under a name of their own, or as a field of the body. */
 export const IDEMPOTENCY_FIELD = /idempoten(?:cy|ce)[_-]?(?:key|token)$|^paypal-request-id$/i;
 
@@ -33,8 +35,10 @@ export const sourceOfCall = ({ method, peer, path }: Call): string => callSource
 export const contentOfCall = ({ body, headers }: Call): unknown => structured(body, headers.get('content-type'));
 
 /** The credentials that a call presents, without their schemes, such as `Bearer`. */
-export function credentialsOf({ headers }: Call): readonly string[] {
-  const presented = [...headers].filter(([name]) => CREDENTIAL_HEADER.test(name) && !IDEMPOTENCY_FIELD.test(name));
+export function credentialsOf({ headers, ignoresNames }: Call): readonly string[] {
+  const presented = [...headers].filter(([name]) =>
+    ignoresNames === true ? name === 'authorization' : CREDENTIAL_HEADER.test(name) && !IDEMPOTENCY_FIELD.test(name),
+  );
   return presented.map(([, value]) => value.replace(/^\S+ /, ''));
 }
 

@@ -1,11 +1,12 @@
 /** Overlapping requests must have the outcome of a serial order. */
 import type { Habits } from '../../habits.js';
-import type { Judge, Match } from '../../judge/judge.js';
-import { isConflict, isRejected, statusOf } from '../../judge/statuses.js';
-import type { Observation, Outcome } from '../../observation.js';
+import { Judge, type Match } from '../../judge/judge.js';
+import { isAccepted, isConflict, isRejected, statusOf } from '../../judge/statuses.js';
+import type { Observation, Outcome, Result } from '../../observation.js';
 import { inTurn, type Sent, type Serial, type Trial } from '../../trial.js';
-import type { Assessment, Problem } from '../planned-trial.js';
+import type { Assessment, Objection, Problem } from '../planned-trial.js';
 import type { Baselines } from '../trial-kind.js';
+import { describedName } from '../../derived-requests.js';
 
 const label = 'at the same time';
 const ofResponses = { label, showsBodies: true } as const;
@@ -110,13 +111,45 @@ function ofMismatch(outcome: Outcome, judge: Judge): Assessment {
   return { objection: { ...compared, problem, withoutRejected: judge.baselinesOf(accepted) }, excuses: match?.excuses ?? [] };
 }
 
-export function assessRace(outcome: Observation, judge: Judge): Assessment {
-  // The hold has caused that failure, and the other request has not.
-  if (outcome.hasTimedOut === true) return { excuses: [] };
+function assessExactly(outcome: Outcome, judge: Judge): Assessment {
   const match = judge.findResponseMatch(outcome);
   const explanations = match === undefined ? withoutRejections(outcome, judge) : [{ ...match, problem: OF_BODIES[match.bodies] }];
   if (explanations.length === 0) return ofMismatch(outcome, judge);
   const { problem } = explanations.find((one) => one.problem === undefined) ?? explanations[0] ?? {};
   const excuses = explanations.flatMap((one) => one.excuses);
   return { objection: problem && { outcome, expected: judge.baselinesOf(outcome.results), problem }, excuses };
+}
+
+/** Assesses it as if these requests always had one response. A rejection that no serial run gives them still counts. */
+function assessLoosely(outcome: Outcome, judge: Judge, names: readonly string[]): Assessment {
+  const serial = judge.baselines.flatMap(({ outcomes }) => outcomes.flatMap(({ results }) => results));
+  const isUsual = (one: Result): boolean =>
+    isAccepted(one) || serial.some((other) => other.name === one.name && statusOf(other) === statusOf(one));
+  const blank = (one: Result): Result =>
+    names.includes(one.name) && isUsual(one) ? { ...one, status: 200, body: null, failsInBody: false } : one;
+  const blanked = (one: Outcome): Outcome => ({ ...one, results: one.results.map(blank) });
+  const baselines = judge.baselines.map((baseline) => ({ ...baseline, outcomes: baseline.outcomes.map(blanked) }));
+  return assessExactly(blanked(outcome), new Judge(judge.comparer, baselines));
+}
+
+export const isOfBodies = (objection: Objection | undefined): boolean =>
+  objection?.problem === RACE_PROBLEMS.body || objection?.problem === RACE_PROBLEMS.bodies;
+
+/** @param deleting the requests that may all report success, since HTTP's DELETE is idempotent */
+export function assessRace(outcome: Observation, judge: Judge, deleting: readonly string[] = []): Assessment {
+  // The hold has caused that failure, and the other request has not.
+  if (outcome.hasTimedOut === true) return { excuses: [] };
+  const { objection, excuses } = assessExactly(outcome, judge);
+  if (objection === undefined || (objection.problem !== RACE_PROBLEMS.status && !isOfBodies(objection))) return { objection, excuses };
+
+  const { looseResponses = [], ignoresNames } = judge.comparer.rules;
+  const loose = outcome.results.map(({ name }) => name).filter((name) => looseResponses.includes(describedName(name)));
+  const fitsWithout = (names: readonly string[]): boolean =>
+    names.length > 0 && assessLoosely(outcome, judge, names).objection === undefined;
+  if (fitsWithout(loose)) {
+    const why = "it is declared in 'looseResponses'";
+    return { excuses: [...excuses, ...loose.map((name) => ({ what: `the response to ${describedName(name)}`, why }))] };
+  }
+  const isRaised = ignoresNames === true && isOfBodies(objection) && !fitsWithout([...loose, ...deleting]);
+  return { objection: { ...objection, ...(isRaised && { isRaised }) }, excuses };
 }

@@ -68,7 +68,7 @@ async function withWaitingJobs(result: TrialResult<Concurrent>, search: FollowUp
 /** An error becomes a warning if the data and the answers are right all the same. */
 function assessHarm(trial: Concurrent, observation: Observation, judge: Judge): Assessment {
   const { deleting, audits = [] } = trial;
-  const { objection, excuses } = assessRace(observation, judge);
+  const { objection, excuses } = assessRace(observation, judge, deleting);
   if (objection?.problem === RACE_PROBLEMS.status && deleting !== undefined && isOnlyEndedTwice(observation, deleting, judge))
     return { objection: { ...objection, problem: RACE_PROBLEMS.deletedTwice }, excuses };
   if (objection?.problem !== RACE_PROBLEMS.state) return { objection, excuses };
@@ -124,7 +124,10 @@ export const concurrentKind: TrialKind<Concurrent> = {
 
     const onTwo = await search.run(onTwoInstances(planned));
     // A second warning would say nothing new.
-    return [result, ...onTwo.filter((one) => levelOf(result) === undefined || levelOf(one) === 'error')];
+    return [
+      result,
+      ...onTwo.filter((one) => levelOf(result) === undefined || levelOf(one) === 'error' || one.objection?.isRaised === true),
+    ];
   },
 
   diagnose: diagnoseRace,

@@ -3,23 +3,24 @@
  *
  * Suppose two logouts both find the session, delete it, and respond with 204. In turn, the second gets 404. But each client wanted the session
  * gone, and it is. Two uses of a one-time code look alike, and must stay an error. What sets them apart is that a code is redeemed for something.
+ * That is a guess from words, so with `ignoresNames` only a DELETE ends something, and no entry is an audit.
  */
 import { factsIn, jobStateOf, sourcesOf } from '../../facts.js';
 import { type Change, isAppended } from '../../judge/changes.js';
 import { Judge } from '../../judge/judge.js';
 import { shapeOfLeaf } from '../../judge/masked.js';
 import { type Leaf, leavesIn, unique } from '../../judge/paths.js';
-import { isAccepted, statusOf } from '../../judge/statuses.js';
-import { type Outcome, responseFacts, withoutSources } from '../../observation.js';
-import type { SentTwice } from '../../profile.js';
+import { failsByProtocol, isAccepted, isSuccess, statusOf } from '../../judge/statuses.js';
+import { type Outcome, responseFacts, type Result, withoutSources } from '../../observation.js';
+import type { Profile, SentTwice } from '../../profile.js';
 import { isKept, isRead } from '../../sources.js';
 import { storeKindOf } from '../../stores/lookup.js';
 import { isAuditEntry, mayBeWork } from '../../tolerances/attempts.js';
+import { DELETION_EVENT, SAYS_IT_REDEEMS, SAYS_IT_REMOVES } from '../../word-lists.js';
+import { flagsOf } from '../../judge/forms.js';
+import type { Objection } from '../planned-trial.js';
+import { RACE_PROBLEMS } from './assess.js';
 
-const SAYS_IT_REMOVES = /log.?out|sign.?out|revoke/i;
-/** No experiment tells a code that is only checked off from a session that is only deleted. So these words keep the error. */
-const SAYS_IT_REDEEMS = /code|otp|pin\b|nonce|verif|confirm|redeem|consume|claim|lock|lease|book|reserv/i;
-const DELETION_EVENT = /^[a-z_.:]+[.:](?:delete|remove|restore)d?$/i;
 const WORDS = /^[a-z _.!-]*$/i;
 
 /** A flag, a time, or words such as `approved` that the code has and the request does not. */
@@ -63,8 +64,8 @@ export function auditsOf(sent: SentTwice, isConsulted: (source: string) => boole
 
 /** Whether the request only removes items, or only marks those of one source, as `archived = true` does. */
 export function onlyEnds(sent: SentTwice, audits: readonly string[]): boolean {
-  const { method, path, content } = sent.request;
-  if (method === 'DELETE' || SAYS_IT_REMOVES.test(path)) return true;
+  const { path, content } = sent.request;
+  if (SAYS_IT_REMOVES.test(path)) return true;
   const work = sent.first.filter(({ source }) => !isRead(source) && !audits.includes(source));
   if (work.length === 0 || SAYS_IT_REDEEMS.test([path, content, ...work.map((change) => change.path)].join(' '))) return false;
 
@@ -99,4 +100,18 @@ export function withoutFurtherAudits<T extends Outcome>(
   const without = <One extends Outcome>(one: One): One => withoutSources(one, further);
   const baselines = judge.baselines.map(({ serial, outcomes }) => ({ serial, outcomes: outcomes.map(without) }));
   return { outcome: without(outcome), judge: new Judge(judge.comparer, baselines) };
+}
+
+/** Whether this warning is no error only because of the word lists. */
+export function passesByName({ problem, outcome, expected }: Objection, profiles: readonly Profile[], wrong: readonly Change[]): boolean {
+  const isRejectedByWord = (one: Result): boolean =>
+    one.failsInBody === undefined && isSuccess(one) && !isAccepted(one) && !failsByProtocol(one.body);
+  if (problem === RACE_PROBLEMS.deletedTwice || problem === RACE_PROBLEMS.furtherEntry) {
+    const isEvent = wrong.some(({ after }) => after.some(({ value }) => typeof value === 'string' && DELETION_EVENT.test(value)));
+    return isEvent || profiles.some((one) => one.onlyEnds === true && one.method !== 'DELETE');
+  }
+  if (problem !== RACE_PROBLEMS.body && problem !== RACE_PROBLEMS.bodies) return outcome.results.some(isRejectedByWord);
+  // If the flag were called `ok`, the statuses would differ.
+  const flagsIn = ({ results }: Outcome): string => String(results.map(flagsOf).sort());
+  return expected.every(({ outcomes }) => outcomes.every((serial) => flagsIn(serial) !== flagsIn(outcome)));
 }

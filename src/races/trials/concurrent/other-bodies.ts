@@ -18,11 +18,13 @@ import { hasEffect, withResult } from '../participants/work.js';
 import type { Planning } from '../planned-trial.js';
 import { bodyOf, type Fields, isFields } from './json-body.js';
 import { holdPoints, holds, type Race, raceOf } from './pairs.js';
+import { NO_DATA } from '../../word-lists.js';
+import { shareItem } from './refine.js';
 
 /** Each takes a serial run, since the service may reject or ignore the field. */
 const TRIES_MAX = 3;
-/** Fields that select, guard or authorize an update, and are not its data. */
-const NO_DATA = /^_|^(?:id|uuid)$|_id$|Id$|[vV]ersion|[rR]evision|[pP]ass|[sS]ecret|[tT]oken|[kK]ey$/;
+/** With `ignoresNames`, every field is tried, up to so many. */
+const FIELDS_MAX = 24;
 
 /** The same in every run. Undefined for ids, times and structures. */
 function otherValue(value: JsonValue): JsonValue | undefined {
@@ -34,8 +36,8 @@ function otherValue(value: JsonValue): JsonValue | undefined {
 }
 
 /** Strings come first, since a number or a flag more often has a rule. */
-function changedFields(fields: Fields): readonly (readonly [string, JsonValue])[] {
-  const data = Object.entries(fields).filter(([name, value]) => !NO_DATA.test(name) && otherValue(value) !== undefined);
+function changedFields(fields: Fields, readsNames: boolean): readonly (readonly [string, JsonValue])[] {
+  const data = Object.entries(fields).filter(([name, value]) => !(readsNames && NO_DATA.test(name)) && otherValue(value) !== undefined);
   const sorted = data.toSorted(([, a], [, b]) => Number(typeof b === 'string') - Number(typeof a === 'string'));
   return sorted.map(([name, value]) => [name, otherValue(value) as JsonValue]);
 }
@@ -48,34 +50,53 @@ function resourceIn({ results, state }: Outcome, own: Fields): Fields {
   return Object.fromEntries(showing.flatMap((one) => Object.entries(one)));
 }
 
-/** The two updates that are to meet. Empty if the service takes no other body. */
-async function updatesOf(profile: Profile, search: Planning): Promise<readonly Profile[]> {
+/** The pairs of updates that are to meet. Empty if the service takes no other body. */
+async function updatesOf(profile: Profile, search: Planning): Promise<readonly (readonly Profile[])[]> {
+  const readsNames = search.habits.ignoresNames !== true;
   const body = bodyOf(profile);
   const [base, once] = await Promise.all([[], [profile.name]].map((names) => search.observe(serialOf(names))));
   if (body === undefined || base === undefined || once === undefined) return [];
   const comparer = new Comparer(search.rules);
 
+  /** The update with these fields, if it changes stored data. */
+  const updateWith = async (fields: object, keepsOthers = false): Promise<readonly Profile[]> => {
+    const name = derivedName(profile.name, body.wrap(fields), keepsOthers);
+    const { results: [result] = [], state = [] } = (await search.observe(serialOf([name]))) ?? {};
+    const effects = effectsBetween(base.state, state, comparer);
+    return result !== undefined && isAccepted(result) && effects.changed.some(isKept)
+      ? [{ ...withResult(profile, result, effects), name }]
+      : [];
+  };
   /** The first so many of these bodies that change stored data. */
-  const accepted = async (bodies: readonly object[], wanted: number, keepsOthers = false): Promise<readonly Profile[]> => {
+  const accepted = async (bodies: readonly object[], wanted: number): Promise<readonly Profile[]> => {
     const found: Profile[] = [];
-    for (const fields of bodies.slice(0, TRIES_MAX)) {
-      const name = derivedName(profile.name, body.wrap(fields), keepsOthers);
-      const { results: [result] = [], state = [] } = (await search.observe(serialOf([name]))) ?? {};
-      const effects = effectsBetween(base.state, state, comparer);
-      if (result === undefined || !isAccepted(result) || !effects.changed.some(isKept)) continue;
-      if (found.push({ ...withResult(profile, result, effects), name }) === wanted) return found;
-    }
+    for (const fields of bodies.slice(0, TRIES_MAX)) if (found.push(...(await updateWith(fields))) === wanted) return found;
     return [];
   };
+  const withOriginal = (updates: readonly Profile[]): readonly (readonly Profile[])[] => updates.map((one) => [profile, one]);
   const singly = (fields: ReturnType<typeof changedFields>): readonly object[] => fields.map(([name, value]) => ({ [name]: value }));
 
-  const own = changedFields(body.fields);
-  const others = changedFields(resourceIn(once, body.fields)).filter(([name]) => !(name in body.fields));
-  const ofOtherField = await accepted(singly(others), 1);
-  if (ofOtherField.length > 0) return [profile, ...ofOtherField];
-  if (own.length < 2) return [];
-  const ofOwnFields = await accepted(singly(own), 2);
-  return ofOwnFields.length > 0 ? ofOwnFields : (await accepted([Object.fromEntries(own)], 1, true)).flatMap((one) => [profile, one]);
+  const own = changedFields(body.fields, readsNames);
+  const others = changedFields(resourceIn(once, body.fields), readsNames).filter(([name]) => !(name in body.fields));
+  if (readsNames) {
+    const ofOtherField = await accepted(singly(others), 1);
+    if (ofOtherField.length > 0 || own.length < 2) return withOriginal(ofOtherField);
+    const ofOwnFields = await accepted(singly(own), 2);
+    return ofOwnFields.length > 0 ? [ofOwnFields] : withOriginal(await updateWith(Object.fromEntries(own), true));
+  }
+
+  if (Math.max(own.length, others.length) > FIELDS_MAX)
+    search.notTried(`other values for more than ${FIELDS_MAX} fields of %s`, [profile.name]);
+  const ofEach = (fields: typeof own, keepsOthers: boolean): Promise<readonly (readonly Profile[])[]> =>
+    Promise.all(singly(fields.slice(0, FIELDS_MAX)).map((one) => updateWith(one, keepsOthers)));
+  const ofOtherFields = withOriginal((await ofEach(others, false)).flat());
+  if (own.length < 2) return ofOtherFields;
+  const alone = (await ofEach(own, false)).flat();
+  // With another value in a field that selects, guards or authorizes it, the update misses its item.
+  const beside = await ofEach(own, true);
+  const data = own.filter((_field, at) => beside[at]?.some((one) => shareItem(one, profile)) === true);
+  const ofAllData = data.length < 2 ? [] : await updateWith(Object.fromEntries(data), true);
+  return [...ofOtherFields, ...alone.map((_one, at) => alone.slice(at, at + 2)), ...withOriginal(ofAllData)];
 }
 
 /** It changes an item of the setup, adds none, and has a gap. A POST that counts or pays is no update. */
@@ -88,7 +109,7 @@ function isUpdate(profile: Profile): boolean {
 
 export async function withOtherBodies(search: Planning): Promise<readonly Race[]> {
   const updates = oneOfEachHandler(search.profiles.filter(isUpdate));
-  const pairs = (await Promise.all(updates.map((profile) => updatesOf(profile, search)))).filter((pair) => pair.length === 2);
+  const pairs = (await Promise.all(updates.map((profile) => updatesOf(profile, search)))).flat().filter((pair) => pair.length === 2);
   search.count('pairs', pairs.length);
   const inBothOrders = pairs.flatMap((pair) => [pair, pair.toReversed()]) as [Profile, Profile][];
   return inBothOrders.flatMap((pair) => holds(...pair).map((timings) => raceOf(pair, timings)));

@@ -7,7 +7,7 @@ import type { Fact } from '../../facts.js';
 import { Comparer } from '../../judge/comparer.js';
 import { isAccepted } from '../../judge/statuses.js';
 import { effectsBetween, type Profile } from '../../profile.js';
-import { isKept } from '../../sources.js';
+import { isKept, plainPathOf } from '../../sources.js';
 import { serialOf } from '../../trial.js';
 import { oneOfEachHandler } from '../known-problem.js';
 import { withResult } from '../participants/work.js';
@@ -23,7 +23,7 @@ const PHASES_MICROS: readonly number[] = [0, 500];
 
 /** With another first character of the same class, which keeps the format of an address, a slug, a number or a UUID. */
 function otherName(name: string): string {
-  const first = name.slice(0, 1);
+  const [first = ''] = name;
   if (/\d/.test(first)) return name.replace(first, first === '1' ? '2' : '1');
   const letter = first.toLowerCase() === 'a' ? 'b' : 'a';
   return name.replace(first, /[A-Z]/.test(first) ? letter.toUpperCase() : letter);
@@ -32,8 +32,8 @@ function otherName(name: string): string {
 /** The requests for other items. They change the strings that the new item has taken from the path or the body. */
 function candidatesOf(profile: Profile, added: readonly Fact[]): readonly string[] {
   const stored = JSON.stringify(added.map(([, value, traits]) => [value, traits?.name]));
-  const isStored = (value: unknown): value is string => typeof value === 'string' && /^\w/.test(value) && stored.includes(value);
-  const segment = profile.path.split('?')[0]?.split('/').at(-1);
+  const isStored = (value: unknown): value is string => typeof value === 'string' && /^[\p{L}\w]/u.test(value) && stored.includes(value);
+  const segment = plainPathOf(profile.path).split('/').at(-1);
   const body = bodyOf(profile);
   const fields = Object.entries(body?.fields ?? {}).flatMap(([name, value]) => (isStored(value) ? [[name, otherName(value)]] : []));
   const changes = fields.length > 1 ? [fields, ...fields.map((field) => [field])] : fields.map((field) => [field]);

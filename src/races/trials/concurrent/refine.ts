@@ -25,7 +25,8 @@ interface Suspects {
 
 const overwritesIn = ({ overwrites }: Profile, source: string): boolean => overwrites.some((item) => item.source === source);
 
-const shareItem = (a: Profile, b: Profile): boolean => a.overwrites.some(({ shape }) => b.overwrites.some((item) => item.shape === shape));
+export const shareItem = (a: Profile, b: Profile): boolean =>
+  a.overwrites.some(({ shape }) => b.overwrites.some((item) => item.shape === shape));
 
 /** Whether a serial order has less work than the race, because the culprit sees the other request's write and then leaves out its own. */
 function declinesInTurn({ name, changed, result: alone }: Profile, { outcome, expected }: Objection): boolean {

@@ -13,6 +13,8 @@ import { fromOtherStates } from './other-states.js';
 import { interleavings, type Race, raceOf, READ_HOLDS_MAX, skipsReads } from './pairs.js';
 import type { Concurrent } from './play.js';
 import { inThrees } from './triples.js';
+import { writeCountOf } from '../../observation.js';
+import { flagsOf, phrasesOf } from '../../judge/forms.js';
 
 /** Each route gets its best trial before any gets a second. */
 function withThemselves(search: Planning): readonly Race[] {
@@ -29,20 +31,29 @@ function withEmptyCaches({ profiles }: Planning): readonly Race[] {
   return caching.map((one) => ({ ...raceOf([one, one], []), isCold: true }));
 }
 
-/** 0 if its status never changes. */
-async function successesOf({ name }: Profile, search: Planning): Promise<number> {
+/** The place from which all values differ from the second, since a first request often does more. 0 if there is none. */
+function lastingChangeIn(values: readonly unknown[]): number {
+  const at = values.findIndex((value, nth) => nth > 1 && value !== values[1]);
+  return at === -1 || values.includes(values[1], at) ? 0 : at;
+}
+
+/** After how many repetitions it meets a limit. A service may decline with status 200, which shows in its writes or its body. */
+async function limitsOf({ name }: Profile, search: Planning): Promise<readonly number[]> {
   const { results = [] } = (await search.observe(repetitionsOf(name, search.habits))) ?? {};
-  return statusOf(results.at(-1)) === statusOf(results[0]) ? 0 : results.length - 1;
+  const ofStatus = statusOf(results.at(-1)) === statusOf(results[0]) ? 0 : results.length - 1;
+  const signs = search.habits.ignoresNames === true ? [writeCountOf, flagsOf, phrasesOf] : [];
+  const places = [ofStatus, ...signs.map((sign) => lastingChangeIn(results.map((result) => sign(result))))];
+  return [...new Set(places)].filter((place) => place > 0);
 }
 
 /** A limit breaks only at its edge. So a request is repeated until its status changes, and the last one that succeeds is raced. */
 async function atLimits(search: Planning): Promise<readonly Race[]> {
   const counted = search.profiles.filter((one) => isWriter(one) && one.isCounted);
-  const found = await Promise.all(counted.map(async (profile) => ({ profile, successes: await successesOf(profile, search) })));
+  const found = await Promise.all(counted.map(async (profile) => ({ profile, limits: await limitsOf(profile, search) })));
 
-  const unlimited = found.filter(({ successes }) => successes === 0).map(({ profile }) => profile.name);
+  const unlimited = found.filter(({ limits }) => limits.length === 0).map(({ profile }) => profile.name);
   if (unlimited.length > 0) search.notTried(`a limit of %s: none shows within ${REPEATS_MAX} repetitions`, unlimited);
-  const limited = found.filter(({ successes }) => successes > 1);
+  const limited = found.flatMap(({ profile, limits }) => limits.filter((limit) => limit > 1).map((successes) => ({ profile, successes })));
   search.count('limits', limited.length);
   return limited.flatMap(({ profile, successes }) => interleavings(profile, profile, Array<string>(successes - 1).fill(profile.name)));
 }

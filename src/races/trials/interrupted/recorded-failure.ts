@@ -11,7 +11,7 @@ import type { Observation, Outcome } from '../../observation.js';
 import { isCall, isKept } from '../../sources.js';
 
 /** Amounts, times and ids have digits. */
-const WORDS = /^[a-z][a-z _-]*$/i;
+const WORDS = /^\p{L}[\p{L}\p{M} _-]*$/u;
 
 /** What the app sends later after its response may be the sweep itself. */
 const OWN_WORK_MS = 1_000;
@@ -36,7 +36,7 @@ const wordsIn = (facts: readonly Fact[]): readonly Leaf[] =>
   leavesIn(facts).filter(({ value }) => typeof value === 'string' && WORDS.test(value));
 
 const isStatedIn = (texts: readonly string[], word: unknown): boolean =>
-  texts.some((text) => new RegExp(`(?<!\\w)${word as string}(?!\\w)`).test(text));
+  texts.some((text) => new RegExp(String.raw`(?<![\p{L}\w])${word as string}(?![\p{L}\w])`, 'u').test(text));
 
 /** Returns the function that finds the record in an item. */
 function recordFinder(state: readonly Fact[], { interrupted, never, once }: Before, comparer: Comparer): (item: Fact) => Leaf | undefined {

@@ -5,7 +5,7 @@ import type { Judge } from '../../judge/judge.js';
 import type { Observation } from '../../observation.js';
 import { isCall, kindOf } from '../../sources.js';
 import { SMTP } from '../../stores/calls/protocol.js';
-import { assessRace, RACE_PROBLEMS, serialOrders } from '../concurrent/assess.js';
+import { assessRace, isOfBodies, serialOrders } from '../concurrent/assess.js';
 import type { Assessment, Problem } from '../planned-trial.js';
 import type { Baselines } from '../trial-kind.js';
 import { inOrder, isDueOnce, type Job, type JobObservation, modeOf, withJobsWaiting } from './job-trial.js';
@@ -93,6 +93,5 @@ export function assessJob(trial: Job, outcome: JobObservation, judge: Judge): As
   if (rival === undefined) return assessOnTwo(trial, outcome, judge);
   const { objection, excuses } = assessRace(outcome, judge);
   // The response to `cancel` may rightly show an order as `queued`, where serial runs show it as `shipped`.
-  const isOfBodies = objection?.problem === RACE_PROBLEMS.body || objection?.problem === RACE_PROBLEMS.bodies;
-  return cause.kind === 'request' && isOfBodies ? { excuses } : { objection, excuses };
+  return cause.kind === 'request' && isOfBodies(objection) ? { excuses } : { objection, excuses };
 }
