@@ -12,6 +12,8 @@ const forVitest = given.filter((argument) => argument.startsWith('--') && argume
 const files = readdirSync(DIRECTORY)
   .map((name) => join(DIRECTORY, name))
   .filter((path) => path.endsWith('.test.ts') && readFileSync(path, 'utf8').includes('searchHere('))
+  // CI plays the runs of these.
+  .filter((path) => !readFileSync(path, 'utf8').includes('@module-tag slow'))
   .filter((path) => named.length === 0 || named.some((name) => path.includes(name)));
 if (files.length === 0) throw new Error(`no test of a whole search has ${named.join(' or ')} in its path`);
 

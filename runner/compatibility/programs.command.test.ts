@@ -123,6 +123,13 @@ const project = projectWith({
   'wrappers.ts': Object.entries({ 'kelpie-dst': library, 'kelpie-dst/kelpie': actors, 'kelpie-dst/real': real })
     .flatMap(wrappersOf)
     .join('\n'),
+  'counted.ts': `
+    import { workload } from 'kelpie-dst';
+    export const counted = (...[name, options, setUp]: Parameters<typeof workload<'set'>>) =>
+      workload(name, options, async (sim) => {
+        const system = await setUp(sim);
+        return { ...system, add: (value, client) => system.add(value, client) };
+      });`,
   'stop.ts': `
     import { simulation } from 'kelpie-dst';
     export default simulation('shutdown', async (sim) => {

@@ -438,6 +438,8 @@ const OF_RACES = ['defineRaces', 'checkRaces'];
 const REAL_SERVERS = ['mysql', 'mongodb'];
 /** It hands the options of a simulation on, and its own have their cases in `src/simulation-api/workloads/workload.test.ts`. */
 const WORKLOAD = 'workload';
+/** Only commands read these options. `runner/cases/defaults.command.test.ts` has their cases. */
+const OF_COMMANDS = ['needsPassingRun', 'ignoresNames'];
 
 test('every exported function is covered here', () => {
   const exported = Object.entries({ ...library, ...actorSimulation, ...kelpie, ...real, ...vitest });
@@ -454,7 +456,7 @@ test.each(Object.entries(SUBJECTS))(
       observe({ ...base, ...(known.includes('strict') && { strict: true }), [`${known[0]}x`]: 1 } as never),
     );
     expect(message).toContain(`has no option '${known[0]}x'; did you mean '${known[0]}'`);
-    expect(namesIn(message)).toEqual(known);
+    expect(namesIn(message).filter((option) => !OF_COMMANDS.includes(option))).toEqual(known);
   },
 );
 

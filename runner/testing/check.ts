@@ -18,9 +18,11 @@ import { caveatMessage, earlyMessage, failureMessage } from './failure-message.j
 import { withFreshModules } from './fresh-modules.js';
 import { ignoredIn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
 
-export interface CheckOptions extends SeedOptions, Omit<SimulationOptions, 'faults'> {}
+export interface CheckOptions extends SeedOptions, Omit<SimulationOptions, 'faults' | 'needsPassingRun'> {}
 
-export const CHECK_OPTIONS: OptionNames<CheckOptions> = { seeds: true, keep: true, ...SIMULATION_OPTIONS };
+const { needsPassingRun: _ofStorms, ...OF_RUNS } = SIMULATION_OPTIONS;
+
+export const CHECK_OPTIONS: OptionNames<CheckOptions> = { seeds: true, keep: true, ...OF_RUNS };
 
 /** The test that runs a check. */
 export interface CheckingTest {

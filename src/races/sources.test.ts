@@ -34,3 +34,7 @@ test.each([
   ['/b2b-views', '/b2b-views'],
   ['/transferMoneyToAnotherAccount', '/transferMoneyToAnotherAccount'],
 ])('the path %s has the route %s', (path, route) => expect(routeOf('post', path)).toBe(`POST ${route}`));
+
+test('escaped letters in a route are no ids', () => {
+  expect(routeOf('POST', encodeURI('/订单/7/支付'))).toBe('POST /订单/#/支付');
+});

@@ -79,11 +79,13 @@ export interface OwnContext {
 /**
  * @param hostNames names of all hosts that have been started, for requests to one that does not exist.
  * @param simulated absent on a real machine.
+ * @param onAssertion gets an assertion that has thrown in the handler, which is otherwise a caveat.
  */
 export function hostContext(
   platform: Platform,
   hostNames: () => readonly string[],
   simulated?: Pick<RunningProcess, 'judgeRequest' | 'caveat' | 'work' | 'names'>,
+  onAssertion?: (error: Error) => void,
 ): OwnContext {
   const { transport, clock, node, tracer, random } = platform;
   const session = random.fork('session').int(SESSIONS);
@@ -112,6 +114,7 @@ export function hostContext(
       reply({ kind: 'answer', body: body ?? null });
     } catch (error) {
       if (error instanceof UsageError) failRun('usage', 'correct use of kelpie-dst', error.message);
+      else if (onAssertion !== undefined && isAssertion(error)) onAssertion(error as Error);
       else if (isProgrammingError(error)) simulated?.caveat(brokenHandler(node, error));
       reply({ kind: 'failed', message: messageOf(error) });
     }

@@ -14,6 +14,7 @@ export function hostStarter(
   environment: Environment | undefined,
   callers?: Callers,
   onStart?: (name: string, options: HostOptions, handle: HostHandle<unknown>) => void,
+  onAssertion?: (error: Error) => void,
 ): Sim['host'] {
   const started: string[] = [];
   const start = <T>(name: string, run: HostStart<T>, options: HostOptions | undefined): HostHandle<T> => {
@@ -41,7 +42,7 @@ export function hostStarter(
       return start(name, (_platform, process) => run(process), options);
     }
     const run = async (own: Platform, process: RunningProcess): Promise<T> => {
-      const { context, handles } = hostContext(own, () => started, process);
+      const { context, handles } = hostContext(own, () => started, process, onAssertion);
       const returned = callers?.add({ platform: own, sleep: (ms) => context.sleep(ms), isAlive: () => process.isAlive() });
       const value = await program(context);
       if (handles() || process.tcp.isServing()) await new Promise<never>(() => undefined);

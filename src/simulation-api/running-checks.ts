@@ -201,6 +201,11 @@ export class Checks {
     }
   }
 
+  /** An assertion of a library has thrown where only a client would learn of it. */
+  thrown(error: Error): void {
+    this.#fail('assert', 'the assertion holds', error.message);
+  }
+
   history(model: HistoryModelName, options: HistoryOptions = {}): RecordedHistory {
     checkOptions('sim.history', options, HISTORY_OPTIONS);
     const { consistency = CONSISTENCY_DEFAULT } = options;

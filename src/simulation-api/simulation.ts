@@ -138,10 +138,12 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     checks.set(stage, running);
     const callers = new Callers(platform, runTestFunction.name);
     const started = new Map<NodeId, StartedHost>();
-    const host = hostStarter(stage.hosts, scenario.environment, callers, (node, given, handle) => {
+    const onStart = (node: NodeId, given: HostOptions, handle: HostHandle<unknown>): void => {
       if (given.restart === 'always') repeating.add(node);
       started.set(node, { handle, options: given });
-    });
+    };
+    const onAssertion = stage.option?.('failsOnHandlerAssertion') === true ? (error: Error) => running.thrown(error) : undefined;
+    const host = hostStarter(stage.hosts, scenario.environment, callers, onStart, onAssertion);
     const sim = simOf(platform, stage, running, callers, host);
     const returned: unknown = await stage.parts.program(sim);
     if (driver !== undefined) await driver.run({ sim, checks: running, stage, started }, returned);

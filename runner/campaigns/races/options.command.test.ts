@@ -12,7 +12,7 @@ const project = new UserProject({
       if (request.url.includes('denied') || request.headers.denied) return response.writeHead(401).end();
       if (request.url === '/late') setTimeout(() => fs.writeFileSync('late', ''), 30_000);
       else fs.writeFileSync('done', request.url, { flush: true });
-      response.end();
+      response.end(request.url === '/declines' ? '{"ok":false}' : '');
     }).listen(80);`,
   'fails.cjs': "throw new Error('another program');",
   'api.json': JSON.stringify({ openapi: '3.0.0', paths: { '/{name}': { post } } }),
@@ -58,6 +58,10 @@ const OF_DESCRIPTION: Cases = {
   diskBytes: [-1, /'diskBytes' must be/],
   date: ['soon', /'date' must be/],
   data: [{ nobody: { db: './a.sql' } }, /nobody/],
+  looseResponses: [['nobody'], /'looseResponses': there is no request 'nobody'/],
+  rejections: [[{}], /'rejections' must be/],
+  ignoresNames: [true, /looks like a rejection/, { requests: { one: ['POST', '/declines'] } }],
+  defaults: ['0.7', /because 'strict' is set/, { unknown: 1 }],
   strict: [true, /because 'strict' is set/, { unknown: 1 }],
 };
 const OF_CHECK: Cases = {

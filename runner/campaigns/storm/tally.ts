@@ -24,6 +24,7 @@ import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { IdleInvariants } from '../../runs/idle-invariants.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import type { Stopped } from './storm-options.js';
+import { optionOf } from '../../../src/core/defaults.js';
 
 /** A fault that fewer seeds drew may have had nothing to affect. */
 const DRAWN_MIN = 5;
@@ -150,6 +151,7 @@ export class Tally {
       stopped: stopped ?? null,
       passed: this.runs - this.failed,
       failed: this.failed,
+      ...(scenarios.some((one) => optionOf(one, 'needsPassingRun') === true) && { needsPassingRun: true }),
       failures: kinds,
       ...this.#causeFigures(kinds, acceptance),
       faults,

@@ -23,3 +23,8 @@ test('a look at the schema meets a new table, and no change of rows', () => {
   expect(conflict(look, accessOfSql('create table tenant_7 (id int)', true, catalog))).toBe(true);
   expect(conflict(look, accessOfSql('insert into users values (1)', true, catalog))).toBe(false);
 });
+
+test.each(['bücher', 'счета', '订单', 'खाते'])('a write to %s names that table', (table) => {
+  const { writes } = accessOfSql(`update public.${table} set n = 1`, true, { ...catalog, sources: [table, 'b'] });
+  expect([...writes]).toEqual([table]);
+});

@@ -6,6 +6,7 @@ import type { Sim } from '../sim.js';
 import type { Simulation } from '../simulation.js';
 import { workload } from './workload.js';
 import type { WorkloadClient, WorkloadOptions } from './workload-types.js';
+import { withSettings } from '../settings.js';
 
 const nodes = ['a', 'b'];
 type Options = Partial<WorkloadOptions<'set'>>;
@@ -152,9 +153,9 @@ test.each<[Options, RegExp]>([
 });
 
 test.each<[object, RegExp]>([
-  [{ everyNode: 'yes' }, /everyNode must be true or false/],
+  [{ everyNode: 'yes', strict: true }, /everyNode must be true or false/],
   [{ idleMs: -1 }, /idleMs must be a number from 0/],
-  [{ workers: 2 }, /workers must be true, false or an array of names/],
+  [{ workers: 2, strict: true }, /workers must be true, false or an array of names/],
   [{ lateJoins: ['c'] }, /lateJoins needs a host 'c'/],
   [{ readOnlyNodes: ['c'] }, /readOnlyNodes names 'c'/],
   [{ readOnlyNodes: nodes }, /names every node/],
@@ -163,6 +164,21 @@ test.each<[object, RegExp]>([
   [{ restarts: nodes, onlyEffects: { b: ['delay'] } }, /restarts must shut down 'b'/],
 ])('%j is refused', async (options, message) => {
   await expect(async () => runOf(setOn(options, sharedStore('')))).rejects.toThrow(message);
+});
+
+test.each(['workers', 'lateJoins', 'restarts', 'readOnlyNodes', 'idleMs', 'defaults'])(
+  "a program's own %s is only a caveat",
+  async (name) => {
+    const run = await runOf(setOn({ everyNode: true, [name]: { count: 2 } }, sharedStore('')));
+    expect(outcomeOf(run)).toBe(`pass ignored/workload/${name}`);
+  },
+);
+
+test('defaults that come later act like everyNode, unless that is false', async () => {
+  const later = (options: Options) => withSettings('check', setOn(options, sharedStore('b')), { defaults: '0.7' });
+  expect((await runOf(later({}))).verdict).toBe('violation');
+  expect((await runOf(later({ everyNode: false }))).verdict).toBe('pass');
+  expect(later({}).convergenceMicros).toBe(setOn({ everyNode: true }, sharedStore('')).convergenceMicros);
 });
 
 test('a late node is not stopped first, and gives no caveat about crashesMax', async () => {
