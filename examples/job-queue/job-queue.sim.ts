@@ -13,7 +13,7 @@ const FAULTS = [
   'network/partition',
 ];
 
-export default simulation('every job is done, by one worker at a time', { faults: FAULTS }, async (sim) => {
+export default simulation('every job is done, by one worker at a time', { defaults: '0.7', faults: FAULTS }, async (sim) => {
   const done = new Set<number>();
   /** The job that each worker is doing. */
   const doing = new Map<string, number>();

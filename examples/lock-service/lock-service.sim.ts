@@ -7,7 +7,11 @@ async function client(host: HostContext): Promise<void> {
   singleActivation.emit(host, { type: 'claim.commit', actor: 'the lock', claim: `${host.name} ${token}`, token, version: token });
 }
 
-export default simulation('no two holders share a token', { faults: ['crash/kill'], invariants: singleActivation }, async (sim) => {
-  sim.host('locks', lockService, { restart: 'on-failure' });
-  await Promise.all(Array.from({ length: 10 }, (_, n) => sim.host(`client${n}`, client).finished));
-});
+export default simulation(
+  'no two holders share a token',
+  { defaults: '0.7', faults: ['crash/kill'], invariants: singleActivation },
+  async (sim) => {
+    sim.host('locks', lockService, { restart: 'on-failure' });
+    await Promise.all(Array.from({ length: 10 }, (_, n) => sim.host(`client${n}`, client).finished));
+  },
+);

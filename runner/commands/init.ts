@@ -52,8 +52,8 @@ const CONFIG = `import { defineConfig } from 'kelpie-dst';
 export default defineConfig({
   // The simulations that the commands run when none is named.
   scenarios: ['**/*.sim.*'],
-  // A misspelled option is an error instead of a caveat.
-  strict: true,
+  // The checks of this release, as in node_modules/kelpie-dst/docs/reference/defaults.md.
+  defaults: '0.7',
 });
 `;
 
