@@ -12,8 +12,8 @@ const forVitest = given.filter((argument) => argument.startsWith('--') && argume
 const files = readdirSync(DIRECTORY)
   .map((name) => join(DIRECTORY, name))
   .filter((path) => path.endsWith('.test.ts') && readFileSync(path, 'utf8').includes('searchHere('))
-  // CI plays the runs of these.
-  .filter((path) => !readFileSync(path, 'utf8').includes('@module-tag slow'))
+  // These are quick enough to be played in CI.
+  .filter((path) => !readFileSync(path, 'utf8').includes('@without-recorded-runs'))
   .filter((path) => named.length === 0 || named.some((name) => path.includes(name)));
 if (files.length === 0) throw new Error(`no test of a whole search has ${named.join(' or ')} in its path`);
 

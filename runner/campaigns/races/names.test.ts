@@ -1,5 +1,6 @@
-/** With the defaults of 0.7, a service has the same findings whatever it calls things. These searches are quick, and have no recorded runs. */
+/** With the defaults of 0.7, a service has the same findings whatever it calls things. */
 // @module-tag slow
+// @without-recorded-runs
 import http from 'node:http';
 import { describe, expect, test } from 'vitest';
 import { fullOnly } from '../../../src/fixtures/effort.js';
@@ -9,7 +10,8 @@ const provider = () => void http.createServer((_request, response) => response.e
 
 async function found(SERVICE: string, WORD: string, more = {}) {
   const description = { defaults: '0.7', app: './fixtures/named.js', env: { SERVICE, WORD }, hosts: { provider }, instances: 1 };
-  return (await searchHere({ ...description, requests: { act: ['POST', `/${WORD}`] }, ...more }, import.meta.filename, 'concurrent')).findings;
+  return (await searchHere({ ...description, requests: { act: ['POST', `/${WORD}`] }, ...more }, import.meta.filename, 'concurrent'))
+    .findings;
 }
 
 describe.each(['success', ...fullOnly('logout', 'redeem', 'gültig', '有效')])('with the word %s', (word) => {
