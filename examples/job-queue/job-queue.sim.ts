@@ -13,7 +13,10 @@ const FAULTS = [
   'network/partition',
 ];
 
-export default simulation('every job is done, by one worker at a time', { defaults: '0.7', faults: FAULTS }, async (sim) => {
+// The queue crashes on purpose if it cannot write its journal.
+const options = { defaults: '0.7', failsOnCrash: false, faults: FAULTS } as const;
+
+export default simulation('every job is done, by one worker at a time', options, async (sim) => {
   const done = new Set<number>();
   /** The job that each worker is doing. */
   const doing = new Map<string, number>();

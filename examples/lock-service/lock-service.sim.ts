@@ -7,11 +7,9 @@ async function client(host: HostContext): Promise<void> {
   singleActivation.emit(host, { type: 'claim.commit', actor: 'the lock', claim: `${host.name} ${token}`, token, version: token });
 }
 
-export default simulation(
-  'no two holders share a token',
-  { defaults: '0.7', faults: ['crash/kill'], invariants: singleActivation },
-  async (sim) => {
-    sim.host('locks', lockService, { restart: 'on-failure' });
-    await Promise.all(Array.from({ length: 10 }, (_, n) => sim.host(`client${n}`, client).finished));
-  },
-);
+const options = { defaults: '0.7', faults: ['crash/kill'], invariants: singleActivation } as const;
+
+export default simulation('no two holders share a token', options, async (sim) => {
+  sim.host('locks', lockService, { restart: 'on-failure' });
+  await Promise.all(Array.from({ length: 10 }, (_, n) => sim.host(`client${n}`, client).finished));
+});
