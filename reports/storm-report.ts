@@ -107,8 +107,8 @@ export interface StormReport {
   readonly scenarios: readonly { readonly id: string; readonly seeds: number; readonly failed: number }[];
   /** Each seed ran only in the scenario that it chose. `scenarios` then has those that ran, the most frequent first. */
   readonly chosenBySeed?: true;
-  /** One of its scenarios has that option. */
-  readonly needsPassingRun?: true;
+  /** The scenarios with `needsPassingRun` of which every run has failed. */
+  readonly withoutPass?: readonly string[];
   readonly profile: Profile;
   /** No profile was named, so each simulation had its own faults. `profile` is `swarm` if these differ or are a list. */
   readonly ownFaults?: true;
@@ -255,8 +255,8 @@ export function whyUndecided(storm: StormReport): string | undefined {
   const unconfirmed = storm.tlc === undefined ? undefined : whyUnconfirmed(specsOf(storm.tlc));
   if (unconfirmed !== undefined) return unconfirmed;
   const hasOnlyAccepted = storm.failed > 0 && newFailuresOf(storm) === 0;
-  if (hasOnlyAccepted && storm.passed === 0 && storm.needsPassingRun === true)
-    return "No run has passed: each has an accepted failure. Fix one of those, or set 'needsPassingRun: false'.";
+  if (hasOnlyAccepted && storm.withoutPass !== undefined)
+    return `No run has passed in ${storm.withoutPass.join(', ')}: each has an accepted failure. Fix one of those, or set 'needsPassingRun: false'.`;
   // The user asked for these ends.
   if (stopped === 'budget' || (stopped === 'fail-fast' && !hasOnlyAccepted)) return undefined;
   if (notRun > 0) return `The storm did not finish: ${counted(notRun, 'run')} ${notRun === 1 ? 'has' : 'have'} no result.`;

@@ -49,7 +49,7 @@ export interface Config {
   readonly failsOnHandlerAssertion?: boolean;
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ. */
   readonly timeInCallbacks?: boolean;
-  /** Makes a storm undecided if none of its runs has passed, even if all failures are accepted. */
+  /** Makes a storm undecided if no run of the simulation has passed, even if all failures are accepted. */
   readonly needsPassingRun?: boolean;
   /** No name of a route, table or field excuses an outcome of `races`. Only a protocol or a declaration does. */
   readonly ignoresNames?: boolean;

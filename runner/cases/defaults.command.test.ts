@@ -7,6 +7,7 @@ import { UserProject } from '../fixtures/user-project.js';
 
 const project = new UserProject({
   'shop.sim.js': `import { simulation } from 'kelpie-dst';
+    export const other = simulation('other', async () => {});
     export default simulation('shop', async () => { throw new Error('closed'); });`,
   'app.js': readFileSync(new URL('../campaigns/races/fixtures/named.js', import.meta.url), 'utf8'),
   'app.races.js': `export default {
@@ -19,11 +20,11 @@ function withConfig(config: object, command: string) {
   return project.shell(`npx kelpie-dst ${command}`);
 }
 
-test('a storm in which no run has passed is undecided', () => {
+test('a storm in which no run of one simulation has passed is undecided', () => {
   const storm = 'storm --scenario ./shop.sim.js --seeds 2 --workers 1';
   const { failures } = JSON.parse(withConfig({ defaults: '0.7' }, `${storm} --json 2>/dev/null`).output) as StormReport;
   project.write({ 'shop.sim.accepted.json': JSON.stringify({ [String(failures[0]?.causes?.[0]?.id)]: 'known' }) });
-  expect(withConfig({ defaults: '0.7' }, storm)).toMatchObject({ code: 3, output: expect.stringContaining('No run has passed') });
+  expect(withConfig({ defaults: '0.7' }, storm)).toMatchObject({ code: 3, output: expect.stringContaining('No run has passed in shop:') });
   expect(withConfig({ defaults: '0.7', needsPassingRun: false }, storm).code).toBe(0);
 });
 

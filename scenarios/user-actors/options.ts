@@ -58,7 +58,7 @@ export interface ActorSimulationOptions<Notes = undefined> {
   readonly faults?: Profile | readonly string[];
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */
   readonly timeInCallbacks?: boolean;
-  /** Makes a storm undecided if none of its runs has passed, even if all failures are accepted. */
+  /** Makes a storm undecided if no run of the simulation has passed, even if all failures are accepted. */
   readonly needsPassingRun?: boolean;
   /** Turns on the stricter defaults of a release, such as `strict` with `'0.7'`. A single option overrides it. By default, the project's config decides. */
   readonly defaults?: Defaults;

@@ -8,7 +8,7 @@ import { fileOfCaller } from '../node/loader/entry-file.js';
 import { PAGE_BYTES } from '../sim/disk/pages.js';
 import { PROGRAM_OPTIONS } from '../simulation-api/host-options.js';
 import type { HostProgram, JsonValue } from '../simulation-api/sim.js';
-import { type Ignored, refuseIfStrict } from '../core/ignored-input.js';
+import { type Ignored, ignoredField, refuseIfStrict } from '../core/ignored-input.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from './race-request.js';
 import { USUAL_EPOCH_MS } from './judge/epoch.js';
 import { checkRules, type RaceRule } from './rules/rule.js';
@@ -156,6 +156,12 @@ const REQUEST_EXAMPLE = "['POST', '/orders', { sku: 'mug' }]";
 /** The default of Kubernetes and Amazon ECS. */
 export const GRACE_PERIOD_MS = 30_000;
 const GRACE_PERIOD_MS_MAX = 3_600_000;
+/** Before 0.7.0, a description could keep data of its own under this name. */
+const OWN_REJECTIONS = ignoredField(
+  'the description of races',
+  'rejections',
+  "'rejections' has no effect; it must be a list like [{ ok: false }]",
+);
 const declared = new WeakMap<object, string>();
 
 /** Whether an export is meant as a definition, even if it has mistakes. */
@@ -230,7 +236,7 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   need(Number.isSafeInteger(diskBytes) && diskBytes >= PAGE_BYTES, 'diskBytes', `a number of bytes from ${PAGE_BYTES}`);
   for (const name of ['retried', 'looseResponses'] as const) need(isNames(definition[name] ?? []), name, "like ['order']");
   const { rejections = [] } = definition;
-  need(Array.isArray(rejections) && rejections.every(isBodyPattern), 'rejections', 'like [{ ok: false }]');
+  need(!Array.isArray(rejections) || rejections.every((one) => one !== '*' && isBodyPattern(one)), 'rejections', 'like [{ ok: false }]');
   need(isNames(skip), 'skip', "like ['burst']");
   need([1, 2].includes(instances), 'instances', '1 or 2');
   need(Number.isFinite(settleMs) && settleMs > 0, 'settleMs', 'above 0');
@@ -238,6 +244,7 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
     ...unknownOptions('the description of races', definition, OPTIONS),
     ...ignoredDefaults('the description of races', definition),
     ...unusedInstances(hosts),
+    ...(Array.isArray(rejections) ? [] : [OWN_REJECTIONS]),
   ];
   refuseIfStrict(definition.strict, ignored);
   return ignored;

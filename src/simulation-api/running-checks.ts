@@ -203,7 +203,7 @@ export class Checks {
 
   /** An assertion of a library has thrown where only a client would learn of it. */
   thrown(error: Error): void {
-    this.#failUnlessPast('assert', 'the assertion holds', error.message, this.#located(error));
+    this.#fail('assert', 'the assertion holds', error.message, this.#located(error, error.message));
   }
 
   history(model: HistoryModelName, options: HistoryOptions = {}): RecordedHistory {

@@ -173,7 +173,7 @@ export interface SimulationOptions {
   readonly failsOnCrash?: boolean;
   /** Fails a run in which an assertion throws inside `host.handle`. Otherwise its client gets an error, and the run a caveat. */
   readonly failsOnHandlerAssertion?: boolean;
-  /** Makes a storm undecided if none of its runs has passed, even if all failures are accepted. */
+  /** Makes a storm undecided if no run of the simulation has passed, even if all failures are accepted. */
   readonly needsPassingRun?: boolean;
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */
   readonly timeInCallbacks?: boolean;

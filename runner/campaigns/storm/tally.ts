@@ -137,6 +137,8 @@ export class Tally {
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
     const caveats = [...this.#caveats.all(), ...this.#idle.caveats(scenarios), ...sharedIdCaveats(kinds)];
     const steps = this.#steps.figures();
+    const needsPass = (id: string): boolean => scenarios.some((one) => one.id === id && optionOf(one, 'needsPassingRun') === true);
+    const withoutPass = ran.filter(({ id, seeds, failed }) => seeds > 0 && failed === seeds && needsPass(id)).map(({ id }) => id);
     return {
       ...(origin === undefined ? {} : { origin }),
       scenarios: ran,
@@ -151,7 +153,7 @@ export class Tally {
       stopped: stopped ?? null,
       passed: this.runs - this.failed,
       failed: this.failed,
-      ...(scenarios.some((one) => optionOf(one, 'needsPassingRun') === true) && { needsPassingRun: true }),
+      ...(withoutPass.length > 0 && { withoutPass }),
       failures: kinds,
       ...this.#causeFigures(kinds, acceptance),
       faults,

@@ -95,12 +95,14 @@ function patternsOf(body: JsonValue, usual: JsonValue | undefined): readonly Jso
   return Object.entries(body).flatMap(([name, field]) => patternsOf(field, usual[name]).map((inner) => ({ [name]: inner })));
 }
 
-function rejectionFor(result: TrialResult, baselines: readonly Baseline[], comparer: Comparer): JsonValue | undefined {
+function rejectionFor(result: TrialResult, baselines: readonly Baseline[], comparer: Comparer, { profiles }: Known): JsonValue | undefined {
   const { observation, planned } = result;
   const patterns = observation?.results
     .filter(isAccepted)
     .flatMap(({ name, body }) => patternsOf(body, planned.profiles.find((one) => one.name === name)?.result.body));
-  return patterns?.slice(0, PATTERNS_MAX).find((pattern) => {
+  // A declaration holds for all routes.
+  const fitting = patterns?.filter((pattern) => pattern !== '*' && !profiles.some((one) => matchesBody(one.result.body, pattern)));
+  return fitting?.slice(0, PATTERNS_MAX).find((pattern) => {
     const declared = <One extends Outcome>(one: One): One => ({
       ...one,
       results: one.results.map((own) => (matchesBody(own.body, pattern) ? { ...own, failsInBody: true } : own)),
@@ -118,7 +120,7 @@ export async function declarationFor(
 ): Promise<Declaration | undefined> {
   const { rules } = comparer;
   const isOpen = isError(result.objection);
-  const rejection = isOpen && rules.ignoresNames === true ? rejectionFor(result, baselines, comparer) : undefined;
+  const rejection = isOpen && rules.ignoresNames === true ? rejectionFor(result, baselines, comparer, known) : undefined;
   if (rejection !== undefined) return { rejections: [rejection] };
   const ofData = await bestEffortFor(result, baselines, comparer, known);
   if (ofData !== undefined || !isOpen) return ofData && { bestEffort: ofData };
