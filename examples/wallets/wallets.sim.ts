@@ -16,7 +16,10 @@ async function pay(payment: object): Promise<void> {
   }
 }
 
-export default simulation('no cent is lost', { defaults: '0.7', faults: 'swarm', timeoutMs: 600_000 }, async (sim) => {
+// The server crashes if its database is away while it starts, and relies on its restart.
+const options = { defaults: '0.7', failsOnCrash: false, faults: 'swarm', timeoutMs: 600_000 } as const;
+
+export default simulation('no cent is lost', options, async (sim) => {
   const db = sim.host('db', mongodb({ schema: { files: './schema.json' } }), { restart: 'always' });
   await db.ready;
   sim.host('server', './server.js', { env: { DATABASE_URL: 'mongodb://db/app', BUG: process.env['BUG'] ?? '' }, restart: 'always' });

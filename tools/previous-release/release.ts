@@ -14,6 +14,11 @@ export const SAMPLE: readonly string[] = [
 ];
 
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
-export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {};
+export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
+  CheckOptions: 'It leaves out a new option that only storms read.',
+  Config: 'It names the new option `defaults`.',
+  DrawableScenario: 'It has further optional fields.',
+  workload: 'Every call compiles. Its last overload, which `Parameters` takes, is again that of 0.5.0.',
+};
 
 export const DIFFERENCES: readonly Difference[] = [];
