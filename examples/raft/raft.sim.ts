@@ -5,8 +5,10 @@ const SERVERS = ['n1', 'n2', 'n3'];
 
 const text = ({ term, command }: Entry): string => `${command === null ? 'nothing' : `command ${Number(command)}`} of term ${term}`;
 
+const options = { defaults: '0.7', guarantee: 'broadcast', mayCrash: true, everyNode: false } as const;
+
 // A server crashes when its disk fails. Only the leader takes updates.
-export default workload('raft servers agree on one log', { guarantee: 'broadcast', mayCrash: true, everyNode: false }, (sim) => {
+export default workload('raft servers agree on one log', options, (sim) => {
   /** The running process of each server. */
   const rafts = new Map<string, Raft>();
   for (const name of SERVERS) {

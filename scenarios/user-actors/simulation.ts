@@ -47,6 +47,7 @@ import { Probe, Tally, USER_PROBE } from '../../src/checkers/fitness/probe.js';
 import type { Figures } from '../../src/core/measurement.js';
 import { SECOND } from '../../src/core/time.js';
 import { numbered } from '../workloads/draw-operations.js';
+import { ignoredDefaults, switchesIn } from '../../src/core/defaults.js';
 
 /** These need the probes of Kelpie's own scenarios, or assume what their actors do. Of the two tables, the rows with other ids stay. */
 const OF_OWN_WORKLOADS = [
@@ -86,7 +87,9 @@ const OPTIONS: OptionNames<Program> = {
   clients: true,
   hosts: true,
   notes: true,
+  defaults: true,
   strict: true,
+  needsPassingRun: true,
   setUp: true,
   check: true,
   asGoodAsBefore: true,
@@ -126,8 +129,8 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
   const ignored = [...unknownOptions(`simulation '${name}'`, options, OPTIONS), ...ignoredIn(...options.actors, ...(options.models ?? []))];
   const hasProbe = options.asGoodAsBefore === true;
   return {
-    ...keepIgnored({ id, name }, ignored),
-    ...(options.strict === undefined ? {} : { strict: options.strict }),
+    ...keepIgnored({ id, name }, [...ignored, ...ignoredDefaults(`simulation '${name}'`, options)]),
+    ...switchesIn(options, OPTIONS),
     summary: name,
     offers: [...KELPIE_OFFERS, 'membership'],
     invariants: [
@@ -141,7 +144,6 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     sometimes: options.sometimes ?? {},
     sentences: SENTENCES,
     ...(options.faults === undefined ? {} : { faults: options.faults }),
-    ...(options.timeInCallbacks === undefined ? {} : { timeInCallbacks: options.timeInCallbacks }),
     chaosMicros: KELPIE_CHAOS_MICROS,
     // With a lower limit than that of real nodes, an operation that makes several calls at once could never succeed.
     knobs: { ...KELPIE_KNOBS, callsInFlight: { ...KELPIE_KNOBS.callsInFlight, isFixed: true } },

@@ -24,6 +24,7 @@ import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { IdleInvariants } from '../../runs/idle-invariants.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import type { Stopped } from './storm-options.js';
+import { optionOf } from '../../../src/core/defaults.js';
 
 /** A fault that fewer seeds drew may have had nothing to affect. */
 const DRAWN_MIN = 5;
@@ -136,6 +137,8 @@ export class Tally {
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
     const caveats = [...this.#caveats.all(), ...this.#idle.caveats(scenarios), ...sharedIdCaveats(kinds)];
     const steps = this.#steps.figures();
+    const needsPass = (id: string): boolean => scenarios.some((one) => one.id === id && optionOf(one, 'needsPassingRun') === true);
+    const withoutPass = ran.filter(({ id, seeds, failed }) => seeds > 0 && failed === seeds && needsPass(id)).map(({ id }) => id);
     return {
       ...(origin === undefined ? {} : { origin }),
       scenarios: ran,
@@ -150,6 +153,7 @@ export class Tally {
       stopped: stopped ?? null,
       passed: this.runs - this.failed,
       failed: this.failed,
+      ...(withoutPass.length > 0 && { withoutPass }),
       failures: kinds,
       ...this.#causeFigures(kinds, acceptance),
       faults,
