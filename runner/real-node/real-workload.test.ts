@@ -114,7 +114,8 @@ function casesDrawn(count: number): Case[] {
     // What an alarm answers depends on the time.
     if (workloadOf(run).alarms !== undefined) continue;
     const operations = operationsOf(run).map((operation) => ({ ...operation, deadlineMicros: PATIENT_MICROS }));
-    const workload = { ...run.workload, lateMicrosMax: PATIENT_MICROS, operations };
+    // Real nodes lack the actors of the probe.
+    const workload = { ...run.workload, isMeasured: false, lateMicrosMax: PATIENT_MICROS, operations };
     cases.push({ ...run, network: LOOPBACK, knobs: { ...run.knobs, ...KNOBS }, workload });
   }
   return cases;

@@ -24,6 +24,7 @@ export interface Preset extends Required<Pick<Scenario, 'id' | 'summary' | 'some
 
 const NODES = 3;
 const CLIENTS = [1, 2, 3];
+const HANGING_MICROS = 150 * SECOND;
 const OPERATIONS = { min: 20, max: 50 };
 const IDLE_MICROS_MAX: Micros = 2 * SECOND;
 const KNOBS = {
@@ -58,6 +59,8 @@ export function programScenario({ features = {}, knobs, former, mainFaults = {},
   });
   return {
     ...scenario,
+    // The final reads wait for reminders. One whose code hangs fails three times, and occupies its actor for up to 25 s each time.
+    convergenceMicros: scenario.convergenceMicros + (features?.hangs === 'never' ? 0 : HANGING_MICROS),
     mainFaults,
     network,
     operationKinds: {

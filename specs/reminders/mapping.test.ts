@@ -23,6 +23,7 @@ const done = (token = 1): Line => ['n1', { type: 'commit.done', actor: ACTOR, co
 const applied = (token = 1): Line => ['n1', { type: 'commit.resolved', actor: ACTOR, commit: 'c', token, applied: true }];
 const rollback = (token = 1): Line => ['n1', { type: 'rollback', actor: ACTOR, token, request: 'r', reason: 'conflict' }];
 
+const start = ['n1', { type: 'commit.start', actor: ACTOR, commit: 'c', token: 1 }];
 const kill: Line = ['n1', { type: 'kill', reason: 'test' }];
 
 const set = [load(1), write('set', false), done()];
@@ -38,6 +39,7 @@ describe('events of reminders that the spec allows:', () => {
       'a reminder that is replaced and cancelled',
       [...set, write('set', true), done(), write('cancel', true), done(), write('set', false), done()],
     ],
+    ['a write of a commit that has failed already', [...set, start, rollback(), write('cancel', true), fire()]],
     ['one that cancels itself while it fires', [...set, fire(), write('cancel', true), done()]],
     ['one that moves while it is due', [...set, fire(), load(2), fire(2), write('end', true, 2), done(2)]],
     ['a last commit before a move, applied', [...set, fire(), write('end', true), load(2), write('set', false, 2), done(2)]],

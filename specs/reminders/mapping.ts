@@ -7,7 +7,15 @@ import type { Instances, Mapping, Observation } from '../../src/core/mapping.js'
 import { type BodyOf, getOrInsert, isNewestHolder, type Projection, projectEvents, stateIs, step } from '../projection.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
-const EVENT_TYPES = ['activate.load', 'reminder.fire', 'reminder.write', 'commit.done', 'commit.resolved', 'rollback'] as const;
+const EVENT_TYPES = [
+  'activate.load',
+  'reminder.fire',
+  'reminder.write',
+  'commit.start',
+  'commit.done',
+  'commit.resolved',
+  'rollback',
+] as const;
 type Type = (typeof EVENT_TYPES)[number];
 
 const FIRE = step('Fire');
@@ -29,6 +37,9 @@ interface Actor {
   newestToken: number;
   /** The node that has the actor. */
   node: string;
+  /** Its latest commit, and those that were rolled back. */
+  commit?: string;
+  readonly refused: Set<string | undefined>;
   /** By name. */
   readonly reminders: Map<string, Reminder>;
 }
@@ -42,7 +53,7 @@ class Reminders implements Projection<Type> {
   }
 
   observe(body: BodyOf<Type>, { node }: TraceEvent): void {
-    const actor = getOrInsert(this.#actors, body.actor, () => ({ newestToken: 0, node, reminders: new Map<string, Reminder>() }));
+    const actor = getOrInsert(this.#actors, body.actor, (): Actor => ({ newestToken: 0, node, refused: new Set(), reminders: new Map() }));
     if (body.type === 'activate.load') {
       if (!isNewestHolder(actor, body.token)) return;
       actor.node = node;
@@ -52,7 +63,12 @@ class Reminders implements Projection<Type> {
     switch (body.type) {
       case 'reminder.fire':
         return this.#instances.see(this.#reminder(actor, body).instance, FIRE);
+      case 'commit.start':
+        actor.commit = body.commit;
+        return;
       case 'reminder.write': {
+        // One read of a commit may end after another has failed it. Its write is never sent.
+        if (actor.refused.has(body.commit)) return;
         const reminder = this.#reminder(actor, body);
         reminder.commit = body.commit;
         this.#instances.see(reminder.instance, body.before === null ? NOT_STORED : STORED);
@@ -64,6 +80,7 @@ class Reminders implements Projection<Type> {
         if (body.applied) this.#endOf(actor, ({ commit }) => commit === body.commit, DONE);
         return;
       case 'rollback':
+        actor.refused.add(actor.commit);
         return this.#endOf(actor, ({ commit }) => commit !== undefined, REFUSE);
       default:
     }

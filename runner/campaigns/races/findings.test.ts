@@ -126,7 +126,7 @@ test('a warning is accepted by the id that it had as an error', () => {
 });
 
 function codeFor(name: string, writes: string[], more = {}) {
-  const steps = [{ request: name, text: 'insert into ledger values (1)', source: 'ledger.js:7' }];
+  const steps = [{ name, kind: 'statement', subject: 'insert into ledger values (1)', source: 'ledger.js:7' }];
   const culprit = { name, writes: new Set(writes) };
   return codeOf({ level: 'error', steps }, { kind: 'partial write', isRace: false, sources: ['ledger'], culprit, ...more });
 }

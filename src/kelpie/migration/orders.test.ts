@@ -125,13 +125,13 @@ test('a source moves a thousand actors at once, and no more', { tags: 'full' }, 
   );
 });
 
-test('a target that stops releases what may have been moved to it', () =>
+test('a target that stops releases what may have been moved to it, before and after it leaves the registry', () =>
   cluster(async ({ step, access, sleep, eventLog }) => {
     await step(MIGRATE_PREPARE);
     await step(MIGRATE_TRANSFER);
     access('n2').requestStop();
     await sleep(SECOND);
-    expect(eventsOf(eventLog, 'claim.release-void')).toMatchObject([{ node: 'n2' }]);
+    expect(eventsOf(eventLog, 'claim.release-void')).toMatchObject([{ node: 'n2' }, { node: 'n2' }]);
   }));
 
 test.each([
