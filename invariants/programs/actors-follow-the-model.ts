@@ -122,9 +122,13 @@ class ModelChecker implements Checker {
     switch (body.type) {
       case 'activate.load':
         return this.#load(event, actor, body.token, body.stateVersion);
-      case 'invoke.suspected':
+      case 'invoke.suspected': {
         this.#requests.allowForAll(actor, 'actor-error');
+        // A suspected reminder fails without a run.
+        const serving = this.#activations.get(localKey(event, actor));
+        if (serving !== undefined) serving.failedWith = 'actor-error';
         return undefined;
+      }
       case 'activate.fail':
         return this.#activationFailed(event, actor, body.code);
       case 'commit.done':

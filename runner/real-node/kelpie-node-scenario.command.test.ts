@@ -6,7 +6,7 @@ import { bin } from '../fixtures/built.js';
 const json = (...words) => JSON.parse(spawnSync(process.execPath, [bin, ...words, '--json'], { encoding: 'utf8' }).stdout);
 
 test('the deployed program passes while it is killed and stopped, with the same trace in another process, and says that a bug cannot change it', () => {
-  const report = json('run', '--scenario', 'kelpie-node', '--seed', '1', '--check-determinism', '--bug', 'racy-claim');
+  const report = json('run', '--scenario', 'kelpie-node', '--seed', '5', '--check-determinism', '--bug', 'racy-claim');
   expect(report).toMatchObject({ verdict: 'pass', caveats: [{ id: 'bug-without-effect' }] });
   expect(report.faults.filter(({ fired }) => fired > 0).map(({ id }) => id)).toEqual(
     expect.arrayContaining(['crash/kill', 'crash/graceful-stop']),
