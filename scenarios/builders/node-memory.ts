@@ -6,7 +6,7 @@ import type { Clock, Micros, NodeId } from '../../src/core/ports.js';
 import type { Hosts } from '../../src/core/hosts.js';
 
 /** Longer than a node waits for a call or a migration whose other side has died. */
-const WAIT_MICROS_MAX: Micros = 70_000_000;
+const WAIT_MICROS_MAX: Micros = 110_000_000;
 /** Pauses grow, so that they cannot keep step with periodic work. */
 const FIRST_PAUSE_MICROS: Micros = 50_000;
 
