@@ -99,11 +99,12 @@ test('a target takes the steps only in their order, from their source, and for t
     expect(await step(MIGRATE_TRANSFER)).toBe('not-found');
   }));
 
-test('a target agrees to a thousand migrations, and keeps each for an invocation, a transaction and three steps', () =>
-  cluster(async ({ step, sleep, eventLog }) => {
+test('a target agrees to a thousand migrations, and keeps each for two invocations, stopped code, a transaction and three steps', () =>
+  cluster(async ({ step, access, sleep, eventLog }) => {
     const answers = await Promise.all(Array.from({ length: 1_001 }, (_, nth) => step(MIGRATE_PREPARE, { migration: `m${nth}` })));
     expect(answers.filter((answer) => answer !== 'ok')).toEqual(['overloaded']);
-    await sleep(20 * SECOND);
+    const { invocationMicros, drainMicros } = access('n2').runtime.config;
+    await sleep(20 * SECOND + invocationMicros + drainMicros);
     expect(await step(MIGRATE_TRANSFER, { migration: 'm0' })).toBe('ok');
     await sleep(2 * SECOND);
     expect(await step(MIGRATE_TRANSFER, { migration: 'm1' })).toBe('not-found');
