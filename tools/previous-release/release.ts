@@ -18,7 +18,7 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   CheckOptions: 'It leaves out a new option that only storms read.',
   Config: 'It names the new option `defaults`.',
   DrawableScenario: 'It has further optional fields.',
-  KelpieEvent: 'It has further types of events, and all released ones.',
+  'kelpie-simulation:KelpieEvent': 'It has further types of events, and all released ones.',
   workload: 'Every call compiles. Its last overload, which `Parameters` takes, is again that of 0.5.0.',
 };
 
