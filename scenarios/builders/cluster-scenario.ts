@@ -46,6 +46,8 @@ import { meterType } from '../fitness/meter.js';
 import { nodesInService } from '../operators/fleet.js';
 
 const OPENING = 100;
+/** With the longest settings below, a node waits 90 s for a migration whose source has died. */
+const AUDIT_MICROS: Micros = 110 * SECOND;
 /** Mostly short. In the longest runs leases expire and nodes fail and return several times. */
 const CHAOS_MICROS: readonly Micros[] = [4, 4, 4, 4, 8, 8, 8, 8, 16, 32].map((seconds) => seconds * SECOND);
 /**
@@ -157,7 +159,7 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
     // Read all ledgers again: money may have moved between them during `finishTransfers`.
     for (const name of ledgers) await user.bank.auditUntilAnswered(name);
     for (const name of agents) await user.agents.lookUntilAnswered(name);
-    await Promise.all([auditDatabase(platform), auditMemory(platform.clock, stage.hosts)]);
+    await Promise.all([auditDatabase(platform), auditMemory(platform.clock, stage.hosts, AUDIT_MICROS)]);
   },
 
   convergence: () => new ClusterConvergence('ledger:l1'),

@@ -5,8 +5,8 @@ import type { Runtime } from '../../src/kelpie/runtime.js';
 import type { Clock, Micros, NodeId } from '../../src/core/ports.js';
 import type { Hosts } from '../../src/core/hosts.js';
 
-/** Longer than a node waits for a call or a migration whose other side has died. */
-const WAIT_MICROS_MAX: Micros = 110_000_000;
+/** Longer than a node waits for a call or a migration whose other side has died, with `KELPIE_KNOBS`. */
+const WAIT_MICROS_MAX: Micros = 70_000_000;
 /** Pauses grow, so that they cannot keep step with periodic work. */
 const FIRST_PAUSE_MICROS: Micros = 50_000;
 
@@ -20,8 +20,8 @@ export const memoryProbe = (hosts: Hosts): NodeService => ({
 });
 
 /** Asks each node again until each of its collections of work has been empty once. */
-export async function auditMemory(clock: Clock, hosts: Hosts): Promise<void> {
-  const untilMicros = clock.monotonicMicros() + WAIT_MICROS_MAX;
+export async function auditMemory(clock: Clock, hosts: Hosts, waitMicrosMax = WAIT_MICROS_MAX): Promise<void> {
+  const untilMicros = clock.monotonicMicros() + waitMicrosMax;
   const busy = new Map<Runtime, readonly string[] | undefined>([...(runtimes.get(hosts)?.values() ?? [])].map((one) => [one, undefined]));
   for (let pause = FIRST_PAUSE_MICROS; ; pause += Math.ceil(pause / 4)) {
     for (const [runtime, before] of busy) {
