@@ -76,7 +76,8 @@ export async function searchSameTrials(file: CaseFile, passed: Run, project: Pro
   const runs = new Runs({ seed, isOver: () => false, execute: (order, onBegin) => threads.execute(order, onBegin) });
 
   const hasSameProblem = ({ recorded }: Found): boolean => {
-    const [saved, now] = [file.expected, verdictOf(recorded.run)];
+    const saved = file.expected;
+    const now = verdictOf(recorded.run);
     // A crash that an edit has moved to other code is still no fix.
     if (saved.verdict !== 'violation' || now.verdict !== 'violation') return saved.verdict === now.verdict;
     return saved.identity === undefined ? storedProblem(saved, names) === storedProblem(now, names) : failsAlike(saved, now);

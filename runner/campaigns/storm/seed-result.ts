@@ -124,7 +124,9 @@ export const FAILURE_SCHEMA = z.object(SEED_RESULT_SCHEMA.shape).pick({
 export type Failure = Pick<SeedResult, keyof typeof FAILURE_SCHEMA.shape | 'case'>;
 
 function failureOf(run: Run): Pick<SeedResult, 'message' | 'kind' | 'placed' | 'identity'> {
-  const [formerKind, identity, { place }] = [formKindOf(run), identityOf(run), failedCheckOf(run)];
+  const formerKind = formKindOf(run);
+  const identity = identityOf(run);
+  const { place } = failedCheckOf(run);
   const placed = place && { formerKind, lines: place.lines };
   const kind = place && identity ? formerKind.slice(0, -identity.length) + identity : formerKind;
   return { message: messageOf(run), kind, placed, identity };

@@ -130,7 +130,8 @@ class ExpiryPass {
 /** All outcomes except those of the current epoch and the one before. Epochs are sorted as strings, so 10 comes before 9. */
 function oldEpochs(keys: ActorKeys, { epoch }: Head): readonly KeySpan[] {
   if (epoch < 2) return [];
-  const [previous, current] = [keys.outcomes(epoch - 1), keys.outcomes(epoch)];
+  const previous = keys.outcomes(epoch - 1);
+  const current = keys.outcomes(epoch);
   const [first, second] = String(epoch - 1) < String(epoch) ? [previous, current] : [current, previous];
   const all = keys.allOutcomes;
   return [

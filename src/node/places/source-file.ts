@@ -135,7 +135,8 @@ export class SourceFile {
   }
 
   #codeOf(node: Span): string {
-    let [code, at] = ['', node.start];
+    let code = '';
+    let at = node.start;
     for (const { start, end } of this.#omitted) {
       if (start < at || end > node.end) continue;
       code += this.#text.slice(at, start);
