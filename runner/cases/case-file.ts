@@ -13,7 +13,7 @@ import { useSavedAnswers } from '../../src/servers/lockstep/saved-answers.js';
 import { writeResult } from '../files/write-whole.js';
 import type { CaseFile } from './case.js';
 import { currentOrigin } from '../files/current-origin.js';
-import { ORIGIN_SCHEMA, SEED_SCHEMA } from '../campaigns/storm/plan.js';
+import { ORIGIN_SCHEMA, SEED_SCHEMA, HASH_VERSION_SCHEMA } from '../campaigns/storm/plan.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
 import { RELEASES } from '../../src/core/defaults.js';
 
@@ -40,6 +40,7 @@ const EFFECTS_BY_HOST = z.record(z.string(), z.array(z.enum(FAULT_EFFECTS)));
 
 export const CASE_SCHEMA = z.strictObject({
   version: z.literal(1),
+  hashVersion: HASH_VERSION_SCHEMA,
   seed: SEED_SCHEMA,
   scenario: z.string(),
   profile: z.enum(PROFILES),

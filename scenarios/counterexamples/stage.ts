@@ -6,6 +6,7 @@ import { simulate } from '../../src/sim/simulate.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { Director } from './director.js';
 import { SECOND } from '../../src/core/time.js';
+import { HASH_VERSION } from '../../src/core/trace.js';
 
 export interface StageOptions {
   readonly nodes: number;
@@ -62,6 +63,7 @@ export async function stage({ nodes, serve, clients, script }: StageOptions): Pr
   };
   const run: Case = {
     version: 1,
+    hashVersion: HASH_VERSION,
     seed: 1,
     scenario: scenario.id,
     // The director stays within no fault budget.

@@ -4,6 +4,7 @@ import type { FormerSpecReportFields, FormerViolationFields } from './former-fie
 import type { Micros, NodeId, TraceValue } from './ports.js';
 import type { StepAddress } from './steps.js';
 import type { Defaults } from './defaults.js';
+import type { HashVersion } from './trace.js';
 
 /** A safe integer from 0, or 40 lower-case hex digits (a git commit). */
 export type Seed = number | string;
@@ -93,6 +94,8 @@ export interface Limits {
 /** The input of one run, as plain JSON. */
 export interface Case {
   readonly version: 1;
+  /** Version of the trace hash; 1 when absent, as in cases from before 0.7.0. */
+  readonly hashVersion?: HashVersion;
   readonly seed: Seed;
   readonly scenario: string;
   readonly profile: Profile;

@@ -240,15 +240,24 @@ export const describer =
     if (sentence !== undefined) event.words = sentence(body as never);
   };
 
+/** Version 1 cannot tell the name of a field from its value. It remains for the hashes that users have stored. */
+export type HashVersion = 1 | 2;
+/** Of new cases. */
+export const HASH_VERSION: HashVersion = 2;
+
 /**
  * Rolling hash of 64 bits in two lanes. Each event is hashed field by field, and the hashes of an object's fields are added up. So the
- * order of fields in a literal does not matter, and the hot path sorts nothing. A field whose value equals its name adds nothing, which
- * must stay so for the hashes that users have stored. Finaliser constants from MurmurHash3 (Austin Appleby,
+ * order of fields in a literal does not matter, and the hot path sorts nothing. Finaliser constants from MurmurHash3 (Austin Appleby,
  * public domain).
  */
 export class RollingHash {
   #a = 0x9e3779b9 | 0;
   #b = 0x85ebca6b | 0;
+  readonly #version: HashVersion;
+
+  constructor(version: HashVersion = HASH_VERSION) {
+    this.#version = version;
+  }
 
   /** Adds one integer. */
   int(value: number): void {
@@ -268,7 +277,7 @@ export class RollingHash {
 
   /** Adds one plain value. */
   value(value: unknown): void {
-    const h = hashValue(value);
+    const h = hashValue(value, this.#version);
     this.#a = mix(this.#a ^ h, 0x27d4eb2f);
     this.#b = mix(this.#b + h, this.#a);
   }
@@ -295,7 +304,7 @@ export function mix(h: number, k: number): number {
 const doubles = new Float64Array(1);
 const halves = new Uint32Array(doubles.buffer);
 
-function hashValue(value: unknown): number {
+function hashValue(value: unknown, version: HashVersion): number {
   switch (typeof value) {
     case 'string':
       return hashString(value);
@@ -311,7 +320,7 @@ function hashValue(value: unknown): number {
       if (value === null) return 0x7feb352d;
       if (Array.isArray(value)) {
         let h = 0x165667b1;
-        for (const item of value) h = mix(h, hashValue(item));
+        for (const item of value) h = mix(h, hashValue(item, version));
         return h;
       }
       let sum = 0x3c6ef372;
@@ -320,7 +329,10 @@ function hashValue(value: unknown): number {
       for (const key in record) {
         isEmpty = false;
         const field = record[key];
-        if (field !== undefined) sum = (sum + mix(hashString(key), hashValue(field))) | 0;
+        if (field === undefined) continue;
+        // `mix` is symmetric, so a name needs another hash than the same string as a value.
+        const name = version === 1 ? hashString(key) : mix(hashString(key), 0x5bd1e995);
+        sum = (sum + mix(name, hashValue(field, version))) | 0;
       }
       // A Map, a Set or a Date has no enumerable fields. Without this check its content would be ignored silently.
       if (isEmpty && Object.prototype.toString.call(value) !== '[object Object]') {

@@ -13,6 +13,7 @@ import type { Watching } from '../core/watching.js';
 import { type AuditBaseline, NO_BASELINE } from '../core/workload-audit.js';
 import { type Pace, PaceMeter } from './pace.js';
 import { defaultsIn } from '../core/defaults.js';
+import { HASH_VERSION } from '../core/trace.js';
 
 export interface Discovery {
   /** Hosts whose program does not end by itself, so that faults may crash and restart them. */
@@ -41,6 +42,7 @@ const CHAOS_MICROS: Micros = 3_600_000_000;
 /** A case without faults, in which every message takes the same time. */
 export const plainCase = ({ id, convergenceMicros }: Pick<Scenario, 'id' | 'convergenceMicros'>): Case => ({
   version: 1,
+  hashVersion: HASH_VERSION,
   seed: 0,
   scenario: id,
   profile: 'none',

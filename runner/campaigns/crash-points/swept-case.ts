@@ -6,6 +6,7 @@ import { effectLimitsIn } from '../../cases/draw-effects.js';
 import { PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import type { Sweep } from './crash-points.js';
 import { defaultsIn } from '../../../src/core/defaults.js';
+import { HASH_VERSION } from '../../../src/core/trace.js';
 
 /** The seed decides the workload, and what the programs draw. */
 export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sweep, 'run' | 'servers' | 'downMax'> {
@@ -17,6 +18,7 @@ export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sw
     downMax,
     run: {
       version: 1,
+      hashVersion: HASH_VERSION,
       seed,
       scenario: scenario.id,
       profile: 'none',

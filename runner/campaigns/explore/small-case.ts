@@ -8,6 +8,7 @@ import { limitsOf } from '../../cases/draw.js';
 import { plainNetworkOf } from '../../cases/plain-world.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { defaultsIn } from '../../../src/core/defaults.js';
+import { HASH_VERSION } from '../../../src/core/trace.js';
 
 /** Times are rounded up to this grid, so that all events that could race are ready together. */
 const LOCKSTEP_MICROS: Micros = 50_000;
@@ -36,6 +37,7 @@ export function smallCase(
   const knobs = Object.fromEntries(Object.entries(scenario.knobs ?? {}).map(([name, { normal }]) => [name, normal]));
   const run: Case = {
     version: 1,
+    hashVersion: HASH_VERSION,
     seed,
     scenario: scenario.id,
     profile: 'none',

@@ -7,6 +7,7 @@ import { seedAfter } from '../../cases/seed.js';
 import { scenarioOfSeed } from '../../cases/seed-scenario.js';
 import { flagWords, toolCommand } from '../../../reports/shell-command.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
+import { HASH_VERSION, type HashVersion } from '../../../src/core/trace.js';
 
 /** Is stored with the results. A storm can only be resumed with an equal plan. */
 export interface Plan {
@@ -28,11 +29,15 @@ export interface Plan {
   readonly ownFaults?: boolean | undefined;
   /** Per cent of the runs that branch from an earlier run instead of drawing a case. */
   readonly guided?: number | undefined;
+  /** Of the trace hashes in its results; the latest by default. It is no setting: a resumed storm keeps its own. */
+  readonly hashVersion?: HashVersion | undefined;
 }
 
 export const SEED_SCHEMA = z.union([z.int().min(0), z.string().regex(/^[0-9a-f]{40}$/)]);
 
 export const ORIGIN_SCHEMA = z.object({ version: z.string(), commit: z.string().optional(), modified: z.literal(true).optional() });
+
+export const HASH_VERSION_SCHEMA = z.literal([1, 2]).optional();
 
 export const GUIDED_MAX = 90;
 
@@ -48,6 +53,7 @@ const PLAN_FIELDS = z.strictObject({
   modules: z.array(z.string()).optional(),
   ownFaults: z.boolean().optional(),
   guided: z.int().min(1).max(GUIDED_MAX).optional(),
+  hashVersion: HASH_VERSION_SCHEMA,
 });
 
 export const PLAN_SCHEMA = PLAN_FIELDS.refine(({ scenarios, mix }) => mix === undefined || mix.length === scenarios.length);
@@ -59,7 +65,7 @@ export function settingThatDiffers(
 ): { readonly name: keyof Plan; readonly there: string; readonly here: string } | undefined {
   for (const name of Object.keys({ ...asked, ...stored }) as (keyof Plan)[]) {
     const [there, here] = [JSON.stringify(stored[name] ?? null), JSON.stringify(asked[name] ?? null)];
-    if (there !== here) return { name, there, here };
+    if (there !== here && name !== 'hashVersion') return { name, there, here };
   }
   return undefined;
 }
@@ -143,11 +149,12 @@ export const caseAt = (plan: Plan, position: number, catalogue: Catalogue): Case
 
 /** The case of any seed and scenario, with the faults and the bug of a storm. */
 export function caseOf(plan: Plan, { scenario, seed }: ReturnType<typeof runAt>, catalogue: Catalogue): Case {
-  return draw(seed, find('scenario', catalogue.scenarios, scenario), {
+  const drawn = draw(seed, find('scenario', catalogue.scenarios, scenario), {
     faults: catalogue.faults,
     ...(plan.ownFaults === true ? {} : { profile: plan.profile }),
     ...(plan.bug === null ? {} : { bug: plan.bug }),
   });
+  return { ...drawn, hashVersion: plan.hashVersion ?? HASH_VERSION };
 }
 
 /** The command that runs one seed of a storm again. */

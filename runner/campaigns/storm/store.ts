@@ -29,7 +29,8 @@ const HEADER = z.strictObject({
   version: z.literal(VERSION),
   /** Absent before 0.6.0. */
   origin: ORIGIN_SCHEMA.optional(),
-  plan: PLAN_SCHEMA,
+  /** It names no version of the hash before 0.7.0. */
+  plan: PLAN_SCHEMA.transform((plan): Plan => ({ ...plan, hashVersion: plan.hashVersion ?? 1 })),
   /** The digest of the user's project. Absent for built-in scenarios, and before 0.3.0. */
   code: z.string().optional(),
   /** Absent before 0.4.0. */
@@ -50,6 +51,8 @@ export class Store {
   caveat: Caveat | undefined;
   /** Of the command that began the storm. */
   origin: Origin | undefined;
+  /** Of a resumed storm. */
+  hashVersion: Plan['hashVersion'];
   #descriptor: number | undefined;
 
   private constructor(folder: string) {
@@ -89,6 +92,7 @@ export class Store {
       );
     }
     store.origin = stored.origin;
+    store.hashVersion = stored.plan.hashVersion;
     store.caveat = changeOf(folder, stored, digests) ?? upgradeSince(stored.origin);
     const whole = await readBatches(folder, plan, onBatch);
     const results = store.path(RESULTS);

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { StormReport } from '../../../reports/storm-report.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { CROSS_CHECK_SCHEMA, joinedCrossChecks } from '../../spec-checking/cross-check/stored.js';
-import { type Plan, wholePosition } from './plan.js';
+import { type Plan, settingThatDiffers, wholePosition } from './plan.js';
 import type { EffectCheck } from './fault-effects.js';
 import { parseJson, Store } from './store.js';
 import { Tally } from './tally.js';
@@ -115,7 +115,7 @@ function wholePlan(folders: readonly string[], plans: readonly Plan[]): Plan {
   const seen = new Map<number, string>();
   for (const [at, plan] of plans.entries()) {
     const folder = folders[at] ?? '';
-    const isOf = JSON.stringify({ ...plan, shard: plan.shard.of }) === JSON.stringify({ ...first, shard: first.shard.of });
+    const isOf = plan.shard.of === first.shard.of && settingThatDiffers({ ...plan, shard: first.shard }, first) === undefined;
     const sameShard = seen.get(plan.shard.index);
     if (!isOf) throw new UsageError(`'${folders[0]}' and '${folder}' have different storms; name only shards of the same storm`);
     if (sameShard !== undefined)

@@ -49,7 +49,7 @@ export class Kernel implements Host {
   readonly #queue = new EventQueue();
   readonly #ready: QueuedEvent[] = [];
   readonly #chooser: Chooser;
-  readonly #hash = new RollingHash();
+  readonly #hash: RollingHash;
   readonly #listeners: readonly TraceListener[];
   readonly #recorder: TraceListener | undefined;
   readonly #quantum: Micros;
@@ -74,6 +74,7 @@ export class Kernel implements Host {
     const random = options.random.fork('schedule');
     this.#chooser =
       options.isRedrawn === undefined ? chooserOf(options.strategy, random) : redrawnChooserOf(options.strategy, random, options.isRedrawn);
+    this.#hash = new RollingHash(options.hashVersion);
     this.#listeners = options.listeners ?? [];
     this.#recorder = options.recorder;
     this.#quantum = options.quantumMicros;
