@@ -12,7 +12,7 @@ import { formerName, JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { checkTrace } from '../spec-checking/traces/check-trace.js';
 import { type Rerun, rerunCase, savedCaseIn } from '../spec-checking/traces/saved-run.js';
-import { readStoredTrace } from '../spec-checking/traces/stored-trace.js';
+import { readStoredTrace, scenarioOfTrace } from '../spec-checking/traces/stored-trace.js';
 import { writeWhole } from '../files/write-whole.js';
 import { InstanceRecorder } from '../spec-checking/traces/instance-recorder.js';
 import type { ModuleInstances, RecordedInstance, Rejection, TraceRow } from '../spec-checking/traces/trace.js';
@@ -30,11 +30,13 @@ import { mappingsOf, projectWithSpecs, specsOfMappings } from './spec-names.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Invariant } from '../../src/core/invariant.js';
 import { TraceSecrets } from '../spec-checking/traces/trace-secrets.js';
+import { onlyJudgedEvents } from '../spec-checking/traces/judged-events.js';
+import type { Scenario } from '../../src/core/scenario.js';
 
 const TRACE_FLAGS = {
   scenario: {
     type: 'string',
-    describe: 'File or id of the simulation that made the trace; by default the one with a spec of your own',
+    describe: 'File or id of the simulation that made the trace; by default the one that the trace names',
     coerce: once('scenario'),
   },
   module: { type: 'string', describe: 'Check only this spec, such as KelpieWAL or wal', coerce: once('module') },
@@ -145,7 +147,7 @@ async function check(source: Source, engine: (typeof ENGINES)[number], args: Arg
 
 /** A saved run, and what judges it. */
 interface Source {
-  readonly scenario: string;
+  readonly scenario: Scenario;
   readonly invariants: readonly Invariant[];
   readonly mappings: readonly Mapping[];
   readonly secrets: TraceSecrets;
@@ -163,18 +165,31 @@ async function loadedProject(module: string | undefined): Promise<Project | unde
   }
 }
 
-/** A case file names its scenario, and a trace does not. Throws UsageError if several simulations may have made a trace. */
-async function sourceOf(file: string, { scenario: named, module }: Arguments, signal: AbortSignal): Promise<Source> {
-  const saved = await savedCaseIn(file, named);
-  const own = saved?.project ?? (await (named === undefined ? loadedProject(module) : openProject([named])));
-  const project = own ?? (await openProject([DEFAULT_SCENARIO]));
+/** The project that has the scenario which a trace names. Failing that, the one with a spec of the user, or Kelpie. */
+async function projectOfTrace(traced: string | undefined, { scenario: named, module }: Arguments): Promise<Project> {
+  if (named !== undefined) return openProject([named]);
+  const own = await loadedProject(module);
+  if (own !== undefined && (traced === undefined || hasScenario(own, traced))) return own;
+  const isBuiltIn = traced !== undefined && hasScenario(await loadBuiltIn(), traced);
+  return isBuiltIn ? openProject([traced]) : (own ?? openProject([DEFAULT_SCENARIO]));
+}
+
+const hasScenario = ({ scenarios }: Pick<Project, 'scenarios'>, wanted: string): boolean => scenarios.some(({ id }) => id === wanted);
+
+/** Throws UsageError if several simulations may have made a trace that names none of them. */
+async function sourceOf(file: string, args: Arguments, signal: AbortSignal): Promise<Source> {
+  const saved = await savedCaseIn(file, args.scenario);
+  const traced = saved?.file.case.scenario ?? (await scenarioOfTrace(file));
+  const project = saved?.project ?? (await projectOfTrace(traced, args));
   const { catalogue } = project;
-  const scenario = saved?.file.case.scenario ?? onlyScenario(project).id;
-  const mappings = mappingsOf(catalogue, scenario);
+  const scenario = (saved === undefined ? project : catalogue).scenarios.find(({ id }) => id === traced) ?? onlyScenario(project);
+  const mappings = mappingsOf(catalogue, scenario.id);
   const isOwn = ({ spec }: Invariant): boolean =>
     mappings.some(({ module: name, model }) => model !== undefined && spec?.startsWith(`${name}!`));
-  const ofUser = catalogue.scenarios.find(({ id }) => id === scenario)?.invariants.filter(isOwn) ?? [];
-  const builtIn = mappings.some(({ model }) => model === undefined) ? (await loadBuiltIn()).invariants : [];
+  const ofUser = scenario.invariants.filter(isOwn);
+  const kelpie = mappings.some(({ model }) => model === undefined) ? await loadBuiltIn() : undefined;
+  // Some of Kelpie's scenarios break an invariant on purpose, and leave it out.
+  const builtIn = (kelpie?.scenarios.find(({ id }) => id === scenario.id && id !== DEFAULT_SCENARIO) ?? kelpie)?.invariants ?? [];
   const secrets = new TraceSecrets(mappings);
   const readTrace = async (take: TraceListener): Promise<undefined> => {
     await readStoredTrace(file, (event) => take(secrets.restore(event)));
@@ -190,9 +205,14 @@ async function sourceOf(file: string, { scenario: named, module }: Arguments, si
 
 /** The specs that have a mapping, or the one with this name. Throws UsageError for an unknown name. */
 function specsOf({ mappings, scenario }: Source, name: string | undefined): readonly Spec[] {
-  const mapped = specsOfMappings(mappings, [scenario]);
-  if (name === undefined) return mapped;
+  const mapped = specsOfMappings(mappings, [scenario.id]);
+  const applies = ({ module }: Spec): boolean => scenario.withoutSpecs?.includes(module) !== true;
+  if (name === undefined) return mapped.filter(applies);
   const { specs } = specsNamed([name], mapped);
+  if (!specs.every(applies))
+    throw new UsageError(
+      `--module '${name}' does not describe '${scenario.id}', the scenario of this run; without --module, the specs that do are checked`,
+    );
   if (specs.length > 0) return specs;
   const near = nearest(
     name,
@@ -235,7 +255,7 @@ async function instancesOf(
       }
     }
   };
-  const rerun = await source.read(take);
+  const rerun = await source.read(onlyJudgedEvents(source.scenario, take));
   const all = recorders.map(({ spec, mapping, recorder }) => ({ spec, mapping, instances: recorder.instances() }));
   const known = all.flatMap(({ instances }) => instances);
   const modules = all.map((one) => ({

@@ -1,4 +1,7 @@
-/** The file of a recorded trace: one canonical JSON line for each event, written completely or not at all. */
+/**
+ * The file of a recorded trace: one canonical JSON line for each event, written completely or not at all. The first event also names the
+ * scenario: a line of its own would break programs that read every line as an event.
+ */
 import { referring } from '../../reports/credentials.js';
 import { referenceTo } from '../../src/core/secrets/references.js';
 import { canonical, encodeEvent, type TraceEvent } from '../../src/core/trace.js';
@@ -21,8 +24,9 @@ export class TraceFile {
   }
 
   /** Throws UsageError when the disk is full. */
-  write(trace: readonly TraceEvent[]): Promise<void> {
-    return writeResult(this.path, WHAT, pieces(trace));
+  write(trace: readonly TraceEvent[], scenario: string): Promise<void> {
+    const named = trace.map((event, at) => (at === 0 ? { ...event, scenario } : event));
+    return writeResult(this.path, WHAT, pieces(named));
   }
 }
 

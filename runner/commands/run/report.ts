@@ -11,7 +11,7 @@ import type { Checked } from './reruns.js';
 
 /** Returns the error, if there is one. */
 export async function writeTrace({ outcome }: Checked, { traceFile }: Request): Promise<Error | undefined> {
-  return traceFile !== undefined && outcome.completed ? errorOf(traceFile.write(outcome.trace)) : undefined;
+  return traceFile !== undefined && outcome.completed ? errorOf(traceFile.write(outcome.trace, outcome.run.scenario)) : undefined;
 }
 
 interface Result extends Checked {

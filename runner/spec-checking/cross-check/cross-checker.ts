@@ -16,6 +16,7 @@ import { checkTrace } from '../traces/check-trace.js';
 import { InstanceRecorder } from '../traces/instance-recorder.js';
 import type { ModuleInstances } from '../traces/trace.js';
 import { judged } from './judged.js';
+import { onlyJudgedEvents } from '../traces/judged-events.js';
 
 export interface RecordedRun {
   readonly run: Run;
@@ -85,18 +86,12 @@ export class CrossChecker {
     const [spec] = mapping === undefined ? [] : specsOfMappings([mapping], [run.scenario]);
     if (mapping === undefined || spec === undefined) throw new RangeError(`the scenario ${run.scenario} has no spec ${module}`);
     const recorder = new InstanceRecorder(mapping);
-    // The mapping gets what it got during the run: no packets, and nothing from the end that the scenario sets.
-    const isEnd = this.#catalogue.scenarios.find(({ id }) => id === run.scenario)?.endsAt?.();
-    for (const event of trace.filter((one) => !isPacket(one))) {
-      if (isEnd?.(event) === true) break;
-      recorder.observe(event);
-    }
+    const scenario = this.#catalogue.scenarios.find(({ id }) => id === run.scenario);
+    const observe = onlyJudgedEvents(scenario, (event) => recorder.observe(event));
+    for (const event of trace) observe(event);
     return { spec, mapping, instances: recorder.instances() };
   }
 }
-
-const isPacket = ({ body }: TraceEvent): boolean =>
-  body.type === 'deliver' || body.type === 'lose' || (body.type === 'send' && !('port' in body));
 
 /** Calls `work` for each item, with at most `limit` calls at a time. The results are in the order of the items. */
 export async function inParallel<Item, Result>(

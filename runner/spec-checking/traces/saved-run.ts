@@ -41,7 +41,7 @@ export async function rerunCase(path: string, { file, project }: SavedCase, take
 /** Whether the file is a case file. A trace has an event on its first line. A case file is one JSON document, which may be on one line. */
 async function isDocument(path: string): Promise<boolean> {
   try {
-    for await (const line of readLines(path)) return line.trim() === '{' || line.includes('"format"');
+    for await (const line of readLines(path)) if (line.trim() !== '') return line.trim() === '{' || line.includes('"format"');
   } catch {
     // The reader of traces reports the error.
   }

@@ -16,6 +16,8 @@ const EVENT = z.object({
   text: z.string().optional(),
 });
 
+const NAMED = z.object({ scenario: z.string().optional() });
+
 const HOW = "write one with 'kelpie-dst run --trace FILE', or use a case file of 'kelpie-dst storm --out DIR'";
 
 /** Calls `take` with each event in order. Rejects with UsageError, which names the line, when the file is missing or not a trace. */
@@ -25,6 +27,7 @@ export async function readStoredTrace(path: string, take: (event: TraceEvent) =>
   try {
     for await (const text of readLines(path)) {
       line++;
+      if (text.trim() === '') continue;
       const event = parseLine(text);
       if (typeof event === 'string') throw new UsageError(`'${path}' is not a trace: line ${line} ${event}; ${HOW}`);
       if (event.index <= last) {
@@ -37,7 +40,17 @@ export async function readStoredTrace(path: string, take: (event: TraceEvent) =>
     if (error instanceof UsageError) throw error;
     throw new UsageError(`the trace '${path}' cannot be read: ${(error as Error).message}; ${HOW}`);
   }
-  if (line === 0) throw new UsageError(`'${path}' is empty, and a trace has at least one event; ${HOW}`);
+  if (last < 0) throw new UsageError(`'${path}' is empty, and a trace has at least one event; ${HOW}`);
+}
+
+/** Undefined for a trace from before 0.7.0, and for a file that is no trace. */
+export async function scenarioOfTrace(path: string): Promise<string | undefined> {
+  try {
+    for await (const text of readLines(path)) if (text.trim() !== '') return NAMED.parse(parseJson(text)).scenario;
+  } catch {
+    // `readStoredTrace` reports what is wrong.
+  }
+  return undefined;
 }
 
 /** The event, or the error in its line. */
