@@ -241,7 +241,7 @@ export const CALL_PROMISES = {
   drainMicros: {
     atMost: [
       span({
-        what: 'begins commits of calls after it has begun to stop',
+        what: 'goes on committing calls after a request to stop',
         from: { 'node.stop': () => 'stop' },
         to: { 'commit.start': ({ request }) => (request === null ? undefined : 'stop') },
       }),

@@ -62,7 +62,7 @@ const answersUnderLease: Rule = {
 
 /** Grace period and skew both shorten the time for which a holder serves, and by no more than their values. */
 const servesItsTerm: Rule = {
-  what: 'gives up an actor no sooner than that before the end of its lease',
+  what: 'serves an actor until only the grace period and the skew are left of its lease',
   unit: 'other',
   start(facts) {
     const { settings, truth } = facts;

@@ -202,7 +202,7 @@ const goneNodesAreLeftOut: Rule = {
 const ROUNDS_TO_LEARN = 7;
 
 const silenceIsForgiven: Rule = {
-  what: 'leaves out a node that is in its list',
+  what: 'avoids a suspected node when it places actors',
   unit: 'time',
   start({ members, settings, truth }, setting) {
     const nodes = new Set<NodeId>();

@@ -38,7 +38,7 @@ const inUse = (slots: readonly Slot[]): number => slots.filter(({ state }) => st
 const unassigned = (slots: readonly Slot[]): number => slots.filter(({ state, actor }) => actor === null && state === 'running').length;
 
 const keepsSomeReady: Rule = {
-  what: 'has fewer sandboxes ready although it has free slots',
+  what: 'starts sandboxes in its free slots until enough are ready',
   unit: 'other',
   start(facts, setting) {
     const { settings } = facts;
@@ -60,7 +60,16 @@ const keepsSomeReady: Rule = {
         [...lackingSince.values()]
           .map((begin) => {
             const micros = settings.of(begin, 'sandboxPool.sweepMicros') + 3 * settings.of(begin, 'sandboxPool.stepMicros');
-            return overdue(facts, { begin, now, what: this.what, setting, unless: ['sandbox', 'timers'], messages: 0, micros });
+            return overdue(facts, {
+              begin,
+              now,
+              what: this.what,
+              isAction: true,
+              setting,
+              unless: ['sandbox', 'timers'],
+              messages: 0,
+              micros,
+            });
           })
           .find((violation) => violation !== undefined),
     };
@@ -72,7 +81,7 @@ const MESSAGES_TO_FILL = 20;
 const HANDOVER_MICROS: Micros = 700_000;
 
 const idleSlotsAreUsed: Rule = {
-  what: 'lets an actor wait although a sandbox is idle or a slot is free',
+  what: 'gives a waiting actor a free slot or that of an idle sandbox',
   unit: 'other',
   start(facts, setting) {
     const pools: Pools = new Map();
@@ -86,7 +95,16 @@ const idleSlotsAreUsed: Rule = {
       const busy = [...(pools.get(now.node)?.values() ?? [])].filter(({ state }) => state !== 'stopped' && state !== 'paused');
       if (begin === undefined || !(busy.length < facts.settings.of(now, setting))) return undefined;
       const unless = [...STORE_DELAYS, 'sandbox'] as const;
-      return overdue(facts, { begin, now, what: this.what, setting, unless, messages: MESSAGES_TO_FILL, micros: HANDOVER_MICROS });
+      return overdue(facts, {
+        begin,
+        now,
+        what: this.what,
+        isAction: true,
+        setting,
+        unless,
+        messages: MESSAGES_TO_FILL,
+        micros: HANDOVER_MICROS,
+      });
     };
     return {
       on: {
@@ -99,12 +117,13 @@ const idleSlotsAreUsed: Rule = {
 };
 
 const slotsAreReturned: Rule = {
-  what: 'keeps a sandbox busy after the call of its actor has ended',
+  what: 'releases a sandbox when the call of its actor has ended',
   unit: 'other',
   start(facts, setting, direction) {
     const busy = new Set<string>();
     return deadline({
       what: this.what,
+      isAction: true,
       from: { 'invoke.end': ({ actor }, event) => (busy.has(localKey(event, actor)) ? localKey(event, actor) : undefined) },
       until: {
         'sandbox.change'({ actor, to }, event) {

@@ -24,9 +24,10 @@ export const PROMISES: Promises = {
 export const DIRECTIONS: readonly Direction[] = ['atMost', 'atLeast'];
 
 function statementOf({ what, unit }: Rule, setting: string, direction: Direction): string {
-  if (unit === 'time') return `A node ${what} no ${direction === 'atMost' ? 'longer' : 'shorter'} than ${setting} says.`;
-  if (unit === 'count') return `A node has no ${direction === 'atMost' ? 'more' : 'fewer'} ${what} than ${setting} says.`;
-  return `As ${setting} says, a node ${what}.`;
+  const bound = direction === 'atMost' ? 'an upper' : 'a lower';
+  if (unit === 'time') return `The setting ${setting} gives ${bound} bound on how long a node ${what}.`;
+  if (unit === 'count') return `The setting ${setting} gives a node ${bound} bound on the ${what}.`;
+  return `Under the setting ${setting}, a node ${what}.`;
 }
 
 export const SETTING_ROWS: readonly Row[] = Object.entries(PROMISES).flatMap(([setting, sides]) =>

@@ -12,7 +12,7 @@ type Key = string | undefined;
 
 /** A rule that does not know its setting and its direction yet. The table of settings tells it. */
 export interface Rule extends Pick<Row, 'id'> {
-  /** Completes "A node ... for at most the setting", or "A node has at most so many ...". */
+  /** Completes "A node ... for at most the setting", "A node has at most so many ...", or with the unit `other`, "A correct node ...". */
   readonly what: string;
   readonly unit: 'time' | 'count' | 'other';
   start(facts: Facts, setting: string, direction: Direction): RowChecker;
@@ -105,6 +105,8 @@ export function count(id: string | undefined, what: string, at: (facts: Facts) =
 
 interface Deadline {
   readonly what: string;
+  /** `what` is the action that ends the wait, and not the wait itself. */
+  readonly isAction?: boolean;
   readonly from: On<Key>;
   /** What was waited for, on any node, or makes it needless. */
   readonly until: On<Key>;
@@ -116,7 +118,7 @@ interface Deadline {
 }
 
 /** Something that a node must do in time. Unlike a span, it is also violated if the end never comes. */
-export function deadline({ what, from, until, unless, messages, micros }: Deadline): Rule {
+export function deadline({ what, isAction = false, from, until, unless, messages, micros }: Deadline): Rule {
   return {
     what,
     unit: 'time',
@@ -131,7 +133,7 @@ export function deadline({ what, from, until, unless, messages, micros }: Deadli
         for (const open of begun.byNode.values()) {
           for (const begin of open.values()) {
             const allowed = micros((name) => facts.settings.of(begin, name));
-            const violation = overdue(facts, { begin, now, what, setting, unless, messages, micros: allowed });
+            const violation = overdue(facts, { begin, now, what, isAction, setting, unless, messages, micros: allowed });
             if (violation !== undefined) return violation;
           }
         }
@@ -145,7 +147,7 @@ export function deadline({ what, from, until, unless, messages, micros }: Deadli
 /** Timers are rounded, and the disk takes some milliseconds for each operation. */
 const SLACK_MICROS: Micros = 200_000;
 
-export interface Waiting extends Pick<Deadline, 'what' | 'unless' | 'messages'> {
+export interface Waiting extends Pick<Deadline, 'what' | 'isAction' | 'unless' | 'messages'> {
   readonly begin: TraceEvent;
   readonly now: TraceEvent;
   readonly setting: string;
@@ -160,5 +162,6 @@ export function overdue({ truth, messageMicros = 0 }: Facts, waiting: Waiting): 
   const since = Math.max(begin.at, truth.untilMicros(unless), truth.absentMicros(begin.node));
   if (now.at - since <= allowed) return undefined;
   const seen = `it ignores ${setting}: ${now.at - since} us have passed without a fault`;
-  return violationAt(now, `${begin.node} ${what} for at most ${micros} us`, seen, [begin.node], [begin.index]);
+  const limit = waiting.isAction === true ? `, within ${Math.round(allowed)} us` : ` for at most ${micros} us`;
+  return violationAt(now, `${begin.node} ${what}${limit}`, seen, [begin.node], [begin.index]);
 }
