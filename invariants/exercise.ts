@@ -4,7 +4,7 @@
  * listed event.
  */
 import type { Invariant } from '../src/core/invariant.js';
-import type { TraceEvent } from '../src/core/trace.js';
+import { type TraceEvent, WORLD_SENTENCES } from '../src/core/trace.js';
 import { bodyOf, type EventBody } from '../src/kelpie/events/kelpie-events.js';
 
 type Exercise = (event: TraceEvent) => boolean;
@@ -41,6 +41,7 @@ const operationOf =
     return body.type === 'op.invoke' && kinds.test(body.kind);
   };
 
+const ofRuntime: Exercise = ({ body }) => !Object.hasOwn(WORLD_SENTENCES, body.type) && body.type !== 'node.settings';
 const onAgent = operationOf(/^agent /);
 const commits = at('commit.done', 'commit.resolved');
 const migrates: Exercise = ({ body }) => body.type.startsWith('migrate.');
@@ -82,6 +83,7 @@ const EXERCISES: Readonly<Record<string, Exercise>> = {
   'leases-are-renewed': at('claim.commit'),
   'leases-are-taken-over': at('claim.read'),
   'leaving-is-recorded': at('node.leave'),
+  'memory-returns': at('node.sizes'),
   'messages-are-found': at('message.accept'),
   'messages-as-recorded': at('message.accept'),
   'migration-atomicity': migrates,
@@ -89,6 +91,7 @@ const EXERCISES: Readonly<Record<string, Exercise>> = {
   monotonicity: at('wal.append'),
   'moves-are-carried-out': operationOf(/^migrate$/),
   'no-effect-on-failure': at('op.fail'),
+  'no-leak': ofRuntime,
   'no-partial-state': at('kv.list', 'activate.load'),
   'no-resurrection': at('commit.start'),
   'no-sandbox-is-left': at('sandbox.change'),
@@ -114,9 +117,11 @@ const EXERCISES: Readonly<Record<string, Exercise>> = {
   'single-activation-during-migration': migrates,
   'snapshot-reads': at('kv.read', 'kv.list'),
   'status-consistency': at('wal.end'),
+  'steps-are-prompt': ofRuntime,
   'stops-in-time': ({ body }) => body.type === 'stop',
   'store-holds-commits': at('audit.actor', 'audit.end'),
   'strict-serializability': at('op.ok'),
+  'waits-end-under-faults': ofRuntime,
   'work-succeeds': at('op.invoke'),
 };
 

@@ -40,6 +40,7 @@ import { sandboxOptions } from '../src/kelpie/sandboxes/sandbox-options.js';
 import { kelpieConfig } from '../src/kelpie/settings/config.js';
 import type { EventBody } from '../src/kelpie/events/kelpie-events.js';
 import { idsOf, type Invariant, invariantsWith, type ViolationDetails } from '../src/core/invariant.js';
+import { InvariantChecker } from '../src/sim/trace/invariant-checker.js';
 
 /** The rows of a table that have an id are tested like an invariant with that id. */
 const invariants = catalogue.flatMap((whole) =>
@@ -153,6 +154,25 @@ it('every setting has a promise in both directions, which names only checks that
   expect(Object.keys(PROMISES).sort()).toEqual(settings.sort());
   const named = Object.values(PROMISES).flatMap(({ atMost, atLeast }) => [atMost, atLeast].flatMap((side) => side.checkedBy ?? []));
   expect(invariants.map(({ id }) => id)).toEqual(expect.arrayContaining(named));
+});
+
+it('no invariant has something to check while only the world acts', () => {
+  const phase = (name) => ({ type: 'phase', phase: name });
+  const fault = (action) => ({ type: 'fault', fault: 'network/loss', label: 'loss', action });
+  const lines = [
+    phase('setup'),
+    { type: 'boot', reason: 'start' },
+    phase('chaos'),
+    fault('begins'),
+    { type: 'kill', reason: 'fault' },
+    fault('heals'),
+    phase('heal'),
+    phase('verify'),
+    phase('end'),
+  ];
+  const checker = new InvariantChecker(catalogue, {});
+  for (const event of traceOf(lines)) checker.observe(event);
+  expect(catalogue.flatMap(idsOf).filter((id) => !checker.unexercised().includes(id))).toEqual([]);
 });
 
 it('says only of invariants that exist what exercises them', () => {

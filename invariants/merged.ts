@@ -13,7 +13,7 @@ export const MERGED: Readonly<Record<string, string>> = {
 
 function withRows(invariant: Invariant, ids: readonly string[]): Invariant {
   const statements = Object.fromEntries(ids.map((id) => [id, `A former name of ${invariant.id}, which reports the violations.`]));
-  return { ...invariant, rows: { statements, only: (keeps) => withRows(invariant, ids.filter(keeps)) } };
+  return { ...invariant, rows: { statements, areFormerNames: true, only: (keeps) => withRows(invariant, ids.filter(keeps)) } };
 }
 
 export function withMerged(invariant: Invariant): Invariant {

@@ -40,6 +40,8 @@ export interface SampledRun {
 
 export interface StormCrossCheck {
   readonly version: string;
+  /** It is not part of the storm's own `wallMs`. Absent before 0.7.0. */
+  readonly wallMs?: number | undefined;
   readonly runs: readonly SampledRun[];
   /** Specs of which no passing run had a step. */
   readonly unchecked: readonly string[];

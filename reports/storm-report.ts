@@ -27,6 +27,8 @@ export interface InvariantFigures {
   readonly statement?: string;
   /** `Module!Operator` of the spec that states the same. */
   readonly spec?: string;
+  /** It only repeats the result of another invariant, so it is not counted. */
+  readonly isFormerName?: true;
   readonly runsExercised: number;
   /** Runs in which it was the first that was violated. */
   readonly runsViolated: number;

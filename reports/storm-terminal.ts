@@ -20,7 +20,7 @@ import {
   type Untried,
   whyUndecided,
 } from './storm-report.js';
-import { stormInvariantsText, stormStepsText } from './storm-checks.js';
+import { countedInvariants, stormInvariantsText, stormStepsText } from './storm-checks.js';
 import type { TerminalOptions } from './terminal.js';
 import { counted, folded, grouped, printable } from './text.js';
 
@@ -128,7 +128,7 @@ function figures(storm: StormReport, verbose: boolean): (readonly [string, strin
     ...(storm.guidedRuns === undefined
       ? []
       : [['guided', `${counted(storm.guidedRuns, 'run')} branched from a rare step or goal of an earlier run`] as const]),
-    ['took', `${(storm.wallMs / 1_000).toFixed(1)} s, ${storm.seedsPerSecond} seeds per second`],
+    ['took', tookText(storm)],
     ...(storm.machines === undefined
       ? []
       : [['machines', storm.machines.map(({ name, runs }) => `${printable(name)} ${grouped(runs)}`).join(', ')] as const]),
@@ -232,7 +232,9 @@ function briefFigures(storm: StormReport): (readonly [string, string])[] {
 }
 
 function checkLines(checks: StormChecks): (readonly [string, string])[] {
-  const unexercised = checks.invariants.filter(({ runsExercised }) => runsExercised === 0).map(({ id }) => id);
+  const unexercised = countedInvariants(checks)
+    .filter(({ runsExercised }) => runsExercised === 0)
+    .map(({ id }) => id);
   const invariants = stormInvariantsText(checks);
   const steps = stormStepsText(checks);
   return [
@@ -281,3 +283,10 @@ const STOPPED: Readonly<Record<NonNullable<StormReport['stopped']>, string>> = {
   interrupted: 'a signal',
   'queue-lost': 'the loss of its Redis connection',
 };
+
+function tookText({ wallMs, seedsPerSecond, tlc }: StormReport): string {
+  const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+  const rate = `${seedsPerSecond} seeds per second`;
+  if (tlc?.wallMs === undefined) return `${seconds(wallMs)}, ${rate}`;
+  return `${seconds(wallMs + tlc.wallMs)}, ${rate} and then ${seconds(tlc.wallMs)} for TLC`;
+}

@@ -87,14 +87,14 @@ export function fieldsOf(record: object, except: readonly string[]): string {
 }
 
 /** The episode and the parameters of a drawn fault. */
-export function describeFault({ params, before, untilNext }: FaultDraw): string {
+export function describeFault({ params, before, untilNext, once }: FaultDraw): string {
   if (before !== undefined) {
     const rest = fieldsOf(params, ['startMicros', 'durationMicros', 'nodes', 'aim']);
     const length = `${untilNext === true ? 'until the next one, or ' : ''}for ${duration(params.durationMicros)}`;
     return `${length} on ${before.host} at step '${before.step}' #${before.occurrence}  ${rest}`.trimEnd();
   }
   const until = params.startMicros + params.durationMicros;
-  const episode = `${duration(params.startMicros)} to ${duration(until)}`;
+  const episode = `${duration(params.startMicros)} to ${duration(until)}${once === true ? ', once' : ''}`;
   return `${episode}  ${fieldsOf(params, ['startMicros', 'durationMicros'])}`.trimEnd();
 }
 

@@ -11,8 +11,8 @@ import { DISTURBANCES, disturbs } from '../bookkeeping/undisturbed.js';
 import { applied, type EventType, type Facts, type On, type Row, type RowChecker, type Verdict } from './row.js';
 
 const FACT_TYPES: ReadonlySet<EventType> = new Set([...TRUTH_TYPES, ...MEMBER_TYPES, ...SETTINGS_TYPES, ...DELAY_TYPES, ...DISTURBANCES]);
-/** Rows follow these, but they come in every run, so they do not show that a row had something to judge. */
-const BACKGROUND: ReadonlySet<string> = new Set(['boot', ...SETTINGS_TYPES]);
+/** Rows follow these, but they come in every run or from the world, so they do not show that a row had something to judge. */
+const BACKGROUND: ReadonlySet<string> = new Set([...TRUTH_TYPES.filter((type) => type !== 'stop'), ...SETTINGS_TYPES]);
 /** A cluster that does nothing else still renews its leases and reads its list of members. */
 const SIGNS_OF_TIME: readonly EventType[] = ['database', 'lease.renew'];
 const TICK_MICROS: Micros = 200_000;

@@ -1,6 +1,6 @@
 /** The invariants on the page of a storm, by their specs, each with the runs that exercised it, and the runs that TLC has checked. */
 import type { StormCrossCheck } from '../cross-check.js';
-import { stormInvariantsText } from '../storm-checks.js';
+import { countedInvariants, stormInvariantsText } from '../storm-checks.js';
 import type { InvariantFigures, StormChecks } from '../storm-report.js';
 import { counted, grouped } from '../text.js';
 import { bar, section, table, text } from './storm-markup.js';
@@ -49,7 +49,7 @@ export function checksSection(checks: StormChecks, namesScenarios: boolean): str
       text(seed),
     ];
   };
-  const groups = groupsOf(checks).map(({ title, note, invariants }, place) => {
+  const groups = groupsOf({ ...checks, invariants: countedInvariants(checks) }).map(({ title, note, invariants }, place) => {
     const isOpen = place < OPEN_GROUPS || invariants.some(({ runsViolated }) => runsViolated > 0);
     const figures = [stormInvariantsText({ ...checks, invariants }) ?? '', note].filter((part) => part !== '').join('; ');
     const rows =

@@ -60,6 +60,8 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
 export interface InvariantRows {
   /** What they state, by those ids. */
   readonly statements: Readonly<Record<string, string>>;
+  /** The ids are former names of the invariant, and check nothing themselves. Reports do not count them. */
+  readonly areFormerNames?: true;
   /** The invariant with only some rows. The id of the invariant stands for those that have none. */
   only(keeps: (id: string) => boolean): Invariant;
 }

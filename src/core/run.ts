@@ -44,6 +44,8 @@ export interface FaultDraw {
   readonly before?: StepAddress;
   /** The episode ends early when another one with this mark begins. */
   readonly untilNext?: true;
+  /** The fault gives only one verdict at its injection point. */
+  readonly once?: true;
 }
 
 /**
@@ -300,6 +302,8 @@ export interface Run {
   readonly judgements: Readonly<Record<string, Judgement>>;
   /** Ids of the invariants that had nothing to check, whatever their judgement is. Absent if there are none. */
   readonly unexercised?: readonly string[];
+  /** Ids in `judgements` that only repeat the judgement of another invariant. Absent if there are none. */
+  readonly formerNames?: readonly string[];
   /** How often each check that a `simulation()` states has held, by its name; all assertions are `assert`. Absent if there are none. */
   readonly statedChecks?: Readonly<Record<string, number>>;
   /** Ids of the invariants that got no event, except those with `allowsNoEvents`. Absent if there are none. */

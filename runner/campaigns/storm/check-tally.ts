@@ -2,7 +2,6 @@
 import { ranked, STATED_CHECKS } from '../../../reports/overview/checks.js';
 import type { InvariantFigures, StormReport } from '../../../reports/storm-report.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
-import type { Invariant } from '../../../src/core/invariant.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { SeedResult } from './seed-result.js';
 
@@ -43,20 +42,22 @@ export class CheckTally {
   /** @param scenarios those of the storm */
   figures(scenarios: readonly Scenario[], { specified, mappings = [] }: Catalogue): Pick<StormReport, 'checks'> {
     if (this.#runs === 0) return {};
-    const declared = new Map<string, Pick<Invariant, 'statement' | 'spec'>>();
+    const declared = new Map<string, Pick<InvariantFigures, 'statement' | 'spec' | 'isFormerName'>>();
     for (const invariant of scenarios.flatMap(({ invariants }) => invariants)) {
       declared.set(invariant.id, invariant);
-      for (const [id, statement] of Object.entries(invariant.rows?.statements ?? {})) declared.set(id, { statement });
+      const former = invariant.rows?.areFormerNames && { isFormerName: true as const };
+      for (const [id, statement] of Object.entries(invariant.rows?.statements ?? {})) declared.set(id, { statement, ...former });
     }
     declared.delete(STATED_CHECKS);
     const ids = [...new Set([...declared.keys(), ...this.#invariants.keys()])].sort();
     const invariants = ids.map((id): InvariantFigures => {
-      const { statement, spec } = declared.get(id) ?? {};
+      const { statement, spec, isFormerName } = declared.get(id) ?? {};
       const { exercised = 0, violated = 0, first } = this.#invariants.get(id) ?? {};
       return {
         id,
         ...(statement === undefined ? {} : { statement }),
         ...(spec === undefined ? {} : { spec }),
+        ...(isFormerName && { isFormerName }),
         runsExercised: exercised,
         runsViolated: violated,
         ...(first === undefined ? {} : { example: { scenario: first.scenario, seed: first.seed } }),

@@ -47,6 +47,7 @@ export function resultOf(input: ResultInput): Run {
     ? [...input.tcp.waiting(), ...(hang === undefined ? [] : [`${hang}: its peer is gone, and only keep-alive or a timeout would end it`])]
     : [];
   const idleInvariants = invariants.idle();
+  const formerNames = invariants.formerNames();
   const unexercised = invariants.unexercised();
   return {
     seed: run.seed,
@@ -61,6 +62,7 @@ export function resultOf(input: ResultInput): Run {
     ...(waiting.length === 0 ? {} : { waiting }),
     judgements: invariants.judgements(),
     ...(unexercised.length === 0 ? {} : { unexercised }),
+    ...(formerNames.length === 0 ? {} : { formerNames }),
     ...(invariants.statedChecks.size === 0 ? {} : { statedChecks: Object.fromEntries(invariants.statedChecks) }),
     ...(idleInvariants.length === 0 ? {} : { idleInvariants }),
     ...(invariants.seenTypes === undefined ? {} : { eventTypes: [...invariants.seenTypes] }),

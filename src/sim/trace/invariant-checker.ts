@@ -152,6 +152,10 @@ export class InvariantChecker {
     return this.#checkers.filter(({ isIdle }) => isIdle).map(({ invariant }) => invariant.id);
   }
 
+  formerNames(): string[] {
+    return this.#checkers.flatMap(({ invariant: { rows } }) => (rows?.areFormerNames === true ? Object.keys(rows.statements) : []));
+  }
+
   /** Ids of the invariants that had nothing to check. */
   unexercised(): string[] {
     return this.#checkers.flatMap(({ invariant, checker, isExercised, judgement }) => {
