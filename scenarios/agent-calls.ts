@@ -62,4 +62,4 @@ const scenario = agentScenario({
 });
 
 // A step that waits for another agent is long, so a stop usually has one to hand over.
-export const agentCalls: Scenario<KelpieParts> = { ...scenario, mainFaults: { 'crash/graceful-stop': 2 } };
+export const agentCalls: Scenario<KelpieParts> = { ...scenario, aimsAt: ['service'], mainFaults: { 'crash/graceful-stop': 2 } };

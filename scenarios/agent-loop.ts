@@ -28,7 +28,7 @@ const SCRIPTS: readonly string[] = [
   'use nothing {}',
 ];
 
-export const agentLoop: Scenario<KelpieParts> = agentScenario({
+const looping = agentScenario({
   id: 'agent-loop',
   summary: 'Agents work on messages while models and tools fail and nodes die between two steps',
   sometimes: {
@@ -61,3 +61,5 @@ export const agentLoop: Scenario<KelpieParts> = agentScenario({
     return { nodes: 3, clients: 3, operations };
   },
 });
+
+export const agentLoop: Scenario<KelpieParts> = { ...looping, aimsAt: ['service'] };

@@ -11,5 +11,5 @@ export const checkpointRestore: Scenario<KelpieParts> = {
     sometimes: checkpointGoals,
     lyingDisks: true,
   }),
-  mainFaults: { 'crash/kill': 8, 'disk/bit-rot': 4 },
+  mainFaults: { 'crash/kill': 8, 'disk/bit-rot': 4, 'disk/stale-read': 1, 'disk/phantom-write': 1, 'disk/misdirected-read': 1 },
 };

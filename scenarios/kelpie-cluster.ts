@@ -45,6 +45,7 @@ export const kelpieCluster: Scenario<KelpieParts> = {
     ...withPrograms(random.fork('generated actors'), chaosMicros, drawClusterWorkload(random, chaosMicros)),
     ...(random.fork('probe').chance(1, 2) && { isMeasured: true }),
   }),
+  aimsAt: ['service'],
   operationKinds: PROGRAM_OPERATION_KINDS,
   small: smallClusterWorkload,
   sometimes: {

@@ -27,7 +27,7 @@ const pooled = sandboxScenario({
       const box = pickHot(own, BOXES);
       if (own.chance(1, 8)) return { ...slot, box, kind: 'exceed', how: own.pick(['flood', 'spin']) };
       if (own.chance(1, 5)) return { ...slot, box, kind: 'show' };
-      return { ...slot, box, kind: 'append', wasm: own.chance(1, 3) };
+      return { ...slot, box, kind: 'append', wasm: own.chance(1, 2) };
     });
     return { nodes: size.pick([1, 2, 2, 3]), clients: 3, pool, operations };
   },
@@ -35,5 +35,6 @@ const pooled = sandboxScenario({
 
 export const sandboxPools: Scenario<KelpieParts> = {
   ...pooled,
+  aimsAt: ['sandbox'],
   mainFaults: { 'sandbox/leak-on-terminate': 1, 'sandbox/crash': 2, 'disk/stall': 2 },
 };

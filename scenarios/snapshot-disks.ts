@@ -36,7 +36,7 @@ const scenario = sandboxScenario({
       const box = own.pick(BOXES);
       if (own.chance(1, 6)) return { ...slot, box, kind: 'suspend' };
       if (own.chance(1, 6)) return { ...slot, box, kind: 'show' };
-      return { ...slot, box, kind: 'append', wasm: own.chance(1, 4) };
+      return { ...slot, box, kind: 'append', wasm: own.chance(2, 3) };
     });
     const padding = size.pick([0, PADDING]);
     const pool = { max: 1, ...(size.chance(1, 8) ? { suspendedBytesMax: padding + SNAPSHOT_BYTES } : {}) };
@@ -46,6 +46,7 @@ const scenario = sandboxScenario({
 
 export const snapshotDisks: Scenario<KelpieParts> = {
   ...scenario,
+  aimsAt: ['sandbox'],
   mainFaults: { 'disk/bit-rot': 4 },
   // A lost write shows only after a crash. These nodes need no majority, so all may be down at once.
   budget: (workload, chaosMicros) => ({ ...scenario.budget(workload, chaosMicros), downMax: workload.nodes }),

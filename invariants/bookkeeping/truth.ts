@@ -22,9 +22,9 @@ const TROUBLES_OF_FAULTS: readonly (readonly [fault: RegExp, troubles: readonly 
   [/^crash\/power-loss/, ['disk']],
   [/^(?:clock|schedule|crash|resource)\//, []],
   [/^cluster\/replication-lag|^database\//, ['database']],
+  [/^service\/|^cluster\/(?:agent-busy|agent-not-found|loop-panic)/, ['service']],
   [/^(?:network|cluster)\//, ['network']],
   [/^disk\//, ['disk']],
-  [/^service\//, ['service']],
   [/^sandbox\//, ['sandbox']],
 ];
 

@@ -14,7 +14,8 @@ export const DISTURBANCES = [
 
 const IS_DISTURBANCE: ReadonlySet<string> = new Set(DISTURBANCES);
 /** Faults and buggify points that touch no message, transaction or monotonic clock of the runtime. */
-const HARMLESS_FAULT = /^(?:clock\/(?:skew|jump-|strobe|freeze|slew|leap-)|schedule\/(?:reverse|starve|burst)|service\/)/;
+const HARMLESS_FAULT =
+  /^(?:clock\/(?:skew|jump-|strobe|freeze|slew|leap-)|schedule\/(?:reverse|starve|burst)|service\/|cluster\/(?:agent-busy|agent-not-found|loop-panic))/;
 const HARMLESS_POINT = /^(?:kv\/short-page|wal\/)/;
 /** With slower messages, transactions run out of time and are tried again. */
 export const MESSAGE_MICROS_MAX: Micros = 200_000;

@@ -66,6 +66,7 @@ export const CASE_SCHEMA = z.strictObject({
         .optional(),
       before: z.strictObject({ host: z.string(), step: z.string(), occurrence: z.int().min(1) }).optional(),
       untilNext: z.literal(true).optional(),
+      once: z.literal(true).optional(),
     }),
   ),
   effectLimits: z.strictObject({ only: EFFECTS_BY_HOST, without: EFFECTS_BY_HOST }).optional(),

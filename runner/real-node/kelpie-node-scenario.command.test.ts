@@ -12,3 +12,10 @@ test('the deployed program passes while it is killed and stopped, with the same 
     expect.arrayContaining(['crash/kill', 'crash/graceful-stop']),
   );
 });
+
+test('invariants and specs judge the deployed program while an operator replaces a node', () => {
+  const { verdict, overview } = json('run', '--scenario', 'kelpie-node', '--seed', '6');
+  expect([verdict, overview.hosts.includes('n4')]).toEqual(['pass', true]);
+  const judging = overview.checks.specs.filter(({ steps, invariants }) => steps > 0 && invariants.some(({ result }) => result === 'holds'));
+  expect(judging.map(({ module }) => module)).toEqual(expect.arrayContaining(['KelpieWAL', 'KelpieActorState', 'KelpieSingleActivation']));
+});

@@ -1,13 +1,12 @@
 /**
  * The scenario of the program that users deploy: three unmodified `kelpie-node` processes with their HTTP API, TCP transport, files and
- * FoundationDB adapter. The generated clients of `generated-agents` drive them, and the same reference model judges them.
+ * FoundationDB adapter. The generated clients of `generated-agents` drive them, and the same model, invariants and specs judge them.
  */
 import { faults } from '../../faults/index.js';
-import { asGoodAsBefore } from '../../invariants/limits/as-good-as-before.js';
 import { requestEvents } from '../../invariants/requests/request-events.js';
 import { requestChecker, requestsFollowTheModel } from '../../invariants/requests/requests-follow-the-model.js';
 import { KELPIE_CONVERGENCE_MICROS, KELPIE_KNOBS } from '../../scenarios/builders/kelpie-scenario.js';
-import { KELPIE_TIMING, kelpieBudget } from '../../scenarios/builders/kelpie-system.js';
+import { allInvariantsExcept, KELPIE_TIMING, kelpieBudget } from '../../scenarios/builders/kelpie-system.js';
 import { drawMaintenance, isMaintenance, maintain } from '../../scenarios/operators/maintenance.js';
 import { CLIENTS, drawRequests, pausingMessage, type RequestOperation, type Surface } from '../../scenarios/requests/generate.js';
 import { performRequests, prepareRequests, type RequestContext, verifyRequests } from '../../scenarios/requests/request-client.js';
@@ -18,9 +17,9 @@ import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import { statedChecks } from '../../src/simulation-api/checks.js';
-import { mappings } from '../../specs/index.js';
 import { httpAttempt } from './http-attempt.js';
 import type * as Hosts from './simulated-hosts.js';
+import { replacementEvents, underNodeNames } from './replacements.js';
 
 const SURFACE: Surface = { others: 'counters', requests: [10, 20] };
 const NODES = 3;
@@ -63,10 +62,13 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
   summary: 'Generated clients use three unmodified kelpie-node processes over HTTP, which must behave as the reference model says',
   offers: ['network', 'connections', 'disk', 'process', 'resource', 'clock', 'schedule', 'database'],
   sendsDatagrams: false,
-  // The processes write their events to a log, and not to the trace.
-  invariants: [{ ...requestsFollowTheModel, start: () => requestChecker(true) }, asGoodAsBefore, statedChecks],
-  withoutSpecs: mappings.map(({ module }) => module),
-  events: requestEvents,
+  invariants: [
+    { ...requestsFollowTheModel, start: () => requestChecker(true) },
+    ...allInvariantsExcept('requests-follow-the-model', 'conservation'),
+    statedChecks,
+  ],
+  judgedAs: underNodeNames,
+  events: { ...requestEvents, ...replacementEvents },
   parts: correctParts,
   knobs: { ...KELPIE_KNOBS, ...AGENT_KNOBS },
   chaosMicros: [4 * SECOND, 8 * SECOND],

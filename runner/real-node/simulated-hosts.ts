@@ -8,13 +8,13 @@ import { Attached } from '../../src/core/attached.js';
 import type { HostHandle } from '../../src/core/hosts.js';
 import type { NodeId, Platform } from '../../src/core/ports.js';
 import type { Stage } from '../../src/core/scenario.js';
-import { nodeEnvironment } from '../../src/node/environment.js';
 import { checkNode } from '../../src/node/probes.js';
 import { hostStarter } from '../../src/simulation-api/host-starter.js';
 import { Checks } from '../../src/simulation-api/running-checks.js';
 import type { HttpFronts } from './http-attempt.js';
 import { operatorComplaint } from './operator-complaint.js';
 import { serveServices, servicesAt } from './simulated-services.js';
+import { tracedEnvironment } from './traced-environment.js';
 
 checkNode();
 
@@ -24,7 +24,7 @@ const PEER_PORT = 7_101;
 const HTTP_PORT = 8_080;
 const REQUEST_MS = 10_000;
 
-export const environment = nodeEnvironment;
+export const environment = tracedEnvironment;
 const TOKEN = 'a-token-for-simulated-nodes';
 /** Peers and clients find a node by a DNS name, which its replacement gets when it has ended. */
 const dnsName = (node: NodeId): string => `${node}.cluster`;

@@ -3,6 +3,7 @@ import pino, { type DestinationStream, type Logger } from 'pino';
 import type { NodeId, ProgramEvent, Tracer } from '../core/ports.js';
 import type { LogLevel } from './log-level.js';
 import { noticeOf } from './operator-log.js';
+import { eventChannel, type PublishedEvent } from './event-channel.js';
 
 export interface LogTracerOptions {
   readonly node: NodeId;
@@ -20,10 +21,12 @@ const TOPIC_PAUSE_MILLIS = 60_000;
 
 export class LogTracer implements Tracer {
   readonly log: Logger;
+  readonly #node: NodeId;
   readonly #counters = new Map<string, number>();
   readonly #topicsLoggedAt = new Map<string, number>();
 
   constructor({ node, level, destination }: LogTracerOptions) {
+    this.#node = node;
     const options = { level, base: { node, pid: process.pid } };
     // Written synchronously, so that a killed node loses no lines.
     const stream = destination ?? pino.destination({ dest: 1, sync: true });
@@ -31,6 +34,7 @@ export class LogTracer implements Tracer {
   }
 
   emit(event: ProgramEvent, error?: string): void {
+    if (eventChannel.hasSubscribers) eventChannel.publish({ node: this.#node, event, error } satisfies PublishedEvent);
     const notice = noticeOf(event);
     // In a field of its own, so that fields of the event cannot replace those of the logger.
     if (notice === undefined || this.#isRepeated(notice.topic)) this.log.debug({ event }, event.type);

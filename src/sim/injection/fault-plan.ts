@@ -266,6 +266,7 @@ export class FaultPlan implements Judge {
     const onlyNamed = event.seam === 'service' && (event as ServiceEvent).isUnmarked === true;
     for (const instance of instances) {
       if (onlyNamed && instance.draw.dormant?.unmarked !== true) continue;
+      if (instance.draw.once === true && instance.fired > 0) continue;
       const { fault, params, random, startedAt } = instance;
       const wanted = fault.judge?.(this.#aimed(event, instance), params, random, now - startedAt);
       const verdict = wanted === undefined || this.#filter === undefined ? wanted : this.#filter.verdict(event, wanted, fault.effects);

@@ -68,6 +68,7 @@ export class Simulation<Parts> {
   readonly #convergence: ReturnType<NonNullable<RunnableScenario['convergence']>> | undefined;
   readonly #recording: Recording | undefined;
   readonly #goals: Goals;
+  readonly #judge: TraceListener;
   readonly #endsAt: GoalPredicate | undefined;
   readonly #caveats = new Map<string, Caveat>();
   readonly #output = new OutputHash();
@@ -98,6 +99,11 @@ export class Simulation<Parts> {
     this.#invariants = new InvariantChecker(scenario.invariants, run.knobs, options.invariantBatch, messageMicrosOf(run), goesPast);
     this.#convergence = scenario.convergence?.();
     this.#goals = new Goals(scenario.sometimes ?? {});
+    const judge: TraceListener = (event) => {
+      this.#invariants.observe(event);
+      options.conformance?.observe(event);
+    };
+    this.#judge = scenario.judgedAs?.(judge) ?? judge;
     this.#endsAt = scenario.endsAt?.();
     this.#recording = options.record === true ? new Recording() : undefined;
     const recorders: TraceListener[] = options.record === true ? [(event) => this.#recording?.trace.push(event)] : [];
@@ -328,8 +334,7 @@ export class Simulation<Parts> {
     this.#goals.observe(event);
     this.#calendar.notify(event);
     if (this.#mode.learnsGoals) this.#learn(event);
-    this.#invariants.observe(event);
-    this.#options.conformance?.observe(event);
+    this.#judge(event);
     if (this.#isEndedByViolation() || this.#options.endsAt?.(event) === true) this.#kernel.stop();
   }
 
