@@ -10,6 +10,8 @@ import { STORM_FLAGS, STORM_HELP, type StormArguments } from './storm/flags.js';
 import { printContinuation, printReport, reportOf, saveReport } from './storm/report.js';
 import { requestOf } from './storm/request.js';
 import { runSeeds } from './storm/seeds.js';
+import { crossCheckIfAsked } from './storm/cross-check.js';
+import type { StormCrossCheck } from '../../reports/cross-check.js';
 
 export const stormCommand: Command<StormArguments> = {
   flags: STORM_FLAGS,
@@ -25,8 +27,8 @@ async function storm(args: StormArguments, signal: AbortSignal): Promise<number>
   const joined = await joinIfShared(request);
   try {
     const begun = await beginOrResume(joined);
-    const examined = await runAndExamine(begun);
-    const report = await reportOf(examined, begun);
+    const { examined, tlc } = await runAndExamine(begun);
+    const report = reportOf(examined, tlc, begun);
     await printReport(report, examined, begun);
     await saveReport(report, begun);
     printContinuation(report, begun);
@@ -39,12 +41,13 @@ async function storm(args: StormArguments, signal: AbortSignal): Promise<number>
   }
 }
 
-/** The seeds and the reruns share their threads. */
-async function runAndExamine(begun: Begun): Promise<Examined> {
+/** The seeds and all reruns share their threads. */
+async function runAndExamine(begun: Begun): Promise<{ readonly examined: Examined; readonly tlc: StormCrossCheck | undefined }> {
   const pool = new WatchedPool({ workers: begun.workers, signal: begun.ends });
   try {
     const ran = await runSeeds(begun, pool);
-    return await examineIfNeeded(ran, begun, pool);
+    const examined = await examineIfNeeded(ran, begun, pool);
+    return { examined, tlc: examined.unwritten === undefined ? await crossCheckIfAsked(begun, pool) : undefined };
   } finally {
     begun.store?.close();
     await pool.end();

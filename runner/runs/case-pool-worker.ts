@@ -11,10 +11,13 @@ import { openOrder, type Order } from './open-order.js';
 import { withStacks } from './pool-thread.js';
 import { simulateCase } from './simulate-case.js';
 import type { Rerun, Variation } from './reruns.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 
 export interface CaseOrder extends Order, Variation {
   readonly run: Case;
   readonly record?: boolean;
+  /** The trace has only the events that invariants get, without their sources. That costs much less than `record`. */
+  readonly keepsEvents?: boolean;
   /** Whether the response has the whole result. */
   readonly wantsRun?: boolean;
   readonly limit?: RunLimit | undefined;
@@ -42,6 +45,8 @@ export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
   const limit = order.limit && new LimitWatch(order.limit);
   const horizon = order.soonAfter && new Horizon(order.soonAfter);
   const trail = order.trail && new EffectsTrail(order.trail.follows);
+  const kept: TraceEvent[] = [];
+  const listeners = order.keepsEvents === true ? [effects.listener, (event: TraceEvent) => void kept.push(event)] : [effects.listener];
   const simulate = (): ReturnType<typeof simulateCase> =>
     simulateCase(order.run, catalogue, {
       ...watching,
@@ -51,14 +56,14 @@ export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
       record: order.record === true,
       ...(limit && { onProgress: limit.after(watching.onProgress) }),
       ...(horizon && { endsAt: horizon.endsAt }),
-      ...(trail === undefined ? { listeners: [effects.listener] } : { judged: false, endsAt: trail.endsAt }),
+      ...(trail === undefined ? { listeners } : { judged: false, endsAt: trail.endsAt }),
     });
   const simulated = await (order.wantsRun === true ? withStacks(simulate) : simulate());
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
   return {
     kind: 'done',
     verdict: verdictWithin({ ...verdictOf(simulated.run, effects.digest()), work: workOf(simulated.run) }, horizon),
-    trace: simulated.trace,
+    trace: order.keepsEvents === true ? kept : simulated.trace,
     hasFired: simulated.run.faults.some(({ fired }) => fired > 0),
     statements: statementsSoFar() - statementsBefore,
     limited: limit?.reached,

@@ -74,7 +74,7 @@ export class CasePool {
 
   /** Like `judge`, with the whole result. */
   async runHere(run: Case, record = false): Promise<CaseOutcome> {
-    return (await this.#outcomeOf(run, record)) ?? this.#alone(run, record);
+    return (await this.#outcomeOf({ run, record })) ?? this.#alone(run, record);
   }
 
   /**
@@ -83,7 +83,7 @@ export class CasePool {
    */
   async tryToRecord(run: Case): Promise<CaseOutcome | undefined> {
     try {
-      return await this.#outcomeOf(run, true, 1);
+      return await this.#outcomeOf({ run, record: true }, 1);
     } catch (error) {
       if (this.#signal?.aborted === true || isServerError(error)) throw error;
       return undefined;
@@ -99,6 +99,11 @@ export class CasePool {
     return this.runHere(run, true);
   }
 
+  /** Like `record`, where only the events that specs get are needed. */
+  async recordEvents(run: Case): Promise<CaseOutcome> {
+    return (await this.#outcomeOf({ run, keepsEvents: true })) ?? this.#alone(run, true);
+  }
+
   /** Undefined if the run has ended its worker. */
   async #answer(order: Asked): Promise<Extract<CaseAnswer, { kind: 'done' }> | undefined> {
     const attempt = await this.#run(order);
@@ -108,9 +113,9 @@ export class CasePool {
   }
 
   /** Undefined if the case is refused, or has ended its worker. */
-  async #outcomeOf(run: Case, record: boolean, loadsMax?: number): Promise<CaseOutcome | undefined> {
+  async #outcomeOf(asked: Asked, loadsMax?: number): Promise<CaseOutcome | undefined> {
     const begun = performance.now();
-    const attempt = await this.#run({ run, record, wantsRun: true }, loadsMax);
+    const attempt = await this.#run({ ...asked, wantsRun: true }, loadsMax);
     if (attempt.kind === 'died' || attempt.answer.kind === 'refused' || attempt.answer.run === undefined) return undefined;
     const { trace, verdict } = attempt.answer;
     const work = verdict.work === undefined ? {} : { work: verdict.work };

@@ -33,9 +33,14 @@ test('checking whether a file can be written changes nothing', async () => {
 test('every event is one canonical line, also over many pieces', async () => {
   const trace = events(25_000);
   const file = await TraceFile.probe(join(folder, 'trace.jsonl'));
-  await file.write(trace);
-  expect(readFileSync(file.path, 'utf8')).toBe(trace.map((event) => `${encodeEvent(event)}\n`).join(''));
-  await file.write([]);
+  await file.write(trace, 'bank');
+  expect(readFileSync(file.path, 'utf8')).toBe(
+    trace
+      .with(0, { ...trace[0], scenario: 'bank' })
+      .map((event) => `${encodeEvent(event)}\n`)
+      .join(''),
+  );
+  await file.write([], 'bank');
   expect(readFileSync(file.path, 'utf8')).toBe('');
   expect(readdirSync(folder)).toEqual(['trace.jsonl']);
 });

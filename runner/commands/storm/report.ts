@@ -24,28 +24,27 @@ import { pageText, wantsColour } from '../flags.js';
 import type { Begun } from './begin.js';
 import type { Examined } from './examine.js';
 import { COVERAGE_DIRECTORY } from './flags.js';
+import type { StormCrossCheck } from '../../../reports/cross-check.js';
 
 function commandsOf({ args, plan, project }: Begun): (scenario: string, seed: Seed, isGuided: boolean) => string {
   return (scenario, seed, isGuided) =>
     isGuided ? guidedCommandOf(args.out ?? '', scenario, seed) : runCommandOf(plan, project.flagsOf(scenario, seed), seed);
 }
 
-export async function reportOf({ stopped, unwritten, faultEffects }: Examined, storm: Begun): Promise<StormReport> {
-  const { plan, project, acceptance, gathered, shared, store, checker, workers, signal } = storm;
+export function reportOf({ stopped, faultEffects }: Examined, tlc: StormCrossCheck | undefined, storm: Begun): StormReport {
+  const { plan, project, acceptance, gathered, shared, store } = storm;
   const { tally } = gathered;
   const tallied = tally.report(plan, project.catalogue, {
     origin: store === undefined ? currentOrigin() : store.origin,
     acceptance,
     stopped,
-    wallMs: performance.now() - storm.begunMs,
+    wallMs: performance.now() - storm.begunMs - (tlc?.wallMs ?? 0),
     runs: tally.runs - storm.runsBefore,
     commandOf: commandsOf(storm),
     ...(shared === undefined ? {} : { machines: gathered.machines() }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
-  if (checker === undefined || unwritten !== undefined) return withCrossCheck(tallied, undefined);
-  const { crossCheckStorm } = await import('../../spec-checking/cross-check/of-storm.js');
-  return withCrossCheck(tallied, await crossCheckStorm(checker, { plan, project, sample: tally.sample, workers, signal }));
+  return withCrossCheck(tallied, tlc);
 }
 
 /** Also writes the code coverage. Throws UsageError, after the report, for what could not be written. */

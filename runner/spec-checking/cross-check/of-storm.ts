@@ -3,7 +3,7 @@ import type { SampledRun, SpecCrossCheck, StormCrossCheck } from '../../../repor
 import { caseAt, type Plan, runCommandOf } from '../../campaigns/storm/plan.js';
 import type { Project } from '../../cases/project.js';
 import { mappingsOf } from '../../commands/spec-names.js';
-import { runCase } from '../../runs/run-case.js';
+import type { CasePool } from '../../runs/case-pool.js';
 import { type CrossChecker, inParallel } from './cross-checker.js';
 import type { CrossCheckSample } from './sample.js';
 
@@ -11,7 +11,9 @@ export interface StormToCheck {
   readonly plan: Plan;
   readonly project: Project;
   readonly sample: CrossCheckSample;
-  readonly workers: number;
+  readonly pool: CasePool;
+  /** Called after each pair of a run and a spec. */
+  readonly onChecked: (check: SpecCrossCheck) => void;
   readonly signal: AbortSignal;
 }
 
@@ -19,18 +21,21 @@ const INTERRUPTED = 'the storm was interrupted; continue it with --resume and --
 
 /** A spec that an interruption has kept TLC from checking is undecided. */
 export async function crossCheckStorm(checker: CrossChecker, storm: StormToCheck): Promise<StormCrossCheck> {
-  const { plan, project, sample, workers, signal } = storm;
+  const { plan, project, sample, pool, onChecked, signal } = storm;
+  const begunMs = performance.now();
   const { catalogue } = project;
   const chosen = sample.chosen();
   type Chosen = (typeof chosen)[number];
   const checkSpecs = async ({ candidate: { position, ...named }, modules }: Chosen): Promise<readonly SpecCrossCheck[]> => {
     signal.throwIfAborted();
-    const again = await runCase(caseAt(plan, position, catalogue), { ...project.workers, record: true, signal });
+    const again = await pool.recordEvents(caseAt(plan, position, catalogue));
     const reason = `the run did not repeat itself: its trace hash was ${named.traceHash}, and now ${again.run.traceHash || 'none'}`;
     const specs: SpecCrossCheck[] = [];
     for (const module of modules) {
       const isSame = again.run.traceHash === named.traceHash;
-      specs.push(isSame ? await checker.check(again, module) : { module, result: 'undecided', steps: 0, reason });
+      const check: SpecCrossCheck = isSame ? await checker.check(again, module) : { module, result: 'undecided', steps: 0, reason };
+      specs.push(check);
+      onChecked(check);
     }
     return specs;
   };
@@ -50,10 +55,11 @@ export async function crossCheckStorm(checker: CrossChecker, storm: StormToCheck
       specs,
     };
   };
-  const runs = await inParallel(chosen, workers, checkRun);
+  const runs = await inParallel(chosen, pool.workers, checkRun);
   const all = new Set(plan.scenarios.flatMap((id) => mappingsOf(catalogue, id).map(({ module }) => module)));
   return {
     version: checker.version,
+    wallMs: Math.round(performance.now() - begunMs),
     runs,
     unchecked: [...all].filter((name) => !chosen.some(({ modules }) => modules.includes(name))).sort(),
   };

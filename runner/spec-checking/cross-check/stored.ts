@@ -13,6 +13,7 @@ const SPEC = z.object({
 
 export const CROSS_CHECK_SCHEMA = z.object({
   version: z.string(),
+  wallMs: z.number().optional(),
   runs: z.array(
     z.object({
       scenario: z.string(),
@@ -32,6 +33,7 @@ export function joinedCrossChecks(checks: readonly StormCrossCheck[]): StormCros
   if (first === undefined) return undefined;
   return {
     version: first.version,
+    ...(first.wallMs === undefined ? {} : { wallMs: checks.reduce((sum, { wallMs = 0 }) => sum + wallMs, 0) }),
     runs: checks.flatMap(({ runs }) => runs),
     unchecked: first.unchecked.filter((module) => checks.every(({ unchecked }) => unchecked.includes(module))),
   };

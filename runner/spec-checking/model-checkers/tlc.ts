@@ -284,8 +284,14 @@ async function runOnce(
   const child = spawn(
     place.java,
     [
-      // The models are small, so the optimising compiler would take more time than it saves.
-      ...['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'],
+      // The models are small, so the optimising compiler would take more time than it saves, and so would compiling TLC's parser.
+      ...[
+        '-XX:+UseSerialGC',
+        '-XX:TieredStopAtLevel=1',
+        '-XX:Tier3InvocationThreshold=1600',
+        '-XX:Tier3MinInvocationThreshold=800',
+        '-XX:-UsePerfData',
+      ],
       `-Xmx${bounds.megabytes}m`,
       // TLC unpacks its standard modules there and does not delete them.
       `-Djava.io.tmpdir=${folder}`,

@@ -124,9 +124,16 @@ async function verdictOf(checker: ModelChecker, module: TracedModule, options: C
 /** The known execution guesses what no event shows. So a violation counts only if no other execution of that instance avoids it. */
 async function checked(checker: ModelChecker, module: TracedModule, options: CheckOptions): Promise<Omit<Found, 'seconds'>> {
   const { model, group } = module;
-  const { invariant, depth, distinctStates } = await checker.check(model, options);
-  if (invariant === undefined || invariant === TRACE_INCOMPLETE)
-    return { verdict: invariant === undefined ? 'rejected' : 'matched', distinctStates };
+  // To report a violation of `TraceIncomplete`, TLC would compute every state again and print it.
+  const config = checker.name === 'tlc' ? model.depthConfig : undefined;
+  const { invariant, depth, distinctStates } = await checker.check({ ...model, config: config ?? model.config }, options);
+  if (invariant === TRACE_INCOMPLETE) return { verdict: 'matched', distinctStates };
+  if (invariant === undefined) {
+    if (config === undefined) return { verdict: 'rejected', distinctStates };
+    if (depth === model.places.length) return { verdict: 'matched', distinctStates };
+    // A rejection must not rest on how a release of TLC counts the depth.
+    return checked(checker, { ...module, model: { ...model, depthConfig: undefined } }, options);
+  }
   const place = model.places[depth - 1];
   const instance = group[place?.instance ?? -1]?.instance;
   const seen = instance?.seen[place?.observation ?? -1];

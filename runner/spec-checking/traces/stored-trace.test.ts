@@ -31,7 +31,7 @@ async function read(path: string): Promise<readonly TraceEvent[]> {
 test('reads the trace that a run has written', async () => {
   const path = join(folder, 'whole.jsonl');
   const events = [0, 1, 2].map(event);
-  await (await TraceFile.probe(path)).write(events);
+  await (await TraceFile.probe(path)).write(events, 'bank');
   expect(await read(path)).toEqual(events);
 });
 

@@ -46,6 +46,8 @@ export interface TraceModuleOptions {
 /** A trace module. `places` has for each state of a known execution the observation that it belongs to. */
 export interface TraceModule extends Model {
   readonly places: readonly { readonly instance: number; readonly observation: number }[];
+  /** For a known execution: the configuration without `TraceIncomplete`. The trace is matched if the search gets as deep as `places` is long. */
+  readonly depthConfig: string | undefined;
 }
 
 /** The name for a definition of the trace module, with underscores if the spec uses it already. */
@@ -158,7 +160,8 @@ export function traceModule(instances: readonly TracedInstance[], options: Trace
     module: name,
     source: text,
     configName: `${configName.slice(0, -'.cfg'.length)}Trace${suffix}.cfg`,
-    config: configText(good, isSearched ? [] : invariants, own),
+    config: `\\* expects: ${TRACE_INCOMPLETE}\n${configText(good, [...(isSearched ? [] : invariants), TRACE_INCOMPLETE], own)}`,
+    depthConfig: isSearched ? undefined : configText(good, invariants, own),
     places,
   };
 }
@@ -201,12 +204,11 @@ const assignment = (variables: readonly string[], state: TlaState | undefined): 
 
 const configText = ({ parsed }: SpecConfig, invariants: readonly string[], own: OwnName): string =>
   [
-    `\\* expects: ${TRACE_INCOMPLETE}`,
     `INIT ${own('TraceInit')}`,
     `NEXT ${own('TraceNext')}`,
     ...(parsed.constants.length === 0 ? [] : ['CONSTANTS', ...parsed.constants.map((constant) => `    ${constant}`)]),
     // In the last state, the first violated invariant is reported.
-    ...[...invariants, TRACE_INCOMPLETE].map((invariant) => `INVARIANT ${invariant}`),
+    ...invariants.map((invariant) => `INVARIANT ${invariant}`),
     'CHECK_DEADLOCK FALSE',
     '',
   ].join('\n');

@@ -1,0 +1,21 @@
+// @module-tag slow
+import { spawnSync } from 'node:child_process';
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { bin } from '../fixtures/built.js';
+
+test('a trace is judged by the specs of its own scenario, and may end in blank lines', () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'kelpie-dst-trace-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const cli = (words) => spawnSync(process.execPath, [bin, ...words.split(' ')], { cwd, encoding: 'utf8' });
+  expect(cli('run --scenario without-lease-check --seed 44 --sim-time 1s --trace run.jsonl').status).toBe(0);
+  appendFileSync(join(cwd, 'run.jsonl'), '\r\n \n\n');
+  const { status, stdout } = cli('spec trace run.jsonl');
+  expect([status, stdout.includes('KelpieActorState'), stdout.includes('KelpieLease')]).toEqual([0, true, false]);
+  expect(cli('spec trace run.jsonl --module lease')).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("does not describe 'without-lease-check'"),
+  });
+});
