@@ -2,7 +2,7 @@ import { defineConfig, type TestProjectConfiguration } from 'vitest/config';
 import { BUSY_PROCESS_FLAGS, YOUNG_MB } from './runner/runs/engine-flags.js';
 import { WITHOUT_CALL_COUNTS } from './src/servers/postgres/engine/compiler-flags.js';
 import { NoSkips } from './tools/suite/skips.js';
-import { mayHaveTests, testFiles, type Tier, tierOfFile } from './tools/suite/tiers.js';
+import { mayHaveTests, needsOwnProcess, testFiles, type Tier, tierOfFile } from './tools/suite/tiers.js';
 import { writerThreadPlugin } from './tools/suite/writer-thread-plugin.js';
 
 /** They use `dist/` as a user's project does, and read what a user would see. */
@@ -11,52 +11,13 @@ const BUILT_TESTS = ['{runner,docs}/**/*.command.test.ts', 'examples/**/*.test.t
 const RELEASE_TESTS = ['runner/compatibility/*.command.test.ts'];
 /** It replaces `dist/`, so it runs after all others. */
 const BENCH_TEST = 'bench/benches.command.test.ts';
-/** Most tests share their processes, which then load the simulator and start PostgreSQL once. These files and folders need their own. */
-const ISOLATED_TESTS = [
-  // They mock modules.
-  'runner/files/cache-folder.test.ts',
-  'runner/runs/watched-pool.test.ts',
-  // A process prints each warning once.
-  'runner/entries/ignored-input.test.ts',
-  'runner/entries/options.test.ts',
-  'src/kelpie/actor/define-actor.test.ts',
-  // AsyncLocalStorage changes how every later promise is printed.
-  'src/node/children/children.test.ts',
-  'src/node/event-loop.test.ts',
-  'src/node/fs/process.test.ts',
-  'src/node/net/dgram-as-on-linux.test.ts',
-  'src/node/net/sockets.test.ts',
-  'src/node/process/own-process.test.ts',
-  'src/simulation-api/callers.test.ts',
-  // It prints a promise, and a package in another test may use AsyncLocalStorage.
-  'runner/runs/recording/call-origins.test.ts',
-  // They look at the globals before the guard is installed, or leave it in a failed state.
-  'src/sim/guard/',
-  'src/sim/kernel/rejections.test.ts',
-  'runner/testing/fails-closed.test.ts',
-  'runner/testing/rules.test.ts',
-  'src/node/probes.test.ts',
-  // It changes flags of V8, and must begin with those of a user's test runner.
-  'src/servers/postgres/engine/compiler-flags.test.ts',
-  // A thread decides only once whether PostgreSQL has one session.
-  'src/servers/postgres/single-session/caveats.test.ts',
-  // They simulate, and also use real sockets, threads and timers.
-  'examples/tickets/tickets.test.ts',
-  'runner/real-node/real-workload.test.ts',
-  'src/fixtures/database/recorded/recorded.test.ts',
-  'src/real/fdb-storm.test.ts',
-  'src/real/host.test.ts',
-  // It counts the handles of its process.
-  'src/real/tcp-transport.test.ts',
-];
 /** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */
 const REAL_TESTS = /^(?:src\/real|src\/kelpie\/hosting|runner\/real-node)\//;
 
 const FILES = testFiles(import.meta.dirname);
 const SLOW_FILES = FILES.filter(({ source }) => tierOfFile(source) !== 'quick').map(({ path }) => path);
-const isIsolated = (path: string): boolean => ISOLATED_TESTS.some((start) => path.startsWith(start));
-const ISOLATED_FILES = FILES.map(({ path }) => path).filter(isIsolated);
-const MAY_SHARE = FILES.filter(({ path }) => !isIsolated(path));
+const ISOLATED_FILES = FILES.filter(({ source }) => needsOwnProcess(source)).map(({ path }) => path);
+const MAY_SHARE = FILES.filter(({ source }) => !needsOwnProcess(source));
 /** Most tests of commands only start other processes, so they need no new one themselves. The others load `dist/`. */
 const SPAWNING_FILES = MAY_SHARE.filter(
   ({ path, source }) => /^runner\/.*\.command\.test\.ts$/.test(path) && !source.includes('import(built'),

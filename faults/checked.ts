@@ -1,5 +1,5 @@
 /**
- * Written by `npm run faults:check` from 1000 default seeds of a scenario. `fired`: seeds in which the fault fired. `hadEffect`: how many of the
+ * Written by `npm run generate -- faults` from 1000 default seeds of a scenario. `fired`: seeds in which the fault fired. `hadEffect`: how many of the
  * first of these runs differ without it.
  */
 export const checked: Readonly<Record<string, { readonly fired: number; readonly hadEffect: number }>> = {

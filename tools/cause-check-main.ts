@@ -1,4 +1,4 @@
-/** `npm run causes:check`: shrinks the first failure of every known bug, and prints whether its report shows a step of the bug. */
+/** `npm run check -- causes`: shrinks the first failure of every known bug, and prints whether its report shows a step of the bug. */
 import { counted } from '../reports/text.js';
 import { hunt } from '../runner/campaigns/known-bugs/hunt.js';
 import { shrink } from '../runner/campaigns/shrink/shrink.js';

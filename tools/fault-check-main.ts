@@ -1,5 +1,5 @@
 /**
- * `npm run faults:check [-- SEEDS]`: checks over default seeds that each fault has an effect. Prints the figures, and writes
+ * `npm run generate -- faults [SEEDS]`: checks over default seeds that each fault has an effect. Prints the figures, and writes
  * `faults/checked.ts`.
  */
 import { fileURLToPath } from 'node:url';

@@ -144,7 +144,7 @@ export function faultFigures(checks: readonly FaultCheck[], seeds: number): stri
   const rows = [...checks].sort((a, b) => (a.id < b.id ? -1 : 1));
   return [
     '/**',
-    ` * Written by \`npm run faults:check\` from ${seeds} default seeds of a scenario. \`fired\`: seeds in which the fault fired. \`hadEffect\`: how many of the`,
+    ` * Written by \`npm run generate -- faults\` from ${seeds} default seeds of a scenario. \`fired\`: seeds in which the fault fired. \`hadEffect\`: how many of the`,
     ' * first of these runs differ without it.',
     ' */',
     'export const checked: Readonly<Record<string, { readonly fired: number; readonly hadEffect: number }>> = {',
@@ -156,7 +156,7 @@ export function faultFigures(checks: readonly FaultCheck[], seeds: number): stri
   ].join('\n');
 }
 
-/** All figures, as `npm run faults:check` prints them. */
+/** All figures, as `npm run generate -- faults` prints them. */
 export function faultTable(checks: readonly FaultCheck[], seeds: number): string {
   const rows = [...checks]
     .sort((a, b) => (a.id < b.id ? -1 : 1))

@@ -1,5 +1,5 @@
 /**
- * `npm run graphs`: explores the state graphs of all specs and writes them to `specs/graphs/`, from where they go with the package. Needed after
+ * `npm run generate -- graphs`: explores the state graphs of all specs and writes them to `specs/graphs/`, from where they go with the package. Needed after
  * a change of a spec or of its main configuration.
  */
 import { mkdir, readdir, rm } from 'node:fs/promises';

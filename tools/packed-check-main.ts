@@ -1,5 +1,5 @@
 /**
- * `npm run packed:check`: installs the packed package into an empty project, as its users do, and tries there what the documents show. Every
+ * `npm run check -- packed`: installs the packed package into an empty project, as its users do, and tries there what the documents show. Every
  * `ts` block that imports the package and every example of the reference must compile in a strict project, and the first test of the guide to
  * test runners must print what the page says. The programs and stored samples of each release must still work with it.
  */

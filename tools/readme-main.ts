@@ -1,4 +1,4 @@
-/** `npm run readme`: writes the output of seed 42 into the README, and takes the picture of its page. Needs Chromium. */
+/** `npm run generate -- readme`: writes the output of seed 42 into the README, and takes the picture of its page. Needs Chromium. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** `npm run coverage:check`: runs a default storm from a fresh seed, and writes how often it reached each goal and fired each fault. */
+/** `npm run generate -- coverage`: runs a default storm from a fresh seed, and writes how often it reached each goal and fired each fault. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -36,7 +36,7 @@ const usual: UsualCoverage = {
 };
 writeFileSync(
   path,
-  `/** Written by \`npm run coverage:check\`, from the default storm that begins at seed ${report.from}. */
+  `/** Written by \`npm run generate -- coverage\`, from the default storm that begins at seed ${report.from}. */
 import type { UsualCoverage } from '../../src/core/catalogue.js';
 
 export const usualCoverage: UsualCoverage = ${JSON.stringify(usual, undefined, 2)};

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @own-process It simulates, and also uses real sockets, threads and timers.
 import { simTest } from 'kelpie-dst/vitest';
 import { expect, test, vi } from 'vitest';
 import { runWithBug, stormWithBug } from '../storm-with-bug.js';

@@ -1,5 +1,6 @@
 /** Input without an effect is one caveat of the runs that it concerns, and an error with `strict`. */
 // @module-tag slow
+// @own-process A process prints each warning once.
 import { afterEach, expect, test, vi } from 'vitest';
 import { checkOptions } from '../../src/core/options.js';
 import { checkedCommand } from '../../src/core/sandbox-command.js';

@@ -3,6 +3,7 @@
  * own messages, so a new function or option fails here until it has a case.
  */
 // @module-tag slow
+// @own-process A process prints each warning once.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';

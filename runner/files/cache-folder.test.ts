@@ -1,3 +1,4 @@
+// @own-process It mocks modules.
 import { homedir } from 'node:os';
 import { join, parse } from 'node:path';
 import { expect, test, vi } from 'vitest';

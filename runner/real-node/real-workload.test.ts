@@ -14,6 +14,7 @@
  *   everything that reading back shows: totals, balances, and exactly one receipt for every operation.
  */
 // @module-tag slow
+// @own-process It simulates, and also uses real sockets, threads and timers.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';

@@ -1,4 +1,5 @@
 /** A pool with more orders than threads. The threads are mocks; `storm.command.test.ts` uses real ones. */
+// @own-process It mocks modules.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { CHECKS_PER_TIMEOUT, LOADING_MS_MAX, WALL_FACTOR } from './stall.js';
 import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';

@@ -1,5 +1,6 @@
 /** However a run ends, the next one is guarded, and so is whatever the ended one had queued. */
 // @module-tag slow
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';

@@ -1,4 +1,5 @@
 /** No run passes for nothing: the library refuses input that would make one do so, and notices code that hangs or leaves the simulation. */
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import { describe, expect, test } from 'vitest';
 import { defineScenario, draw, type ScenarioInput, simulate } from '../entries/library.js';
 import type { Operation } from '../../src/core/run.js';

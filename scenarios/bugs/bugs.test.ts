@@ -1,6 +1,6 @@
 /**
  * Every known bug replaces existing parts and names the check that catches it. The bugs of the three main specs are also searched here.
- * `npm run bugs:gate` searches all bugs in the storm of CI.
+ * `npm run check -- bugs` searches all bugs in the storm of CI.
  */
 import { describe, expect, it } from 'vitest';
 import { faults } from '../../faults/index.js';

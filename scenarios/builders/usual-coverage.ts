@@ -1,4 +1,4 @@
-/** Written by `npm run coverage:check`, from the default storm that begins at seed 3141500000. */
+/** Written by `npm run generate -- coverage`, from the default storm that begins at seed 3141500000. */
 import type { UsualCoverage } from '../../src/core/catalogue.js';
 
 export const usualCoverage: UsualCoverage = {

@@ -3,7 +3,7 @@
 /**
  * For seeds that choose their scenario. Whole clusters get the most, since they find bugs that nobody has thought of. Most bugs show in the first
  * seeds of some scenario, so each gets some. The others get enough for about five runs in 1000 to find each bug that is named here. Measure such
- * rates only on seeds below 10,000,000, because `npm run bugs:check` uses later ones. A change gives many seeds another scenario.
+ * rates only on seeds below 10,000,000, because `npm run generate -- bugs` uses later ones. A change gives many seeds another scenario.
  */
 export const shares: ReadonlyMap<string, number> = new Map([
   ['kelpie-cluster', 22],

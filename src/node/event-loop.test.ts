@@ -1,5 +1,6 @@
 /** The event loop of a host has the orders of Node's, and only those. */
 // @module-tag slow
+// @own-process AsyncLocalStorage changes how every later promise is printed.
 import { expect, test } from 'vitest';
 import { expectAsInNode, outputsOf } from './fixtures/as-in-node.js';
 import { resultOf } from './fixtures/result-of.js';

@@ -1,3 +1,4 @@
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import http from 'node:http';
 import net from 'node:net';
 import { expect, test, vi } from 'vitest';

@@ -1,5 +1,6 @@
 /** The production adapter under faults, over the package `foundationdb` and its simulated native layer. */
 // @module-tag slow
+// @own-process It simulates, and also uses real sockets, threads and timers.
 import { simTest } from '../../runner/entries/vitest.js';
 import { scaled } from '../fixtures/effort.js';
 

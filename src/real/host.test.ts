@@ -1,4 +1,5 @@
 /** The same programs run in a simulation and on a real machine. */
+// @own-process It simulates, and also uses real sockets, threads and timers.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @own-process It counts the handles of its process.
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import { transportContract } from '../fixtures/transport-contract.js';

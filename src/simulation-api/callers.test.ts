@@ -1,4 +1,5 @@
 /** A host that awaits a promise of `sim` stays a host, and the test stays the test. */
+// @own-process AsyncLocalStorage changes how every later promise is printed.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { expect, test } from 'vitest';
 import type { HostHandle } from '../core/hosts.js';

@@ -1,6 +1,6 @@
 /**
- * `npm run answers:check`: falsifies each field of each answer that clients of the scenarios get, and prints which invariant notices it. It
- * keeps one example for each field in `examples.jsonl`, and `npm run answers:gate` checks that these are still noticed.
+ * `npm run generate -- answers`: falsifies each field of each answer that clients of the scenarios get, and prints which invariant notices it. It
+ * keeps one example for each field in `examples.jsonl`, and `npm run check -- answers` checks that these are still noticed.
  *
  * The reference model in `invariants/programs/` judges only generated actors. These examples cover the other answers: those of agents, memory
  * tiers, sandboxes, migrations, and the scenarios' own actors.
@@ -25,7 +25,7 @@ const SEEDS_MAX = 25;
 const EXAMPLES = fileURLToPath(new URL('../../../tools/answers/examples.jsonl', import.meta.url));
 
 const flags = yargs(hideBin(process.argv))
-  .scriptName('npm run answers:check --')
+  .scriptName('npm run generate -- answers')
   .strict()
   .options({
     gate: { type: 'boolean', default: false, describe: 'only check the stored examples' },

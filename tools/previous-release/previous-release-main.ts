@@ -1,5 +1,5 @@
 /**
- * `npm run previous:check`: the examples and public tests of the previous release, unchanged from git, against the packed package. Its examples and
+ * `npm run check -- previous`: the examples and public tests of the previous release, unchanged from git, against the packed package. Its examples and
  * the `ts` blocks of its manual must compile, its tests must pass, and its exports must keep their meanings, except as release.ts lists.
  */
 import { spawnSync } from 'node:child_process';

@@ -53,7 +53,7 @@ function measuredEffects(): readonly string[] {
   return [
     '## Measured effects',
     '',
-    `\`npm run faults:check\` runs the first ${CHECKED_SEEDS} seeds of Kelpie's scenarios. For each fault, it repeats up to five runs with that fault disabled, or up to 60 until one differs.`,
+    `\`npm run generate -- faults\` runs the first ${CHECKED_SEEDS} seeds of Kelpie's scenarios. For each fault, it repeats up to five runs with that fault disabled, or up to 60 until one differs.`,
     `Of ${all.length} faults, ${fired.length} fired, and ${effective.length} changed a run. \`kelpie-dst list faults --json\` has the figures of each.`,
     '',
     `The command fails if a fault that these seeds can generate never fires or changes nothing. It has no figures for ${others.join(', ')}.`,

@@ -84,7 +84,7 @@ export function detectionPage(rows: readonly Detection[], setting: DetectionSett
   return [
     '# What the simulator finds',
     '',
-    'Written by `npm run bugs:check`; do not edit. Each of [the known bugs](../../scenarios/bugs) is put into the runtime, and',
+    'Written by `npm run generate -- bugs`; do not edit. Each of [the known bugs](../../scenarios/bugs) is put into the runtime, and',
     ...methodLines(setting),
     '',
     '## Results',

@@ -29,7 +29,7 @@ test.each([
   expect(gapsOf(storm)).toEqual([]);
 });
 
-test("the figures of Kelpie have every goal; 'npm run coverage:check' measures them again", () => {
+test("the figures of Kelpie have every goal; 'npm run generate -- coverage' measures them again", () => {
   const goals = new Set(catalogue.scenarios.flatMap(({ sometimes = {} }) => Object.keys(sometimes)));
   expect(new Set(Object.keys(catalogue.usualCoverage.goals))).toEqual(goals);
   expect(Object.keys(catalogue.usualCoverage.faults).filter((id) => !catalogue.faults.some((fault) => fault.id === id))).toEqual([]);

@@ -1,4 +1,5 @@
 /** The lines and requests of events and steps, behind pools, queues, timers and promises. */
+// @own-process It prints a promise, and a package in another test may use AsyncLocalStorage.
 import { basename } from 'node:path';
 import { expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';

@@ -97,5 +97,5 @@ test('a packaged graph is used for its own model only, and a damaged one is expl
 
 test('every spec comes with its graph, and no other file does', () => {
   const expected = readSpecs().map(({ good }) => graphFile(good.model));
-  expect(readdirSync(packagedGraphs()).sort(), 'run npm run graphs').toEqual(expected.sort());
+  expect(readdirSync(packagedGraphs()).sort(), 'run npm run generate -- graphs').toEqual(expected.sort());
 });

@@ -29,7 +29,7 @@ export interface CacheOptions extends CheckOptions {
   readonly onUnstored?: (folder: string, error: Error) => void;
 }
 
-/** Where `npm run graphs` writes the graphs of the specs of this package. */
+/** Where `npm run generate -- graphs` writes the graphs of the specs of this package. */
 export const packagedGraphs = (): string => join(packageRoot(), 'specs', 'graphs');
 
 /** Digest of the model, without regard to line endings. */

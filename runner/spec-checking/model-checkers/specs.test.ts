@@ -78,7 +78,7 @@ const REQUIRED: Readonly<Record<string, { readonly invariants: readonly string[]
 const noExploration: ModelChecker = {
   name: 'embedded',
   check: () => Promise.reject(new Error('a graph is asked for, not a check')),
-  graph: ({ module }) => Promise.reject(new Error(`specs/graphs/ has no graph of ${module}; run npm run graphs`)),
+  graph: ({ module }) => Promise.reject(new Error(`specs/graphs/ has no graph of ${module}; run npm run generate -- graphs`)),
 };
 
 const STATES_MIN = 20;
@@ -160,7 +160,7 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
 
   test('has the packaged graph', exploring, async () => {
     const explored = encodeGraph(await embeddedChecker.graph(good.model));
-    expect(encodeGraph(await packagedGraph()).equals(explored), 'specs/graphs/ is old; run npm run graphs').toBe(true);
+    expect(encodeGraph(await packagedGraph()).equals(explored), 'specs/graphs/ is old; run npm run generate -- graphs').toBe(true);
   });
 
   describe.each(bugs.map(({ model, variant, parsed }) => [variant, parsed.expects, model] as const))(

@@ -1,3 +1,4 @@
+// @own-process A process prints each warning once.
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { callsThrough } from '../calls/calls.js';

@@ -1,5 +1,6 @@
 /** Child processes and worker threads behave as in Node. */
 // @module-tag slow
+// @own-process AsyncLocalStorage changes how every later promise is printed.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { faults } from '../../../faults/index.js';

@@ -1,4 +1,5 @@
 /** How file functions belong to their process: its events, its output and its end. */
+// @own-process AsyncLocalStorage changes how every later promise is printed.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { expect, test } from 'vitest';
 import { inOneIncarnation, Rig } from '../../sim/disk/fixtures/rig.js';

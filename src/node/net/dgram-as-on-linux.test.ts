@@ -2,6 +2,7 @@
  * One table of probes for all of `node:dgram`. Each runs on real sockets and as a host, and must see the same. Nothing leaves the loopback
  * interface: groups are joined and sent to only there, and no name needs a resolver.
  */
+// @own-process AsyncLocalStorage changes how every later promise is printed.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import dgram from 'node:dgram';
 import { once } from 'node:events';

@@ -1,3 +1,4 @@
+// @own-process AsyncLocalStorage changes how every later promise is printed.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import dns from 'node:dns';
 import { once } from 'node:events';

@@ -1,4 +1,5 @@
 /** `process`, and the parts of Node that read it, belong to the simulated process. */
+// @own-process AsyncLocalStorage changes how every later promise is printed.
 import { expect, test } from 'vitest';
 import { expectAsInNode } from '../fixtures/as-in-node.js';
 import { resultOf } from '../fixtures/result-of.js';

@@ -1,4 +1,5 @@
 /** Randomness, and functions that use other threads, in adopt mode. */
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import nodeCrypto from 'node:crypto';
 import timersPromises from 'node:timers/promises';
 import { promisify } from 'node:util';

@@ -1,4 +1,5 @@
 /** Dates in adopt mode, compared with a real process whose local time zone is UTC. */
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

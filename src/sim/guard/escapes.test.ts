@@ -1,4 +1,5 @@
 /** A program that waits for something real never passes. */
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import crypto from 'node:crypto';
 import fs from 'node:fs';

@@ -1,3 +1,4 @@
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import fs, { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { randomBytes } from 'node:crypto';

@@ -1,3 +1,4 @@
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import { createSecretKey } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { hashCall, keepHash, knownHash } from './known-hashes.js';

@@ -1,4 +1,5 @@
 /** Each process has its own classes of `fetch`, whatever the test around the simulation does with the global ones. */
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import { expect, test } from 'vitest';
 import type { Ambient } from '../../core/ambient.js';
 import { Guard, keepStandIns } from './guard.js';

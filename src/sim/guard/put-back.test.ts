@@ -1,4 +1,5 @@
 /** The guard restores exactly what it replaced. The test compares every descriptor of every object that it might touch before and after. */
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import { randomBytes } from 'node:crypto';
 import fs, { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';

@@ -2,6 +2,7 @@
  * The result of each use in a guarded process. Strict mode refuses it. Adopt mode serves it, with the same result on every machine and in
  * every run.
  */
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import nodeCrypto from 'node:crypto';
 import os from 'node:os';
 import perfHooks, { performance as hooksPerformance } from 'node:perf_hooks';

@@ -1,4 +1,5 @@
 /** Timers, channels and `performance` in adopt mode, all on the simulated monotonic clock. */
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import os from 'node:os';
 import timersPromises, { scheduler } from 'node:timers/promises';

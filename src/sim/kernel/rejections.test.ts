@@ -1,3 +1,4 @@
+// @own-process It looks at the globals before the guard is installed, or leaves it in a failed state.
 import { nextTick } from 'node:process';
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** `npm run mutants:aimed [INVARIANT...]`: prints which checks find each aimed mutant. Exits with 1 unless its invariant alone finds it in some run. */
+/** `npm run check -- invariants [INVARIANT...]`: prints which checks find each aimed mutant. Exits with 1 unless its invariant alone finds it in some run. */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -1,3 +1,4 @@
+// @own-process It changes flags of V8, and must begin with those of a user's test runner.
 import http from 'node:http';
 import { expect, test } from 'vitest';
 import { resultOf } from '../../../node/fixtures/result-of.js';

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @own-process A thread decides only once whether PostgreSQL has one session.
 import pg from 'pg';
 import { expect, test, vi } from 'vitest';
 import { faults } from '../../../../faults/index.js';
