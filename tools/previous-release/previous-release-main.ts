@@ -1,9 +1,10 @@
 /**
  * `npm run check -- previous`: the examples and public tests of the previous release, unchanged from git, against the packed package. Its examples and
  * the `ts` blocks of its manual must compile, its tests must pass, and its exports must keep their meanings, except as release.ts lists.
+ * The commands of the manual must work for any seed.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import type { JsonTestResults } from 'vitest/reporters';
@@ -13,15 +14,17 @@ import { EXIT } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { pack } from '../pack.js';
 import { meaningsIn, problemsOfMeanings } from './meanings.js';
-import { CHANGED_MEANINGS, COMMIT, DIFFERENCES, SAMPLE } from './release.js';
-import { namePattern, problemsOf, type TestResult } from './verdict.js';
+import { CHANGED_MEANINGS, COMMIT, DIFFERENCES, SAMPLE, SAMPLED_SCENARIOS } from './release.js';
+import { problemsOf, type TestResult } from './verdict.js';
 import { makeWorkspace, TSCONFIG, VITEST_CONFIG } from './workspace.js';
+import { withDifference } from './differences.js';
+import { firstSeeds, problemsOfCommands } from './seed-commands.js';
 
 const MESSAGE_LINES_MAX = 12;
 
 const flags = yargs(hideBin(process.argv))
   .options({
-    all: { type: 'boolean', default: false, describe: 'Run all public tests instead of the sample' },
+    all: { type: 'boolean', default: false, describe: 'Run all public tests, and the commands in every scenario' },
     only: { type: 'string', array: true, describe: 'Run the public tests whose paths contain one of these' },
     name: { type: 'string', describe: 'With --only: run the tests whose names match this pattern' },
     release: { type: 'string', default: COMMIT, describe: 'The commit with the tests. Only the default has listed differences' },
@@ -43,6 +46,12 @@ function typeProblems(): readonly string[] {
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
   const { status, stdout } = spawnSync(process.execPath, [compiler, '-p', TSCONFIG], { cwd: directory, encoding: 'utf8' });
   return status === 0 ? [] : [`broken: the examples and the manual do not compile\n${stdout}`];
+}
+
+function commandProblems(): readonly string[] {
+  if (flags.only !== undefined) return [];
+  const empty = mkdtempSync(join(scratch, 'commands-'));
+  return problemsOfCommands(join(directory, 'dist/runner/cli.js'), empty, firstSeeds(isSample ? SAMPLED_SCENARIOS : undefined));
 }
 
 /** Throws UsageError if none is left. */
@@ -76,7 +85,7 @@ function runTests(tests: readonly string[]): readonly TestResult[] {
   const { NODE_EXTRA_CA_CERTS: certificates = '' } = process.env;
   // As in the release's own config.
   const variables = { KELPIE_DST_TIER: isSample ? 'packed' : '', NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: certificates };
-  const filters = [...(isSample ? ['--tagsFilter=!full'] : []), '-t', namePattern(differences, flags.name)];
+  const filters = [...(isSample ? ['--tagsFilter=!full'] : []), ...(flags.name === undefined ? [] : ['-t', flags.name])];
   spawnSync(process.execPath, [...vitest, ...reporters, ...filters, ...tests], {
     cwd: directory,
     env: { ...process.env, ...variables },
@@ -92,9 +101,12 @@ try {
   const tests = chosen(released.tests);
   const ofMeanings = problemsOfMeanings(released.meanings, meaningsIn(directory), hasLists ? Object.keys(CHANGED_MEANINGS) : []);
   const ofTypes = typeProblems();
+  for (const difference of differences) {
+    const path = join(directory, difference.file);
+    writeFileSync(path, withDifference(readFileSync(path, 'utf8'), difference));
+  }
   const results = runTests(tests);
-  const isWhole = flags.all && flags.only === undefined;
-  const problems = [...ofMeanings, ...ofTypes, ...problemsOf(results, differences, isWhole)];
+  const problems = [...ofMeanings, ...ofTypes, ...problemsOf(results), ...commandProblems()];
   const count = (hasPassed: boolean | undefined): number => results.filter((one) => one.hasPassed === hasPassed).length;
   console.log(
     `${tests.length} test files of ${flags.release}: ${count(true)} tests pass, ${count(false)} differ, ${count(undefined)} were skipped`,

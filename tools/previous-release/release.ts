@@ -1,5 +1,5 @@
 /** The release whose own tests must pass with today's package. After a release, name its commit here, and empty the two lists. */
-import type { Difference } from './verdict.js';
+import type { Difference } from './differences.js';
 
 /** 0.6.0. */
 export const COMMIT = 'eec0c061';
@@ -12,6 +12,9 @@ export const SAMPLE: readonly string[] = [
   'runner/cases/given-budget.test.ts',
   'runner/commands/check-history.command.test.ts',
 ];
+
+/** The scenarios for which `.ci/run` tries the commands of the manual. `--all` tries every one. */
+export const SAMPLED_SCENARIOS: readonly string[] = ['kelpie-node', 'without-lease-check', 'wal-model'];
 
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
 export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {

@@ -1,24 +1,18 @@
 import { expect, test } from 'vitest';
-import { namePattern, problemsOf } from './verdict.js';
+import { withDifference } from './differences.js';
+import { problemsOf } from './verdict.js';
 
-const result = (name: string, hasPassed: boolean | undefined) => ({ file: 'a.test.ts', test: name, hasPassed, message: 'why' });
-const LISTED = [{ file: 'a.test.ts', test: 'b', corrected: 'a false pass' }];
-const STALE = ['listed as a difference, but does not fail: a.test.ts > b'];
+const result = (name, hasPassed) => ({ file: 'a.test.ts', test: name, hasPassed, message: 'why' });
 
-test.each([
-  ['a listed failure', [result('b', false)], true, []],
-  ['a listed test that was skipped', [result('b', undefined)], true, []],
-  ['a listed test outside of the sample', [], false, []],
-  ['another failure', [result('b', false), result('c', false)], true, ['broken: a.test.ts > c\nwhy']],
-  ['a listed test that passes', [result('b', true)], false, STALE],
-  ['a listed test that does not exist', [], true, STALE],
-])('%s', (_what, results, isWhole, problems) => expect(problemsOf([result('a', true), ...results], LISTED, isWhole)).toEqual(problems));
+test('every failure is a problem, and so is a run without a passing test', () => {
+  expect(problemsOf([result('a', true), result('b', undefined)])).toEqual([]);
+  expect(problemsOf([result('a', true), result('b', false)])).toEqual(['broken: a.test.ts > b\nwhy']);
+  expect(problemsOf([result('a', undefined)])).toHaveLength(1);
+});
 
-test('a run without a passing test checks nothing', () => expect(problemsOf([result('a', undefined)], [], true)).toHaveLength(1));
-
-test('only a difference that is marked is skipped', () => {
-  const differences = [...LISTED, { file: 'a.test.ts', test: 'a (slow) one', corrected: 'a refusal', isSkipped: true }];
-  const running = (wanted?: string) =>
-    ['b', 'a (slow) one', 'a (slow) one too'].filter((name) => name.match(namePattern(differences, wanted)));
-  expect([running(), running('slow')]).toEqual([['b', 'a (slow) one too'], ['a (slow) one too']]);
+test('a difference changes exactly one place', () => {
+  const edited = (released) => withDifference('toBe(1); toBe(2);', { file: 'a.test.ts', released, today: '$&', corrected: 'a false pass' });
+  expect(edited('2')).toBe('toBe(1); toBe($&);');
+  expect(() => edited('toBe')).toThrow('2 times');
+  expect(() => edited('3')).toThrow('0 times');
 });
