@@ -23,10 +23,11 @@ export const damagedSnapshots: Scenario<KelpieParts> = {
         random,
         2,
         moments,
-        (own, slot): SandboxOperation => ({ ...slot, box: own.pick(BOXES), kind: 'append', wasm: false }),
+        (own, slot): SandboxOperation => ({ ...slot, box: own.pick(BOXES), kind: 'append', wasm: own.chance(1, 2) }),
       );
       return { nodes: 1, clients: 2, pool: { max: 2 }, operations };
     },
   }),
+  aimsAt: ['sandbox'],
   mainFaults: { 'sandbox/snapshot-corrupt': 3 },
 };

@@ -15,7 +15,7 @@ const IDS = numbered('b', 4);
 const BOOKS = IDS.map((id) => `notebook:${id}`);
 const KINDS = ['write', 'write', 'repeat', 'relay', 'relay', 'cycle', 'read', 'migrate'] as const;
 
-export const forwarding: Scenario<KelpieParts> = notebookScenario({
+const scenario = notebookScenario({
   id: 'forwarding',
   summary: 'Calls are forwarded to the node that hosts the actor, over stale routes, in chains and repeatedly',
   sometimes: callGoals,
@@ -63,3 +63,5 @@ export const forwarding: Scenario<KelpieParts> = notebookScenario({
     return { nodes, clients, operations };
   },
 });
+
+export const forwarding: Scenario<KelpieParts> = { ...scenario, mainFaults: { 'resource/out-of-memory': 2 } };

@@ -36,5 +36,5 @@ const pooled = sandboxScenario({
 export const sandboxPools: Scenario<KelpieParts> = {
   ...pooled,
   aimsAt: ['sandbox'],
-  mainFaults: { 'sandbox/leak-on-terminate': 1, 'sandbox/crash': 2, 'disk/stall': 2 },
+  mainFaults: { 'sandbox/leak-on-terminate': 1, 'sandbox/crash': 2, 'sandbox/wrong-affinity': 1, 'disk/stall': 2 },
 };

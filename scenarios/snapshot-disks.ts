@@ -29,10 +29,10 @@ const scenario = sandboxScenario({
   offers: ['disk', 'process', 'sandbox'],
   faultFactor: 3,
   // Nearly every command waits for a start. In a shorter phase, half of them would run after healing.
-  chaosMicros: [6_000_000, 8_000_000],
+  chaosMicros: [8_000_000, 12_000_000],
   draw(random, chaosMicros) {
     const size = random.fork('sizes');
-    const operations = drawOperations(random, 2, evenMoments(size.between(8, 14), chaosMicros), (own, slot): SandboxOperation => {
+    const operations = drawOperations(random, 2, evenMoments(size.between(12, 18), chaosMicros), (own, slot): SandboxOperation => {
       const box = own.pick(BOXES);
       if (own.chance(1, 6)) return { ...slot, box, kind: 'suspend' };
       if (own.chance(1, 6)) return { ...slot, box, kind: 'show' };

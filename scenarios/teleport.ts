@@ -40,4 +40,8 @@ const teleporting = sandboxScenario({
   },
 });
 
-export const teleport: Scenario<KelpieParts> = { ...teleporting, aimsAt: ['sandbox'], mainFaults: { 'sandbox/teleport-arch-mismatch': 1 } };
+export const teleport: Scenario<KelpieParts> = {
+  ...teleporting,
+  aimsAt: ['sandbox'],
+  mainFaults: { 'sandbox/teleport-arch-mismatch': 1, 'sandbox/pause-fail': 1 },
+};

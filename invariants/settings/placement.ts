@@ -6,7 +6,7 @@ import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { STORE_DELAYS } from '../alarms/alarm.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { count, type Rule, span } from '../tables/bounds.js';
-import type { On, Verdict } from '../tables/row.js';
+import { applied, forTypesOf, type On, type Verdict } from '../tables/row.js';
 import { PERIODS, PLACEMENT, type Promises, WAITS } from './promises.js';
 
 type Choice = Extract<EventBody, { readonly type: 'probe.placed' }>;
@@ -150,7 +150,7 @@ function ofChoices(
   };
 }
 
-const listsAreReused = span({
+const betweenLists = span({
   what: 'uses a list of nodes',
   from: { 'node.list': () => 'list' },
   to: { 'node.list': () => 'list' },
@@ -158,6 +158,22 @@ const listsAreReused = span({
   cancel: { 'probe.placed': ({ chosen }) => (chosen === null ? 'list' : undefined) },
   isOnlyUndisturbed: true,
 });
+
+/** Only the probe shows why a list was read early, and the deployed program has none. */
+const listsAreReused: Rule = {
+  ...betweenLists,
+  start(...given) {
+    const { on } = betweenLists.start(...given);
+    let hasProbe = false;
+    return {
+      on: forTypesOf([on], (event) => {
+        hasProbe ||= event.body.type === 'probe.placed';
+        const violation = applied(on, event);
+        return hasProbe ? violation : undefined;
+      }),
+    };
+  },
+};
 
 const goneNodesAreLeftOut: Rule = {
   what: 'chooses no node that had left or failed before it read the list',

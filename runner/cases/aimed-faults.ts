@@ -8,7 +8,7 @@ import type { FaultDraw } from '../../src/core/run.js';
 import type { Budget } from '../../src/core/seams.js';
 
 /** The chance of each fault, in eighths. A seed chooses one of these. */
-const DENSITIES: readonly number[] = [0, 2, 3, 4, 4];
+const DENSITIES: readonly number[] = [0, 2, 3, 3, 3, 4];
 /** Not always the first operation, but one of the first. */
 const RATE = { numerator: 750, denominator: 1_000 };
 /** Above the numbers of all other episodes. */

@@ -74,7 +74,15 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
   chaosMicros: [4 * SECOND, 8 * SECOND],
   ...KELPIE_TIMING,
   isFaultFree: hasOperator,
-  mainFaults: { 'crash/kill': 1, 'crash/graceful-stop': 1 },
+  // No other scenario has connections.
+  aimsAt: ['connection'],
+  mainFaults: {
+    'crash/kill': 1,
+    'crash/graceful-stop': 1,
+    'network/dns-failure': 2,
+    'network/lost-response': 1,
+    'network/connection-reset': 1,
+  },
   // These restart a node with settings that only simulated nodes read.
   withoutFaults: faults.filter(({ variant }) => variant !== undefined).map(({ id }) => id),
   convergenceMicros: KELPIE_CONVERGENCE_MICROS,

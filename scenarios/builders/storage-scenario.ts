@@ -262,5 +262,5 @@ function drawStorageWorkload(random: Random, chaosMicros: Micros, mayLie: boolea
     const times = own.chance(1, 3) ? own.between(2, 4) : 1;
     return { ...slot, kind: 'put', node, times, copies: own.chance(1, 4) ? own.between(2, 3) : 1 };
   });
-  return { nodes: NODES, clients, lyingDisks: mayLie && size.chance(1, 2), operations };
+  return { nodes: NODES, clients, lyingDisks: mayLie && size.chance(3, 4), operations };
 }

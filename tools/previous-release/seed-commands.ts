@@ -21,7 +21,6 @@ const SHOWN_LENGTH_MAX = 1_500;
 /** The first seed that chooses each scenario. @param wanted all when left out */
 export function firstSeeds(wanted?: readonly string[]): readonly number[] {
   const mix = mixOf(catalogue);
-  if (mix === undefined) throw new Error('seeds do not choose their scenario');
   const chosen = Array.from({ length: SEEDS }, (_, seed) => scenarioOfSeed(seed, mix));
   return (wanted ?? mix.scenarios).map((scenario) => chosen.indexOf(scenario));
 }
