@@ -5,6 +5,7 @@ import { join, sep } from 'node:path';
 import { type Disk, type DiskErrorCode, type DiskFile, type OpenMode, PortError } from '../core/ports.js';
 import { LOCK_NAME } from './directory-lock.js';
 import { messageOf } from '../core/values.js';
+import { withNewNames } from './embedded/new-names.js';
 
 const FLAGS: Readonly<Record<OpenMode, number>> = {
   read: constants.O_RDONLY,
@@ -43,7 +44,8 @@ const ALIKE: Readonly<Record<string, DiskErrorCode>> = {
 /** Opens the disk and creates the directory if need be. Errors: PortError with a DiskErrorCode. */
 export async function openFiles(root: string): Promise<Disk> {
   return attempt(`directory ${root}`, async () => {
-    await mkdir(root, { recursive: true });
+    // A loss of power would otherwise take a new directory away, with all that was synced in it.
+    withNewNames(root, () => undefined);
     return new Files(await realpath(root));
   });
 }
