@@ -36,6 +36,9 @@ const BACK_OFF_MICROS: Micros = 1_000_000;
 /** With more actors, one transaction may not have room for all. */
 const CROWD = 200;
 
+/** Real nodes open a TCP connection in each direction, and prove their secret on it. */
+const HANDSHAKE_MESSAGES = 12;
+
 /** For the batches in which the database commits, in each transaction. */
 const SLACK_MICROS: Micros = 2_000;
 const TRANSACTION_MESSAGES = 10;
@@ -49,6 +52,9 @@ class StepsArePromptChecker implements Checker {
   readonly #actors = new Set<string>();
   /** The node to which a client has sent each request last. */
   readonly #targets = new Map<string, NodeId>();
+  readonly #connections = new Set<string>();
+  /** When each node began to use its newest TCP connection. */
+  readonly #connectedAt = new Map<NodeId, Micros>();
 
   constructor(messageMicros: Micros) {
     this.#messageMicros = messageMicros;
@@ -60,6 +66,11 @@ class StepsArePromptChecker implements Checker {
     const begin = (step: Step, of: string): undefined => void this.#begun.set(`${step} of ${of}`, event);
     const end = (step: Step, of: string): ViolationDetails | undefined => this.#end(step, `${step} of ${of}`, event);
     switch (body.type) {
+      case 'send': {
+        const connection = on(`${event.incarnation} ${body.to}:${body.port}`);
+        if (!this.#connections.has(connection)) this.#connectedAt.set(event.node, event.at);
+        return void this.#connections.add(connection);
+      }
       case 'client.invoke':
         return begin('the first attempt', body.request);
       case 'client.attempt':
@@ -138,6 +149,10 @@ class StepsArePromptChecker implements Checker {
     const transactions = Math.max(1, MESSAGES[step] / TRANSACTION_MESSAGES);
     const boundMicros = MESSAGES[step] * this.#messageMicros + transactions * SLACK_MICROS;
     if (begun === undefined || event.at - begun.at <= boundMicros) return undefined;
+    const handshakeMicros = HANDSHAKE_MESSAGES * this.#messageMicros;
+    const isConnecting =
+      begun.node !== event.node && (this.#connectedAt.get(event.node) ?? Number.NEGATIVE_INFINITY) >= begun.at - handshakeMicros;
+    if (isConnecting && event.at - begun.at <= boundMicros + handshakeMicros) return undefined;
     const hasConflicted = (this.#failedAt.get(event.node) ?? Number.NEGATIVE_INFINITY) >= begun.at - BACK_OFF_MICROS;
     if (OF_REGISTRY.has(step) && (hasConflicted || this.#actors.size > CROWD)) return undefined;
     return violationAt(
@@ -156,6 +171,7 @@ export const stepsArePrompt: Invariant<EventBody> = {
   kind: 'always',
   eventTypes: [
     ...DISTURBANCES,
+    'send',
     'client.invoke',
     'client.attempt',
     'client.answer',
