@@ -64,4 +64,4 @@ const scenario = notebookScenario({
   },
 });
 
-export const forwarding: Scenario<KelpieParts> = { ...scenario, mainFaults: { 'resource/out-of-memory': 2 } };
+export const forwarding: Scenario<KelpieParts> = { ...scenario, mainFaults: { 'resource/out-of-memory': 4 } };

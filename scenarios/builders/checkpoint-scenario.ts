@@ -20,6 +20,8 @@ import { SECOND } from '../../src/core/time.js';
 const DIGITS = 9;
 /** More than any case has. */
 const PUTS_MAX = 10_000;
+/** Bits flip anywhere in a page of the disk, so they would seldom hit a shorter checkpoint. */
+const PADDED_LENGTH = 1_500;
 /** The content of a checkpoint. `node` reveals a disk that belongs to another server. */
 type Saved = { readonly node: string; readonly marks: readonly string[] };
 
@@ -118,7 +120,7 @@ class CheckpointedStorage implements Storage {
 
   #save(): Promise<void> {
     const kept: Saved = { node: this.#platform.node, marks: [...this.#marks] };
-    return this.#checkpoints.save({ sequence: this.#sequence, state: JSON.stringify(kept) });
+    return this.#checkpoints.save({ sequence: this.#sequence, state: JSON.stringify(kept).padEnd(this.#logged ? PADDED_LENGTH : 0) });
   }
 
   /** The key of a log entry; without a number the prefix of all entries. */
