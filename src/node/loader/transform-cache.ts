@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { threadId } from 'node:worker_threads';
 
 /** Raise it when a transform gives another result for the same input, also after an upgrade of its libraries. */
-const FORMAT = 9;
+const FORMAT = 11;
 
 export class TransformCache {
   readonly #folder: string | undefined;

@@ -21,6 +21,10 @@ const DEFINES_FIELDS = /^es(?:202[2-9]|20[3-9]\d|next)$/i;
 /** The start of the function with which esbuild makes a namespace of what `require` returns. It has no source mappings. */
 const TO_NAMESPACE = 'var __toESM = (mod, isNodeMode, target) => ';
 const CALLABLE_NAMESPACE = `typeof mod === 'function' && !mod.__esModule ? new Proxy(mod, { get: (own, key) => (key === 'default' ? own : own[key]) }) : `;
+/** How esbuild defines the exports of CommonJS. Read too early in a cycle, they would throw, where those of tsc are undefined. */
+const EXPORT = '__defProp(target, name, { get: all[name], enumerable: true });';
+const LENIENT_EXPORT =
+  '__defProp(target, name, { get: ((get) => () => { try { return get(); } catch {} })(all[name]), enumerable: true });';
 
 export const inlineMap = (map: string): string =>
   `//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString('base64')}`;
@@ -91,7 +95,7 @@ export function toJavaScript(
   };
   try {
     const { code, map } = library('esbuild').transformSync(decorated ?? source, settings);
-    return { code: withCallableNamespaces(code, options), map };
+    return { code: withCallableNamespaces(code.replace(EXPORT, LENIENT_EXPORT), options), map };
   } catch (error) {
     const [first] = (error as Partial<BuildFailure>).errors ?? [];
     if (first === undefined) throw error;
