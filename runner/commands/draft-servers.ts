@@ -70,7 +70,8 @@ const SMTP: Server = {
 
 export const isDatabase = (server: Server): boolean => DATABASES.includes(server);
 
-export const serverNamed = (maker: 'postgres' | 'mongodb'): Server => DATABASES.find((server) => server.maker === maker) as Server;
+export const serverNamed = (maker: 'postgres' | 'mongodb' | 'redis' | 'smtp'): Server =>
+  [...DATABASES, REDIS, SMTP].find((server) => server.maker === maker) as Server;
 
 export const serversOf = (packages: ReadonlySet<string>): readonly Server[] =>
   [...DATABASES, REDIS, SMTP].filter(({ clients }) => clients.some((name) => packages.has(name)));

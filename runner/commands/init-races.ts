@@ -60,7 +60,7 @@ export function appOf(project: string, entry: string): ScriptProgram {
 export const descriptionName = ({ path }: ScriptProgram): string =>
   `${basename(path, extname(path))}.races.${path.endsWith('ts') ? 'ts' : 'js'}`;
 
-function sqlFilesIn(project: string): string | undefined {
+export function sqlFilesIn(project: string): string | undefined {
   const hasSql = (path: string): boolean =>
     path.endsWith('.sql') || readdirSync(join(project, path), { recursive: true }).some((name) => String(name).endsWith('.sql'));
   const schema = SCHEMAS.find((path) => existsSync(join(project, path)));

@@ -5,6 +5,7 @@ import type { InferredOptionTypes } from 'yargs';
 import { decodeText, parseJson } from '../../src/text/text-file.js';
 import { unwritten } from '../files/write-whole.js';
 import { printText } from '../output/print.js';
+import { EXIT } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Command, Help } from './command.js';
 import { flagWords, pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
@@ -17,7 +18,7 @@ import { missingText, type Source } from './init-missing.js';
 import { serverBinaries } from './draft-servers.js';
 import { type FirstRaces, firstRaces } from './init-races.js';
 import { interruptible } from './interrupt.js';
-import { ignoreInGit, record } from '../recording/record.js';
+import { record } from '../recording/record.js';
 import { type Job, racesJob, recordedRacesJob, type Repository, repositoryOf, stormJob, workflowOf } from './init-workflow.js';
 import { WORKLOAD_FILES, WORKLOAD_PATH } from './init-workload.js';
 import { servicePackages } from './service-packages.js';
@@ -88,12 +89,13 @@ const INIT_FLAGS = {
     describe: "With --races: run this test command, such as 'npm test', and describe its requests with the rows that they ran on",
     coerce: once('record'),
   },
+  strict: { type: 'boolean', describe: 'With --record: exit with 2 unless each request responds in the simulator as in the tests' },
   workload: { type: 'boolean', describe: 'Write a workload for a distributed system instead of the first simulation and its test' },
 } as const;
 
 const INIT_HELP: Help<keyof typeof INIT_FLAGS> = {
   groups: {
-    'What to write': ['workload', 'races', 'record'],
+    'What to write': ['workload', 'races', 'record', 'strict'],
   },
   common: ['workload', 'races', 'record'],
   examples: [
@@ -112,12 +114,13 @@ export const initCommand: Command<InferredOptionTypes<typeof INIT_FLAGS> & { rea
     yargs
       .positional('folder', { type: 'string', default: '.', describe: 'Directory of the project, which has its package.json' })
       .options(INIT_FLAGS),
-  handler: async ({ folder, races, record: tests, workload = false }) => {
+  handler: async ({ folder, races, record: tests, workload = false, strict = false }) => {
     if (workload && races !== undefined) throw new UsageError('--workload and --races write different files; run init once with each');
     if (tests !== undefined && (races === undefined || tests.trim() === ''))
       throw new UsageError('--record needs --races and a command, as in: init --races --record "npm test"');
+    if (strict && tests === undefined) throw new UsageError('--strict checks a recording; add --races and --record, or leave it out');
     if (races === undefined) printText(init(folder, workload));
-    else printText(await (tests === undefined ? initDraft(folder, races) : initRecorded(folder, races, tests)));
+    else printText(await (tests === undefined ? initDraft(folder, races) : initRecorded(folder, races, tests, strict)));
   },
 };
 
@@ -179,19 +182,18 @@ function initDraft(directory: string, entry: string): Promise<string> {
   return initRaces(directory, draft, racesJob(draft.path, draft.binaries), 'Complete its requests, and try it');
 }
 
-async function initRecorded(directory: string, entry: string, tests: string): Promise<string> {
+async function initRecorded(directory: string, entry: string, tests: string, isStrict: boolean): Promise<string> {
   manifestOf(directory);
   const project = resolve(directory);
   const recorded = await interruptible((signal) => record(project, entry, tests, signal));
-  ignoreInGit(project, recorded.path);
-  for (const [path, text] of recorded.files) write(join(directory, path), text);
+  if (isStrict && !recorded.isProved) process.exitCode = EXIT.usage;
   // The workflow goes into Git.
   noteSecrets('', tests);
   const shown = masked(` ${tests}`).slice(1);
   const recording = toolCommand('init', ...flagWords('races', recorded.entry), ...flagWords('record', shown));
   const job = recordedRacesJob(recorded.pathInClone, recorded.binaries, recording);
   const next = `${RECORDED_ADVICE}${shown === tests ? '' : MASKED_ADVICE}\n\nTry it`;
-  return `${recorded.summary}\n${await initRaces(directory, recorded, job, next)}`;
+  return `${recorded.summary}\n${await initRaces(directory, recorded, job, next)}\n${recorded.proof}`;
 }
 
 /** @param next introduces the commands */

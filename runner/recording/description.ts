@@ -1,38 +1,29 @@
-/** The description of a recording, and the files of its data. */
-import { existsSync, readFileSync } from 'node:fs';
-import { extname, join } from 'node:path';
+/** The description of a recording. */
 import { printable } from '../../reports/text.js';
-import { hostOf, type Server } from '../commands/draft-servers.js';
-import { near, openingLines, quoted, schemaOf } from '../commands/init-races.js';
+import { type Server, serverNamed } from '../commands/draft-servers.js';
+import { near, openingLines, quoted } from '../commands/init-races.js';
 import type { ScriptProgram } from '../commands/project-scripts.js';
 import type { Example, Examples } from './examples.js';
-import { withSimulatedExtensions } from './extensions.js';
-import type { Database, Exchange } from './journal.js';
+import type { Exchange, Peer } from './journal.js';
+import { type DataSource, type RecordedData, recordedData } from './recorded-data.js';
+import { namesPort, type RecordedHost, recordedHosts, withForwarded } from './recorded-hosts.js';
 import { recordedVariables } from './recorded-variables.js';
 
 /** The client of `races` sets these itself, or they say nothing. */
 const OF_CLIENT = /^(?:host|connection|content-length|transfer-encoding|accept-encoding|expect|sec-fetch-mode)$/;
 const USUAL_HEADER = /^(?:accept(?:-language)?: \*(?:\/\*)?|user-agent: (?:node|undici|lightMyRequest|node-superagent\/.*))$/;
-const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
 
-export interface Recording extends Examples {
-  readonly project: string;
+export interface Recording extends Examples, DataSource {
   readonly app: ScriptProgram;
-  /** The recorded database first. */
-  readonly servers: readonly Server[];
+  readonly peers: readonly Peer[];
+  /** Servers that the app needs, although no test has connected to them. */
+  readonly mocked: readonly Server[];
   readonly variables: readonly string[];
-  /** With the files of the recorder. */
-  readonly source: string;
-  /** Where the data goes, in the project. */
-  readonly target: string;
 }
 
-export interface Described {
+export interface Described extends Pick<RecordedData, 'files' | 'advice'> {
   readonly text: string;
-  /** Their contents, by their paths in the project. */
-  readonly files: ReadonlyMap<string, string>;
-  /** What the user should know about the schema. */
-  readonly advice: string | undefined;
+  readonly servers: readonly Server[];
 }
 
 /** A plain `__proto__` would set the prototype. */
@@ -74,67 +65,37 @@ const block = (name: string, lines: readonly string[]): readonly string[] =>
 
 const comment = (text: string): string => `// ${printable(text).replace(/[\n\r\u2028\u2029]/g, ' ')}`;
 
-interface Schema extends Pick<Described, 'advice'> {
-  /** The value of the option. */
-  readonly option: string | undefined;
-  readonly file?: readonly [path: string, text: string];
-}
-
-function schemaIn({ project, used, source, target }: Recording, { maker, name }: Database, server: Server): Schema {
-  const paths = [...new Set(used.map(({ state }) => join(source, state.schema)))];
-  const texts = paths.filter(existsSync).map((path) => readFileSync(path, 'utf8'));
-  // Mongoose creates collections and indexes while the tests run.
-  const [fullest] = texts.sort((a, b) => b.length - a.length);
-  const recorded = (file: string, text: string, advice?: string): Schema => {
-    const path = join(target, file);
-    return { option: `{ files: ${near(path)} }`, file: [path, text], advice };
-  };
-  if (fullest !== undefined && maker === 'mongodb')
-    return recorded('schema.json', JSON.stringify({ database: name, ...(JSON.parse(fullest) as object) }, undefined, 2));
-  if (fullest !== undefined) {
-    const { sql, leftOut } = withSimulatedExtensions(fullest);
-    const advice = `The schema leaves out extensions that cannot be simulated: ${leftOut.join(', ')}. A table or a query that needs one will fail.`;
-    return recorded('schema.sql', sql, leftOut.length === 0 ? undefined : advice);
-  }
-  const option = schemaOf(project, server);
-  const remedy =
-    option === undefined
-      ? "Unless the service creates its tables, put a working pg_dump in PATH and record again, or give postgres() { schema: { program: './migrate.js' } }."
-      : 'The description uses your migrations instead.';
-  return { option, advice: `The schema was not recorded: ${readFileSync(`${paths[0]}.error`, 'utf8')}. ${remedy}` };
+function hostLine({ name, server, port, isForwarded }: RecordedHost, schema: string | undefined): string {
+  const options = [...(isForwarded ? [] : [`port: ${port}`]), ...(schema === undefined ? [] : [`schema: ${schema}`])];
+  return `${keyOf(name)}: ${server.maker}(${options.length === 0 ? '' : `{ ${options.join(', ')} }`})`;
 }
 
 /** Call it with at least one example. */
 export function describe(recording: Recording): Described {
-  const { project, app, servers, used, unusable, source, target } = recording;
-  const [main, ...others] = servers as readonly [Server, ...Server[]];
-  // Each test worker may have a database of its own. The variables and the database must come from the same.
-  const { state, env: recorded } = used.at(-1) as Example;
+  const { project, app, peers, mocked, used, unusable } = recording;
+  // Each test worker may have servers of its own. The variables and the servers must come from the same.
+  const peersOf = ({ env }: Example): number => peers.filter((peer) => namesPort(env, peer)).length;
+  const { state, env: recorded } = used.toSorted((a, b) => peersOf(a) - peersOf(b)).at(-1) as Example;
   const { database } = state;
-  const isLocal = LOOPBACK.test(database.host);
-  const host = isLocal ? 'db' : database.host;
-  const schema = schemaIn(recording, database, main);
-  const options = [...(isLocal ? [] : [`port: ${database.port}`]), ...(schema.option === undefined ? [] : [`schema: ${schema.option}`])];
-  const ports = [
-    ...(isLocal ? [`${database.port}: 'db:${main.port}'`] : []),
-    ...others.map((server) => `${server.port}: '${hostOf(server, servers)}'`),
-  ];
-  const rows = [...new Set(used.map((one) => one.state.rows))];
-  const pathOf = (file: string): string => join(target, `${rows.indexOf(file) + 1}${extname(file)}`);
-  const env = Object.entries(recordedVariables(recorded, recording.variables, database, servers));
+  const hosts = recordedHosts(database, peers, recorded, mocked);
+  const [main] = hosts as readonly [RecordedHost];
+  const servers = [...new Set(hosts.map(({ server }) => server))];
+  const data = recordedData(recording, state);
+  const ports = hosts.filter(({ isForwarded }) => isForwarded).map(({ name, server, port }) => `${port}: '${name}:${server.port}'`);
+  const env = Object.entries(recordedVariables(recorded, recording.variables, database, [serverNamed(database.maker), ...mocked]));
   const lines = [
     '// Recorded from the tests. Git ignores this file and its data, since they hold rows, tokens and variables of the tests.',
     ...openingLines(project, app, servers),
     `  date: '${new Date(recording.dateMs).toISOString().replace('.000', '')}',`,
-    ...(schema.advice === undefined ? [] : [`  ${comment(schema.advice)}`]),
-    ...block('hosts', [
-      `${keyOf(host)}: ${main.maker}(${options.length === 0 ? '' : `{ ${options.join(', ')} }`})`,
-      ...others.map((server) => `${hostOf(server, servers)}: ${server.maker}()`),
-    ]),
+    ...data.advice.map((advice) => `  ${comment(advice)}`),
+    ...block(
+      'hosts',
+      hosts.map((host) => hostLine(host, host === main ? data.schema : undefined)),
+    ),
     ...(ports.length === 0 ? [] : [`  ports: { ${ports.join(', ')} },`]),
     ...block(
       'env',
-      env.map(([name, value]) => `${keyOf(name)}: ${quoted(value)}`),
+      env.map(([name, value]) => `${keyOf(name)}: ${quoted(withForwarded(value, hosts))}`),
     ),
     ...block(
       'requests',
@@ -142,12 +103,11 @@ export function describe(recording: Recording): Described {
     ),
     ...block(
       'data',
-      used.map((one) => `${quoted(one.name)}: { ${keyOf(host)}: ${near(pathOf(one.state.rows))} }`),
+      used.map((one) => `${quoted(one.name)}: { ${keyOf(main.name)}: ${near(data.pathOf(one))} }`),
     ),
     '});',
     ...(unusable.length === 0 ? [] : ['', '// Not used:', ...unusable.map(([route, reason]) => comment(`  ${route}: ${reason}`))]),
     '',
   ];
-  const data = rows.map((file) => [pathOf(file), readFileSync(join(source, file), 'utf8')] as const);
-  return { text: lines.join('\n'), files: new Map([...data, ...(schema.file === undefined ? [] : [schema.file])]), advice: schema.advice };
+  return { text: lines.join('\n'), files: data.files, advice: data.advice, servers };
 }

@@ -1,5 +1,7 @@
 /** Chooses one recorded request for each route, perhaps with that of a second user, and a date at which their tokens are valid. */
+import { LAST_EPOCH_MS } from '../../src/races/judge/epoch.js';
 import { groupedBy } from '../../src/races/judge/paths.js';
+import { failsByProtocol } from '../../src/races/judge/statuses.js';
 import type { Exchange, State } from './journal.js';
 import { claimsOf, JWT } from './jwt.js';
 import { otherUsersOf, userOf } from './other-users.js';
@@ -8,7 +10,7 @@ const ID = /^(?:\d+|(?=.*\d)[\w-]{16,})$/;
 /** A token must outlast the start of the service and a trial. */
 const VALID_MS_MIN = 30_000;
 
-export type Example = Exchange & { readonly name: string; readonly state: State };
+export type Example = Exchange & { readonly name: string; readonly state: State; readonly isOfOtherUser?: boolean };
 
 export interface Examples {
   /** In the order of their paths. */
@@ -77,15 +79,28 @@ const schemaOf = ({ state }: Example): string => (state.database.maker === 'mong
 const byMerit = (a: Example, b: Example): number => Number(a.overlaps) - Number(b.overlaps) || b.writes - a.writes;
 const bySize = (a: Example, b: Example): number => a.state.bytes - b.state.bytes || b.atMs - a.atMs;
 
+/** Whether a response of GraphQL or JSON-RPC reports an error. Undefined if the recorder has not seen all of it as JSON. */
+export function failsInBody({ reply = '' }: Pick<Exchange, 'reply'>): boolean | undefined {
+  try {
+    return failsByProtocol(JSON.parse(reply));
+  } catch {
+    return undefined;
+  }
+}
+
+/** A mutation may have done its work, and report an error for one field. */
+const succeeds = (one: Exchange): boolean => one.status < 400 && (one.writes > 0 || failsInBody(one) !== true);
+
 function reasonOf(all: readonly Exchange[]): string {
   const successes = all.filter(({ status }) => status < 400);
   if (successes.length === 0) return `the tests got only ${[...new Set(all.map(({ status }) => status))].sort((a, b) => a - b).join(', ')}`;
+  if (!successes.some(succeeds)) return 'the tests got only responses with errors';
   return successes.find(({ problem }) => problem !== undefined)?.problem ?? 'it sent nothing to PostgreSQL or MongoDB';
 }
 
 export function examplesOf(exchanges: readonly Exchange[], known: Routes): Examples {
   const named = exchanges.map((one) => ({ ...one, name: nameOf(one, known) })).sort((a, b) => a.atMs - b.atMs);
-  const complete = named.filter((one): one is Example => one.status < 400 && one.state !== undefined && one.problem === undefined);
+  const complete = named.filter((one): one is Example => succeeds(one) && one.state !== undefined && one.problem === undefined);
   const schema = bestOf(complete.map(schemaOf), complete, (one, candidate) => schemaOf(one) === candidate);
   const fitting = complete.filter((one) => schemaOf(one) === schema);
 
@@ -94,7 +109,7 @@ export function examplesOf(exchanges: readonly Exchange[], known: Routes): Examp
     const [fromMs = 0, toMs = 0] = validity.get(one) ?? [];
     return fromMs <= atMs && atMs + VALID_MS_MIN < toMs;
   };
-  const seconds = fitting.map(({ atMs }) => Math.ceil(atMs / 1_000) * 1_000);
+  const seconds = fitting.map(({ atMs }) => Math.min(LAST_EPOCH_MS, Math.max(0, Math.ceil(atMs / 1_000) * 1_000)));
   const dateMs = bestOf(seconds, fitting, isValid) ?? 0;
 
   const others = new Map([...otherUsersOf(named)].filter(([, other]) => isValid(other, dateMs)));
@@ -115,7 +130,7 @@ export function examplesOf(exchanges: readonly Exchange[], known: Routes): Examp
   const unreached = known.filter((route) => !isReached(route)).map((route) => [route.join(' '), 'no test requests it'] as const);
   const used = chosen.flatMap((one) => {
     const other = others.get(one);
-    return other === undefined ? [one] : [one, { ...other, name: `${one.name} as another user`, state: one.state }];
+    return other === undefined ? [one] : [one, { ...other, name: `${one.name} as another user`, state: one.state, isOfOtherUser: true }];
   });
   const routesOfOneUser = chosen.filter((one) => one.writes > 0 && userOf(one) !== '' && !others.has(one)).length;
   return { used, routes: chosen.length, routesOfOneUser, unusable: [...unusable, ...unreached], dateMs };

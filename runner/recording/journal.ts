@@ -9,15 +9,23 @@ export const TOO_LARGE_FILE = 'too-large';
 /** Each thread appends to a file with this ending, one `Exchange` a line. */
 export const JOURNAL_ENDING = '.jsonl';
 
+/** Each file with this ending has one `Peer` in JSON. */
+export const PEER_ENDING = '.peer';
+
 export const ROWS_MAX = 20_000;
 export const DATA_BYTES_MAX = 10_000_000;
 export const BODY_BYTES_MAX = 1_000_000;
 
-export interface Database {
-  readonly maker: 'postgres' | 'mongodb';
+/** A server to which the tests have connected. */
+export interface Peer {
+  readonly maker: 'postgres' | 'mongodb' | 'redis' | 'smtp';
   /** `localhost` for a Unix socket. */
   readonly host: string;
   readonly port: number;
+}
+
+export interface Database extends Peer {
+  readonly maker: 'postgres' | 'mongodb';
   readonly name: string;
 }
 
@@ -29,9 +37,15 @@ export interface State {
   readonly bytes: number;
   /** The name of the file with the schema. If it does not exist, the same name with `.error` says why. */
   readonly schema: string;
+  /** The name of the file with the roles and settings of PostgreSQL, as SQL. */
+  readonly session?: string;
+  /** The tables that the app's role may not read. */
+  readonly unreadable?: readonly string[];
 }
 
 export interface Exchange {
+  /** Within its file. A later line with the same id replaces this one. */
+  readonly id?: number;
   readonly method: string;
   readonly url: string;
   /** The pattern of the path, if the framework shows it. */
@@ -40,6 +54,8 @@ export interface Exchange {
   /** In Base64. */
   readonly body: string;
   readonly status: number;
+  /** The beginning of the response's body, if it was seen. */
+  readonly reply?: string | undefined;
   /** On the app's clock, which a test may have faked. */
   readonly atMs: number;
   readonly env: Readonly<Record<string, string>>;

@@ -1,26 +1,33 @@
-/** `init --races --record`: runs the tests, and makes a description of their requests. */
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+/** `init --races --record`: runs the tests, makes a description of their requests, and tries it. */
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative, sep } from 'node:path';
+import { dirname, join, relative, sep } from 'node:path';
 import { counted, printable } from '../../reports/text.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { isDatabase, serverNamed, serversOf } from '../commands/draft-servers.js';
+import { findProgram } from '../../src/servers/lockstep/programs.js';
+import { isDatabase, type Server, serversOf } from '../commands/draft-servers.js';
 import { appOf, descriptionName, type FirstRaces } from '../commands/init-races.js';
 import { routesOf } from '../commands/read-routes.js';
-import { servicePackages } from '../commands/service-packages.js';
-import { unwritten } from '../files/write-whole.js';
-import { describe } from './description.js';
+import { installedAt, servicePackages } from '../commands/service-packages.js';
+import { unwritten, writeWholeSync } from '../files/write-whole.js';
+import { printText } from '../output/print.js';
+import { describe, type Recording } from './description.js';
 import { type Examples, examplesOf } from './examples.js';
+import { isProved, proofText, prove } from './proof/prove.js';
+import { type Attempt, bestAttempt, mockedServers } from './proof/repairs.js';
 import { variableNames } from './recorded-variables.js';
 import { runTests, type Tested } from './run-tests.js';
 
 /** The findings of `races` go there too, and show the same rows. */
 const OWN_DIRECTORY = '.kelpie-dst';
+const PGLITE = '@electric-sql/pglite';
 const BY_HAND = 'or leave out --record for a draft to complete by hand';
 
 export interface Recorded extends FirstRaces {
-  /** The contents of the data, by their paths in the project. */
-  readonly files: ReadonlyMap<string, string>;
+  /** How its requests have fared in the simulator. */
+  readonly proof: string;
+  /** Whether each has responded as in the tests. */
+  readonly isProved: boolean;
   /** The name that the description gets in a fresh clone. */
   readonly pathInClone: string;
   /** Of the service, in the project. */
@@ -34,7 +41,7 @@ const ignoredIn = (project: string): readonly string[] => textOf(join(project, '
 const targetOf = (path: string): string => join(OWN_DIRECTORY, 'recording', path.replace(/\.races\.\w+$/, ''));
 
 /** Throws UsageError. */
-export function ignoreInGit(project: string, description: string): void {
+function ignoreInGit(project: string, description: string): void {
   const path = join(project, '.gitignore');
   try {
     const lines = [`/${OWN_DIRECTORY}/`, ignoreLineOf(description)].filter((line) => !ignoredIn(project).includes(line));
@@ -64,11 +71,60 @@ function nothingUsable(command: string, { exchanges, ending }: Tested, examples:
       `--record: '${command}'${failure} sent no request that can be used:\n${unusableText(examples)}Only requests that succeed and use PostgreSQL or MongoDB are recorded, and MySQL is not. Record other tests, ${BY_HAND}`,
     );
   return new UsageError(
-    `--record: '${command}'${failure} sent no request to a Node server that it started; name tests that use supertest, fastify.inject or a listening server outside a container, ${BY_HAND}`,
+    `--record: '${command}'${failure} sent no request to a Node server that it started; name tests that use supertest, fastify.inject, a fetch handler or a listening server outside a container, ${BY_HAND}`,
   );
 }
 
-/** Writes nothing into the project. Throws UsageError. @param entry empty for the program of the script `start` */
+/** Replaces the files of an earlier attempt. Throws UsageError. */
+function writeFiles({ project, target }: Recording, files: Iterable<readonly [path: string, text: string]>): void {
+  rmSync(join(project, target), { recursive: true, force: true });
+  for (const [path, text] of files) {
+    try {
+      mkdirSync(dirname(join(project, path)), { recursive: true });
+      writeWholeSync(join(project, path), text);
+    } catch (error) {
+      throw unwritten(path, 'file', error);
+    }
+  }
+}
+
+/** What the simulator lacks to run these servers. */
+async function uninstalled(project: string, servers: readonly Server[]): Promise<readonly string[]> {
+  const packages = servers.some(({ maker }) => maker === 'postgres') && installedAt(PGLITE, project) === undefined ? [PGLITE] : [];
+  const programs = servers.map(async ({ binary, maker }) =>
+    binary === undefined
+      ? []
+      : findProgram(binary).then(
+          () => [],
+          () => [maker],
+        ),
+  );
+  return [...packages, ...(await Promise.all(programs)).flat()];
+}
+
+/** Leaves no description behind. */
+async function tried(recording: Recording, path: string, signal: AbortSignal): Promise<Attempt> {
+  const { project, used } = recording;
+  const missing = await uninstalled(project, describe(recording).servers);
+  if (missing.length > 0) {
+    const proof = { obstacle: `it needs ${missing.join(' and ')}; install that as shown above`, mismatches: [], unreached: [] };
+    // Only an attempt could show that the app does without them.
+    return { recording: { ...recording, mocked: mockedServers(recording) }, proof, notes: [] };
+  }
+  printText('\nStarting the app in the simulator.\n');
+  try {
+    return await bestAttempt(recording, (one) => {
+      const { text, files } = describe(one);
+      writeFiles(one, [...files, [path, text]]);
+      return prove(project, path, used, signal);
+    });
+  } finally {
+    rmSync(join(project, path), { force: true });
+    writeFiles(recording, []);
+  }
+}
+
+/** Writes the data into the project, and lets Git ignore it and the description. Throws UsageError. @param entry empty for the program of the script `start` */
 export async function record(project: string, entry: string, command: string, signal: AbortSignal): Promise<Recorded> {
   const app = appOf(project, entry);
   const drafted = serversOf(servicePackages(project, app.path));
@@ -79,30 +135,32 @@ export async function record(project: string, entry: string, command: string, si
   try {
     const tested = await runTests({ command, project, directory: source, variables, signal });
     const examples = examplesOf(tested.exchanges, routesOf(app.path, project));
-    const [first] = examples.used;
-    if (first === undefined) throw nothingUsable(command, tested, examples);
+    if (examples.used.length === 0) throw nothingUsable(command, tested, examples);
 
-    const main = serverNamed(first.state.database.maker);
-    const servers = [main, ...drafted.filter((server) => !isDatabase(server))];
     const exists = (path: string): boolean => existsSync(join(project, path));
     const path = firstName(descriptionName(app), (one) => !exists(one) && !exists(targetOf(one)));
-    const { text, files, advice } = describe({ ...examples, project, app, servers, variables, source, target: targetOf(path) });
+    ignoreInGit(project, path);
+    const observed = { ...examples, project, app, peers: tested.peers, variables, source, target: targetOf(path) };
+    const { recording, proof, notes } = await tried({ ...observed, mocked: [], startsOnRows: false }, path, signal);
+    const { text, files, advice, servers } = describe(recording);
+    writeFiles(recording, files);
     const summary = [
       `\nRecorded ${counted(examples.routes, 'route')} from ${counted(tested.exchanges.length, 'request')}.\n`,
       tested.ending === 0 ? '' : `The tests ended with ${tested.ending}, so routes may be missing.\n`,
       examples.routesOfOneUser === 0 ? '' : oneUserText(examples),
       examples.unusable.length === 0 ? '' : `Not used:\n${unusableText(examples)}`,
-      advice === undefined ? '' : `${printable(advice)}\n`,
+      ...[...advice, ...notes].map((sentence) => `${printable(sentence)}\n`),
     ];
     return {
       path,
       text,
-      files,
+      proof: proofText(proof, examples.used),
+      isProved: isProved(proof),
       entry: `./${relative(project, app.path).replaceAll(sep, '/')}`,
       pathInClone: firstName(descriptionName(app), (one) => !exists(one) || ignoredIn(project).includes(ignoreLineOf(one))),
       summary: summary.join(''),
-      needsPglite: main.maker === 'postgres',
-      binaries: main.binary === undefined ? [] : [main.binary],
+      needsPglite: servers.some(({ maker }) => maker === 'postgres'),
+      binaries: servers.flatMap(({ binary }) => binary ?? []),
     };
   } finally {
     rmSync(source, { recursive: true, force: true });

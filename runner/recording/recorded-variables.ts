@@ -5,7 +5,7 @@ import { variablesReadBy } from '../commands/read-variables.js';
 import type { Database } from './journal.js';
 
 /** Packages read these: drivers of PostgreSQL, and most frameworks. */
-const OF_PACKAGES = ['PGHOST', 'PGPORT', 'PGUSER', 'PGDATABASE', 'NODE_ENV'];
+const OF_PACKAGES = ['PGHOST', 'PGPORT', 'PGUSER', 'PGDATABASE', 'PGOPTIONS', 'NODE_ENV'];
 /** They describe this machine. */
 const OF_MACHINE = /^(?:PATH|HOME|PWD|TMPDIR|NODE_OPTIONS)$/;
 /** As in `required('JWT_SECRET')`, which matters only where the code has `env[name]`. */
@@ -21,8 +21,8 @@ export function variableNames(entry: string, project: string): readonly string[]
 }
 
 /**
- * Simulated servers accept any login, so the other servers get made-up values. So does the URL of a database to which the tests connect by themselves.
- * @param servers the recorded database first
+ * Simulated servers accept any login, so those that the tests have mocked get made-up values. So does the URL of a database to which the tests connect by themselves.
+ * @param servers the recorded database, and then the mocked servers
  */
 export function recordedVariables(
   recorded: Readonly<Record<string, string>>,

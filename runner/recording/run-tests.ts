@@ -6,7 +6,17 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { shellCommand } from '../../reports/shell-command.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { DATA_BYTES_MAX, DIRECTORY_VARIABLE, type Exchange, JOURNAL_ENDING, ROWS_MAX, TOO_LARGE_FILE, VARIABLES_FILE } from './journal.js';
+import {
+  DATA_BYTES_MAX,
+  DIRECTORY_VARIABLE,
+  type Exchange,
+  JOURNAL_ENDING,
+  type Peer,
+  PEER_ENDING,
+  ROWS_MAX,
+  TOO_LARGE_FILE,
+  VARIABLES_FILE,
+} from './journal.js';
 
 const PRELOAD = new URL('./recorder/preload.js', import.meta.url);
 const POLL_MS = 200;
@@ -25,6 +35,7 @@ export interface TestRun {
 
 export interface Tested {
   readonly exchanges: readonly Exchange[];
+  readonly peers: readonly Peer[];
   /** The exit code, or the name of a signal. */
   readonly ending: number | string;
 }
@@ -46,11 +57,16 @@ function environmentOf(directory: string): NodeJS.ProcessEnv {
 }
 
 /** A process that was killed may have left a part of its last line. */
-const exchangesIn = (directory: string): readonly Exchange[] =>
+function exchangesIn(journal: string): readonly Exchange[] {
+  const lines = journal.split('\n').slice(0, -1);
+  return [...new Map(lines.map((line) => JSON.parse(line) as Exchange).map((one) => [one.id, one])).values()];
+}
+
+const textsIn = (directory: string, ending: string): readonly string[] =>
   readdirSync(directory)
-    .filter((name) => name.endsWith(JOURNAL_ENDING))
-    .flatMap((name) => readFileSync(join(directory, name), 'utf8').split('\n').slice(0, -1))
-    .map((line) => JSON.parse(line) as Exchange);
+    .filter((name) => name.endsWith(ending))
+    .map((name) => readFileSync(join(directory, name), 'utf8'))
+    .filter((text) => text !== '');
 
 /** Throws UsageError for a database that is too large, after it has ended the tests. */
 export async function runTests({ command, project, directory, variables, signal }: TestRun): Promise<Tested> {
@@ -73,5 +89,9 @@ export async function runTests({ command, project, directory, variables, signal 
     throw new UsageError(
       `--record: the database '${readFileSync(tooLarge, 'utf8')}' has more than ${ROWS_MAX} rows or ${DATA_BYTES_MAX / 1e6} MB, so the tests were stopped and nothing was kept; run them on a database that has only their own data`,
     );
-  return { exchanges: exchangesIn(directory), ending: code ?? killedBy };
+  return {
+    exchanges: textsIn(directory, JOURNAL_ENDING).flatMap(exchangesIn),
+    peers: textsIn(directory, PEER_ENDING).map((text) => JSON.parse(text) as Peer),
+    ending: code ?? killedBy,
+  };
 }

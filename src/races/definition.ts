@@ -10,7 +10,7 @@ import { PROGRAM_OPTIONS } from '../simulation-api/host-options.js';
 import type { HostProgram, JsonValue } from '../simulation-api/sim.js';
 import { type Ignored, ignoredField, refuseIfStrict } from '../core/ignored-input.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from './race-request.js';
-import { USUAL_EPOCH_MS } from './judge/epoch.js';
+import { LAST_EPOCH_MS } from './judge/epoch.js';
 import { checkRules, type RaceRule } from './rules/rule.js';
 import { unusedInstances } from './worker-instances.js';
 import { type Defaults, ignoredDefaults } from '../core/defaults.js';
@@ -56,7 +56,7 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
    * after the setup. It has INSERT statements for PostgreSQL and MySQL, and `{ "collection": [documents] }` in Extended JSON for MongoDB.
    */
   readonly data?: Readonly<Record<string, Readonly<Record<string, string>>>>;
-  /** When the simulated clock begins, such as `2026-06-01T10:00:00Z`, for recorded tokens. The default and the earliest is 1 January 2026. */
+  /** When the simulated clock begins, such as `2026-06-01T10:00:00Z`, for recorded tokens. The default is 1 January 2026. */
   readonly date?: string;
   /** An OpenAPI or Swagger document in JSON or YAML, whose examples become requests. */
   readonly openapi?: string;
@@ -187,8 +187,8 @@ const isBodyPattern = (value: unknown): boolean =>
 
 /** A time without a zone would depend on the machine. */
 function isDate(value: unknown): boolean {
-  const isIso = typeof value === 'string' && /^2[01]\d\d-\d\d-\d\d(?:T[\d:.]+(?:Z|[+-]\d\d:\d\d))?$/.test(value);
-  return isIso && Date.parse(value) >= USUAL_EPOCH_MS;
+  const isIso = typeof value === 'string' && /^\d{4}-\d\d-\d\d(?:T[\d:.]+(?:Z|[+-]\d\d:\d\d))?$/.test(value);
+  return isIso && Date.parse(value) >= 0 && Date.parse(value) <= LAST_EPOCH_MS;
 }
 
 /** Throws UsageError. */
@@ -222,7 +222,7 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   checkProviders(definition);
   const isFiles = (files: unknown): boolean => isMapOf(files, (file) => typeof file === 'string');
   need(isMapOf(definition.data ?? {}, isFiles), 'data', "like { pay: { db: './unpaid.sql' } }");
-  need(definition.date === undefined || isDate(definition.date), 'date', "like '2026-06-01T10:00:00Z', and in the years 2026 to 2199");
+  need(definition.date === undefined || isDate(definition.date), 'date', "like '2026-06-01T10:00:00Z', and in the years 1970 to 2249");
   if (definition.rules !== undefined) checkRules(definition.rules);
   const isPeriod = typeof gracePeriodMs === 'number' && gracePeriodMs > 0 && gracePeriodMs <= GRACE_PERIOD_MS_MAX;
   need(isPeriod, 'gracePeriodMs', `a number of milliseconds above 0 and up to ${GRACE_PERIOD_MS_MAX}`);

@@ -1,5 +1,5 @@
 /** A definition as a scenario. The plan of a run is in the workload of its case, so every command that takes a case can replay a finding. */
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import type { Environment } from '../core/environment.js';
 import { describing } from '../core/event-descriptions.js';
 import { isOn, keepIgnored } from '../core/ignored-input.js';
@@ -13,10 +13,12 @@ import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
 import type { Watching } from '../core/watching.js';
 import { nodeEnvironment } from '../node/environment.js';
+import { buildAdviceFor } from '../node/loader/project-build.js';
 import { checkNode } from '../node/probes.js';
 import { currentProcess } from '../node/process/current-process.js';
 import { keyOf as keyOfAnswer, savedAnswer, sealed } from '../servers/lockstep/saved-answers.js';
 import { loading, unguarded } from '../sim/guard/gate.js';
+import type { SimCalendar } from '../sim/run/calendar.js';
 import type { Simulated, SimulateOptions } from '../sim/simulate-options.js';
 import { simulate } from '../sim/simulate.js';
 import { plainCase } from '../simulation-api/discovery.js';
@@ -69,6 +71,8 @@ export interface Observed extends Played {
   /** Why the description is wrong or the service did not start. */
   readonly mistake: string | undefined;
   readonly exported?: ExportedTrial;
+  /** For an app in TypeScript that has never listened. */
+  readonly buildAdvice?: string;
 }
 
 export interface WarmPlayed extends Played {
@@ -201,6 +205,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     const described = { ...(await stage.parts.program()), ignoresNames: isOn(optionOf(scenario, 'ignoresNames')) };
     setEpoch(described.date);
     if (epochMs() > USUAL_EPOCH_MS) stage.calendar?.skip((epochMs() - USUAL_EPOCH_MS) * 1_000);
+    else if (epochMs() < USUAL_EPOCH_MS) (stage.calendar as SimCalendar).setBack((USUAL_EPOCH_MS - epochMs()) * 1_000);
     const service = new Service(described, surroundings, habits.usesSnapshot ? prepared?.snapshot : undefined);
     const playing = new Playing(new TrialStage(service, platform));
     current.playing = playing;
@@ -322,7 +327,15 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       const { playing, mistake, exported } = current;
       // It would keep the whole service in memory.
       current = {};
-      return { ...(playing?.played ?? NOT_PLAYED), run, mistake: badInput ?? mistake, ...(exported && { exported }) };
+      const isUnstarted = playing !== undefined && playing.stage.tap.apps.length > 0 && playing.stage.tap.port === undefined;
+      const buildAdvice = isUnstarted ? buildAdviceFor(resolve(dirname(file), definition.app), dirname(file)) : undefined;
+      return {
+        ...(playing?.played ?? NOT_PLAYED),
+        run,
+        ...(buildAdvice !== undefined && { buildAdvice }),
+        mistake: badInput ?? mistake,
+        ...(exported && { exported }),
+      };
     },
     assume(run, baselines) {
       known = { key: keyOf(run), baselines };

@@ -3,15 +3,24 @@
  * same connection. So it needs no password, finds the database of each test worker, and sees the rows of a test that will be rolled back.
  */
 import { type OnReadOpts, Socket } from 'node:net';
-import { TOO_LARGE_FILE } from '../journal.js';
+import { type Peer, TOO_LARGE_FILE } from '../journal.js';
 import { MongodbSession } from './mongodb.js';
 import { PostgresSession } from './postgres.js';
 import type { Progress, Recorder } from './recorder.js';
-import type { Send, Session } from './session.js';
+import type { Address, Send, Session, Statement } from './session.js';
 
 const HEAD_BYTES = 5;
+/** How clients begin to talk to the servers whose data is not recorded. */
+const OPENINGS: readonly (readonly [Peer['maker'], RegExp])[] = [
+  ['redis', /^\*\d+\r\n(?:\$|$)/],
+  ['smtp', /^(?:EHLO|HELO) /i],
+];
+const OPENING_BYTES = 16;
 
 type Write = (this: Socket, ...args: unknown[]) => boolean;
+
+const bytesOf = (chunk: unknown): Buffer =>
+  ArrayBuffer.isView(chunk) ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength) : Buffer.from(String(chunk));
 
 /** While the rows are read, what the app sends on any connection. */
 let held: (() => void)[] | undefined;
@@ -74,12 +83,13 @@ function divertReplies(socket: Socket, session: Session, write: Write): Send {
     });
 }
 
-async function readFor(requests: readonly Progress[], session: Session, send: Send): Promise<void> {
+async function readFor(requests: readonly Progress[], session: Session, send: Send, next: Statement): Promise<void> {
   const result = await session.read(send).then(
     (state) => ({ state }),
     (error: Error) => ({ problem: `its rows could not be read: ${error.message}` }),
   );
-  for (const progress of requests) Object.assign(progress, result);
+  const awaitsSettings = session.hidesRows && next === 'preparation';
+  for (const progress of requests) Object.assign(progress, awaitsSettings ? { awaitsSettings } : result);
   const waiting = held ?? [];
   held = undefined;
   for (const proceed of waiting) proceed();
@@ -89,22 +99,29 @@ function follow(socket: Socket, session: Session, write: Write, recorder: Record
   const send = divertReplies(socket, session, write);
   /** The requests that were in progress when the transaction began. */
   let owners: readonly Progress[] = [];
-  const onStatement = (): void => {
+  const onStatement = (statement: Statement): void => {
     if (!session.isInTransaction) owners = [...recorder.open];
     for (const { databases } of recorder.open) databases.add(`${session.database.maker} ${session.database.name}`);
     const unread = [...recorder.open].filter(({ state, problem }) => (state ?? problem) === undefined);
     if (unread.length === 0 || recorder.has(TOO_LARGE_FILE)) return;
+    // A read takes the first snapshot of a transaction, after which its isolation level cannot be set.
+    if (statement === 'preparation' && (session.isInTransaction || unread.every(({ awaitsSettings }) => awaitsSettings))) return;
+    if (statement === 'first' && session.isInTransaction) {
+      for (const progress of unread)
+        progress.problem = "it sets the isolation level of the test's transaction and uses data in one query; send them as two";
+      return;
+    }
     // A read would fix the snapshot of another request's transaction, and make its SET TRANSACTION fail.
-    const isTaken = session.isInTransaction && owners.some((owner) => recorder.open.has(owner));
+    const isTaken = session.isInTransaction && owners.some((owner) => recorder.open.has(owner) && !unread.includes(owner));
     if (session.isIdle && !isTaken) {
       held = [];
-      void readFor(unread, session, send);
+      void readFor(unread, session, send, statement);
     } else for (const progress of unread) progress.problem = 'its connection was busy when it began';
   };
   const ownWrite = (...args: unknown[]): boolean => {
-    const [chunk] = args;
-    const bytes = ArrayBuffer.isView(chunk) ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength) : Buffer.from(String(chunk));
-    if (held === undefined && session.isStatement(bytes)) onStatement();
+    const bytes = bytesOf(args[0]);
+    const statement = held === undefined ? session.statementIn(bytes) : undefined;
+    if (statement !== undefined) onStatement(statement);
     if (held !== undefined) return held.push(() => ownWrite(...args)) > 0;
     session.onSent(bytes);
     return write.apply(socket, args);
@@ -118,18 +135,34 @@ function follow(socket: Socket, session: Session, write: Write, recorder: Record
   Object.assign(socket, { write: ownWrite, end: ownEnd });
 }
 
+/** Only a private field of Node has the name that the app has connected to. */
+const addressOf = (socket: Socket): Address => ({
+  host: (Reflect.get(socket, '_host') as string | null) ?? socket.remoteAddress ?? 'localhost',
+  port: socket.remotePort ?? 0,
+});
+
+function notePeer(socket: Socket, maker: Peer['maker'], recorder: Recorder): void {
+  const note = (): void => {
+    // A fake server within the tests writes the same protocol, to a socket that it has accepted.
+    if (socket.remotePort !== undefined && !Reflect.get(socket, 'server')) recorder.notePeer({ maker, ...addressOf(socket) });
+  };
+  if (socket.connecting) socket.once('connect', note);
+  else note();
+}
+
 export function watchConnections(recorder: Recorder): void {
   const seen = new WeakSet<Socket>();
   const write = Reflect.get(Socket.prototype, 'write') as Write;
   Socket.prototype.write = function (this: Socket, ...args: unknown[]): boolean {
-    const [chunk] = args;
     if (!seen.has(this)) {
-      const bytes = ArrayBuffer.isView(chunk) ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength) : Buffer.alloc(0);
+      const bytes = bytesOf(args[0]);
       if (!PostgresSession.asksForTls(bytes)) seen.add(this);
       const Kind = [PostgresSession, MongodbSession].find((one) => one.beginsWith(bytes));
-      // Only this field of Node has the name that the app has connected to.
-      const host = (Reflect.get(this, '_host') as string | null) ?? this.remoteAddress ?? 'localhost';
-      if (Kind !== undefined) follow(this, new Kind({ host, port: this.remotePort ?? 0 }, recorder, bytes), write, recorder);
+      const session = Kind && new Kind(addressOf(this), recorder, bytes);
+      if (session !== undefined) follow(this, session, write, recorder);
+      const maker =
+        session?.database.maker ?? OPENINGS.find(([, opening]) => opening.test(bytes.toString('latin1', 0, OPENING_BYTES)))?.[0];
+      if (maker !== undefined) notePeer(this, maker, recorder);
     }
     return write.apply(this, args);
   };

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import type * as Bson from 'bson';
 import { DATA_BYTES_MAX, type Database, ROWS_MAX, type State } from '../journal.js';
 import { hashOf, type Recorder } from './recorder.js';
-import type { Address, Send, Session } from './session.js';
+import type { Address, Send, Session, Statement } from './session.js';
 
 const OP_QUERY = 2_004;
 const OP_MSG = 2_013;
@@ -31,6 +31,7 @@ export class MongodbSession implements Session {
   isIdle = false;
   /** A transaction belongs to a session, which the recorder's commands do not name. */
   readonly isInTransaction = false;
+  readonly hidesRows = false;
   readonly #recorder: Recorder;
 
   constructor(address: Address, recorder: Recorder) {
@@ -46,11 +47,11 @@ export class MongodbSession implements Session {
     return bytes.readInt32LE(0);
   }
 
-  isStatement(bytes: Buffer): boolean {
-    if (![READS, WRITES].some((names) => names.test(commandIn(bytes)))) return false;
+  statementIn(bytes: Buffer): Statement | undefined {
+    if (![READS, WRITES].some((names) => names.test(commandIn(bytes)))) return undefined;
     const at = bytes.lastIndexOf('\u0002$db\0') + '.$db.'.length + 4;
     this.database = { ...this.database, name: bytes.toString('utf8', at, bytes.indexOf(0, at)) };
-    return true;
+    return 'ordinary';
   }
 
   onSent(bytes: Buffer): void {

@@ -3,11 +3,14 @@ import { createHash, randomUUID } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import vm from 'node:vm';
-import { type Exchange, JOURNAL_ENDING, type State, TOO_LARGE_FILE, VARIABLES_FILE } from '../journal.js';
+import { type Exchange, JOURNAL_ENDING, type Peer, PEER_ENDING, type State, TOO_LARGE_FILE, VARIABLES_FILE } from '../journal.js';
 
 const CONTEXTS_MAX = 20;
 
 export interface Progress {
+  readonly id: number;
+  /** Whether row security may hide rows until the request has made its settings. */
+  awaitsSettings?: boolean;
   state?: State;
   problem?: string;
   writes: number;
@@ -24,6 +27,7 @@ export class Recorder {
   readonly open = new Set<Progress>();
   readonly #directory: string;
   readonly #journal = randomUUID() + JOURNAL_ENDING;
+  #begun = 0;
   #contexts: readonly WeakRef<Globals>[] = [];
 
   constructor(directory: string) {
@@ -71,17 +75,26 @@ export class Recorder {
   }
 
   begin(): Progress {
-    const progress = { writes: 0, overlaps: this.open.size > 0, databases: new Set<string>() };
+    const progress = { id: this.#begun++, writes: 0, overlaps: this.open.size > 0, databases: new Set<string>() };
     for (const other of this.open) other.overlaps = true;
     this.open.add(progress);
     return progress;
+  }
+
+  notePeer(peer: Peer): void {
+    const text = JSON.stringify(peer);
+    try {
+      this.keep(hashOf(text) + PEER_ENDING, text);
+    } catch {
+      // A process that outlives the command finds no directory.
+    }
   }
 
   noteWrite(): void {
     for (const progress of this.open) progress.writes++;
   }
 
-  end(progress: Progress, seen: Pick<Exchange, 'method' | 'url' | 'route' | 'headers' | 'body' | 'status'>): void {
+  end(progress: Progress, seen: Pick<Exchange, 'method' | 'url' | 'route' | 'headers' | 'body' | 'status' | 'reply'>): void {
     const { databases, ...rest } = progress;
     const several = databases.size > 1 && { problem: `it uses several databases: ${[...databases].join(', ')}` };
     try {

@@ -1,7 +1,8 @@
-/** Watches the requests that servers of this thread get, and those of `fastify.inject`, which needs no server. None is delayed. */
+/** Watches the requests that servers of this thread get, and those of `fastify.inject` and fetch handlers, which need no server. None is delayed. */
 import { subscribe } from 'node:diagnostics_channel';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { BODY_BYTES_MAX } from '../journal.js';
+import { FetchHandlers } from './fetch-handlers.js';
 import type { Recorder } from './recorder.js';
 
 interface FastifyRequest {
@@ -11,6 +12,8 @@ interface FastifyRequest {
 interface Fastify {
   addHook(name: 'onRequest', hook: (request: FastifyRequest, reply: { readonly raw: ServerResponse }, done: () => void) => void): void;
 }
+
+const REPLY_LENGTH_MAX = 20_000;
 
 const routes = new WeakMap<IncomingMessage, string | undefined>();
 
@@ -38,6 +41,29 @@ function watchExpress(request: IncomingMessage & { readonly baseUrl?: string }):
   });
 }
 
+/** Returns a function for the beginning of the body, in which GraphQL reports a failure. */
+function watchReply(response: ServerResponse): () => string {
+  let reply = '';
+  let isNested = false;
+  for (const name of ['write', 'end']) {
+    // A framework may give the response another prototype later.
+    const value = (...args: unknown[]): unknown => {
+      const [chunk] = args;
+      const isContent = typeof chunk === 'string' || ArrayBuffer.isView(chunk);
+      if (isContent && !isNested && reply.length < REPLY_LENGTH_MAX)
+        reply += Buffer.from((chunk as string).slice(0, REPLY_LENGTH_MAX)).toString();
+      isNested = true;
+      try {
+        return Reflect.apply(Reflect.get(Object.getPrototypeOf(response) as object, name) as () => unknown, response, args);
+      } finally {
+        isNested = false;
+      }
+    };
+    if (!Object.hasOwn(response, name)) Object.defineProperty(response, name, { value, configurable: true, writable: true });
+  }
+  return () => reply;
+}
+
 function watch(recorder: Recorder, request: IncomingMessage, response: ServerResponse): void {
   const { method = 'GET', url = '/' } = request;
   const headers = { ...request.headers };
@@ -53,17 +79,21 @@ function watch(recorder: Recorder, request: IncomingMessage, response: ServerRes
     return push(chunk, encoding);
   };
   routes.set(request, undefined);
+  const replyOf = watchReply(response);
   response.prependOnceListener('close', () => recorder.open.delete(progress));
   response.prependOnceListener('finish', () => {
     recorder.open.delete(progress);
     const body = Buffer.concat(chunks).toString('base64');
-    recorder.end(progress, { method, url, route: routes.get(request), headers, body, status: response.statusCode });
+    recorder.end(progress, { method, url, route: routes.get(request), headers, body, status: response.statusCode, reply: replyOf() });
   });
 }
 
 export function watchRequests(recorder: Recorder): void {
+  // Node's flags can turn off `fetch`, or the WebAssembly without which it does not load.
+  const handlers = 'Request' in globalThis && 'WebAssembly' in globalThis ? new FetchHandlers(recorder) : undefined;
   subscribe('http.server.request.start', (message) => {
     const { request, response } = message as { readonly request: IncomingMessage; readonly response: ServerResponse };
+    handlers?.onServerRequest();
     watch(recorder, request, response);
     watchExpress(request);
   });

@@ -7,6 +7,9 @@ import { WALL_EPOCH_MICROS } from '../../sim/hosts/clock.js';
 /** Without the option `date`. The schema is always made on the day before. */
 export const USUAL_EPOCH_MS = WALL_EPOCH_MICROS / 1_000;
 
+/** Clocks count microseconds since 1970 in safe integers, which end in 2255. */
+export const LAST_EPOCH_MS = Date.UTC(2_250, 0, 1);
+
 let current = USUAL_EPOCH_MS;
 
 export const epochMs = (): number => current;

@@ -15,7 +15,9 @@ const patterns = new Map<number, RegExp>();
 
 /** An ObjectId begins with its time in seconds. Its first two bytes span 18 hours, and tell those of a run or its schema from constants. */
 function patternOfIds(beginMs: number): RegExp {
-  const starts = [beginMs, beginMs + RUN_MS_MAX, USUAL_EPOCH_MS - DAY_MS].map((ms) => (ms / 1_000).toString(16).slice(0, 4));
+  const starts = [beginMs, beginMs + RUN_MS_MAX, USUAL_EPOCH_MS - DAY_MS].map((ms) =>
+    ((ms / 1_000) >>> 0).toString(16).padStart(8, '0').slice(0, 4),
+  );
   const objectId = `(?<![0-9a-f])(?:${starts.join('|')})[0-9a-f]{20}(?![0-9a-f])`;
   return new RegExp(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|${objectId}|${SPREAD_ID.source}`, 'gi');
 }

@@ -17,6 +17,9 @@ import { ServerEvents } from './events.js';
 import { lsnOfCheckpoint, lsnsOfPages, type PageVersions } from './page-versions.js';
 import { WalWriter } from './wal-writer.js';
 
+/** The framework's sessions ignore what a schema sets for the app. A serializable reader could make the app's transactions fail. */
+const OWN_SETTINGS = { default_transaction_isolation: 'read committed', default_transaction_read_only: 'off', role: 'none' };
+
 export class Database {
   /** See `Shared.provided`. */
   readonly provided = new Set<string>();
@@ -125,7 +128,13 @@ export class Database {
     const known = this.#sessions.get(key);
     if (known === undefined) this.#makeRoom();
     const isMain = database === undefined || database === MAIN_DATABASE;
-    const session = known ?? new DirectSession(this.#cluster, isMain ? nameOfMainDatabase(this.#cluster) : database);
+    const session =
+      known ??
+      new DirectSession(
+        this.#cluster,
+        isMain ? nameOfMainDatabase(this.#cluster) : database,
+        sessionName === undefined ? {} : OWN_SETTINGS,
+      );
     this.#sessions.set(key, session);
     const result = this.#run(session, sql, values);
     if (session.hasEnded) {

@@ -64,14 +64,14 @@ export class DirectSession {
   #rows: string | undefined;
 
   /** The first result says whether the connection succeeded. */
-  constructor(cluster: Cluster, database: string) {
+  constructor(cluster: Cluster, database: string, settings: Readonly<Record<string, string>> = {}) {
     this.session = cluster.connect({
       data: (bytes) => this.#take(bytes),
       end: () => {
         this.#hasEnded = true;
       },
     });
-    this.session.write(startup({ user: SUPERUSER, database, application_name: 'kelpie-dst' }));
+    this.session.write(startup({ user: SUPERUSER, database, application_name: 'kelpie-dst', ...settings }));
   }
 
   get hasEnded(): boolean {

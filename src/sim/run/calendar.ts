@@ -18,7 +18,7 @@ export class SimCalendar implements Calendar {
 
   /** A machine that starts after a skip has the same date as the others. */
   add(clock: NodeClock): void {
-    if (this.skippedMicros > 0 && !this.#clocks.has(clock)) clock.jumpWall(this.#kernel.now(), this.skippedMicros);
+    if (this.skippedMicros !== 0 && !this.#clocks.has(clock)) clock.jumpWall(this.#kernel.now(), this.skippedMicros);
     this.#clocks.add(clock);
   }
 
@@ -27,6 +27,12 @@ export class SimCalendar implements Calendar {
     this.skippedMicros += micros;
     for (const clock of this.#clocks) clock.jumpWall(this.#kernel.now(), micros);
     this.#kernel.emit(undefined, { type: 'skip', micros });
+  }
+
+  /** For a run that takes place before the usual date. Call it before any host starts. */
+  setBack(micros: Micros): void {
+    this.skippedMicros -= micros;
+    for (const clock of this.#clocks) clock.jumpWall(this.#kernel.now(), -micros);
   }
 
   extendLimit(micros: Micros): void {

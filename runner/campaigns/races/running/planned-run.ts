@@ -20,6 +20,7 @@ export interface RunResult extends Played {
   /** Undefined for a warm trial, which has always come to its end. */
   readonly run?: Run;
   readonly mistake?: string | undefined;
+  readonly buildAdvice?: string;
 }
 
 export const requestsIn = ({ before, sent }: Trial): readonly string[] => [

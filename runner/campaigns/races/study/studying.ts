@@ -66,10 +66,10 @@ export interface Idle {
 }
 
 /** A caveat may name what the simulator has refused, and the app has turned into an error of its own. */
-export function withOutput(message: string, { output, run }: RunResult): UsageError {
+export function withOutput(message: string, { output, run, buildAdvice }: RunResult): UsageError {
   const caveats = run?.caveats?.map(({ text }) => `Caveat: ${text}`) ?? [];
   const heading = output.length === 0 ? 'The app has printed nothing.' : 'The app has printed:';
-  return new UsageError([message, ...caveats, heading, ...output.map((line) => `  ${line}`)].join('\n'));
+  return new UsageError([message, ...caveats, heading, ...output.map((line) => `  ${line}`), buildAdvice ?? []].flat().join('\n'));
 }
 
 /** Throws UsageError for a run that did not come to its end. */

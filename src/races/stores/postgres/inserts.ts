@@ -30,3 +30,16 @@ function insertOf({ table, columns }: Columns): string {
 /** Its one cell, `value`, has the statements. It is one query, so it sees all tables at the same moment. */
 export const insertsQuery = (tables: readonly Columns[]): string =>
   `select array_to_string(array[${tables.map(insertOf).join(', ')}]::text[], '') as value`;
+
+/** Only a table takes rows, so a materialized view is declared as one while it is filled. */
+export const declaringView = (view: string, kind: 'r' | 'm', isPopulated = true): string =>
+  `update pg_class set relkind = '${kind}', relispopulated = ${isPopulated} where oid = ${literal(view)}::regclass;`;
+
+const KEEP = '-- kelpie-dst: keep ';
+
+/** At the top of a file of the option `data`, these lines name the tables that are not emptied, and the views that are not refreshed. */
+export const keeping = (relations: readonly string[]): string => relations.map((name) => `${KEEP}${name}\n`).join('');
+
+export function keptBy(sql: string): readonly string[] {
+  return [...sql.matchAll(new RegExp(String.raw`${KEEP}(.+)\r?\n`, 'gy'))].map(([, name = '']) => name);
+}

@@ -1,7 +1,8 @@
 /** Saves the rows and sequences of a database, and puts back the tables whose content has changed, and of a paged table only the rows that have. */
 import type { PostgresMethods } from '../../../servers/postgres/server.js';
-import { literal } from '../../../servers/postgres/direct-session.js';
+import { identifier, literal } from '../../../servers/postgres/direct-session.js';
 import { groupedBy } from '../../judge/paths.js';
+import { declaringView, keptBy } from './inserts.js';
 import { hashOf, type Layout, populatedIn, queryIn, relationsIn, type Table } from './layout.js';
 import { BY_TID, type Page, type PagedTables, type Pages, rowsOfPage, selectIn } from './paged-tables.js';
 import { type Query, runPrepared } from './prepared.js';
@@ -11,6 +12,8 @@ const SEQUENCES = `select format('select count(setval(s, n, c)) from unnest(%L::
   from pg_sequences`;
 const COLUMNS = `select string_agg(quote_ident(attname), ', ' order by attnum) as names
   from pg_attribute where attrelid = $1::regclass and attnum > 0 and not attisdropped and attgenerated = ''`;
+const NAMED = `select nspname as schema, relname as name from pg_class c join pg_namespace n on n.oid = relnamespace
+  where c.oid = any ($1::regclass[])`;
 /** Triggers and foreign keys have acted already. The setting stays, because each change of it drops the session's plans. */
 const WITHOUT_TRIGGERS = 'set session_replication_role = replica;';
 const LARGE_OBJECTS = ['pg_largeobject_metadata', 'pg_largeobject'].map((path) => ({ path, from: path }));
@@ -80,10 +83,8 @@ function correcting(query: Query, table: Table, present: readonly Page[], wanted
 
 /** A refresh would not do, because the view may have been behind its tables. Only a table takes rows, so the view is one meanwhile. */
 function refilling(query: Query, view: Stored, hash: string | null): string {
-  const declare = (kind: string, isPopulated: boolean): string =>
-    `update pg_class set relkind = '${kind}', relispopulated = ${isPopulated} where oid = ${literal(view.path)}::regclass;`;
   const rows = hash === null || hash === UNPOPULATED ? '' : inserting(query, view);
-  return `${declare('r', true)} truncate ${view.path}; ${rows} ${declare('m', hash !== UNPOPULATED)}`;
+  return `${declaringView(view.path, 'r')} truncate ${view.path}; ${rows} ${declaringView(view.path, 'm', hash !== UNPOPULATED)}`;
 }
 
 export function saveDatabase(server: PostgresMethods, layout: Layout, paged: PagedTables): SavedDatabase {
@@ -110,9 +111,12 @@ export function restoreDatabase(server: PostgresMethods, { layout, pages, tables
   paged.noteRestored(pages);
 }
 
-/** Replaces the rows of all tables by those that the SQL inserts. */
+/** Replaces the rows of all tables by those that the SQL inserts, except in the tables that it keeps. */
 export function loadRows(query: Query, sql: string): void {
-  const relations = relationsIn(query);
+  const names = keptBy(sql);
+  const kept = names.length === 0 ? [] : query<{ schema: string; name: string }>(NAMED, [names]);
+  const paths = kept.map(({ schema, name }) => `${identifier(schema)}.${identifier(name)}`);
+  const relations = relationsIn(query).filter(({ path }) => !paths.includes(path));
   const emptying = relations.filter(({ isView }) => !isView).map(({ from }) => `delete from ${from};`);
   const refreshing = relations.filter((one) => one.isView && one.isPopulated).map(({ path }) => `refresh materialized view ${path};`);
   query([WITHOUT_TRIGGERS, ...emptying].join('\n'));
