@@ -24,6 +24,8 @@ export interface Message extends Operation, Access {
   readonly isNested: boolean;
   /** Set when its reply says so. */
   changesNothing?: boolean;
+  /** Of a write: the words in its parameters, which `text` lacks. */
+  words?: readonly string[];
 }
 
 /** The sources that these messages read without writing them. */
@@ -173,15 +175,17 @@ export interface Observation extends Outcome {
 }
 
 /** The fields that the plans of released versions now get, and did not get then. */
-const LATER_FIELDS: readonly string[] = ['replies', 'setsCookie', 'timersMs', 'blaming', 'hasWaited', 'passesOn'];
+const LATER_FIELDS: readonly string[] = ['replies', 'setsCookie', 'timersMs', 'blaming', 'hasWaited', 'passesOn', 'words'];
 
 const withoutLaterFields = (record: object): object =>
   Object.fromEntries(Object.entries(record).filter(([name]) => !LATER_FIELDS.includes(name)));
 
+const keyedResult = (result: Result): object => withoutLaterFields({ ...result, messages: result.messages.map(withoutLaterFields) });
+
 /** A case of a real server finds its saved verdict by a digest of this, which must therefore stay the same in every version. */
 export function asKeyed(observation: Observation): object {
   const { results, retry } = observation;
-  return { ...withoutLaterFields(observation), results: results.map(withoutLaterFields), ...(retry && { retry: asKeyed(retry) }) };
+  return { ...withoutLaterFields(observation), results: results.map(keyedResult), ...(retry && { retry: asKeyed(retry) }) };
 }
 
 export const withoutSources = <T extends Outcome>(outcome: T, sources: readonly string[]): T => ({

@@ -63,6 +63,8 @@ export interface Reader {
   sent(bytes: Buffer): readonly Operation[];
   /** Returns true if these bytes of the server say that the last operation found nothing to change. */
   received?(bytes: Buffer): boolean;
+  /** The values that the last bytes of the client have bound to statements, as text. */
+  readonly bound?: readonly string[];
   /** What the server's own status says. Undefined while it owes a reply, or if its last reply had no status. */
   readonly isInTransaction?: boolean | undefined;
 }

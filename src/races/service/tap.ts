@@ -34,6 +34,8 @@ interface Tapped {
   /** Unless the peer is a store. */
   readonly conversation: Conversation | undefined;
   last?: Message | undefined;
+  /** The write to which the next values belong. A client may bind them after the reply to its statement. */
+  binding?: Message | undefined;
   readonly session: Session;
 }
 
@@ -87,6 +89,16 @@ function correct({ session, last }: Tapped, isInTransaction: boolean): void {
   // An edge that was predicted has not happened.
   last.transaction = last.transaction === undefined ? edge : undefined;
   last.commits ||= hasWritten;
+}
+
+/** As a status has them. Longer ones are prose. */
+const WORDS = /(?<![\p{L}\d])\p{L}[\p{L}\p{M} _-]{0,80}(?![\p{L}\d])/gu;
+const WORDS_MAX = 200;
+
+function noteWords({ binding, reader: { bound = [] } }: Tapped): void {
+  if (binding === undefined) return;
+  const words = bound.flatMap((value) => value.match(WORDS) ?? []);
+  if (words.length > 0) binding.words = [...new Set(words)].slice(0, WORDS_MAX);
 }
 
 export class Tap {
@@ -349,6 +361,8 @@ export class Tap {
     const messages = isApp ? this.#note(operations) : this.#noteOfOtherHost(operations);
     const step = messages.find(({ isStep }) => isStep);
     tapped.last = messages.at(-1);
+    if (all.length > 0) tapped.binding = messages.find(({ isWrite }) => isWrite);
+    noteWords(tapped);
     if (isApp && step !== undefined) this.#reaches(tapped, step);
     if (step !== undefined) this.onStep?.(step, tapped.line);
 

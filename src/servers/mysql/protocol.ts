@@ -55,6 +55,7 @@ function isCounted(operation: Operation): boolean {
 
 class MysqlReader implements Reader {
   isInTransaction: boolean | undefined;
+  bound: readonly string[] = [];
   readonly #requests = new Messages(messageLength);
   readonly #replies = new Messages(messageLength);
   readonly #prepared = new Map<number, string>();
@@ -67,7 +68,10 @@ class MysqlReader implements Reader {
     this.isInTransaction = undefined;
     // The packets of the login go on counting from the greeting.
     const commands = this.#requests.in(bytes).filter((message) => sequenceOf(message) === 0);
-    return commands.map(payloadOf).flatMap((payload) => {
+    const payloads = commands.map(payloadOf);
+    // The length before a short string is a control character, so it needs no decoding.
+    this.bound = payloads.filter(([command]) => command === COMMAND.execute).map((payload) => payload.toString());
+    return payloads.flatMap((payload) => {
       const [command = 0] = payload;
       const operations = this.#operationsOf(payload);
       const preparing = command === COMMAND.prepare ? payload.toString('utf8', 1) : undefined;

@@ -15,6 +15,7 @@ const NEGOTIATES = ['ssl', 'gss'];
 
 class PostgresReader implements Reader {
   isInTransaction: boolean | undefined;
+  bound: readonly string[] = [];
   readonly #requests = new MessageReader('client');
   readonly #replies = new MessageReader('server');
   readonly #prepared = new Map<string, string>();
@@ -27,6 +28,7 @@ class PostgresReader implements Reader {
   sent(bytes: Buffer): readonly Operation[] {
     const messages = this.#requests.read(bytes);
     this.isInTransaction = undefined;
+    this.bound = [];
     this.#owedReplies += messages.filter(({ type }) => ENDS_COMMAND.includes(type)).length;
     // The data of COPY belongs to the command before it.
     this.#lastType = messages.findLast(({ type }) => !'dcf'.includes(type))?.type ?? this.#lastType;
@@ -68,6 +70,9 @@ class PostgresReader implements Reader {
     fields.string();
     const name = fields.string();
     const sql = this.#prepared.get(name) ?? `execute ${name}`;
+    // The formats of the values.
+    fields.list(() => fields.integer(2));
+    this.bound = [...this.bound, ...fields.values().flatMap((value) => value?.toString() ?? [])];
     const hasBegun = this.#unbound === sql;
     this.#unbound = undefined;
     return hasBegun ? undefined : sql;

@@ -91,3 +91,22 @@ test('a row that is added after the interruption is a record only if the service
   expect(verdictOfKind('sigterm', shop(10, 'pending'), having('insert into orders default values'))).toBe('error');
   expect(verdictOfKind('sigterm', shop(10, 'failed'), having("update orders set status = 'failed'"))).toBe('pass');
 });
+
+test('a word in a parameter is stated too, by the interrupted work and by the usual one', () => {
+  const binding = (words: string[], status?: number) => {
+    const result = resultOf(['insert into orders values ($1)'], status);
+    return { ...result, messages: result.messages.map((message) => ({ ...message, words })) };
+  };
+  const levelWith = (usual: string[]) => {
+    const serial = baselines.map(({ serial, outcomes: [{ results, state }] }) => ({
+      serial,
+      outcomes: [{ results: results.map(() => binding(usual)), state }],
+    }));
+    const state = shop(10, 'halted');
+    const observation = { results: [binding(['halted'])], state, interrupted: shop(10), retry: { results: [resultOf()], state } };
+    return assessInterruption({ ...serialOf(['act']), kind: 'lose' }, observation, new Judge(new Comparer(NO_RULES), serial)).objection
+      ?.problem.level;
+  };
+  expect(levelWith(['done'])).toBeUndefined();
+  expect(levelWith(['halted', 'done'])).toBe('error');
+});

@@ -7,7 +7,7 @@ import { type Fact, factsIn, jobStateOf, sourcesOf } from '../../facts.js';
 import type { Comparer } from '../../judge/comparer.js';
 import type { Judge } from '../../judge/judge.js';
 import { type Leaf, leavesIn } from '../../judge/paths.js';
-import type { Observation, Outcome } from '../../observation.js';
+import type { Message, Observation, Outcome } from '../../observation.js';
 import { isCall, isKept } from '../../sources.js';
 
 /** Amounts, times and ids have digits. */
@@ -35,6 +35,8 @@ interface Before {
 const wordsIn = (facts: readonly Fact[]): readonly Leaf[] =>
   leavesIn(facts).filter(({ value }) => typeof value === 'string' && WORDS.test(value));
 
+const statedBy = ({ text, words = [] }: Message): readonly string[] => [text, ...words];
+
 const isStatedIn = (texts: readonly string[], word: unknown): boolean =>
   texts.some((text) => new RegExp(String.raw`(?<![\p{L}\w])${word as string}(?![\p{L}\w])`, 'u').test(text));
 
@@ -44,7 +46,7 @@ function recordFinder(state: readonly Fact[], { interrupted, never, once }: Befo
   const replaced = [...finished, ...[interrupted, never.state].flatMap((earlier) => wordsIn(comparer.minus(earlier, state)))];
   // A sweep that sets `running` back to `queued` has only moved the work to another step.
   const sent = once.results.flatMap(({ messages, durationMs }) =>
-    messages.filter(({ atMs }) => atMs <= durationMs + OWN_WORK_MS).map(({ text }) => text),
+    messages.filter(({ atMs }) => atMs <= durationMs + OWN_WORK_MS).flatMap(statedBy),
   );
   const isOfUsualWork = ({ path, value }: Leaf): boolean =>
     replaced.some((one) => one.path === path && one.value === value) || isStatedIn(sent, value);
@@ -63,7 +65,7 @@ function recordedFailureIn({ state, results }: Outcome, before: Before, judge: J
   const recordIn = recordFinder(state, before, comparer);
   // Work that goes on after its interruption may add a row that has the default of its column, such as `pending`.
   const updated = sourcesOf(comparer.minus(before.interrupted, state));
-  const sent = results.flatMap(({ messages }) => messages.map(({ text }) => text));
+  const sent = results.flatMap(({ messages }) => messages.flatMap(statedBy));
   const isDeliberate = (item: Fact, record: Leaf | undefined): boolean =>
     record !== undefined && (updated.includes(item[0]) || isStatedIn(sent, record.value));
   // A queue marks a job as failed by itself, and the service may never learn of it.
