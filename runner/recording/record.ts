@@ -1,5 +1,5 @@
 /** `init --races --record`: runs the tests, makes a description of their requests, and tries it. */
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, sep } from 'node:path';
 import { counted, printable } from '../../reports/text.js';
@@ -9,6 +9,7 @@ import { isDatabase, type Server, serversOf } from '../commands/draft-servers.js
 import { appOf, descriptionName, type FirstRaces } from '../commands/init-races.js';
 import { routesOf } from '../commands/read-routes.js';
 import { installedAt, servicePackages } from '../commands/service-packages.js';
+import { ignoredIn, ignoreInGit } from '../files/git-ignore.js';
 import { unwritten, writeWholeSync } from '../files/write-whole.js';
 import { printText } from '../output/print.js';
 import { describe, type Recording } from './description.js';
@@ -36,20 +37,7 @@ export interface Recorded extends FirstRaces {
 }
 
 const ignoreLineOf = (path: string): string => `/${path.replace(/[\\*?[]/g, '\\$&')}`;
-const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
-const ignoredIn = (project: string): readonly string[] => textOf(join(project, '.gitignore')).split(/\r?\n/);
 const targetOf = (path: string): string => join(OWN_DIRECTORY, 'recording', path.replace(/\.races\.\w+$/, ''));
-
-/** Throws UsageError. */
-function ignoreInGit(project: string, description: string): void {
-  const path = join(project, '.gitignore');
-  try {
-    const lines = [`/${OWN_DIRECTORY}/`, ignoreLineOf(description)].filter((line) => !ignoredIn(project).includes(line));
-    if (lines.length > 0) appendFileSync(path, `${/[^\n]$/.test(textOf(path)) ? '\n' : ''}${lines.join('\n')}\n`);
-  } catch (error) {
-    throw unwritten(path, 'file', error);
-  }
-}
 
 /** `server.races.js`, or else `server-2.races.js`, and so on. */
 function firstName(usual: string, isFree: (path: string) => boolean): string {
@@ -139,7 +127,7 @@ export async function record(project: string, entry: string, command: string, si
 
     const exists = (path: string): boolean => existsSync(join(project, path));
     const path = firstName(descriptionName(app), (one) => !exists(one) && !exists(targetOf(one)));
-    ignoreInGit(project, path);
+    ignoreInGit(project, [`/${OWN_DIRECTORY}/`, ignoreLineOf(path)]);
     const observed = { ...examples, project, app, peers: tested.peers, variables, source, target: targetOf(path) };
     const { recording, proof, notes } = await tried({ ...observed, mocked: [], startsOnRows: false }, path, signal);
     const { text, files, advice, servers } = describe(recording);

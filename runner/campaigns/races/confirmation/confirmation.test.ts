@@ -26,7 +26,7 @@ test.each([
   ['--url http://localhost --database postgres://localhost/a --overwrite a --times 1e9', /--times must be/],
 ])('a script refuses %s', (flags, message) => {
   const text = "*/ '`${process.exit(7)}`\n\u2028process.exit(7)";
-  const race = { id: text, date: '', instances: 1, requests: [], cells: [], rejections: [] };
+  const race = { id: text, date: '', instances: 1, requests: [], changes: [], cells: [], rejections: [] };
   const cwd = projectWith({ 'a.mjs': scriptOf(race, { product: POSTGRES, rows: [text] }) });
   const { status, stderr } = spawnSync(process.execPath, ['a.mjs', ...flags.split(' ')], { cwd, encoding: 'utf8' });
   expect([status, stderr]).toEqual([2, expect.stringMatching(message)]);
@@ -40,7 +40,7 @@ function loadedByOldDriver(document: object) {
     });
     const db = () => ({ databaseName: 'a', collection, listCollections: () => ({ toArray: () => [{ name: 'users' }] }) });
     module.exports = { ...bson, BSON: undefined, EJSON: undefined, MongoClient: { connect: () => ({ db }) } };`;
-  const race = { id: '', date: '', instances: 1, requests: [], cells: [], rejections: [] };
+  const race = { id: '', date: '', instances: 1, requests: [], changes: [], cells: [], rejections: [] };
   const script = scriptOf(race, { product: MONGODB, rows: [JSON.stringify({ users: [document] })] });
   const cwd = projectWith({ 'a.mjs': script, 'node_modules/mongodb/index.js': driver });
   const flags = '--url http://localhost --database mongodb://localhost/a --overwrite a --times 1';

@@ -17,6 +17,8 @@ export interface Race {
   readonly date: string;
   readonly instances: number;
   readonly requests: readonly ExportedRequest[];
+  /** For each request, the tables that it changes when it is sent alone. */
+  readonly changes: readonly (readonly string[])[];
   readonly cells: readonly Cell[];
   /** The finding is about these statuses, so one of them is wrong unless the requests also get it in turn. */
   readonly rejections: readonly number[];
@@ -97,15 +99,39 @@ for (const address of flags['allow-remote'] ? [] : [...flags.url, flags.database
 const db = await connect(flags.database);
 if (db.name !== flags.overwrite) throw new Error(\`the database is \${show(db.name)}, but --overwrite names \${show(flags.overwrite)}; nothing was changed\`);
 
-async function send(at) {
+async function send(at, server = flags.url[at % flags.url.length]) {
   const { method, path, body, base64, ...request } = race.requests[at];
   const headers = new Headers(request.headers);
   for (const header of flags.header ?? []) headers.set(...header.split(/: *(.*)/s, 2));
-  const url = new URL(flags.url[at % flags.url.length]).origin + path;
+  const url = new URL(server).origin + path;
   const content = base64 ? Buffer.from(base64, 'base64') : body;
   const response = await fetch(url, { method, headers, body: content, redirect: 'manual', signal: AbortSignal.timeout(30_000) });
   await response.arrayBuffer();
   return response.status;
+}
+
+const REMEDY = \`Start the server on this database with the variables of the description. If a token has expired, pass a new one with --header, or set the server's clock to \${race.date}\`;
+
+// A server on another database would get all these writes, and no race would show here.
+for (const server of flags.url) {
+  for (const [at, tables] of race.changes.entries()) {
+    if (tables.length === 0) continue;
+    await db.load();
+    async function content() {
+      const found = [];
+      for (const table of tables) found.push((await db.read(table)).map((row) => show(row)).sort());
+      return show(found);
+    }
+    const before = await content();
+    const status = await send(at, server);
+    // A request may write after its response.
+    for (let waits = 0; (await content()) === before; waits++) {
+      if (waits === 30 || status >= 400)
+        throw new Error(\`\${show(race.requests[at].name)} got \${status} from \${new URL(server).origin}, but did not change the database \${show(db.name)}, so nothing more was sent. \${REMEDY}\`);
+      await sleep(100);
+    }
+    await sleep(50);
+  }
 }
 
 /** Each step has the requests that are sent together. */
@@ -137,7 +163,7 @@ for (const order of ordersOf(all)) {
 }
 const failing = all.find((at) => serial.every(({ statuses }) => (statuses[at] ?? 400) >= 400));
 if (failing !== undefined)
-  throw new Error(\`\${show(race.requests[failing].name)} fails even in turn, with \${serial.at(-1).statuses[failing]}. Start the server on this database with the variables of the description. If a token has expired, pass a new one with --header, or set the server's clock to \${race.date}\`);
+  throw new Error(\`\${show(race.requests[failing].name)} fails even in turn, with \${serial.at(-1).statuses[failing]}. \${REMEDY}\`);
 for (const at of varying) console.log(\`\${show(race.cells[at].name)} differs between equal runs, so it is not compared\`);
 if (race.instances > flags.url.length) console.log('This race was found on two instances. Start a second one, and give --url twice.');
 
