@@ -37,7 +37,7 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
     if (args.confirm) await search.writeConfirmations();
     if (args['accept-all']) await search.acceptAll();
     const report = await search.report(stoppedBecause);
-    await printAndWrite(report, opened);
+    await printAndWrite(report, opened, stoppedBecause === undefined ? '' : search.restText);
     opened.queued?.lost.throwIfAborted();
     return signal.aborted ? EXIT.interrupted : EXIT_OF_VERDICT[report.verdict];
   } finally {
@@ -46,9 +46,9 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
 }
 
 /** Throws the first error of a file that could not be written, after the report. */
-async function printAndWrite(report: RacesReport, { args, reporting, out }: Opened): Promise<void> {
+async function printAndWrite(report: RacesReport, { args, reporting, out }: Opened, lastLine: string): Promise<void> {
   if (args.json) printJson(jsonDocument(report));
-  else printText(summaryText(report));
+  else printText(summaryText(report) + lastLine);
   await reporting.writes.attempt(writeReport(out, report));
   reporting.writes.throwFirst();
 }

@@ -16,6 +16,7 @@ export const RACES_FLAGS = {
   },
   triples: { type: 'string', describe: `How many trials have three requests; ${TRIPLES_DEFAULT} by default`, coerce: once('triples') },
   budget: { type: 'string', describe: 'Wall time, such as 5m, after which no more runs begin', coerce: once('budget') },
+  resume: { type: 'boolean', default: false, describe: 'Go on where the same search with --budget has stopped' },
   'fail-fast': { type: 'boolean', default: false, describe: 'Stop at the first error that is not accepted' },
   'fail-on': {
     type: 'string',
@@ -60,7 +61,7 @@ export const RACES_HELP: Help<keyof typeof RACES_FLAGS> = {
   needs: "a module that describes your service; 'kelpie-dst init --races' writes one",
   groups: {
     'What to try': ['only', 'seed', 'triples', 'cold'],
-    Time: ['budget', 'fail-fast', 'workers'],
+    Time: ['budget', 'resume', 'fail-fast', 'workers'],
     Findings: ['accept-all', 'confirm', 'fail-on'],
     'Several machines': ['shard', 'queue', 'queue-name'],
     Output: ['out', 'json', 'color'],

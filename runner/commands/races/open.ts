@@ -1,9 +1,12 @@
 /** Loads the description for `races`, and opens its directory and its share of the trials. */
+import { dirname, resolve } from 'node:path';
 import { withOptionalPackages } from '../../../src/core/optional-package.js';
 import { UsageError } from '../../../src/core/usage-error.js';
+import { projectFolder } from '../../../src/node/loader/project-folder.js';
 import { isRacesScenario } from '../../../src/races/scenario.js';
 import { redisAddress } from '../../campaigns/queue/redis-address.js';
 import { Reporting } from '../../campaigns/races/reporting.js';
+import { Resumable } from '../../campaigns/races/resuming/resumable.js';
 import { type Identity, identityOf } from '../../campaigns/races/sharing/identity.js';
 import type { QueuedSearch } from '../../campaigns/races/sharing/queued-search.js';
 import { removeShard } from '../../campaigns/races/sharing/shard-file.js';
@@ -11,6 +14,7 @@ import { Shard } from '../../campaigns/races/sharing/shard.js';
 import { isModulePath } from '../../cases/bundle.js';
 import { openProject, type Project } from '../../cases/project.js';
 import { workersOf } from '../flags.js';
+import { repositoryOf } from '../init-workflow.js';
 import { QUEUE_NAME_DEFAULT, type RacesArguments } from './flags.js';
 import type { Request } from './request.js';
 
@@ -19,6 +23,7 @@ export interface Opened extends Request {
   readonly reporting: Reporting;
   readonly shard: Shard | undefined;
   readonly queued: QueuedSearch | undefined;
+  readonly resumable: Resumable | undefined;
 }
 
 export async function open(request: Request): Promise<Opened> {
@@ -33,7 +38,13 @@ export async function open(request: Request): Promise<Opened> {
 
   const shard = shardNumber && new Shard(shardNumber, await identityOf(file, settings), reporting);
   const queued = args.queue === undefined ? undefined : await joinQueue(args.queue, args, await identityOf(file, settings), signal);
-  return { ...request, project, reporting, shard, queued };
+  return { ...request, project, reporting, shard, queued, resumable: await resumableOf(request, file) };
+}
+
+async function resumableOf({ args, settings, out }: Request, file: string): Promise<Resumable | undefined> {
+  if (args.queue !== undefined || (args.budget === undefined && !args.resume)) return undefined;
+  const identity = { ...(await identityOf(file, settings)), '--shard': args.shard ?? 'unset', 'Node.js': process.version };
+  return new Resumable({ file, out, identity, root: repositoryOf(projectFolder(dirname(resolve(file)))).installIn }, args.resume);
 }
 
 async function joinQueue(queue: string, args: RacesArguments, identity: Identity, signal: AbortSignal): Promise<QueuedSearch> {

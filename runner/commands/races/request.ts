@@ -17,8 +17,8 @@ export interface Request {
   readonly signal: AbortSignal;
   readonly begunMs: number;
   readonly settings: Settings;
-  /** With --budget only. */
-  readonly spent: ExplorerOptions['spent'];
+  /** Infinite without --budget. */
+  readonly budgetMs: number;
   readonly shardNumber: ShardNumber | undefined;
   readonly failOn: RacesReport['failOn'];
   readonly out: string;
@@ -28,12 +28,11 @@ export function requestOf(args: RacesArguments, signal: AbortSignal): Request {
   const begunMs = performance.now();
   const settings = settingsOf(args);
   const budgetMs = args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000;
-  const spent = args.budget === undefined ? undefined : (): number => (performance.now() - begunMs) / budgetMs;
   const shardNumber = args.shard === undefined ? undefined : shardOf(args.shard);
   const failOn = failOnOf(args);
   checkSharing(args);
   checkAccepting(args);
-  return { args, signal, begunMs, settings, spent, shardNumber, failOn, out: args.out ?? defaultOut(shardNumber) };
+  return { args, signal, begunMs, settings, budgetMs, shardNumber, failOn, out: args.out ?? defaultOut(shardNumber) };
 }
 
 function settingsOf(args: RacesArguments): Settings {
@@ -46,7 +45,8 @@ function settingsOf(args: RacesArguments): Settings {
   };
 }
 
-function checkSharing({ shard, queue, 'queue-name': name }: RacesArguments): void {
+function checkSharing({ shard, queue, resume, 'queue-name': name }: RacesArguments): void {
+  if (queue !== undefined && resume) throw new UsageError('--resume goes on with a search of one machine; leave it or --queue out');
   if (queue !== undefined && shard !== undefined)
     throw new UsageError('--queue and --shard both divide the trials; leave one of the two out');
   if (queue === undefined && name !== undefined) throw new UsageError('--queue-name names a shared search; name its Redis with --queue');

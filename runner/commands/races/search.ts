@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { failsSearch, type RacesReport } from '../../../reports/races/races-report.js';
 import { findingText } from '../../../reports/races/races-text.js';
+import { counted } from '../../../reports/text.js';
 import { messageOf } from '../../../src/core/values.js';
 import { writeConfirmation } from '../../campaigns/races/confirmation/confirmation.js';
 import type { Found } from '../../campaigns/races/findings.js';
@@ -26,12 +27,20 @@ export class Search {
   readonly #progress: RacesProgress;
 
   constructor(opened: Opened) {
-    const { args, signal, settings, project, spent, shard, queued } = opened;
+    const { args, signal, settings, project, begunMs, budgetMs, shard, queued, resumable } = opened;
+    const journal = resumable?.journal;
+    // The way back to where it has stopped does not count, or a short budget would never get further.
+    const spentNow = (): number => {
+      const sinceMs = args.resume ? journal?.newSinceMs : begunMs;
+      return sinceMs === undefined ? 0 : (performance.now() - sinceMs) / budgetMs;
+    };
+    const spent = args.budget === undefined && !args.resume ? undefined : (): number => journal?.spent(spentNow()) ?? spentNow();
     this.#opened = opened;
     this.#threads = new Threads({ ...project.workers, workers: settings.workers, signal: AbortSignal.any([signal, this.#ending.signal]) });
     this.#runs = new Runs({
       seed: settings.seed,
-      isOver: () => (spent?.() ?? 0) >= 1,
+      isOver: () => spentNow() >= 1,
+      journal,
       execute: (order, onBegin) => this.#threads.execute(order, onBegin),
     });
     this.#explorer = new Explorer(this.#runs, { ...settings, spent, share: shard ?? queued, onFinding: (found) => this.#keep(found) });
@@ -45,6 +54,7 @@ export class Search {
       await reporting.writes.attemptFirst(this.#writeInterim());
       const whileBusy = `interrupted while comparing states; ${join(reporting.out, 'report.json')} has the findings so far`;
       await withInterruptWatch(args['accept-all'] ? `${whileBusy}, and ${NOTHING_ACCEPTED}` : whileBusy, () => this.#explorer.explore());
+      this.#opened.resumable?.remove();
       return undefined;
     } catch (error) {
       if (signal.aborted) return 'the command was interrupted';
@@ -56,6 +66,17 @@ export class Search {
       this.#ending.abort();
       await this.#threads.end();
     }
+  }
+
+  /** The last line after a search with a budget that has stopped early. */
+  get restText(): string {
+    const { args, resumable } = this.#opened;
+    if (args.budget === undefined && !args.resume) return '';
+    const { done, total } = this.#explorer.routes;
+    const routes = total === 0 ? 'any route' : `${total - done} of ${counted(total, 'writing route')}`;
+    const reach =
+      total > 0 && done === total ? `has reached every writing route (${total}), but has more trials` : `has not reached ${routes}`;
+    return `\n${[`The search ${reach}.`, resumable?.advice ?? []].flat().join(' ')}\n`;
   }
 
   /** For --confirm. */

@@ -62,12 +62,12 @@ function entryOf(directory: string, inputs: readonly string[]): { readonly file:
   return { file: join(directory, `${sha256(`name ${digest}`)}.data`), key: Buffer.from(sha256(`key ${digest}`), 'hex') };
 }
 
-function encrypted(key: Buffer, content: Buffer): Buffer {
+export function encrypted(key: Buffer, content: Buffer): Buffer {
   const counter = randomBytes(COUNTER_BYTES);
   return Buffer.concat([counter, createCipheriv(CIPHER, key, counter).update(content)]);
 }
 
-const decrypted = (key: Buffer, content: Buffer): Buffer =>
+export const decrypted = (key: Buffer, content: Buffer): Buffer =>
   createDecipheriv(CIPHER, key, content.subarray(0, COUNTER_BYTES)).update(content.subarray(COUNTER_BYTES));
 
 export function readCached(directory: string, inputs: readonly string[]): FileTree | undefined {

@@ -8,8 +8,9 @@ import { serialOf, type Trial } from '../../../../src/races/trial.js';
 import { SURVEY } from '../../../../src/races/trials/survey.js';
 import { CaveatCounts } from '../../../runs/caveat-counts.js';
 import { IgnorePatterns } from '../ignore-patterns.js';
+import type { Journal } from '../resuming/journal.js';
 import type { Order, Recorded } from './order.js';
-import { WarmRun } from './warm-channel.js';
+import { type Warm, WarmRun } from './warm-channel.js';
 
 /** Ends a search early. Its message follows "because". */
 export class Stopped extends Error {}
@@ -22,6 +23,7 @@ export interface RunsOptions {
   /** Makes one run. It calls `onBegin` when a thread is free for it. */
   readonly execute: (order: Order, onBegin: () => void) => Promise<Recorded>;
   readonly isOver: () => boolean;
+  readonly journal?: Journal | undefined;
 }
 
 export class Runs {
@@ -49,12 +51,16 @@ export class Runs {
   }
 
   /** The first result of the warm run says whether its service has started. */
-  startWarm(habits: Habits): WarmRun {
+  startWarm(habits: Habits): Warm {
     const run = this.caseOf({ trial: serialOf([]), habits }, 0);
-    return new WarmRun(async (channel) => void (await this.run({ run, channel })));
+    const { execute, journal } = this.#options;
+    const start = (): Warm => new WarmRun((channel) => execute({ run, channel }, () => this.stopIfOver()));
+    this.#begin('cold');
+    const warm = journal?.warm({ run }, start) ?? start();
+    return { result: () => warm.result(), play: (plan) => warm.play(plan), end: async () => this.#note({ run }, await warm.end()) };
   }
 
-  async warm(run: WarmRun, plan: Plan): Promise<WarmPlayed | undefined> {
+  async warm(run: Warm, plan: Plan): Promise<WarmPlayed | undefined> {
     this.#begin('warm');
     const played = await run.play(plan);
     if (played?.observation !== undefined) this.ignored.see(played.observation);
@@ -62,7 +68,13 @@ export class Runs {
   }
 
   async run(order: Order): Promise<Recorded> {
-    const result = await this.#options.execute(order, () => this.#begin('cold'));
+    const { execute, journal } = this.#options;
+    const onBegin = (): void => this.#begin('cold');
+    const make = (): Promise<Recorded> => execute(order, onBegin);
+    return this.#note(order, await (journal?.cold(order, make, onBegin) ?? make()));
+  }
+
+  #note(order: Order, result: Recorded): Recorded {
     if (result.observation !== undefined) this.ignored.see(result.observation);
     const ownCaveats = result.observation?.ownCaveats ?? [];
     if (order.baselines === undefined) this.caveats.add(result.run.caveats?.filter(({ id }) => !ownCaveats.includes(id)));

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Plan } from '../../../../src/races/plan.js';
-import type { NextPlan, WarmPlayed } from '../../../../src/races/scenario.js';
+import type { NextPlan, Observed, WarmPlayed } from '../../../../src/races/scenario.js';
 
 export interface ChannelAddress {
   readonly name: string;
@@ -25,16 +25,18 @@ export function answerOn({ name, posted }: ChannelAddress): { readonly next: Nex
   };
 }
 
+export type Warm = Pick<WarmRun, 'result' | 'play' | 'end'>;
+
 /** The end in the search. Each method returns undefined if the run has ended. */
 export class WarmRun {
   readonly #address: ChannelAddress = { name: randomUUID(), posted: new Int32Array(new SharedArrayBuffer(4)) };
   readonly #channel = new BroadcastChannel(this.#address.name);
-  readonly #ended: Promise<void>;
+  readonly #ended: Promise<Observed>;
   #hasEnded = false;
   #deliver: (played: WarmPlayed | undefined) => void = () => undefined;
 
   /** @param run makes the run on a thread that answers at this address */
-  constructor(run: (address: ChannelAddress) => Promise<void>) {
+  constructor(run: (address: ChannelAddress) => Promise<Observed>) {
     this.#channel.onmessage = (event) => this.#deliver((event as MessageEvent).data as WarmPlayed);
     this.#ended = run(this.#address).finally(() => {
       this.#hasEnded = true;
@@ -57,7 +59,7 @@ export class WarmRun {
     return this.result();
   }
 
-  end(): Promise<void> {
+  end(): Promise<Observed> {
     this.#post(null);
     return this.#ended;
   }

@@ -4,14 +4,14 @@ import type { Plan } from '../../../../src/races/plan.js';
 import { setupKeyOf, type WarmPlayed } from '../../../../src/races/scenario.js';
 import { Repeating } from './repeating.js';
 import type { Runs } from './runs.js';
-import type { WarmRun } from './warm-channel.js';
+import type { Warm } from './warm-channel.js';
 
 export class WarmService {
   /** The requests that it has got since the last check of its memory. */
   readonly unchecked = new Set<string>();
   readonly repeating = new Repeating();
   readonly #runs: Runs;
-  #started: { readonly run: WarmRun; readonly habits: Habits } | undefined;
+  #started: { readonly run: Warm; readonly habits: Habits } | undefined;
 
   constructor(runs: Runs) {
     this.#runs = runs;

@@ -108,6 +108,11 @@ export class Explorer {
     return { phase: 'studying the requests', done: cold + warm, total: RUNS_PER_REQUEST * (this.#requests + 2) };
   }
 
+  /** How many of those that write have been raced against themselves. */
+  get routes(): Omit<SearchProgress, 'phase'> {
+    return this.#first.progress;
+  }
+
   /** Throws UsageError for a wrong description, and Stopped. The report then has what was done. */
   async explore(): Promise<void> {
     const lane = this.#lane;
