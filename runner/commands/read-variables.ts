@@ -12,7 +12,7 @@ const READS = [
 ];
 const DESTRUCTURED = /\{([^{}]*)\}\s*=\s*process\.env\b(?![.[])/g;
 /** The fields of a schema that gets all of `process.env`, as with zod, Joi, envalid or env-schema. */
-const PARSES_ALL = /[(,:]\s*process\.env\s*[,)}]|['"](?:env-schema|@fastify\/env)['"]|\bvalidationSchema\b/;
+const PARSES_ALL = /[(,:]\s*process\.env\s*[,)}]|['"](?:env-schema|@fastify\/env)['"]|\bvalidationSchema\b|\bEnv\.schema\./;
 const FIELD = new RegExp(String.raw`\b${NAME}:(?:(?=[^\n]*?(default|optional))|)`, 'g');
 
 /** A setting of convict. One whose default is null or empty needs a value. */
