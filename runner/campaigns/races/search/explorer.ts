@@ -17,7 +17,7 @@ import { type Basics, basicsOf, type Group, type Surveyed, surveyOf } from '../s
 import { studyGroups } from '../study/groups.js';
 import type { Confirming } from './confirming.js';
 import { tryRulesAtRest } from './declared-rules.js';
-import { FirstTurn } from './first-turn.js';
+import { FirstTurn, needsGlance } from './first-turn.js';
 import { chunksOf, runAll, Scopes } from './scopes.js';
 import { type Explored, Tally } from './tally.js';
 import { TrialRunner, type TrialSummary } from './trial-runner.js';
@@ -33,6 +33,8 @@ const RUNS_PER_REQUEST = 12;
 const LATE = 0.7;
 /** The study cannot be interrupted for them, and may take three times as long as all before it. */
 const LATE_FOR_STUDY = LATE / 4;
+/** To confirm what a glance has shown takes about as long as the glances. */
+const LATE_FOR_GLANCE = 0.5;
 
 export interface ExplorerOptions {
   readonly seed: number;
@@ -103,7 +105,7 @@ export class Explorer {
   get progress(): SearchProgress {
     if (this.#studied.length > 0) return { phase: 'racing', done: this.#done, total: this.#total };
     if (this.#requests === undefined) return { phase: 'starting the app', done: 0, total: 0 };
-    if (this.#isInFirstTurn && this.#first.hasBegun) return { phase: 'first round', ...this.#first.progress };
+    if (this.#isInFirstTurn && this.#first.isUnderWay) return { phase: 'first round', ...this.#first.progress };
     const { cold, warm } = this.#lane.runs.counts;
     return { phase: 'studying the requests', done: cold + warm, total: RUNS_PER_REQUEST * (this.#requests + 2) };
   }
@@ -167,14 +169,21 @@ export class Explorer {
   }
 
   /** Sends the requests of each group alone, and races its routes. Groups that only read come last. */
-  async #firstTurn({ groups, idle }: Surveyed, basicsOfGroup: (group: Group) => Promise<Basics>): Promise<ReadonlyMap<Group, Basics>> {
+  async #firstTurn(surveyed: Surveyed, basicsOfGroup: (group: Group) => Promise<Basics>): Promise<ReadonlyMap<Group, Basics>> {
     const lane = this.#lane;
+    const { groups, idle } = surveyed;
     const wanted = groups.flatMap(({ requests }) => requests);
     this.#requests = wanted.length;
     this.#first.expect(wanted);
     const onlyReads = ({ requests }: Group): number => Number(requests.every(({ isQuery }) => isQuery));
     const queue = groups.toSorted((a, b) => onlyReads(a) - onlyReads(b));
     const hasRules = idle.survey.options.rules.length > 0;
+    // The findings of rules come from the first round, and may explain those of races.
+    const racesEarly = !hasRules || this.#options.spent !== undefined;
+    if (racesEarly && needsGlance(surveyed) && !lane.memory.cold.has(EVERY_REQUEST)) {
+      await this.#first.glance(surveyed, basicsOfGroup, () => (this.#options.spent?.() ?? 0) >= LATE_FOR_GLANCE);
+      await this.#confirmAfter(LATE_FOR_STUDY);
+    }
     const known = new Map<Group, Basics>();
     for (const group of queue) {
       if (onlyReads(group) === 1) await this.#first.raceBatch();
@@ -184,8 +193,7 @@ export class Explorer {
       const { habits } = basics;
       if (hasRules)
         await lane.checked(() => tryRulesAtRest(({ trial, isCold }) => lane.play({ plan: planFor(trial, habits), nth: 0, isCold })));
-      // The findings of rules come from the first round, and may explain those of races.
-      if (!hasRules || this.#options.spent !== undefined) await this.#first.add(basics, queue.length > 1);
+      if (racesEarly) await this.#first.add(basics, queue.length > 1);
     }
     await this.#first.raceBatch();
     return known;

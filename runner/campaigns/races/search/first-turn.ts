@@ -1,7 +1,9 @@
 /**
  * Each route meets itself in a few trials, after a short study of that route alone. Such a study learns no records of attempts, so only errors
  * without a rejection are confirmed at once. The rounds judge these trials again, and take their runs from the lane.
+ * Where even that study is slow, all routes first get a glance in one running service, and only those that look wrong are studied.
  */
+import { UsageError } from '../../../../src/core/usage-error.js';
 import { conflict, joined } from '../../../../src/races/access.js';
 import { isRejected } from '../../../../src/races/judge/statuses.js';
 import type { RequestFacts } from '../../../../src/races/observation.js';
@@ -11,8 +13,8 @@ import { likeliestOfEachRoute } from '../../../../src/races/trials/concurrent/li
 import { interleavings } from '../../../../src/races/trials/concurrent/pairs.js';
 import { levelOf, type PlannedTrial, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import { keyOf } from '../findings.js';
-import type { Lane } from '../running/lane.js';
-import type { Basics } from '../study/basics.js';
+import { Lane } from '../running/lane.js';
+import { type Basics, basicsOf, type Group, type Surveyed } from '../study/basics.js';
 import { hasEffects, study, type Study } from '../study/study.js';
 import type { Alone } from '../study/studying.js';
 import type { Confirming } from './confirming.js';
@@ -27,12 +29,16 @@ const TRIALS_MAX = 6;
 const READS_MAX = 2;
 /** Cold runs end the running service, so the studies of several routes share its next start. The first batches are smaller. */
 const BATCH_SIZE_MAX = 8;
+/** What a glance has shown waits for so many routes at most, since its study ends the running service. */
+const GLANCES_MAX = 16;
 
 /** What the study of one route needs. */
 interface Route {
   readonly basics: Basics;
   /** Its own request, and the GETs that fill caches. */
   readonly requests: readonly Alone[];
+  /** After a glance: learns what that has left out. */
+  readonly inFull?: () => Promise<Basics>;
 }
 
 interface Raced {
@@ -62,6 +68,28 @@ function routesIn(basics: Basics): readonly Route[] {
 
 const isError = (suspicion: TrialResult): boolean => levelOf(suspicion) === 'error';
 
+const needsNoRecords = (error: TrialResult | undefined): error is TrialResult =>
+  error?.planned.trial.instances === 1 && error.observation?.results.some(isRejected) !== true;
+
+/** A second instance costs a start. It is worth that if a hold also stops the other request, on a connection that both use. */
+const knowledgeForTurn = ({ study: { profiles }, knowledge }: Confirming): Knowledge =>
+  profiles[0]?.touches.some(isMultiplexed) === true ? knowledge : { ...knowledge, instances: 1 };
+
+/** A request may fail only for lack of what a glance leaves out. If not, the study reports it. */
+const unlessRefused = <T>(work: Promise<T>): Promise<T | undefined> =>
+  work.catch((error: unknown) => {
+    if (error instanceof UsageError) return undefined;
+    throw error;
+  });
+
+const routeOf = ({ requests }: Route): string => requests[0]?.request.route ?? '';
+
+/** A study is slow if it is repeated for the data of each request, or if the app polls while it is watched. */
+export function needsGlance({ groups, habits }: Surveyed): boolean {
+  const writers = groups.flatMap(({ requests }) => requests).filter(({ isQuery }) => !isQuery);
+  return writers.length > FEW_REQUESTS && (habits.background.length > 0 || groups.some(({ data }) => data !== undefined));
+}
+
 export class FirstTurn {
   /** Of its trials, and of the other trials until the first round of races has ended. */
   readonly tally = new Tally();
@@ -71,13 +99,16 @@ export class FirstTurn {
   readonly #afterRoute: () => Promise<void>;
   readonly #counted = new Set<string>();
   readonly #racedRoutes = new Set<string>();
-  readonly #known: Alone[] = [];
+  readonly #glancedRoutes = new Set<string>();
+  /** By the name of the request. */
+  readonly #known = new Map<string, Alone>();
   readonly #waiting: Route[] = [];
   /** Those with a suspicion that it could not confirm. */
   readonly #suspected: Route[] = [];
   /** The requests that may write, and have not failed alone. */
   #expected: readonly RequestFacts[] = [];
   #hasGroups = false;
+  #isGlancing = false;
 
   constructor(lane: Lane, scopes: Scopes, afterRoute: () => Promise<void>) {
     this.#lane = lane;
@@ -94,8 +125,9 @@ export class FirstTurn {
     return this.#expected.filter(({ route }) => !this.#racedRoutes.has(route)).map(({ name }) => name);
   }
 
-  get hasBegun(): boolean {
-    return this.scopes.length > 0;
+  get isUnderWay(): boolean {
+    const isDoneByGlances = !this.#isGlancing && this.#glancedRoutes.size > 0 && this.unraced.length === 0;
+    return this.scopes.length > 0 && !isDoneByGlances;
   }
 
   /** In routes. */
@@ -108,35 +140,62 @@ export class FirstTurn {
     this.#expected = requests.filter(({ isQuery }) => !isQuery);
   }
 
+  /**
+   * Races each route before anything is studied. That has a lane of its own, since late work of one request may fall into the runs of the next.
+   * @param isLate whether the budget lets no suspicion wait
+   */
+  async glance(surveyed: Surveyed, basicsOfGroup: (group: Group) => Promise<Basics>, isLate: () => boolean): Promise<void> {
+    this.#hasGroups = surveyed.groups.length > 1;
+    this.#isGlancing = true;
+    await this.#lane.rest();
+    const lane = new Lane(this.#lane.runs).learnFrom(this.#lane);
+    const wrong: Route[] = [];
+    const studyWrong = async (): Promise<void> => {
+      await lane.rest();
+      await this.#confirmErrors(wrong.splice(0));
+      await this.#afterRoute();
+    };
+    for (const group of surveyed.groups.filter(({ requests }) => requests.some(({ isQuery }) => !isQuery))) {
+      const basics = await unlessRefused(lane.checked(() => basicsOf(lane, { ...surveyed, isGlance: true }, group)));
+      if (basics === undefined) continue;
+      this.#learn(basics);
+      for (const glanced of routesIn(basics)) {
+        const names = [...glanced.requests.map(({ request }) => request.name), ...glanced.basics.habits.reads];
+        const route = {
+          ...glanced,
+          inFull: () => basicsOfGroup({ ...group, requests: group.requests.filter(({ name }) => names.includes(name)) }),
+        };
+        const known = await unlessRefused(lane.checked(() => study(lane, route.basics, route.requests)));
+        if (known === undefined) continue;
+        if (needsNoRecords(await this.#takeTurn(lane, route, this.#open(known)))) wrong.push(route);
+        this.#glancedRoutes.add(routeOf(route));
+        if (wrong.length === 0 || !(isLate() || this.scopes.length % GLANCES_MAX === 0)) continue;
+        await studyWrong();
+        await this.#lane.rest();
+      }
+    }
+    await studyWrong();
+    this.#isGlancing = false;
+  }
+
   /** Takes the routes of one group of requests, and races them once they fill a batch. */
   async add(basics: Basics, hasGroups: boolean): Promise<void> {
     this.#hasGroups = hasGroups;
-    this.#known.push(...basics.requests);
-    this.#expected = this.#expected.filter(({ name }) => !basics.failing.includes(name));
-    for (const what of basics.notTried) this.tally.notTried.add(what);
-    if (hasGroups || othersThanReads(basics).length > FEW_REQUESTS) this.#waiting.push(...routesIn(basics));
+    this.#learn(basics);
+    if (hasGroups || othersThanReads(basics).length > FEW_REQUESTS)
+      this.#waiting.push(...routesIn(basics).filter((route) => !this.#glancedRoutes.has(routeOf(route))));
     while (this.#waiting.length >= this.#batchSize) await this.raceBatch();
+    if (this.#glancedRoutes.size > 0) await this.#afterRoute();
   }
 
   async raceBatch(): Promise<void> {
-    const lane = this.#lane;
     const routes = this.#waiting.splice(0, this.#batchSize);
     if (routes.length === 0) return;
-    const studies = await lane.checked(() => Promise.all(routes.map(({ basics, requests }) => study(lane, basics, requests))));
+    const studies = await this.#studiesOf(routes);
     for (const [at, route] of routes.entries()) {
       const scope = this.#open(studies[at] as Study);
-      const { profiles } = scope.study;
-      // A second instance costs a start. It is worth that if a hold also stops the other request, on a connection that both use.
-      const needsTwo = profiles[0]?.touches.some(isMultiplexed) === true;
-      const { summaries, suspicions } = await this.#race(scope, needsTwo ? scope.knowledge : { ...scope.knowledge, instances: 1 });
-      this.scopes.push(scope);
-      this.tally.count('pairs', 1);
-      for (const [key, summary] of summaries) this.#count(key, summary, profiles[0] as Profile);
-
-      const error = suspicions.find(isError);
-      const isPlain = error?.planned.trial.instances === 1 && error.observation?.results.some(isRejected) !== true;
-      if (suspicions.length > 0) this.#suspected.push(route);
-      if (isPlain) {
+      const error = await this.#takeTurn(this.#lane, route, scope);
+      if (needsNoRecords(error)) {
         await scope.consider(error);
         this.#suspected.pop();
       }
@@ -147,9 +206,13 @@ export class FirstTurn {
   /** For a budget that may end before the rounds come to these routes. Each gets the study that `--only` would make. */
   async confirmSuspects(): Promise<void> {
     const lane = this.#lane;
-    for (const { basics, requests } of [...this.#suspected]) {
-      const scope = this.#open(await lane.checked(() => study(lane, { ...basics, requests, elsewhere: this.#known, isPartial: true })));
-      for (const suspicion of (await this.#race(scope, scope.knowledge)).suspicions) await scope.consider(suspicion);
+    for (const suspect of [...this.#suspected]) {
+      for (const { basics, requests } of await this.#inFull(suspect)) {
+        const scope = this.#open(
+          await lane.checked(() => study(lane, { ...basics, requests, elsewhere: [...this.#known.values()], isPartial: true })),
+        );
+        for (const suspicion of (await this.#race(lane, scope, scope.knowledge)).suspicions) await scope.consider(suspicion);
+      }
       await this.#scopes.confirmWarnings();
       this.#suspected.shift();
     }
@@ -172,6 +235,47 @@ export class FirstTurn {
     return Math.min(BATCH_SIZE_MAX, this.scopes.length + 1);
   }
 
+  #learn({ requests, failing, notTried }: Basics): void {
+    for (const one of requests) this.#known.set(one.request.name, one);
+    this.#expected = this.#expected.filter(({ name }) => !failing.includes(name));
+    for (const what of notTried) this.tally.notTried.add(what);
+  }
+
+  #studiesOf(routes: readonly Route[]): Promise<readonly Study[]> {
+    const lane = this.#lane;
+    return lane.checked(() => Promise.all(routes.map(({ basics, requests }) => study(lane, basics, requests))));
+  }
+
+  /** Empty if its request then fails. */
+  async #inFull(route: Route): Promise<readonly Route[]> {
+    if (route.inFull === undefined) return [route];
+    return routesIn(await this.#lane.checked(route.inFull)).filter((one) => routeOf(one) === routeOf(route));
+  }
+
+  /** Studies the routes in which a glance has seen an error, and races them again. */
+  async #confirmErrors(glanced: readonly Route[]): Promise<void> {
+    for (const suspect of glanced) {
+      for (const known of await this.#studiesOf(await this.#inFull(suspect))) {
+        const scope = this.#open(known);
+        const error = (await this.#race(this.#lane, scope, knowledgeForTurn(scope))).suspicions.find(isError);
+        if (!needsNoRecords(error)) continue;
+        await scope.consider(error);
+        this.#suspected.splice(this.#suspected.indexOf(suspect), 1);
+      }
+    }
+  }
+
+  /** Races the route and counts its trials. Returns its first error. */
+  async #takeTurn(lane: Lane, route: Route, scope: Confirming): Promise<TrialResult | undefined> {
+    const { summaries, suspicions } = await this.#race(lane, scope, knowledgeForTurn(scope));
+    this.scopes.push(scope);
+    this.tally.count('pairs', 1);
+    this.#racedRoutes.add(routeOf(route));
+    for (const [key, summary] of summaries) this.#count(key, summary, scope.study.profiles[0] as Profile);
+    if (suspicions.length > 0) this.#suspected.push(route);
+    return suspicions.find(isError);
+  }
+
   #open(known: Study): Confirming {
     // A request of a later group may act on any data.
     return this.#scopes.open(this.#hasGroups ? { ...known, actedOn: [...known.actedOn, ...known.survey.collections] } : known);
@@ -184,10 +288,10 @@ export class FirstTurn {
   }
 
   /** Ends at the first error. */
-  #race({ study: { profiles } }: Confirming, knowledge: Knowledge): Promise<Raced> {
+  #race(lane: Lane, { study: { profiles } }: Confirming, knowledge: Knowledge): Promise<Raced> {
     const profile = profiles[0] as Profile;
-    const runner = new TrialRunner(this.#lane, { ...knowledge, keepsRuns: true });
-    return this.#lane.checked(async () => {
+    const runner = new TrialRunner(lane, { ...knowledge, keepsRuns: true });
+    return lane.checked(async () => {
       const summaries = new Map<string, TrialSummary>();
       const suspicions: TrialResult[] = [];
       for (const planned of interleavings(profile, profile).slice(0, TRIALS_MAX)) {

@@ -32,7 +32,7 @@ export interface Group extends Pick<Habits, 'data' | 'after'> {
 }
 
 /** What all groups have in common. */
-export interface Surveyed extends Pick<Basics, 'idle' | 'habits' | 'isPartial'> {
+export interface Surveyed extends Pick<Basics, 'idle' | 'habits' | 'isPartial' | 'isGlance'> {
   readonly groups: readonly Group[];
 }
 
@@ -52,6 +52,8 @@ export interface Basics {
   readonly further: readonly Group[];
   /** Whether `--only` has left some out. */
   readonly isPartial: boolean;
+  /** For a glance, which neither watches for late work nor compares with a new process. It can only raise suspicions. */
+  readonly isGlance?: boolean | undefined;
   readonly notTried: readonly string[];
   readonly caveats: readonly Caveat[];
 }
@@ -125,15 +127,15 @@ export async function surveyOf(lane: Lane, only: readonly string[]): Promise<Sur
 }
 
 /** Throws UsageError if one of the user's own requests fails alone, or its data cannot be loaded. */
-export async function basicsOf(lane: Lane, { idle, habits, isPartial }: Surveyed, group: Group): Promise<Basics> {
+export async function basicsOf(lane: Lane, { idle, habits, isPartial, isGlance }: Surveyed, group: Group): Promise<Basics> {
   const { requests: wanted, data, after } = group;
   const studying = new Studying(lane, { ...habits, ...(data !== undefined && { data }), ...(after !== undefined && { after }) });
   const { survey } = idle;
   // The runs below would each fail after a start of their own.
-  if (data !== undefined) await studying.serial([]);
+  if (data !== undefined && isGlance !== true) await studying.serial([]);
   const occasional = await studying.learnShared(wanted, idle);
 
-  const caveats = await awaitLateWork(studying, wanted, idle, occasional);
+  const caveats = isGlance === true ? [] : await awaitLateWork(studying, wanted, idle, occasional);
   const { state: base } = await studying.serial([]);
   const all = await Promise.all(wanted.map((request) => firstAlone(studying, request)));
   const doesNothing = ({ request, result, state }: Alone): boolean =>
@@ -158,7 +160,10 @@ export async function basicsOf(lane: Lane, { idle, habits, isPartial }: Surveyed
   });
 
   // The second part wants these from a run with the whole setup. A few cost less now than another such start later.
-  const early = survey.options.hasSetup && requests.length <= EARLY_REQUESTS_MAX ? requests.filter(({ request }) => !request.isQuery) : [];
+  const early =
+    isGlance !== true && survey.options.hasSetup && requests.length <= EARLY_REQUESTS_MAX
+      ? requests.filter(({ request }) => !request.isQuery)
+      : [];
   await Promise.all(early.flatMap(({ request: { name } }) => [studying.run(serialOf([name])), studying.run(serialOf([name, name]))]));
 
   const plain = new Comparer({ ...idle.comparer.rules, ...(await rolesOfFiles(studying, requests, idle.comparer)) });
@@ -171,6 +176,7 @@ export async function basicsOf(lane: Lane, { idle, habits, isPartial }: Surveyed
     failing: failing.map(({ request }) => request.name),
     further: afterEarlier(postponed, group),
     isPartial,
+    isGlance,
     notTried,
     caveats,
   };

@@ -49,6 +49,8 @@ import { type Alone, hasEarlier, type Idle, Studying } from './studying.js';
 
 /** Runs of each request twice in turn, from which generated values are learned at first. */
 const FIRST_SAMPLES = 3;
+const SAMPLES_OF_GLANCE = 2;
+const UNCHECKED: Fresh = { samples: [], declined: undefined };
 
 export interface Study {
   readonly habits: Habits;
@@ -72,8 +74,8 @@ interface Sampled extends Alone {
 
 type Studied = Sampled & SentTwice;
 
-async function samplesOf(studying: Studying, names: readonly string[]): Promise<Sampled['twice']> {
-  const samples = await Promise.all(Array.from({ length: FIRST_SAMPLES }, (_, nth) => studying.serial(names, { nth })));
+async function samplesOf(studying: Studying, names: readonly string[], length: number): Promise<Sampled['twice']> {
+  const samples = await Promise.all(Array.from({ length }, (_, nth) => studying.serial(names, { nth })));
   return samples as [Observation, ...Observation[]];
 }
 
@@ -230,23 +232,24 @@ export const noRequest = (notTried: readonly string[]): UsageError =>
  * @param preview the requests for a first look. That learns no records of attempts, so it can judge only trials without a rejection.
  */
 export async function study(lane: Lane, basics: Basics, preview?: readonly Alone[]): Promise<Study> {
-  const { idle, plain } = basics;
+  const { idle, plain, isGlance = false } = basics;
+  const samples = isGlance ? SAMPLES_OF_GLANCE : FIRST_SAMPLES;
   const requests = preview ?? basics.requests;
   const studying = new Studying(lane, basics.habits);
   const acting = requests.filter((one) => hasEffects(one) || !one.request.isQuery).map(({ request }) => request.name);
-  const fresh = await startFresh(studying, acting, basics);
+  const fresh = isGlance ? UNCHECKED : await startFresh(studying, acting, basics);
 
   // Kills aim at the steps of a new process.
   const [bases, alone] = await Promise.all([
-    samplesOf(studying, []),
-    Promise.all(requests.map(({ request }) => studying.alone(request, { isCold: acting.includes(request.name) }))),
+    samplesOf(studying, [], isGlance ? 1 : samples),
+    Promise.all(requests.map(({ request }) => studying.alone(request, { isCold: !isGlance && acting.includes(request.name) }))),
   ]);
   const found = alone.filter((one) => isEverFound(one, alone));
   const missing = basics.isPartial || preview !== undefined ? [] : alone.filter((one) => !found.includes(one) && !hasEarlier(one));
   const notTried = [...basics.notTried, ...leftOut(missing, idle.survey)];
   if (found.length === 0) throw noRequest(notTried);
   const sampled = await Promise.all(
-    found.map(async (one) => ({ ...one, twice: await samplesOf(studying, [one.request.name, one.request.name]) })),
+    found.map(async (one) => ({ ...one, twice: await samplesOf(studying, [one.request.name, one.request.name], samples) })),
   );
 
   const origins = await originsOf(studying, plain.rules, sampled, bases, fresh);
@@ -266,7 +269,7 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
   const recording = preview === undefined ? await recordsIn(studying, usage, all, new Comparer({ ...origins, caches })) : [];
   const records = [...(origins.records ?? []), ...recording];
 
-  if (studying.habits.reads.length === 0)
+  if (!isGlance && studying.habits.reads.length === 0)
     lane.memory.references.set(EVERY_REQUEST, referenceOf(studying.planOf(serialOf([])), bases, comparer));
   const logs = sourcesOf(all.flatMap(({ state }) => state.filter(isAppendOnly))).filter(
     (source) => origins.dataFiles?.includes(source) !== true,

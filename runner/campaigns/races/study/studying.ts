@@ -140,9 +140,11 @@ export class Studying {
   async learnShared(requests: readonly RequestFacts[], { survey, unprompted }: Idle): Promise<readonly Message[]> {
     const { background } = this.habits;
     const periodOf = (signature: string): number => survey.durationMs / survey.messages.filter((one) => one.signature === signature).length;
+    // The end of a transaction belongs to whatever ran in it, so it is not worth further runs.
+    const ends = new Set(unprompted.filter(({ transaction }) => transaction === 'end').map(({ signature }) => signature));
     const sentBy = async ({ name }: RequestFacts): Promise<readonly string[]> => {
       let always = unique([...background, ...unprompted.map(({ signature }) => signature)]);
-      for (let nth = 0; nth < POLLING_SAMPLES && always.length > 0; nth++) {
+      for (let nth = 0; nth < POLLING_SAMPLES && always.some((one) => nth === 0 || !ends.has(one)); nth++) {
         const { messages = [], durationMs = 0 } = (await this.serial([name], { nth: 2 * nth })).results[0] ?? {};
         const isSent = (signature: string): boolean => messages.some((one) => one.isStep && one.signature === signature);
         always = always.filter((signature) => isSent(signature) && durationMs < PERIOD_SHARE_MAX * periodOf(signature));
