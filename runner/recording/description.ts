@@ -18,6 +18,8 @@ export interface Recording extends Examples, DataSource {
   readonly peers: readonly Peer[];
   /** Servers that the app needs, although no test has connected to them. */
   readonly mocked: readonly Server[];
+  /** The entry module puts it before the paths that the tests have used. */
+  readonly prefix?: string;
   readonly variables: readonly string[];
 }
 
@@ -72,7 +74,7 @@ function hostLine({ name, server, port, isForwarded }: RecordedHost, schema: str
 
 /** Call it with at least one example. */
 export function describe(recording: Recording): Described {
-  const { project, app, peers, mocked, used, unusable } = recording;
+  const { project, app, peers, mocked, used, unusable, prefix = '' } = recording;
   // Each test worker may have servers of its own. The variables and the servers must come from the same.
   const peersOf = ({ env }: Example): number => peers.filter((peer) => namesPort(env, peer)).length;
   const { state, env: recorded } = used.toSorted((a, b) => peersOf(a) - peersOf(b)).at(-1) as Example;
@@ -99,7 +101,7 @@ export function describe(recording: Recording): Described {
     ),
     ...block(
       'requests',
-      used.map((one) => `${quoted(one.name)}: ${requestLiteral(one)}`),
+      used.map((one) => `${quoted(one.name)}: ${requestLiteral({ ...one, url: prefix + one.url })}`),
     ),
     ...block(
       'data',

@@ -3,12 +3,10 @@ import { LAST_EPOCH_MS } from '../../src/races/judge/epoch.js';
 import { groupedBy } from '../../src/races/judge/paths.js';
 import { failsByProtocol } from '../../src/races/judge/statuses.js';
 import type { Exchange, State } from './journal.js';
-import { claimsOf, JWT } from './jwt.js';
+import { claimsOf, JWT, VALID_MS_MIN, withProlongedTokens } from './jwt.js';
 import { otherUsersOf, userOf } from './other-users.js';
 
 const ID = /^(?:\d+|(?=.*\d)[\w-]{16,})$/;
-/** A token must outlast the start of the service and a trial. */
-const VALID_MS_MIN = 30_000;
 
 export type Example = Exchange & { readonly name: string; readonly state: State; readonly isOfOtherUser?: boolean };
 
@@ -99,7 +97,7 @@ function reasonOf(all: readonly Exchange[]): string {
 }
 
 export function examplesOf(exchanges: readonly Exchange[], known: Routes): Examples {
-  const named = exchanges.map((one) => ({ ...one, name: nameOf(one, known) })).sort((a, b) => a.atMs - b.atMs);
+  const named = exchanges.map((one) => ({ ...withProlongedTokens(one), name: nameOf(one, known) })).sort((a, b) => a.atMs - b.atMs);
   const complete = named.filter((one): one is Example => succeeds(one) && one.state !== undefined && one.problem === undefined);
   const schema = bestOf(complete.map(schemaOf), complete, (one, candidate) => schemaOf(one) === candidate);
   const fitting = complete.filter((one) => schemaOf(one) === schema);

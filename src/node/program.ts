@@ -21,6 +21,8 @@ import { isAllowedAddon, loadAddon, withoutPlatform } from './loader/addons.js';
 import { builtinModules, STAND_INS } from './loader/builtin-modules.js';
 import type { EntryFile } from './loader/entry-file.js';
 import { Loader } from './loader/loader.js';
+import { isTyped } from './loader/resolution.js';
+import { announceTypeScript } from './loader/typescript-loaders.js';
 import { isWithin, WORKING_DIRECTORY } from './loader/places.js';
 import { countModule } from './loader/module-count.js';
 import { noteRead, notingReads } from './loader/read-files.js';
@@ -117,6 +119,7 @@ async function run(
   own.begin(() => isSettled);
   const loader = loaderOf(program, own, modules);
   const { directory } = own.launch.surroundings;
+  if ('path' in main && isTyped(main.path)) announceTypeScript(own.object);
   try {
     for (const { specifier, manner } of [...preloadsIn(own.running, own.object.env['NODE_OPTIONS'] ?? ''), ...preloads])
       await loader.import(loader.find(specifier, directory, manner));

@@ -20,6 +20,8 @@ export interface Mismatch {
   readonly name: string;
   readonly reason: string;
   readonly remedy: string;
+  /** Whether the app has no such route. */
+  readonly isUnserved?: boolean;
 }
 
 export interface Proof {

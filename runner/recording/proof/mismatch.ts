@@ -23,10 +23,13 @@ export function differenceOf(expected: Expected, result: Response): string | und
   return expected.writes && !writes ? `it gets ${status}, but writes nothing${shown}` : undefined;
 }
 
-function remedyByStatus({ status, messages }: Response): string {
+export const isUnserved = ({ status, messages }: Response): boolean => status === 404 && messages.length === 0;
+
+function remedyByStatus(result: Response): string {
+  const { status } = result;
   if (status === 401 || status === 403)
     return "Give 'env' the secret that signs its token. If the tests mock the login, or keep sessions in memory or Redis, log in from 'setUp'.";
-  if (status === 404 && messages.length === 0)
+  if (isUnserved(result))
     return "The entry module does not serve this path. If it adds a prefix, name that, as in url: 'http://app:3000/api'.";
   if (status >= 400 && status < 500)
     return "The entry module may check more than the app of the tests. Correct the request in 'requests', or its rows in 'data'.";

@@ -11,20 +11,26 @@ import { surveyOf } from '../../campaigns/races/study/basics.js';
 import { Studying } from '../../campaigns/races/study/studying.js';
 import { openProject } from '../../cases/project.js';
 import type { Expected, Mismatch, Proof, ProofOrder } from './contract.js';
-import { differenceOf, isUnreached, remedyOf } from './mismatch.js';
+import { differenceOf, isUnreached, isUnserved, remedyOf } from './mismatch.js';
 
 const OUTPUT_LINES_MAX = 4;
 
 async function mismatchOf(studying: Studying, request: RequestFacts, expected: Expected): Promise<Mismatch | undefined> {
   const { name } = request;
   try {
-    if (differenceOf(expected, (await studying.alone(request)).result) === undefined) return undefined;
+    const warm = await studying.alone(request);
+    if (differenceOf(expected, warm.result) === undefined) return undefined;
     // An earlier request may have left something in the app's memory.
-    const { result, run, output } = await studying.alone(request, { isCold: true });
+    const { result, run, output } = isUnserved(warm.result) ? warm : await studying.alone(request, { isCold: true });
     const difference = differenceOf(expected, result);
     if (difference === undefined) return undefined;
     const printed = result.status >= 500 || result.status === 0 ? output.slice(-OUTPUT_LINES_MAX) : [];
-    return { name, reason: [difference, ...printed.map((line) => `| ${line}`)].join('\n'), remedy: remedyOf(result, run?.caveats ?? []) };
+    return {
+      name,
+      reason: [difference, ...printed.map((line) => `| ${line}`)].join('\n'),
+      remedy: remedyOf(result, run?.caveats ?? []),
+      isUnserved: isUnserved(result),
+    };
   } catch (error) {
     return { name, reason: messageOf(error), remedy: "Correct that, or remove the request from 'requests' and 'data'." };
   }

@@ -2,9 +2,11 @@
 import { relative } from 'node:path';
 import { builtFileOf } from '../../../src/node/loader/project-build.js';
 import { isDatabase, serversOf } from '../../commands/draft-servers.js';
+import { sourcesOfProgram } from '../../commands/project-sources.js';
 import { servicePackages } from '../../commands/service-packages.js';
 import type { Recording } from '../description.js';
 import type { Proof } from './contract.js';
+import { prefixesIn } from './prefixes.js';
 import { isProved } from './prove.js';
 
 interface Repair {
@@ -47,7 +49,16 @@ function fromBuild({ recording: { app, project }, proof }: Attempt): Repair | un
   return { change: { app: { ...app, path } }, note };
 }
 
-const REPAIRS = [withMockedServers, onRows, fromBuild];
+type RepairOf = (attempt: Attempt) => Repair | undefined;
+
+function withPrefixes({ app, project }: Recording): readonly RepairOf[] {
+  const sources = [...sourcesOfProgram(app.path, project).values()].map(({ text }) => text);
+  return prefixesIn(sources).map((prefix) => ({ recording, proof }) => {
+    const unserved = proof.mismatches.filter(({ isUnserved }) => isUnserved === true);
+    if (unserved.length <= recording.used.length / 2) return undefined;
+    return { change: { prefix }, note: `The entry module serves the routes under ${prefix}, so the requests have that prefix.` };
+  });
+}
 
 const failuresOf = ({ proof, recording }: Attempt): number =>
   proof.obstacle === undefined ? proof.mismatches.length : recording.used.length + 1;
@@ -62,7 +73,10 @@ export async function bestAttempt(recorded: Recording, tryOut: (recording: Recor
   };
   let best = await attempt({ recording: recorded, notes: [] }, []);
   const unhelpful: Repair[] = [];
-  for (const repairOf of REPAIRS) {
+  const prefixes = withPrefixes(recorded);
+  const others = [withMockedServers, onRows, fromBuild];
+  // A missing prefix shows only once the app starts, and then hides all else.
+  for (const repairOf of best.proof.obstacle === undefined ? [...prefixes, ...others] : [...others, ...prefixes]) {
     const repair = repairOf(best);
     if (repair === undefined) continue;
     let next = await attempt(best, [repair]);

@@ -95,6 +95,19 @@ async function readFor(requests: readonly Progress[], session: Session, send: Se
   for (const proceed of waiting) proceed();
 }
 
+/** Passes on only whole messages. Their parts come in one turn of the event loop, so none is delayed. */
+function joining(session: Session, write: (...args: unknown[]) => boolean): (...args: unknown[]) => boolean {
+  let begun: Buffer = Buffer.alloc(0);
+  return (chunk, ...rest) => {
+    const bytes = Buffer.concat([begun, bytesOf(chunk)]);
+    const isPartial = session.isPartial?.(bytes) === true;
+    begun = isPartial ? bytes : Buffer.alloc(0);
+    if (!isPartial) return write(bytes, ...rest);
+    for (const done of rest) if (typeof done === 'function') process.nextTick(done);
+    return true;
+  };
+}
+
 function follow(socket: Socket, session: Session, write: Write, recorder: Recorder): void {
   const send = divertReplies(socket, session, write);
   /** The requests that were in progress when the transaction began. */
@@ -132,7 +145,7 @@ function follow(socket: Socket, session: Session, write: Write, recorder: Record
     held.push(() => ownEnd(...args));
     return socket;
   };
-  Object.assign(socket, { write: ownWrite, end: ownEnd });
+  Object.assign(socket, { write: session.isPartial === undefined ? ownWrite : joining(session, ownWrite), end: ownEnd });
 }
 
 /** Only a private field of Node has the name that the app has connected to. */
@@ -158,11 +171,12 @@ export function watchConnections(recorder: Recorder): void {
       const bytes = bytesOf(args[0]);
       if (!PostgresSession.asksForTls(bytes)) seen.add(this);
       const Kind = [PostgresSession, MongodbSession].find((one) => one.beginsWith(bytes));
-      const session = Kind && new Kind(addressOf(this), recorder, bytes);
+      const session: Session | undefined = Kind && new Kind(addressOf(this), recorder, bytes);
       if (session !== undefined) follow(this, session, write, recorder);
       const maker =
         session?.database.maker ?? OPENINGS.find(([, opening]) => opening.test(bytes.toString('latin1', 0, OPENING_BYTES)))?.[0];
       if (maker !== undefined) notePeer(this, maker, recorder);
+      if (session?.isPartial !== undefined) return (Reflect.get(this, 'write') as Write).apply(this, args);
     }
     return write.apply(this, args);
   };

@@ -7,6 +7,7 @@ import type { Address, Send, Session, Statement } from './session.js';
 
 const OP_QUERY = 2_004;
 const OP_MSG = 2_013;
+const HEADER_BYTES = 16;
 /** After the header, the flags and the kind of the section. */
 const BODY_AT = 21;
 const WRITES = /^(?:insert|update|delete|findAndModify)$/i;
@@ -40,7 +41,17 @@ export class MongodbSession implements Session {
   }
 
   static beginsWith(bytes: Buffer): boolean {
-    return bytes.length > BODY_AT && bytes.readInt32LE(0) === bytes.length && [OP_QUERY, OP_MSG].includes(bytes.readInt32LE(12));
+    return (
+      bytes.length >= HEADER_BYTES &&
+      bytes.readInt32LE(0) >= bytes.length &&
+      bytes.readInt32LE(8) === 0 &&
+      [OP_QUERY, OP_MSG].includes(bytes.readInt32LE(12))
+    );
+  }
+
+  /** Before version 4, the driver writes the header and each document separately. */
+  isPartial(bytes: Buffer): boolean {
+    return bytes.length < HEADER_BYTES || bytes.length < bytes.readInt32LE(0);
   }
 
   lengthOf(bytes: Buffer): number {

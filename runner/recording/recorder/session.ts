@@ -20,6 +20,8 @@ export interface Session {
   readonly hidesRows: boolean;
   /** The length of the server's message that these bytes begin with. There are at least five. */
   lengthOf(bytes: Buffer): number;
+  /** Whether the app's message continues in its next write, and cannot be understood without that. */
+  isPartial?(bytes: Buffer): boolean;
   /** Undefined unless the app begins a statement with these bytes, as opposed to logging in or leaving. */
   statementIn(bytes: Buffer): Statement | undefined;
   onSent(bytes: Buffer): void;

@@ -10,6 +10,11 @@ export const isTypeScriptHook = (id: string): boolean => HOOKS.test(id);
 
 export const isTsx = (specifier: string): boolean => OF_TSX.test(specifier);
 
+/** Packages that load whole directories, such as @fastify/autoload, look for this mark of ts-node before they take a file in TypeScript. */
+export function announceTypeScript(process: object): void {
+  Object.defineProperty(process, Symbol.for('ts-node.register.instance'), { value: {}, writable: true, configurable: true });
+}
+
 /** Both take the URL or the path of the file that asks. */
 export interface TsxHost {
   import(specifier: string, from: string | URL): Promise<object>;
