@@ -169,7 +169,10 @@ export class FirstTurn {
         if (known === undefined) continue;
         if (needsNoRecords(await this.#takeTurn(lane, route, this.#open(known)))) wrong.push(route);
         this.#glancedRoutes.add(routeOf(route));
-        if (wrong.length === 0 || !(isLate() || this.scopes.length % GLANCES_MAX === 0)) continue;
+        // The last few glances take less than a confirmation, which could use up the budget.
+        const { done, total } = this.progress;
+        const isDue = total - done > FEW_REQUESTS && (isLate() || done % GLANCES_MAX === 0);
+        if (wrong.length === 0 || !isDue) continue;
         await studyWrong();
         await this.#lane.rest();
       }
