@@ -21,7 +21,7 @@ export const limitsAfter = (before: Figures, margins: Figures): Figures =>
 
 /** The worse value of each figure. */
 export const worstFigures = (one: Figures, other: Figures): Figures =>
-  mapped(one, (name, value) => (isWorse(name, other[name] ?? value, value) ? (other[name] ?? value) : value));
+  mapped({ ...other, ...one }, (name, value) => (isWorse(name, other[name] ?? value, value) ? (other[name] ?? value) : value));
 
 /** The first figure that is beyond its limit. */
 export const exceededFigure = (figures: Figures, limits: Figures): keyof Figures | undefined =>

@@ -32,6 +32,13 @@ const NOTHING_TO_COMPARE: Caveat = {
   text: "The check 'as-good-as-before' compared nothing, because a whole round of operations failed before the faults. Find out why they fail.",
 };
 
+const NO_CALLS: Caveat = {
+  id: 'never-checked/as-good-as-before/calls',
+  text: "The check 'as-good-as-before' compared nothing, because its rounds of operations made no call. Add an operation that always makes one.",
+};
+
+const isEmpty = (figures: Figures): boolean => Object.keys(figures).length === 0;
+
 export class Probe {
   readonly #design: ProbeDesign;
   readonly #stage: Pick<Stage<unknown>, 'evenOutNetwork' | 'caveat'>;
@@ -49,11 +56,12 @@ export class Probe {
     let worst = await round();
     for (let rounds = 1; rounds < this.#design.roundsBefore; rounds++) worst = worstFigures(worst, await round());
     restore?.();
-    if (worst.successPercent === 0) this.#stage.caveat(NOTHING_TO_COMPARE);
+    if (isEmpty(worst)) this.#stage.caveat(NO_CALLS);
+    else if (worst.successPercent === 0) this.#stage.caveat(NOTHING_TO_COMPARE);
     else this.#before = worst;
   }
 
-  /** Reports the last round, which `as-good-as-before` judges. */
+  /** Reports the last round that made a call, which `as-good-as-before` judges. */
   async measureAgain({ clock, tracer }: Pick<Platform, 'clock' | 'tracer'>, round: Round, when = 'after healing'): Promise<void> {
     const before = this.#before;
     if (before === undefined) return;
@@ -61,11 +69,14 @@ export class Probe {
     const limits = limitsAfter(before, margins);
     const restore = this.#stage.evenOutNetwork?.();
     const untilMicros = clock.monotonicMicros() + recoveryMicros;
+    let after: Figures | undefined;
     for (let pause = PAUSE_MICROS_FIRST; ; pause = Math.min(2 * pause, PAUSE_MICROS_MAX)) {
       const isLast = clock.monotonicMicros() >= untilMicros;
-      const after = await round();
-      if (isLast || exceededFigure(after, limits) === undefined) {
+      const figures = await round();
+      if (!isEmpty(figures)) after = figures;
+      if (isLast || (after !== undefined && exceededFigure(after, limits) === undefined)) {
         restore?.();
+        if (after === undefined) return this.#stage.caveat(NO_CALLS);
         return tracer.emit({ type: 'fitness.measured', probe: name, when, before, after, limits } satisfies MeasurementEvent);
       }
       await clock.sleep(pause);
@@ -98,12 +109,12 @@ export class Tally {
     return result;
   }
 
-  /** With the mean time of those that succeeded, since one timeout would outweigh all others. */
-  figures(): Required<Pick<Figures, 'micros' | 'successPercent'>> {
-    const operations = Math.max(1, this.#operations);
+  /** With the mean time of those that succeeded, since one timeout would outweigh all others. A round without operations has no figures. */
+  figures(): Pick<Figures, 'micros' | 'successPercent'> {
+    if (this.#operations === 0) return {};
     return {
       micros: Math.ceil(this.#totalMicros / Math.max(1, this.#successes)),
-      successPercent: Math.floor((100 * this.#successes) / operations),
+      successPercent: Math.floor((100 * this.#successes) / this.#operations),
     };
   }
 }
