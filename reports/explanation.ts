@@ -37,6 +37,8 @@ export interface Explanation {
   readonly failsWithoutFaults?: boolean;
   /** For a failure that needs no fault: what it needs of the options `lateJoins` and `restarts` of its workload. Absent if nothing. */
   readonly neededAbsences?: readonly ('late-join' | 'planned-restart')[];
+  /** For hosts with two versions: the result of the same case, with the same restarts, on each version alone. */
+  readonly versionsAlone?: Readonly<Partial<Record<'previous' | 'current', 'passes' | 'fails alike' | 'fails differently'>>>;
   readonly likelihood?: Likelihood;
   /** Absent if the run has no trace. `events` has those of its lines. */
   readonly story?: Story;

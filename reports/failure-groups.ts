@@ -1,5 +1,6 @@
 /** The failures of a storm by kind and by cause, as `storm --json` has them, and the words that all its reports share. */
-import { ABSENCES, isAbsenceKind } from '../src/core/absence-kinds.js';
+import { isAbsenceKind } from '../src/core/absence-kinds.js';
+import { PLANNED_NEEDS, isPlannedNeed } from '../src/core/planned-needs.js';
 import { EFFECT_WORDS, isFaultEffect, OUTAGES, severityOf } from '../src/core/fault-effects.js';
 import { groupedBy } from '../src/core/grouped-by.js';
 import type { Caveat, Seed, Verdict } from '../src/core/run.js';
@@ -100,7 +101,7 @@ export function listedGroups(storm: {
 }
 
 function wordsOf(need: string): string {
-  if (isAbsenceKind(need)) return ABSENCES[need].words;
+  if (isPlannedNeed(need)) return PLANNED_NEEDS[need].words;
   return isFaultEffect(need) ? EFFECT_WORDS[need] : need;
 }
 
@@ -115,8 +116,10 @@ function effectsText({ needs, faults: [typical] }: FailureCause): string {
 function optionLines(causes: readonly FailureCause[]): readonly string[] {
   const needs = [...new Set(causes.flatMap((cause) => cause.needs?.slice(-1) ?? []))];
   if (needs.length === 0) return [];
+  if (needs.includes('rollout')) return ["if the system need not survive that, set 'rollouts' to those that it must"];
+  if (needs.includes('previous-version')) return [];
   const absence = needs.find(isAbsenceKind);
-  if (absence !== undefined) return [`if the system need not survive that, leave out the option ${ABSENCES[absence].option}`];
+  if (absence !== undefined) return [`if the system need not survive that, leave out the option ${PLANNED_NEEDS[absence].option}`];
   const option = needs.every(isFaultEffect) ? 'withoutEffects' : 'withoutFaults';
   return [`if the system need not survive that, set ${option}: [${needs.map((need) => `'${need}'`).join(', ')}]`];
 }

@@ -19,6 +19,7 @@ import { plainFailure, plainLog } from './plain-log.js';
 import type { RunReporter, RunReportInput, SpecState } from './reporter.js';
 import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, folded, grouped, printable } from './text.js';
 import type { Explanation, FaultImpact } from './explanation.js';
+import { describeRollout, upgradeSentence, versionsSentence } from './versions-text.js';
 
 const LABEL_WIDTH = 11;
 /** More counters would push the verdict off the screen. */
@@ -87,6 +88,7 @@ function openingLines(run: Case, paint: ChalkInstance, origin?: Origin, none = [
     label('chaos', `${duration(run.chaosMicros)} of simulated time, in steps of ${duration(run.quantumMicros)}`),
     ...(run.quietMicros ? [label('quiet', `at least ${duration(run.quietMicros)} after healing`)] : []),
     ...(run.clockReadMicros ? [label('clocks', `each read takes ${duration(run.clockReadMicros)}`)] : []),
+    ...(run.rollout ? [label('rollout', describeRollout(run.rollout))] : []),
     label('schedule', describeStrategy(run.strategy)),
     label('network', describeNetwork(network)),
     ...many(label, 'faults', drawn.length === 0 ? ['none generated'] : drawn),
@@ -110,6 +112,7 @@ function passLines(input: RunReportInput, paint: ChalkInstance, verbose: boolean
     '',
     verdictLine(input.run, paint),
     ...caveatLines(input.run, labels(paint)),
+    ...versionLines(input.run, labels(paint)),
     ...(verbose ? statistics(input, paint) : briefStatistics(input, labels(paint))),
     ...(input.overview === undefined ? [] : overviewLines(input.overview, paint, verbose)),
     ...closingLines(input, paint),
@@ -133,6 +136,11 @@ const closingLines = (input: RunReportInput, paint: ChalkInstance): string[] => 
   ...endLines(input),
 ];
 
+function versionLines(run: Run, label: Label, explanation?: Explanation): string[] {
+  const sentences = { versions: versionsSentence(run), upgrade: explanation && upgradeSentence(explanation) };
+  return Object.entries(sentences).flatMap(([name, text]) => (text === undefined ? [] : many(label, name, folded(text, WRAP_WIDTH))));
+}
+
 /** First the failure in one sentence, then the few events that explain it. */
 function summaryLines(input: RunReportInput & { readonly explanation: Explanation }, paint: ChalkInstance, verbose: boolean): string[] {
   const { run, trace, explanation } = input;
@@ -148,6 +156,7 @@ function summaryLines(input: RunReportInput & { readonly explanation: Explanatio
     ...details,
     ...(turning === undefined ? [] : many(label, 'when', folded(turning, WRAP_WIDTH))),
     ...(faults === undefined ? [] : [label('faults', faults)]),
+    ...versionLines(run, label, explanation),
     ...many(label, 'also', folded(others.join(', '), WRAP_WIDTH).filter(Boolean)),
     ...many(label, 'waiting', (explanation.story === undefined ? (run.waiting ?? []) : []).map(printable)),
     ...many(label, 'missing', run.pending.slice(1, PENDING_MAX).map(printable)),

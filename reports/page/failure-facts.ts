@@ -11,6 +11,7 @@ import type { FaultFacts, PageFacts, Rerun, Setting, TurningPoint } from './page
 import { spansOf } from './spans.js';
 import { happeningsOf, type RecordedRun, wholeRunOf } from './whole-run.js';
 import { workloadHistoryOf } from './workload-history.js';
+import { upgradeSentence, versionsSentence } from '../versions-text.js';
 
 export interface Failure extends RecordedRun {
   readonly explanation: Explanation;
@@ -40,7 +41,10 @@ export function factsOf(failure: Failure): PageFacts {
   const endMicros = trace[last]?.at ?? run.simMicros;
   const subject = run.verdict === 'pass' ? undefined : subjectOf(trace, last);
   const turningPoint = turningPointOf(explanation, trace);
-  const faultsNeeded = faultsSentence(explanation);
+  const versions = versionsSentence(run);
+  const needs = [faultsSentence(explanation), versions && `versions of ${versions}`, upgradeSentence(explanation)].flatMap(
+    (text) => text ?? [],
+  );
   const faults = faultsOf(failure, endMicros);
   const workload = workloadHistoryOf(run, trace, () => (failure.overview ?? happeningsOf(run, trace)).faults, explanation.events);
   return {
@@ -54,7 +58,7 @@ export function factsOf(failure: Failure): PageFacts {
     witnesses: violation?.witnesses ?? [],
     isShown: violation !== undefined || trace[last]?.body.type === 'crash',
     ...(turningPoint === undefined ? {} : { turningPoint }),
-    ...(faultsNeeded === undefined ? {} : { faultsNeeded: sentence(faultsNeeded) }),
+    ...(needs.length === 0 ? {} : { faultsNeeded: needs.map(sentence).join(' ') }),
     last,
     events: explanation.events,
     related: explanation.related,

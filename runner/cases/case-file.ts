@@ -16,6 +16,7 @@ import { currentOrigin } from '../files/current-origin.js';
 import { ORIGIN_SCHEMA, SEED_SCHEMA, HASH_VERSION_SCHEMA } from '../campaigns/storm/plan.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
 import { RELEASES } from '../../src/core/defaults.js';
+import { ROLLOUT_KINDS } from '../../src/core/rollout.js';
 
 const FORMAT = 'kelpie-dst-case';
 const VERSION = 1;
@@ -38,6 +39,16 @@ const OPERATION = z.object({ client: COUNT, atMicros: MICROS, kind: z.string() }
 
 const EFFECTS_BY_HOST = z.record(z.string(), z.array(z.enum(FAULT_EFFECTS)));
 
+const ROLLOUT = z.strictObject({
+  kind: z.enum(ROLLOUT_KINDS),
+  waves: z.array(z.array(z.string())),
+  kept: z.array(z.string()),
+  atMicros: MICROS,
+  gapMicros: MICROS,
+  awaitsCall: z.literal(true).optional(),
+  isRepeated: z.literal(true).optional(),
+});
+
 export const CASE_SCHEMA = z.strictObject({
   version: z.literal(1),
   hashVersion: HASH_VERSION_SCHEMA,
@@ -50,6 +61,7 @@ export const CASE_SCHEMA = z.strictObject({
   quantumMicros: z.int().min(1),
   clockReadMicros: MICROS.optional(),
   quietMicros: MICROS.optional(),
+  rollout: ROLLOUT.optional(),
   faults: z.array(
     z.strictObject({
       id: z.string(),

@@ -48,19 +48,23 @@ export {
   serviceAddress,
   type World,
 } from '../../src/core/seams.js';
+export type { Rollout, RolloutKind } from '../../src/core/rollout.js';
 export type { HostHandle, HostOptions, Hosts, RestartPolicy } from '../../src/core/hosts.js';
 export type {
   HistoryOptions,
   HostContext,
   HostProgram,
+  HostVersion,
   JsonValue,
   LinkOptions,
   LinkSettings,
   OperationHistory,
   ServerProgram,
   Sim,
+  SimHost,
   SimulationOptions,
   SimulationProgram,
+  UpgradeOptions,
 } from '../../src/simulation-api/sim.js';
 export { OperationFailed, RequestError } from '../../src/simulation-api/sim.js';
 export { check } from './check.js';

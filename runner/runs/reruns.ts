@@ -7,7 +7,7 @@ import { type Limited, type RunLimit, startBusyClock } from './run-limit.js';
 import { WORK_PER_SECOND, WorkBudget } from './work.js';
 
 export interface Variation {
-  /** Labels or ids of faults that do nothing, `SIDE_EFFECTS` that all faults lack, and `ABSENCES` that the workload leaves out. */
+  /** Labels or ids of faults that do nothing, `SIDE_EFFECTS` that all faults lack, and what the run leaves out: `PLANNED_NEEDS`, or `current-version`. */
   readonly disabled?: readonly string[];
   readonly heldLinks?: readonly HeldLink[];
   readonly redraw?: Redraw;

@@ -9,7 +9,7 @@ import type { Explanation } from '../../reports/explanation.js';
 import { isOfTraffic } from '../../reports/story/selection.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
 import { explainByReruns } from '../campaigns/explain/explain-by-reruns.js';
-import { Budgeted } from '../runs/reruns.js';
+import { Budgeted, type Rerunner } from '../runs/reruns.js';
 import { OutOfTime } from '../campaigns/shrink/deadline.js';
 import { shrink } from '../campaigns/shrink/shrink.js';
 import { type DrawOptions, draw } from '../cases/draw.js';
@@ -22,6 +22,8 @@ import { WORK_PER_SECOND, WorkBudget } from '../runs/work.js';
 import { differenceOf } from '../../src/core/printed-output.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
 import type { Shrunk } from '../campaigns/shrink/shrinking.js';
+import { versionsAlone } from '../campaigns/explain/versions-alone.js';
+import { explain } from '../../reports/explain.js';
 
 export interface SeedOptions {
   /** How many seeds, counted from 0; 100 when left out. */
@@ -184,11 +186,12 @@ async function failureOf(
 }
 
 async function explained({ run, trace }: Simulated, scenario: Scenario): Promise<Pick<SeedFailure, 'run' | 'trace' | 'explanation'>> {
-  if (!isOfTraffic(run, trace)) return { run, trace };
-  const runs = new Budgeted((variation, record, limit) =>
-    rerunHere(run.case, { scenario, faults: allFaults, record: record === true, ...variation }, limit),
-  );
-  return { run, trace, explanation: await explainByReruns({ run, trace }, runs) };
+  const rerun: Rerunner = (variation, record, limit) =>
+    rerunHere(run.case, { scenario, faults: allFaults, record: record === true, ...variation }, limit);
+  const isTraffic = isOfTraffic(run, trace);
+  if (!isTraffic && run.versions === undefined) return { run, trace };
+  const explanation = isTraffic ? await explainByReruns({ run, trace }, new Budgeted(rerun)) : explain(run, trace);
+  return { run, trace, explanation: { ...explanation, ...(await versionsAlone(run, rerun)) } };
 }
 
 function drawOptions(faults: SeedOptions['faults']): DrawOptions {

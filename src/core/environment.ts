@@ -126,7 +126,7 @@ export interface ProgramOptions {
   readonly files?: Readonly<Record<string, string | Uint8Array>>;
   /**
    * Modules that this host loads instead of others: `{ stripe: './fake-stripe.ts', './src/mail.ts': './fake-mail.ts' }`. Paths are relative to
-   * the file that starts the host. A replacement that imports the original gets the original.
+   * the file that starts the host. A replacement that imports the original gets the original. A package may stand for another: `{ bullmq: 'bullmq-4' }`.
    */
   readonly modules?: Readonly<Record<string, string>>;
   /** Packages whose native addon may be loaded, besides bcrypt and argon2. It must only compute: the simulation does not see what it does. */

@@ -1,5 +1,5 @@
 /** What faults do to a system, in the words of reports. Many faults share an effect, and one fault may have several. */
-import { isAbsenceKind } from './absence-kinds.js';
+import { isPlannedNeed } from './planned-needs.js';
 
 /** From mild to severe. The names are part of stored storms and of the ids of accepted groups, so they never change. */
 export const FAULT_EFFECTS = [
@@ -69,7 +69,7 @@ export const isFaultEffect = (name: string): name is FaultEffect => Object.hasOw
 
 /** The id of a fault that declares no effects stands for them, and counts as the most severe. An absence is milder than any fault. */
 export function severityOf(effect: string): number {
-  if (isAbsenceKind(effect)) return -1;
+  if (isPlannedNeed(effect)) return -1;
   return isFaultEffect(effect) ? FAULT_EFFECTS.indexOf(effect) : FAULT_EFFECTS.length;
 }
 

@@ -5,6 +5,7 @@ import type { Micros, NodeId, TraceValue } from './ports.js';
 import type { StepAddress } from './steps.js';
 import type { Defaults } from './defaults.js';
 import type { HashVersion } from './trace.js';
+import type { Rollout } from './rollout.js';
 
 /** A safe integer from 0, or 40 lower-case hex digits (a git commit). */
 export type Seed = number | string;
@@ -116,6 +117,8 @@ export interface Case {
   readonly network: NetworkShape;
   /** The sizes and operations that the scenario drew. */
   readonly workload: Workload;
+  /** How hosts get from their previous version to the current one. When absent, they run only the current one. */
+  readonly rollout?: Rollout;
   /** Drawn values of the limits and timeouts of the program under test. */
   readonly knobs: Readonly<Record<string, number>>;
   /** Buggify points that may return true during the chaos phase, each with a chance of one in so many. None when absent. */
@@ -320,6 +323,8 @@ export interface Run {
   readonly faults: readonly FaultReport[];
   readonly sometimes: Readonly<Record<string, number>>;
   readonly spec: Readonly<Record<string, SpecReport>>;
+  /** For each host with several versions, those that it has run, in order. Absent if there is no such host. */
+  readonly versions?: Readonly<Record<NodeId, readonly string[]>>;
   /** Sorted by id; absent if there are none. */
   readonly caveats?: readonly Caveat[];
   /** A digest of each file of the project that programs have read, by its path in the project. Present if recorded, and if there are any. */

@@ -13,7 +13,7 @@ export type WorldEvent =
   | { readonly type: 'phase'; readonly phase: 'setup' | 'chaos' | 'heal' | 'verify' | 'end' }
   /** All wall clocks move forward, and nothing else happens in that time. See `Calendar`. */
   | { readonly type: 'skip'; readonly micros: Micros }
-  | { readonly type: 'boot'; readonly reason: 'start' | 'restart'; readonly outside?: true }
+  | { readonly type: 'boot'; readonly reason: 'start' | 'restart'; readonly outside?: true; readonly version?: string }
   | { readonly type: 'kill'; readonly reason: string }
   | { readonly type: 'stop' }
   | { readonly type: 'exit'; readonly code?: number }
@@ -122,7 +122,10 @@ const DISK_DAMAGE: Readonly<Record<string, (path: string, outcome: string) => st
 export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   phase: ({ phase }) => PHASES[phase],
   skip: ({ micros }) => `lets ${roughly(micros)} pass`,
-  boot: ({ reason }) => (reason === 'restart' ? 'starts again' : 'starts'),
+  boot({ reason, version }) {
+    const name = version === 'previous' || version === 'current' ? `the ${version} version` : version;
+    return `${reason === 'restart' ? 'starts again' : 'starts'}${name === undefined ? '' : ` with ${name}`}`;
+  },
   kill: ({ reason }) =>
     reason === 'fault at a suspension point'
       ? 'is killed in the middle of its work'

@@ -3,12 +3,9 @@ import type http from 'node:http';
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
-import { Attached } from '../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../core/environment.js';
 import type { HostOptions } from '../core/hosts.js';
 import { noteSecrets } from '../core/secrets/known-secrets.js';
-import { UsageError } from '../core/usage-error.js';
-import type { Session } from '../sim/disk/session.js';
 import { childProcessModule } from './children/child-process.js';
 import { clusterModule } from './children/cluster.js';
 import { preloadsIn } from './children/command-line.js';
@@ -17,6 +14,7 @@ import { workerThreadsModule } from './children/worker-threads.js';
 import { serveExports } from './exported-calls.js';
 import { mount, usualSurroundings } from './fs/files.js';
 import type { Agents } from './http/http.js';
+import { installProgram } from './installation.js';
 import { isAllowedAddon, loadAddon, withoutPlatform } from './loader/addons.js';
 import { builtinModules, STAND_INS } from './loader/builtin-modules.js';
 import type { EntryFile } from './loader/entry-file.js';
@@ -25,7 +23,7 @@ import { isTyped } from './loader/resolution.js';
 import { announceTypeScript } from './loader/typescript-loaders.js';
 import { isWithin, WORKING_DIRECTORY } from './loader/places.js';
 import { countModule } from './loader/module-count.js';
-import { noteRead, notingReads } from './loader/read-files.js';
+import { noteRead } from './loader/read-files.js';
 import { ownGlobal } from './process/own-global.js';
 import { OwnProcess } from './process/own-process.js';
 import { hideSimulatorFrames } from './process/own-stacks.js';
@@ -64,7 +62,7 @@ function familyOf(program: Program, own: OwnProcess): Family {
 
 function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loader {
   const { entry, options } = program;
-  const { project, replaced } = entry;
+  const { project, replaced, aliases } = entry;
   const { running, object: process, console, files } = own;
   const patches = running.present(() => new Patches());
   hideSimulatorFrames(patches, project.places);
@@ -83,6 +81,7 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
     files,
     installed: new Set(Object.keys(options.files ?? {}).map((name) => posix.resolve(WORKING_DIRECTORY, name))),
     replaced,
+    aliases,
     searched: (process.env['NODE_PATH'] ?? '').split(':').flatMap((one) => (one === '' ? [] : posix.resolve(process.cwd(), one))),
     provides: (name) => STAND_INS.includes(name),
     provided: builtinModules({ process: own, files, agents, running, patches, children, load: (file) => loader.import(file) }),
@@ -133,27 +132,12 @@ async function run(
   return loader;
 }
 
-/** The root of the project that the disk of a machine shows. */
-const shownProjects = new Attached<object, string>();
-
-function mountProject(running: RunningProcess, { project }: EntryFile): void {
-  const { device } = running.platform.disk as Session;
-  const shown = shownProjects.get(device);
-  if (shown === undefined) shownProjects.set(device, project.places.root);
-  else if (shown !== project.places.root) {
-    throw new UsageError(
-      `host '${running.platform.node}' cannot share machine '${running.node}', whose ${WORKING_DIRECTORY} is another project; leave its option 'machine' out`,
-    );
-  }
-  mount(running, WORKING_DIRECTORY, notingReads(running, WORKING_DIRECTORY, project.files.root));
-}
-
 /** Resolves to the exit code. */
 export async function runProgram(program: Program, running: RunningProcess): Promise<number> {
   const { path } = program.entry;
   const { env = {}, args = [], stdin, files, callable } = program.options;
   for (const argument of args) noteSecrets('', argument);
-  mountProject(running, program.entry);
+  installProgram(running, program.entry, files);
   const own = new OwnProcess(running, {
     args: [path, ...args.map(String)],
     env: { HOSTNAME: running.node, ...env },

@@ -22,6 +22,10 @@ export interface Discovery {
   readonly clients: readonly NodeId[];
   /** Hosts that stand for outside services. */
   readonly outside: readonly NodeId[];
+  /** Hosts with the option `previous`. */
+  readonly upgraded: readonly NodeId[];
+  /** Whether the function calls `sim.rollOut`. */
+  readonly callsRollOut: boolean;
   readonly goals: readonly string[];
   readonly offers: readonly Capability[];
   /** Whether hosts send single messages, and not only bytes over connections. */
@@ -82,6 +86,7 @@ export async function discover(
   const offers = new Set<Capability>(ALWAYS_OFFERED);
   const timeoutMicros = simulation.convergenceMicros;
   let sendsDatagrams = false;
+  let callsRollOut = false;
   let chaosAt: Micros = 0;
   let endAt: Micros = 0;
   let hasEnded = false;
@@ -99,6 +104,7 @@ export async function discover(
     if (body.type === 'handle' && outside.has(node)) offers.add('service');
     if (body.type === 'send' && 'port' in body) offers.add('connections');
     if (body.type === 'handle' && 'pid' in body && 'transaction' in body) offers.add('postgres');
+    if (body.type === 'rollout.call') callsRollOut = true;
     if (body.type === 'stop') stopped.add(node);
     if (body.type === 'exit' && node !== TEST_HOST && !stopped.has(node) && !repeating.has(node)) ended.add(node);
     if (body.type === 'goal' && 'goal' in body) goals.add(body.goal as string);
@@ -116,7 +122,11 @@ export async function discover(
   // A client may end only when its connection times out.
   const { tcpTimeoutMicros } = simulation.network ?? {};
   const run = tcpTimeoutMicros === undefined ? plain : { ...plain, network: { ...plain.network, tcpTimeoutMicros } };
-  const { badInput, serverAnswers } = await simulate(run, {
+  const {
+    badInput,
+    serverAnswers,
+    run: result,
+  } = await simulate(run, {
     scenario: simulation,
     faults: [],
     recorder,
@@ -132,6 +142,8 @@ export async function discover(
     hosts,
     clients: [...ended],
     outside: [...outside],
+    upgraded: Object.entries(result.versions ?? {}).flatMap(([node, [first]]) => (first === 'current' ? [node] : [])),
+    callsRollOut,
     goals: [...goals].sort(),
     offers: [...offers],
     sendsDatagrams,

@@ -3,8 +3,9 @@ import type { ProgramOptions } from '../core/environment.js';
 import type { HostOptions, RestartPolicy } from '../core/hosts.js';
 import { ignoredField, reportIgnored } from '../core/ignored-input.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
+import type { UpgradeOptions } from './sim.js';
 
-type Options = HostOptions & ProgramOptions;
+type Options = HostOptions & ProgramOptions & UpgradeOptions;
 
 export const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = {
   env: true,
@@ -15,7 +16,14 @@ export const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = {
   addons: true,
   ports: true,
 };
-const HOST_OPTIONS: OptionNames<Options> = { restart: true, outside: true, machine: true, callable: true, ...PROGRAM_OPTIONS };
+const HOST_OPTIONS: OptionNames<Options> = {
+  restart: true,
+  outside: true,
+  machine: true,
+  callable: true,
+  previous: true,
+  ...PROGRAM_OPTIONS,
+};
 const RESTART_POLICIES: readonly RestartPolicy[] = ['never', 'on-failure', 'always'];
 
 const areTexts = (value: unknown): value is object =>

@@ -4,11 +4,20 @@ import type { Environment, ProgramOptions, RunningProcess } from '../core/enviro
 import { UsageError } from '../core/usage-error.js';
 import type { Callers } from './callers.js';
 import { hostContext } from './host-context.js';
-import type { HostProgram, ServerProgram, Sim } from './sim.js';
+import type { HostProgram, HostVersion, ServerProgram, Sim, SimHost, UpgradeOptions } from './sim.js';
 import type { HostHandle, HostOptions, Hosts, HostStart } from '../core/hosts.js';
-import { usableOptions } from './host-options.js';
+import { PROGRAM_OPTIONS, usableOptions } from './host-options.js';
 import { ignoredIn, reportIgnored } from '../core/ignored-input.js';
+import { versionControlOf } from '../sim/hosts/hosts.js';
+import { unusableVersion, versionIn, versionName, withChanges, withoutVersions } from './host-versions.js';
+import { checkOptions } from '../core/options.js';
 
+type Options = HostOptions & ProgramOptions & UpgradeOptions;
+type Program = HostProgram<unknown> | string;
+/** Paths are relative to the file that has called this function. */
+type Called = (...args: never) => unknown;
+
+/** @param callers only a simulation has them, and only it has rollouts. */
 export function hostStarter(
   hosts: Hosts,
   environment: Environment | undefined,
@@ -17,31 +26,17 @@ export function hostStarter(
   onAssertion?: (error: Error) => void,
 ): Sim['host'] {
   const started: string[] = [];
-  const start = <T>(name: string, run: HostStart<T>, options: HostOptions | undefined): HostHandle<T> => {
-    const handle = hosts.start(name, run, options);
-    started.push(name);
-    callers?.share(handle);
-    onStart?.(name, options ?? {}, handle);
-    return handle;
-  };
-  function host<Methods extends object>(name: string, server: ServerProgram<Methods>, options?: HostOptions): HostHandle<void> & Methods;
-  function host<T>(name: string, program: HostProgram<T>, options?: HostOptions): HostHandle<T>;
-  function host(name: string, entryModule: string, options?: HostOptions & ProgramOptions): HostHandle<number>;
-  function host<T>(
-    name: string,
-    program: HostProgram<T> | string,
-    given?: HostOptions & ProgramOptions,
-  ): HostHandle<T> | HostHandle<number> {
-    if (typeof program !== 'string' && typeof program !== 'function')
-      throw new UsageError(`host '${name}' needs a function or a path as a string, as in sim.host('${name}', './server.js')`);
-    const options = usableOptions({ name, runsFunction: typeof program === 'function', started }, given);
+
+  function startOf(name: string, program: Program, options: Options, called: Called): HostStart<unknown> {
     reportIgnored(ignoredIn(program));
     if (typeof program === 'string') {
       if (environment === undefined) throw new UsageError(`host '${name}' cannot start '${program}': entry modules need Node`);
-      const run = environment.program(program, options, host);
-      return start(name, (_platform, process) => run(process), options);
+      const run = environment.program(program, options, called);
+      return (_platform, process) => run(process);
     }
-    const run = async (own: Platform, process: RunningProcess): Promise<T> => {
+    if (typeof program !== 'function')
+      throw new UsageError(`host '${name}' needs a function or a path as a string, as in sim.host('${name}', './server.js')`);
+    return async (own: Platform, process: RunningProcess) => {
       const { context, handles } = hostContext(own, () => started, process, onAssertion);
       const returned = callers?.add({ platform: own, sleep: (ms) => context.sleep(ms), isAlive: () => process.isAlive() });
       const value = await program(context);
@@ -49,10 +44,56 @@ export function hostStarter(
       returned?.();
       return value;
     };
+  }
+
+  /** Registers the option `previous`, and lets `restart` take a version. */
+  function addVersions(handle: HostHandle<unknown>, first: Program, options: Options): void {
+    const { name } = handle;
+    const control = versionControlOf(handle);
+    const startOfVersion = ({ program = first, ...given }: HostVersion, called: Called): HostStart<unknown> => {
+      checkOptions(`another version of host '${name}'`, given, PROGRAM_OPTIONS);
+      const known = Object.fromEntries(Object.entries(given).filter(([option]) => option in PROGRAM_OPTIONS));
+      const changes = usableOptions({ name, runsFunction: typeof program === 'function', started }, known);
+      return startOf(name, program, withChanges(options, changes), called);
+    };
+    if (options.previous !== undefined) {
+      const previous = versionIn(options.previous);
+      if (callers === undefined || isServer(first)) reportIgnored([withoutVersions(name, 'previous')]);
+      else if (previous === undefined) reportIgnored([unusableVersion(name, 'previous')]);
+      else control.addPrevious(startOfVersion(previous, host));
+    }
+    const restartAsItIs = handle.restart.bind(handle);
+    function restart(this: unknown, given?: unknown, changes?: ProgramOptions): Promise<void> | void {
+      const version = versionIn(given ?? changes);
+      if (version !== undefined && !isServer(first)) {
+        const whole = { ...version, ...changes };
+        return control.restartWith(versionName(whole), startOfVersion(whole, restart));
+      }
+      // As a callback, it gets values that are not meant for it.
+      if (this === handle && (given ?? changes) !== undefined)
+        reportIgnored([isServer(first) ? withoutVersions(name, 'restart()') : unusableVersion(name, 'restart()')]);
+      return restartAsItIs();
+    }
+    Object.assign(handle, { restart });
+  }
+
+  function host<Methods extends object>(name: string, server: ServerProgram<Methods>, options?: HostOptions): HostHandle<void> & Methods;
+  function host<T>(name: string, program: HostProgram<T>, options?: HostOptions & UpgradeOptions): SimHost<T>;
+  function host(name: string, entryModule: string, options?: Options): SimHost<number>;
+  function host(name: string, program: Program, given?: Options): HostHandle<unknown> {
+    const usable = usableOptions({ name, runsFunction: typeof program === 'function', started }, given);
+    const start = startOf(name, program, usable, host);
     const server = program as Partial<ServerProgram<object>>;
-    const handle = start(name, run, { ...options, restart: options.restart ?? server.restart ?? 'never' });
-    const methods = server.methodsOf?.(handle) ?? {};
-    return Object.defineProperties(handle, Object.getOwnPropertyDescriptors(methods));
+    const options = { ...usable, restart: usable.restart ?? server.restart ?? 'never' };
+    const handle = hosts.start(name, start, options);
+    started.push(name);
+    callers?.share(handle);
+    onStart?.(name, options, handle);
+    addVersions(handle, program, options);
+    return Object.defineProperties(handle, Object.getOwnPropertyDescriptors(server.methodsOf?.(handle) ?? {}));
   }
   return host;
 }
+
+/** The methods of its handle belong to its first program. */
+const isServer = (program: Program): boolean => typeof program === 'function' && 'methodsOf' in program;

@@ -16,6 +16,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   withoutFaults: true,
   onlyEffects: true,
   withoutEffects: true,
+  rollouts: true,
   timeoutMs: true,
   latencyMs: true,
   lossPercent: true,
@@ -116,7 +117,7 @@ export function withSettings<S extends Scenario>(owner: string, scenario: S, set
   const options = withNumbers(settings);
   checkValues(owner, options);
   const { faults, withoutFaults, describeMessage, timeoutMs, crashesMax, invariants, specs } = options;
-  const { onlyEffects, withoutEffects } = options;
+  const { onlyEffects, withoutEffects, rollouts } = options;
   // Limits on no faults would pass without testing anything.
   const impliesFaults = effectLimitsOf(owner, options) !== undefined && scenario.faults === 'none';
   const changed: Partial<Scenario> = {
@@ -124,6 +125,7 @@ export function withSettings<S extends Scenario>(owner: string, scenario: S, set
     ...switchesIn(options, SIMULATION_OPTIONS),
     ...(impliesFaults ? { faults: 'swarm' } : {}),
     ...(faults === undefined ? {} : { faults }),
+    ...(rollouts === undefined ? {} : { rollouts }),
     ...(onlyEffects === undefined ? {} : { onlyEffects }),
     ...(withoutEffects === undefined ? {} : { withoutEffects }),
     ...(describeMessage === undefined ? {} : { describeMessage }),

@@ -10,6 +10,7 @@ import type { Micros, Platform, Random } from '../core/ports.js';
 import type { ProgramOptions } from '../core/environment.js';
 import type { HostGroup, HostHandle, HostOptions, RestartPolicy } from '../core/hosts.js';
 import type { Defaults } from '../core/defaults.js';
+import type { RolloutKind } from '../core/rollout.js';
 
 /** A function that runs on a host of its own. It runs again when the host restarts. A host that handles requests stays up after it returns. */
 export type HostProgram<T> = (host: HostContext) => Promise<T> | T;
@@ -47,16 +48,44 @@ export interface HostContext extends Platform {
   sleep(ms: number): Promise<void>;
 }
 
+/** Another version of a host, as far as it differs from what `sim.host` got. `env`, `files`, `modules` and `ports` are merged by their keys. */
+export interface HostVersion extends ProgramOptions {
+  /** An entry module, which may lie in another checkout, or a function. */
+  readonly program?: string | HostProgram<unknown>;
+}
+
+/** The option of a host that is upgraded. */
+export interface UpgradeOptions {
+  /** The version that is deployed today. Most seeds start the host with it, and choose one of the `rollouts`. */
+  readonly previous?: string | HostProgram<unknown> | HostVersion;
+}
+
+/** A host of a simulation, which can change its version. */
+export interface SimHost<T> extends HostHandle<T> {
+  /**
+   * Starts another program with the same name, address and disk, after a graceful shutdown if the host runs. Resolves when the old process
+   * has ended. Later restarts keep the new program. Throws UsageError for a file that does not exist.
+   */
+  restart(version: string | HostProgram<unknown> | HostVersion, options?: ProgramOptions): Promise<void>;
+  /** Starts the program again. Does nothing while it runs. */
+  restart(): void;
+}
+
 export interface Sim {
   /** Starts a server such as `postgres()` on a machine of its own. */
   host<Methods extends object>(name: string, server: ServerProgram<Methods>, options?: HostOptions): HostHandle<void> & Methods;
   /** Starts a program on a machine of its own, with its own clock, disk and address. A request finds the hosts that were started before. */
-  host<T>(name: string, program: HostProgram<T>, options?: HostOptions): HostHandle<T>;
+  host<T>(name: string, program: HostProgram<T>, options?: HostOptions & UpgradeOptions): SimHost<T>;
   /**
    * Starts an entry module as `node file` would. The path is relative to the file that calls this. `finished` resolves to the exit code. Each
    * process has modules of its own, so a restarted one starts fresh.
    */
-  host(name: string, entryModule: string, options?: HostOptions & ProgramOptions): HostHandle<number>;
+  host(name: string, entryModule: string, options?: HostOptions & ProgramOptions & UpgradeOptions): SimHost<number>;
+  /**
+   * Begins the rollout of this seed, and resolves when its last hosts are up. In a simulation that never calls it, the seed chooses the
+   * moment. Resolves at once in a seed without a rollout.
+   */
+  rollOut(): Promise<void>;
   /** Drops all messages between two hosts, or two groups of hosts. */
   partition(a: HostGroup, b: HostGroup, options?: LinkOptions): void;
   /** Undoes every `partition`. */
@@ -149,6 +178,8 @@ export interface SimulationOptions {
    * Faults keep their other effects where they can. With it, `faults` is `swarm` by default.
    */
   readonly withoutEffects?: HostEffects;
+  /** The rollouts that the system must survive, for hosts with the option `previous`. All by default. */
+  readonly rollouts?: readonly RolloutKind[];
   /** Simulated time that the function may take after the last fault; 60,000 ms when left out. */
   readonly timeoutMs?: number;
   /** How long every message takes; by default random for each pair of hosts. */

@@ -26,7 +26,7 @@ export type CheckEvent =
 /** A value that `sim.draw` returned, as text. */
 export type DrawEvent = { readonly type: 'drawn'; readonly number: string; readonly value: string };
 
-export type SimulationEvent = HostEvent | CheckEvent | DrawEvent;
+export type SimulationEvent = HostEvent | CheckEvent | DrawEvent | { readonly type: 'rollout.call' };
 
 const JSON_LENGTH_MAX = 100;
 
@@ -44,6 +44,7 @@ export const SIMULATION_SENTENCES: Sentences<SimulationEvent> = {
   'check.failed': ({ seen }) => `fails: ${seen}`,
   'history.undecided': () => 'cannot judge a history: the search reached its bound',
   goal: ({ goal, reached }) => `${reached ? 'reaches' : 'has not reached'} the goal '${goal}'`,
+  'rollout.call': () => 'calls sim.rollOut()',
   drawn: ({ value }) => `draws ${value}`,
 };
 

@@ -3,7 +3,7 @@ import { Attached } from '../core/attached.js';
 import type { HostHandle, HostOptions } from '../core/hosts.js';
 import type { Scenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
-import type { Operation, Workload } from '../core/run.js';
+import type { Caveat, Operation, Workload } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
 import { UsageError } from '../core/usage-error.js';
 import { NO_BASELINE } from '../core/workload-audit.js';
@@ -23,7 +23,9 @@ import { lateOptions, SIMULATION_OPTIONS, withSettings } from './settings.js';
 import { ANY_POINT } from '../sim/injection/buggify-points.js';
 import { linkControl } from './links.js';
 import { randomOf } from '../sim/random.js';
-import { type Ignored, keepIgnored } from '../core/ignored-input.js';
+import { type Ignored, keepIgnored, reportIgnored } from '../core/ignored-input.js';
+import { drawRollout } from '../core/rollout.js';
+import { nothingToRollOut, rolloutKindsIn, versionIn } from './host-versions.js';
 
 /** The machine on which the user's function runs. Faults never act on it. */
 const TEST_HOST: NodeId = 'test';
@@ -33,6 +35,11 @@ const CHAOS_FACTORS: readonly number[] = [1, 1, 2, 4];
 const CHAOS_MICROS_MIN: Micros = 100_000;
 const SKEW_MICROS_MAX: Micros = 500_000;
 const DRIFT_PPM_MAX = 500;
+
+const UNSEEN_PREVIOUS: Caveat = {
+  id: 'never-checked/previous',
+  text: "No seed has a rollout, because no host with the option 'previous' ran in the first run without faults. Start one in every run.",
+};
 
 const EVENTUALLY_OPTIONS: OptionNames<Parameters<Sim['eventually']>[2]> = { withinMs: true, intervalMs: true };
 
@@ -112,6 +119,8 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     hosts: [],
     clients: [],
     outside: [],
+    upgraded: [],
+    callsRollOut: false,
     goals: [],
     offers: [],
     sendsDatagrams: true,
@@ -133,7 +142,7 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
 
   const sample = (): readonly Operation[] => driver?.sample(randomOf(0), Math.min(...driver.chaosMicros)) ?? [];
 
-  async function runTestFunction(platform: Platform, stage: Stage<SimulationParts>): Promise<void> {
+  async function runTestFunction(this: Simulation | undefined, platform: Platform, stage: Stage<SimulationParts>): Promise<void> {
     const running = new Checks(platform, stage, scenario.environment);
     checks.set(stage, running);
     const callers = new Callers(platform, runTestFunction.name);
@@ -147,6 +156,10 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     const sim = simOf(platform, stage, running, callers, host);
     const returned: unknown = await stage.parts.program(sim);
     if (driver !== undefined) await driver.run({ sim, checks: running, stage, started }, returned);
+    const hasPrevious = [...started.values()].some(({ options: given }) => 'previous' in given && versionIn(given.previous) !== undefined);
+    if (discovery.upgraded.length === 0 && hasPrevious) stage.caveat(UNSEEN_PREVIOUS);
+    if (discovery.upgraded.length === 0 && !hasPrevious && (discovery.callsRollOut || this?.rollouts !== undefined))
+      reportIgnored([nothingToRollOut(owner, discovery.callsRollOut ? 'sim.rollOut()' : 'rollouts', "the option 'previous' of a host")]);
     running.ended();
   }
 
@@ -192,6 +205,14 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     topicOf: topicOfMessage,
     clientName: () => TEST_HOST,
     draw: (random, chaosMicros) => workloadNow(driver?.draw(random, chaosMicros)),
+    drawRollout(random, { operations }) {
+      const { upgraded: hosts, callsRollOut } = discovery;
+      if (hosts.length === 0) return undefined;
+      const workMicros = operations.length === 0 ? discovery.micros : Math.max(...operations.map(({ atMicros }) => atMicros));
+      const rollout = drawRollout(random, { kinds: rolloutKindsIn(owner, this.rollouts), hosts, workMicros });
+      if (rollout === undefined || !callsRollOut) return rollout;
+      return { ...rollout, awaitsCall: true, atMicros: random.fork('delay').between(0, Math.floor(rollout.gapMicros / 2)) };
+    },
     // Only the chaos phase is searched. It ends when the function does.
     small: () => ({
       workload: workloadNow(sample().slice(0, EXPLORED_OPERATIONS)),
@@ -229,6 +250,10 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
   let drawn = 0;
   return {
     host,
+    async rollOut() {
+      tracer.emit({ type: 'rollout.call' });
+      await stage.rollout?.complete();
+    },
     ...linkControl(hosts),
     buggify: (name) => hosts.buggify(name),
     sleep: (ms) => callers.sleep(ms),

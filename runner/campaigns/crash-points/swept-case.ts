@@ -1,12 +1,13 @@
 /** The case that a sweep adds its faults to: a workload of the scenario in a plain world, with exact times. */
 import type { Seed } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
-import { limitsOf, workloadOf } from '../../cases/draw.js';
+import { workloadOf } from '../../cases/draw.js';
 import { effectLimitsIn } from '../../cases/draw-effects.js';
 import { PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import type { Sweep } from './crash-points.js';
 import { defaultsIn } from '../../../src/core/defaults.js';
 import { HASH_VERSION } from '../../../src/core/trace.js';
+import { searchedSettings } from '../../cases/searched-settings.js';
 
 /** The seed decides the workload, and what the programs draw. */
 export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sweep, 'run' | 'servers' | 'downMax'> {
@@ -32,7 +33,7 @@ export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sw
       workload,
       knobs: Object.fromEntries(Object.entries(scenario.knobs ?? {}).map(([name, { normal }]) => [name, normal])),
       chaosMicros,
-      limits: limitsOf(chaosMicros, scenario.convergenceMicros),
+      ...searchedSettings(scenario, seed, workload, chaosMicros),
     },
   };
 }

@@ -17,6 +17,7 @@ import { isOfTraffic } from '../../../reports/story/selection.js';
 import { explainByReruns, explainFaults } from './explain-by-reruns.js';
 import { neededFaults, suspectsOf } from './needed-faults.js';
 import { Budgeted } from '../../runs/reruns.js';
+import { versionsAlone } from './versions-alone.js';
 
 const WHEN_WORK = 240 * WORK_PER_SECOND;
 
@@ -60,7 +61,8 @@ export async function explainRun(
   const turn = likelihood?.turningPoint?.event;
   const labels = (needed ?? findings.neededFaults)?.labels ?? labelsOfNeeded(trace, impacts.faultEffects);
   const shown = told === undefined ? explain(run, trace, { needed: labels, turn }) : withEvent(told, turn);
-  return { ...shown, ...findings, ...(likelihood && { likelihood }), ...impacts, ...(needed && { neededFaults: needed }) };
+  const alone = await versionsAlone(run, rerun);
+  return { ...shown, ...findings, ...alone, ...(likelihood && { likelihood }), ...impacts, ...(needed && { neededFaults: needed }) };
 }
 
 async function impactsWithin(run: Run, runs: Budgeted): Promise<FaultImpacts> {

@@ -4,11 +4,11 @@ import type { Scenario } from '../../../src/core/scenario.js';
 import { COMMIT_FATES, type ChosenCommit, type CommitFate, chosenCommits } from '../../../faults/database/chosen-commits.js';
 import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { Case, FaultDraw } from '../../../src/core/run.js';
-import { limitsOf } from '../../cases/draw.js';
 import { plainNetworkOf } from '../../cases/plain-world.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { defaultsIn } from '../../../src/core/defaults.js';
 import { HASH_VERSION } from '../../../src/core/trace.js';
+import { searchedSettings } from '../../cases/searched-settings.js';
 
 /** Times are rounded up to this grid, so that all events that could race are ready together. */
 const LOCKSTEP_MICROS: Micros = 50_000;
@@ -50,7 +50,7 @@ export function smallCase(
     workload,
     knobs,
     chaosMicros,
-    limits: limitsOf(chaosMicros, scenario.convergenceMicros),
+    ...searchedSettings(scenario, seed, workload, chaosMicros),
   };
   if (faults === 0 || !scenario.offers.includes('database')) return { run, readyMicros };
   const nodes = [...new Set([...scenario.budget(workload, chaosMicros).nodes, ...(scenario.clientHosts ?? [])])];

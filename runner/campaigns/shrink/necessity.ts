@@ -10,6 +10,7 @@ import { type CaseVerdict, failsAlike } from '../../runs/case-verdict.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import { seedAfter } from '../../cases/seed.js';
 import type { Shrunk } from './shrinking.js';
+import { describeRollout } from '../../../reports/versions-text.js';
 
 /** One part of a case, and the result of the case without it. */
 export interface Necessity {
@@ -72,6 +73,7 @@ export interface CasePart {
 export function partsOf(run: Case, scenario: Scenario): readonly CasePart[] {
   const { knobs: ranges = {} } = scenario;
   const { faults, workload, knobs, choices = {} } = run;
+  const { rollout, ...onlyCurrent } = run;
   const operations = workload.operations.map((operation, index): CasePart => {
     const { client, atMicros, kind, ...rest } = operation;
     return {
@@ -102,6 +104,7 @@ export function partsOf(run: Case, scenario: Scenario): readonly CasePart[] {
         without: { ...run, faults: faults.filter((other) => other !== fault) },
       }),
     ),
+    ...(rollout === undefined ? [] : [{ kind: 'operation', what: `rollout ${describeRollout(rollout)}`, without: onlyCurrent } as const]),
     ...operations,
     ...changedKnobs,
     ...buggifyPoints,

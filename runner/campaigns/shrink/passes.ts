@@ -9,6 +9,7 @@ import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../case
 import type { Minimiser } from './minimiser.js';
 import { PARTS_IN_DETAIL_MAX, partsOf, withOtherSeeds } from './necessity.js';
 import type { Recording } from './shrinking.js';
+import { simplerRollouts } from '../../../src/core/rollout.js';
 
 /** What the passes need beside the case. */
 export interface PassContext {
@@ -74,6 +75,13 @@ const milderFaults: Pass = async (minimiser, { faults }) => {
   }
   return taken;
 };
+
+const simplerRollout: Pass = (minimiser) =>
+  minimiser.takeAll(function* ({ rollout, ...others }) {
+    if (rollout === undefined) return;
+    yield others;
+    for (const simpler of simplerRollouts(rollout)) yield { ...others, rollout: simpler };
+  });
 
 const normalKnobs: Pass = (minimiser, { scenario }) => {
   const ranges = scenario.knobs ?? {};
@@ -171,7 +179,8 @@ const lessTime: Pass = (minimiser) =>
     if (chaosMicros > 2_000) {
       const operations = workload.operations.map((operation) => ({ ...operation, atMicros: half(operation.atMicros) }));
       const sooner = faults.map((drawn) => ({ ...drawn, params: { ...drawn.params, startMicros: half(drawn.params.startMicros) } }));
-      yield { ...withFaults(withOperations(best, operations), sooner), chaosMicros: half(chaosMicros) };
+      const rollout = best.rollout && { rollout: { ...best.rollout, atMicros: half(best.rollout.atMicros) } };
+      yield { ...withFaults(withOperations(best, operations), sooner), ...rollout, chaosMicros: half(chaosMicros) };
       yield { ...withOperations(best, operations), chaosMicros };
       yield { ...withFaults(best, sooner), chaosMicros };
     }
@@ -265,6 +274,7 @@ export type NamedPass = readonly [name: string, pass: Pass];
 /** Repeated in this order until none succeeds. Those that usually remove most come first. */
 export const COARSE_PASSES: readonly NamedPass[] = [
   ['faults', fewerFaults],
+  ['rollout', simplerRollout],
   ['operations', fewerOperations],
   ['steps of operations', simplerOperations],
   ['schedule, time steps and network', plainWorld],

@@ -1,6 +1,6 @@
 /** The result of one run of a storm. It is small, because a storm keeps and stores one for every run. */
 import { z } from 'zod';
-import { absencesOf } from '../../../src/core/absence-kinds.js';
+import { plannedNeedsOf } from '../../../src/core/planned-needs.js';
 import { resultsOf } from '../../../reports/overview/checks.js';
 import { FORMER_INVARIANT_IDS } from '../../../src/core/former-fields.js';
 import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../../src/core/run.js';
@@ -133,7 +133,7 @@ function failureOf(run: Run): Pick<SeedResult, 'message' | 'kind' | 'placed' | '
 }
 
 export function resultOf(run: Run, position: number): SeedResult {
-  const absences = run.verdict === 'pass' ? [] : absencesOf(run.case.workload);
+  const absences = run.verdict === 'pass' ? [] : plannedNeedsOf(run.case);
   return {
     position,
     scenario: run.scenario,

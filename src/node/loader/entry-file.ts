@@ -15,8 +15,11 @@ export interface EntryFile {
   readonly path: string;
   /** The option `modules`: the file for a specifier, or for another file. */
   readonly replaced: ReadonlyMap<string, string>;
+  /** The rest of that option: the installed package that is loaded instead of another. */
+  readonly aliases: ReadonlyMap<string, string>;
 }
 
+const PACKAGE = /^(?:@[\w.-]+\/)?\w[\w.-]*$/;
 const FRAME = /(?:\(|at (?:async )?)((?:file:\/\/|[a-z]:\\|\/)(?:[^()]|\([^()]*\))*?):\d+:\d+\)?$/i;
 
 /** The file of the code that called this function. */
@@ -36,10 +39,15 @@ function folderOfCaller(called: (...args: never) => unknown): string | undefined
 /** A module that is written in TypeScript may be named as it is imported, with `.js`. */
 const withSource = (path: string): readonly string[] => [path, path.replace(/\.([cm]?)js$/, '.$1ts')];
 
-function locate(name: string, called: (...args: never) => unknown, what: string): string {
+function search(name: string, called: (...args: never) => unknown): { folders: readonly string[]; found: string | undefined } {
   const given = pathOf(name);
   const folders = [...new Set([folderOfCaller(called) ?? process.cwd(), process.cwd()])];
   const found = folders.flatMap((folder) => withSource(resolve(folder, given))).find((path) => existsSync(path));
+  return { folders, found };
+}
+
+function locate(name: string, called: (...args: never) => unknown, what: string): string {
+  const { folders, found } = search(name, called);
   if (found === undefined) throw new UsageError(`there is no ${what} '${name}' in ${folders.join(' or ')}`);
   const file = statSync(found).isDirectory() ? new Resolution().find(found, found, 'bundler') : found;
   if (file === undefined) throw new UsageError(`the ${what} '${name}' is a directory without an index file; name a file in it`);
@@ -64,10 +72,16 @@ export function entryFile(name: string, { modules = {} }: ProgramOptions, called
       if (!(error instanceof SyntaxError)) throw error;
       throw new UsageError(`'${real}' does not compile: ${error.message}`);
     }
-    const file = (given: string): string => project.places.seen(locate(given, called, "file for the option 'modules'"));
-    const replaced = Object.entries(modules).map(
-      ([from, to]) => [from.startsWith('.') || isAbsolute(from) ? file(from) : from.replace(/^node:/, ''), file(to)] as const,
-    );
-    return { project, path, replaced: new Map(replaced) };
+    const file = (given: string): string =>
+      project.places.seen(locate(given, called, `${PACKAGE.test(given) ? 'package or ' : ''}file for the option 'modules'`));
+    const isInstalled = (alias: string): boolean =>
+      (['import', 'require'] as const).some((manner) => project.resolve(alias, path, manner) !== undefined);
+    const isAlias = ([from, to]: readonly [string, string]): boolean =>
+      PACKAGE.test(from) && PACKAGE.test(to) && search(to, called).found === undefined && isInstalled(to);
+    const aliases = new Map(Object.entries(modules).filter(isAlias));
+    const replaced = Object.entries(modules)
+      .filter(([from]) => !aliases.has(from))
+      .map(([from, to]) => [from.startsWith('.') || isAbsolute(from) ? file(from) : from.replace(/^node:/, ''), file(to)] as const);
+    return { project, path, replaced: new Map(replaced), aliases };
   });
 }

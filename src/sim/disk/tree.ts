@@ -247,6 +247,39 @@ export class Tree {
     this.install(path).layer ??= this.#layerOf(lower);
   }
 
+  /** Replaces all layers with one under this directory of the root. What programs have made or changed stays. */
+  remount(name: string, lower: LowerDirectory): void {
+    for (const [other, inode] of this.root.entries)
+      if (inode.kind === 'directory') this.#replaceLayer(inode, other === name ? lower : undefined);
+  }
+
+  /** Durably removes a file, if there is one, so that `install` can give it other content. */
+  uninstall(path: string): void {
+    const names = namesOf(path);
+    const name = names.pop() ?? '';
+    this.#discard({ directory: this.install(names.join('/')), name });
+  }
+
+  #replaceLayer(directory: Directory, lower: LowerDirectory | undefined): void {
+    const shippedNames = new Set(directory.layer?.lower.names());
+    for (const [name, inode] of directory.entries) {
+      if (inode.kind === 'directory') {
+        const entry = lower?.entry(name);
+        this.#replaceLayer(inode, entry instanceof Uint8Array ? undefined : entry);
+      }
+      const isLeftOver = inode.kind === 'directory' ? inode.entries.size === 0 && inode.layer === undefined : this.#shipped.has(inode);
+      if (isLeftOver && shippedNames.has(name)) this.#discard({ directory, name });
+    }
+    directory.layer = lower && this.#layerOf(lower);
+  }
+
+  #discard(place: Name): void {
+    const inode = place.directory.entries.get(place.name);
+    if (inode === undefined) return;
+    this.unlink(place, inode);
+    this.syncNames(place.directory, this.#sequence);
+  }
+
   #layerOf(lower: LowerDirectory): Layer {
     const copy = (entry: LowerEntry): Inode => {
       if (!(entry instanceof Uint8Array)) return Object.assign(new Directory(), { layer: this.#layerOf(entry) });

@@ -1,17 +1,17 @@
 /** Machines that the programs of a scenario start, stop, crash and partition during a run. */
 import { Attached } from '../../core/attached.js';
 import { allowsEffect, type EffectLimits } from '../../core/effect-limits.js';
-import type { Micros, NodeId, Platform, Random } from '../../core/ports.js';
+import type { Micros, NodeId, Random } from '../../core/ports.js';
 import { UsageError } from '../../core/usage-error.js';
-import type { RunningProcess } from '../../core/environment.js';
 import type { Hardware } from './hardware.js';
 import type { Kernel } from '../kernel/kernel.js';
-import type { Machine } from './machine.js';
+import type { Machine, Release } from './machine.js';
 import type { Network } from '../network/network.js';
 import type { Process } from '../kernel/process.js';
 import type { Overrun } from '../injection/shared-world.js';
 import { resume } from '../injection/world.js';
 import type { HostGroup, LinkChange, RestartPolicy, HostOptions, HostHandle, HostStart, Hosts } from '../../core/hosts.js';
+import type { Deployer } from './deployer.js';
 
 export interface HostControlOptions {
   readonly kernel: Kernel;
@@ -19,18 +19,29 @@ export interface HostControlOptions {
   /** Machines that faults may act on. New hosts join them. */
   readonly servers: Machine[];
   readonly random: Random;
-  readonly machine: (node: NodeId, program: HostStart<void>, random: Random, on: Machine | undefined) => Machine;
+  readonly machine: (node: NodeId, program: Release['program'], random: Random, on: Machine | undefined) => Machine;
   readonly isKnown: (node: NodeId) => boolean;
   readonly effectLimits: EffectLimits | undefined;
+  readonly deployer: Deployer;
 }
 
 /** Takes a host away until its `restart`. Unlike `stop`, it is no act of the test itself, so it keeps to the effects that the case allows. */
 export interface AbsenceControl {
   readonly mayShutDown: boolean;
+  /** Whether a rollout is restarting it. */
+  isUpgrading(): boolean;
   /** Calls off the first start of the host. Returns false if its program has begun. */
   holdBack(): boolean;
   /** Resolves when the process has ended, or has not in time and may not be killed. */
   shutDown(killAfterMs: number): Promise<void>;
+}
+
+/** Gives a host other programs. */
+export interface VersionControl {
+  /** Call it at once after the start of the host. */
+  addPrevious(program: HostStart<unknown>): void;
+  /** Shuts the host down if it runs. Resolves when it is starting with this program. */
+  restartWith(name: string, program: HostStart<unknown>): Promise<void>;
 }
 
 /** Time between the end of a process and its next start. */
@@ -88,12 +99,14 @@ export class HostControl implements Hosts {
     const finished = new Promise<T>((resolve) => {
       finish = resolve;
     });
-    const run = async (platform: Platform, process: RunningProcess): Promise<void> => {
-      const value = await program(platform, process);
-      // Runs in an event of the caller, because the code that awaits the value belongs to the caller.
-      kernel.after(0, caller, 'finished', () => finish(value));
-    };
-    const machine = make(name, run, random, this.#sharedBy(name, options));
+    const finishing =
+      (start: HostStart<unknown>): Release['program'] =>
+      async (platform, _variant, process) => {
+        const value = (await start(platform, process)) as T;
+        // Runs in an event of the caller, because the code that awaits the value belongs to the caller.
+        kernel.after(0, caller, 'finished', () => finish(value));
+      };
+    const machine = make(name, finishing(program), random, this.#sharedBy(name, options));
     this.supervise(name, options.restart ?? 'never');
     if (options.outside === true) this.#outside.add(name);
     else servers.push(machine);
@@ -105,7 +118,42 @@ export class HostControl implements Hosts {
     // In the order of their starts: a client finds the servers that were started before it.
     const now = kernel.now();
     this.#begins = now + machine.boot('start', this.#begins + BOOT_GAP_MICROS - now);
-    return this.#handle(machine, finished);
+    const handle = this.#handle(machine, finished);
+    versionControls.set(handle, {
+      addPrevious: (previous) => this.#options.deployer.add(machine, finishing(previous)),
+      restartWith: (version, next) => this.#restartWith(machine, { name: version, program: finishing(next) }),
+    });
+    return handle;
+  }
+
+  #restartWith(machine: Machine, release: Release): Promise<void> {
+    const { kernel, deployer } = this.#options;
+    const caller = kernel.current;
+    deployer.install(machine, release);
+    if (machine.process?.paused === true) resume(kernel, machine);
+    // A process that has not begun yet takes the new program as it is.
+    const mustStop = machine.process?.booted === true;
+    if (mustStop) {
+      machine.stop(undefined, 'kill');
+      this.calmPeriod = undefined;
+    }
+    this.#restart(machine);
+    return new Promise((resolve) => {
+      if (mustStop) this.#whenDown(machine, () => kernel.after(0, caller, 'stopped', resolve));
+      else resolve();
+    });
+  }
+
+  #restart(machine: Machine): void {
+    machine.isHalted = false;
+    this.#leftDown.delete(machine.node);
+    this.#ended.delete(machine.node);
+    machine.restart();
+    this.#intervened();
+  }
+
+  #whenDown({ node }: Machine, then: () => void): void {
+    this.#down.set(node, [...(this.#down.get(node) ?? []), then]);
   }
 
   /** The host whose machine a new one shares. */
@@ -239,10 +287,9 @@ export class HostControl implements Hosts {
       throw new UsageError(`listening of host '${node}' takes the number of a port, not ${JSON.stringify(port)}`);
     }
     const caller = kernel.current;
-    const isListening = ({ tcp, udp }: RunningProcess): boolean => tcp.isListening(port) || udp.isListening(port);
     return new Promise((resolve, reject) => {
       const look = (): boolean => {
-        const listens = machine.process?.family().some(({ running }) => running !== undefined && isListening(running)) === true;
+        const listens = machine.isListening(port);
         if (!listens && !this.#ended.has(node)) return false;
         const output = machine.logs.slice(-LOG_LINES_SHOWN).map((line) => `\n  ${line}`);
         const message = `host '${node}' has ended, and does not listen${port === undefined ? '' : ` on port ${port}`}${output.join('')}`;
@@ -271,8 +318,7 @@ export class HostControl implements Hosts {
       const caller = kernel.current;
       if (machine.process === undefined) return Promise.resolve();
       const ended = new Promise<void>((resolve) => {
-        const waiting = this.#down.get(machine.node) ?? [];
-        this.#down.set(machine.node, [...waiting, () => kernel.after(0, caller, 'stopped', resolve)]);
+        this.#whenDown(machine, () => kernel.after(0, caller, 'stopped', resolve));
         if (overrun === 'wait') kernel.after(boundMicros ?? 0, caller, 'not stopped', resolve);
       });
       machine.stop(boundMicros, overrun);
@@ -292,13 +338,7 @@ export class HostControl implements Hosts {
         halt();
         if (machine.process !== undefined) kernel.kill(machine.process, 'crashed by the scenario');
       },
-      restart: () => {
-        machine.isHalted = false;
-        this.#leftDown.delete(machine.node);
-        this.#ended.delete(machine.node);
-        machine.restart();
-        this.#intervened();
-      },
+      restart: () => this.#restart(machine),
       pause: () => {
         const { process } = machine;
         if (process === undefined || process.paused) return;
@@ -316,6 +356,7 @@ export class HostControl implements Hosts {
     machines.set(handle, machine);
     absenceControls.set(handle, {
       mayShutDown: allowsEffect(effectLimits, 'shutdown', [machine.node]),
+      isUpgrading: () => machine.awaitsRelease,
       holdBack() {
         if (!machine.holdBack()) return false;
         halt(true);
@@ -334,6 +375,13 @@ export class HostControl implements Hosts {
 
 const machines = new Attached<object, Machine>();
 const absenceControls = new Attached<object, AbsenceControl>();
+const versionControls = new Attached<object, VersionControl>();
+
+export function versionControlOf(handle: HostHandle<unknown>): VersionControl {
+  const control = versionControls.get(handle);
+  if (control === undefined) throw new RangeError(`'${handle.name}' is no host of a simulation`);
+  return control;
+}
 
 export function absenceControlOf(handle: HostHandle<unknown>): AbsenceControl {
   const control = absenceControls.get(handle);

@@ -77,6 +77,13 @@ export interface MachineOptions {
   ended(process: Process, how: 'exit' | 'kill' | 'crash'): void;
 }
 
+/** A version of the program of a host. */
+export interface Release {
+  /** Absent for the only version that a host was started with. */
+  readonly name?: string;
+  readonly program: MachineOptions['program'];
+}
+
 export class Machine {
   readonly node: NodeId;
   readonly hardware: Hardware;
@@ -90,6 +97,12 @@ export class Machine {
   /** Settings of the next and of the running incarnation, by their name in the scenario. Undefined means the drawn ones. */
   variant: string | undefined;
   runningVariant: string | undefined;
+  /** What its next incarnation runs. */
+  release: Release;
+  /** What it has run, without repetitions in a row. */
+  readonly releases: Release[] = [];
+  /** A rollout has stopped it, and nothing else starts it meanwhile. */
+  awaitsRelease = false;
   /** Set for the next kill, which then takes only the process. */
   keepsUnsynced = false;
   /** When the program of its latest incarnation began. */
@@ -111,6 +124,7 @@ export class Machine {
   constructor(options: MachineOptions) {
     this.#options = options;
     this.node = options.node;
+    this.release = { program: options.program };
     this.hardware = options.hardware ?? new Hardware(options.node, options.kernel, options.random);
     this.hardware.hosts.push(this);
     this.clock = this.hardware.clock;
@@ -128,9 +142,16 @@ export class Machine {
     return this.process?.booted === true && !this.process.paused;
   }
 
+  /** Whether one of its processes listens on this TCP or UDP port, or on any. */
+  isListening(port?: number): boolean {
+    const listens = ({ running }: Process): boolean =>
+      running !== undefined && (running.tcp.isListening(port) || running.udp.isListening(port));
+    return this.process?.family().some(listens) === true;
+  }
+
   /** Starts the next incarnation, at the earliest after `microsMin`. The machine must be down. Returns after how long its program runs. */
   boot(reason: 'start' | 'restart', microsMin: Micros = 0): Micros {
-    const { kernel, program, crashed, random } = this.#options;
+    const { kernel, crashed, random } = this.#options;
     const incarnation = ++this.#incarnations;
     const process = this.#newProcess(incarnation, String(incarnation), this.hardware.newPid());
     this.process = process;
@@ -141,7 +162,10 @@ export class Machine {
       this.startedMicros = kernel.now();
       this.hardware.hasPower = true;
       for (const host of this.hardware.powerless.splice(0)) host.restart();
-      kernel.emit(process, this.#options.serviceKind() === 'outside' ? { type: 'boot', reason, outside: true } : { type: 'boot', reason });
+      const { name, program } = this.release;
+      if (this.releases.at(-1) !== this.release) this.releases.push(this.release);
+      const isOutside = this.#options.serviceKind() === 'outside';
+      kernel.emit(process, { type: 'boot', reason, ...(isOutside && { outside: true }), ...(name !== undefined && { version: name }) });
       const platform = this.#platform(process);
       program(platform, this.runningVariant, this.#running(process, platform)).then(
         () => {
@@ -205,7 +229,7 @@ export class Machine {
 
   /** Boots the next incarnation, after the current one if that is stopping. Returns false if it is halted, or runs and was not asked to stop. */
   restart(): boolean {
-    if (this.isHalted) return false;
+    if (this.isHalted || this.awaitsRelease) return false;
     if (this.process === undefined) this.boot(this.#isHeldBack ? 'start' : 'restart');
     else if (this.process.stopping) this.#restartWhenDown = true;
     else return false;

@@ -4,6 +4,7 @@ import type { Case, Caveat, Limits, Operation, Verdict } from '../../core/run.js
 import type { PhaseControl, RunnableScenario, Stage } from '../../core/scenario.js';
 import type { Budget } from '../../core/seams.js';
 import { modeOf } from '../../core/scenario-mode.js';
+import type { Deployer } from '../hosts/deployer.js';
 import type { HostControl } from '../hosts/hosts.js';
 import type { Machine } from '../hosts/machine.js';
 import type { FaultPlan } from '../injection/fault-plan.js';
@@ -31,6 +32,7 @@ export interface RunParts<Parts> {
   readonly calendar: SimCalendar;
   readonly plan: FaultPlan;
   readonly hosts: HostControl;
+  readonly deployer: Deployer;
   readonly servers: readonly Machine[];
   readonly budget: Budget;
   readonly withinBudget: boolean;
@@ -81,6 +83,7 @@ export class Phases<Parts> {
   chaos(): void {
     this.#enter('chaos');
     this.#parts.plan.begin(this.#parts.world(), this.#parts.budget.clients, this.#parts.run.effectLimits);
+    if (this.#parts.run.rollout?.awaitsCall !== true) this.#parts.deployer.begin();
     const { clients, operations } = this.#parts.run.workload;
     for (let client = 1; client <= clients && !this.#isLedByClient; client++) {
       const own = operations.filter((operation) => operation.client === client);
@@ -103,16 +106,13 @@ export class Phases<Parts> {
 
   heal(): void {
     if (this.#phase !== 'chaos') return;
-    this.#enter('heal');
-    const mayWakeLate = this.#busyClients.size > 0 && !this.#isLedByClient;
-    this.#parts.plan.healAll(mayWakeLate ? this.#scenario.convergenceMicros / 2 : 0);
-    for (const machine of this.#parts.servers) {
-      if (machine.process?.paused === true) resume(this.#kernel, machine);
-      machine.variant = undefined;
-      // An orderly restart returns to the drawn settings.
-      if (machine.runningVariant !== undefined) machine.stop();
-      if (this.#parts.hosts.startsAgain(machine)) machine.restart();
+    // Invariants expect calm from this phase on. The function of a simulation awaits its rollout itself.
+    if (!this.#parts.deployer.isOver && this.#scenario.endsWithClients !== true) {
+      this.#endFaults();
+      return this.#parts.deployer.whenOver(() => this.heal());
     }
+    this.#enter('heal');
+    this.#endFaults();
     const bound = this.#kernel.now() + this.#scenario.convergenceMicros;
     const quietUntil = this.#kernel.now() + (this.#parts.run.quietMicros ?? 0);
     const look = (): void => {
@@ -131,9 +131,21 @@ export class Phases<Parts> {
     look();
   }
 
+  #endFaults(): void {
+    const mayWakeLate = this.#busyClients.size > 0 && !this.#isLedByClient;
+    this.#parts.plan.healAll(mayWakeLate ? this.#scenario.convergenceMicros / 2 : 0);
+    for (const machine of this.#parts.servers) {
+      if (machine.process?.paused === true) resume(this.#kernel, machine);
+      machine.variant = undefined;
+      // An orderly restart returns to the drawn settings.
+      if (machine.runningVariant !== undefined) machine.stop();
+      if (this.#parts.hosts.startsAgain(machine)) machine.restart();
+    }
+  }
+
   /** A fault that woke after healing starts the time to converge again. */
   #isQuietForLong(): boolean {
-    const since = this.#parts.plan.quietSinceMicros;
+    const since = this.#parts.deployer.quietSinceMicros;
     return since !== undefined && this.#kernel.now() >= since + this.#scenario.convergenceMicros;
   }
 

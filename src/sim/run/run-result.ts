@@ -19,6 +19,7 @@ export interface ResultInput {
   readonly sometimes: Readonly<Record<string, number>>;
   readonly caveats: readonly Caveat[];
   readonly files: ReadonlyMap<string, string>;
+  readonly versions: Run['versions'];
   readonly outputHash: string | undefined;
   /** Replaces the buggify points of the case. */
   readonly choices: Case['choices'] | undefined;
@@ -75,6 +76,7 @@ export function resultOf(input: ResultInput): Run {
     faults: input.faults,
     sometimes: input.sometimes,
     spec: conformance?.report() ?? {},
+    ...(input.versions && { versions: input.versions }),
     ...(input.files.size === 0 ? {} : { files: Object.fromEntries(input.files) }),
     ...(input.caveats.length === 0 ? {} : { caveats: input.caveats.toSorted((a, b) => (a.id < b.id ? -1 : 1)) }),
     ...(input.recorded ? { decisions: kernel.decisions } : {}),

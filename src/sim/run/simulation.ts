@@ -41,6 +41,7 @@ import { listenForIgnored } from '../../core/ignored-input.js';
 import { hostsOf, modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
 import { checkIdentity, type FailedCheck, wentPast } from '../../core/failure-identity.js';
 import { ON_SINCE, optionOf, switchesIn } from '../../core/defaults.js';
+import { Deployer, versionsRunBy } from '../hosts/deployer.js';
 
 export class Simulation<Parts> {
   readonly #case: Case;
@@ -61,6 +62,7 @@ export class Simulation<Parts> {
   readonly #machines = new Map<NodeId, Machine>();
   readonly #servers: Machine[];
   readonly #hosts: HostControl;
+  readonly #deployer: Deployer;
   readonly #budget: Budget;
   readonly #withinBudget: boolean;
   readonly #stage: Stage<Parts>;
@@ -156,12 +158,21 @@ export class Simulation<Parts> {
     this.#withinBudget = run.profile !== 'beyond-budget';
     const machines = random.fork('machines');
     this.#servers = [];
+    this.#deployer = new Deployer({
+      kernel: this.#kernel,
+      run,
+      disabled: options.disabled ?? [],
+      isOfUser: this.#mode.isDiscovered,
+      isInService: (machine) => this.#hosts.startsAgain(machine) && scenario.clientHosts?.includes(machine.node) !== true,
+      faultsEndedMicros: () => this.#plan.quietSinceMicros,
+    });
     this.#hosts = new HostControl({
+      deployer: this.#deployer,
       kernel: this.#kernel,
       network: this.#network,
       servers: this.#servers,
       random: machines,
-      machine: (node, program, own, on) => this.#machine(node, (platform, _variant, process) => program(platform, process), own, on),
+      machine: (node, program, own, on) => this.#machine(node, program, own, on),
       isKnown: (node) => this.#machines.has(node),
       effectLimits: this.#case.effectLimits,
     });
@@ -186,7 +197,8 @@ export class Simulation<Parts> {
         phases: phaseControl(this.#kernel, { chaos: () => this.#phases.chaos(), heal: () => this.#phases.heal() }),
       }),
       callbacks: () => this.#kernel.eventsRun - this.#phases.looks,
-      quietSinceMicros: () => this.#plan.quietSinceMicros,
+      quietSinceMicros: () => this.#deployer.quietSinceMicros,
+      ...(run.rollout && { rollout: this.#deployer }),
       clockSpreadMicros: () =>
         spreadOf(
           Array.from(this.#machines.values(), ({ clock }) => clock),
@@ -206,6 +218,7 @@ export class Simulation<Parts> {
       plan: this.#plan,
       hosts: this.#hosts,
       servers: this.#servers,
+      deployer: this.#deployer,
       budget: this.#budget,
       withinBudget: this.#withinBudget,
       convergence: this.#convergence,
@@ -215,7 +228,10 @@ export class Simulation<Parts> {
     });
     // Hosts that the scenario starts itself do not exist yet.
     for (const node of this.#mode.serversStartedBy === 'scenario' ? [] : this.#budget.nodes) {
-      this.#servers.push(this.#machine(node, (platform, variant) => scenario.serve(platform, this.#stageOf(variant)), machines));
+      const server = this.#machine(node, (platform, variant) => scenario.serve(platform, this.#stageOf(variant)), machines);
+      this.#servers.push(server);
+      if (run.rollout !== undefined)
+        this.#deployer.add(server, (platform, variant) => scenario.serve(platform, { ...this.#stageOf(variant), isPrevious: true }));
       this.#hosts.supervise(node, scenario.restart ?? 'never');
     }
     this.#guard = new Guard({
@@ -280,8 +296,8 @@ export class Simulation<Parts> {
       learning.ended();
       return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, () => this.#untilEnd()));
     }
-    const { caveats, failure } = audit.judge(baseline, this.#plan.hasFired);
-    for (const caveat of caveats) this.#stage.caveat(caveat);
+    const { caveats, failure } = audit.judge(baseline, this.#plan.hasFired || this.#deployer.hasRestartedHosts);
+    for (const caveat of [...caveats, ...this.#deployer.caveats()]) this.#stage.caveat(caveat);
     if (failure !== undefined) this.#decide('crash', failure);
   }
 
@@ -437,6 +453,7 @@ export class Simulation<Parts> {
       sometimes: this.#goals.counts(),
       caveats: [...this.#caveats.values(), ...this.#invariants.caveats(), ...this.#names.caveats(), ...this.#tcp.closedPorts.caveats()],
       files: this.#recording?.files() ?? new Map(),
+      versions: versionsRunBy(this.#machines.values()),
       outputHash: this.#output.digest(),
       choices: this.#buggify.named(),
       recorded: this.#options.record === true,

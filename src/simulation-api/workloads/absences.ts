@@ -119,7 +119,7 @@ export class Absences {
     if (host === undefined) return;
     if (absence.kind === RESTART) {
       // As an operator would, it restarts a node only while the others are there.
-      if (this.isAnyAbsent || !this.#hosts.restarts.every(({ isUp }) => isUp)) return;
+      if (this.isAnyAbsent || !this.#hosts.restarts.every((other) => other.isUp && !absenceControlOf(other).isUpgrading())) return;
       this.#absent.add(host);
       await absenceControlOf(host).shutDown(STOP_MS);
       await operate();

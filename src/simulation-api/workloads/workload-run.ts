@@ -116,6 +116,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
     for (let waited = 0; waited < LINGER_MS_MAX && stage.quietSinceMicros() === undefined; waited += LINGER_STEP_MS)
       await sim.sleep(LINGER_STEP_MS);
     await stage.phases?.heal();
+    if (stage.rollout !== undefined) await stage.rollout.complete();
     await sim.host(FINAL_CLIENT, async (host) => {
       await this.#finalReads(host, false);
       await this.#moreOperations(host);

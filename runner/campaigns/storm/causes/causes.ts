@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { FAILURE_SCHEMA } from '../seed-result.js';
 
-/** Effects of faults, the mildest first. A failure that needs no fault has the `ABSENCES` that it needs, if any. */
+/** Effects of faults, the mildest first. A failure that needs no fault has the `PLANNED_NEEDS` that it needs, if any. */
 export type Needs = readonly string[];
 
 export const EXAMINED_SCHEMA = z.strictObject({

@@ -2,7 +2,7 @@
  * Finds the effects of faults that a failure needs. It takes them away one by one, the most severe first, and keeps those without which
  * the failure is gone. A crash stays while its side effects go, so a bug of every restart is not blamed on the loss of unsynced data.
  */
-import { absencesOf, isAbsenceKind } from '../../../../src/core/absence-kinds.js';
+import { plannedNeedsOf, isPlannedNeed } from '../../../../src/core/planned-needs.js';
 import { allowsAnywhere } from '../../../../src/core/effect-limits.js';
 import type { Fault } from '../../../../src/core/fault.js';
 import { isFaultEffect, mainEffects, mildestFirst, SIDE_EFFECTS } from '../../../../src/core/fault-effects.js';
@@ -57,11 +57,11 @@ const without = (effects: Needs, effect: string): Needs => effects.filter((other
 
 /** Undefined if a rerun has no answer. */
 async function fewest(allowed: Needs, trials: Trials): Promise<Needs | undefined> {
-  const absences = allowed.filter(isAbsenceKind);
+  const absences = allowed.filter(isPlannedNeed);
   const failsWithoutFaults = await trials.failsWith(absences);
   if (failsWithoutFaults === undefined) return undefined;
   // Absences count only if no fault is needed. Taking one away changes all that follows, and so what a fault hits.
-  const suspects = failsWithoutFaults ? absences : allowed.filter((effect) => !isAbsenceKind(effect));
+  const suspects = failsWithoutFaults ? absences : allowed.filter((effect) => !isPlannedNeed(effect));
   let kept = failsWithoutFaults ? absences : allowed;
   for (const effect of suspects.toReversed()) {
     const fails = await trials.failsWith(without(kept, effect));
@@ -101,7 +101,7 @@ class Trials {
       effects: effectsOf(id, faults, params).filter((effect) => !isFaultEffect(effect) || allowsAnywhere(run.case.effectLimits, effect)),
       hasFired: run.faults.some((report) => report.id === id && report.fired > 0 && report.idleEpisodes?.includes(label) !== true),
     }));
-    this.#episodes = [...episodes, ...absencesOf(run.case.workload).map((label) => ({ label, effects: [label], hasFired: true }))];
+    this.#episodes = [...episodes, ...plannedNeedsOf(run.case).map((label) => ({ label, effects: [label], hasFired: true }))];
     this.effects = mildestFirst(this.#episodes.flatMap(({ effects, hasFired }) => (hasFired ? effects : [])));
     this.#known.set(this.effects.join(), true);
   }
