@@ -8,6 +8,7 @@ import type { Profile } from '../../src/core/run.js';
 import type { HostContext } from '../../src/simulation-api/sim.js';
 import type { ActorModel } from './model.js';
 import type { Defaults } from '../../src/core/defaults.js';
+import type { RolloutKind } from '../../src/core/rollout.js';
 
 /** What an operation of a client works with. */
 export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
@@ -16,6 +17,8 @@ export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
   readonly random: Random;
   /** What `notes` returned for this run. All clients share it. */
   readonly notes: Notes;
+  /** False while a node has `previousActors`, or will have them again. Only then may an operation be missing. */
+  readonly isUpgraded: boolean;
   /** Waits in simulated time. In `setUp` and `check`, a sleep of 120 s or more skips the time between reminders, so it may last for months. */
   sleep(ms: number): Promise<void>;
   /** Fails the run unless the condition holds. */
@@ -31,6 +34,10 @@ export type ClientOperation<Notes> = (client: SimulatedClient<Notes>) => Promise
 export interface ActorSimulationOptions<Notes = undefined> {
   /** Types of actors that every node serves. */
   readonly actors: readonly ActorType[];
+  /** The types that are deployed today. Most seeds start the nodes and run `setUp` with them, and roll `actors` out amid the operations. */
+  readonly previousActors?: readonly ActorType[];
+  /** The rollouts that the actors must survive. By default all, but a rollback of a raised `version` or a new type goes forward again. */
+  readonly rollouts?: readonly RolloutKind[];
   /** What clients do, by name. The seed decides who does what and when, and a failing case shrinks to the operations that it needs. */
   readonly operations: Readonly<Record<string, ClientOperation<Notes>>>;
   /** Nodes of the cluster; 3 to 5 when left out. */

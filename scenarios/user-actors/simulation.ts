@@ -48,6 +48,9 @@ import type { Figures } from '../../src/core/measurement.js';
 import { SECOND } from '../../src/core/time.js';
 import { numbered } from '../workloads/draw-operations.js';
 import { ignoredDefaults, switchesIn } from '../../src/core/defaults.js';
+import { nothingToRollOut, rolloutKindsIn } from '../../src/simulation-api/host-versions.js';
+import { drawActorRollout, migrationsIn } from './upgrades.js';
+import type { ActorType } from '../../src/kelpie/actor/actor.js';
 
 /** These need the probes of Kelpie's own scenarios, or assume what their actors do. Of the two tables, the rows with other ids stay. */
 const OF_OWN_WORKLOADS = [
@@ -82,6 +85,8 @@ export interface ActorSimulation extends Scenario<ActorSimulationParts> {
 
 const OPTIONS: OptionNames<Program> = {
   actors: true,
+  previousActors: true,
+  rollouts: true,
   operations: true,
   nodes: true,
   clients: true,
@@ -127,6 +132,9 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     return begun;
   };
   const ignored = [...unknownOptions(`simulation '${name}'`, options, OPTIONS), ...ignoredIn(...options.actors, ...(options.models ?? []))];
+  ignored.push(...ignoredIn(...(options.previousActors ?? [])));
+  if (options.previousActors === undefined && options.rollouts !== undefined)
+    ignored.push(nothingToRollOut(`simulation '${name}'`, 'rollouts', "'previousActors'"));
   const hasProbe = options.asGoodAsBefore === true;
   return {
     ...keepIgnored({ id, name }, [...ignored, ...ignoredDefaults(`simulation '${name}'`, options)]),
@@ -157,17 +165,22 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     mappings,
     events: { ...kelpieEvents, 'code.answer': { traits: ['part-of-write'] } },
     draw: (random, chaosMicros) => drawActorWorkload(random, chaosMicros, sizes),
+    ...(options.rollouts && { rollouts: options.rollouts }),
+    drawRollout(...given) {
+      return drawActorRollout(`simulation '${name}'`, { ...options, ...(this.rollouts && { rollouts: this.rollouts }) }, ...given);
+    },
     small: () => smallActorWorkload(sizes),
     budget: kelpieBudget,
     async serve(platform, stage) {
-      const { actors } = await stage.parts.program();
+      const { actors, previousActors = actors } = await stage.parts.program();
+      const served = stage.isPrevious === true ? previousActors : actors.map((type) => migrationsIn(stage.hosts).watched(type));
       const { kelpie } = stage.parts;
       const report = unseenErrors((caveat) => stage.caveat(caveat));
       await serveKelpie(
         { ...platform, tracer: watchedTracer(platform.tracer, (caveat) => stage.caveat(caveat)) },
         { ...stage, parts: { ...kelpie, callForReminder: watchedDelivery(kelpie.callForReminder, report) } },
         {
-          actors: watchedActors(actors, platform.tracer, report),
+          actors: watchedActors(served, [...actors, ...previousActors], platform.tracer, report),
           services: clusterServices(serverIds(stage.workload)),
         },
       );
@@ -194,6 +207,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       if (check !== undefined) await client.certainly('check', check);
       await auditDatabase(platform);
       for (const caveat of run.unfired.caveats()) stage.caveat(caveat);
+      for (const caveat of migrationsIn(stage.hosts).caveats(run.program, stage.rollout !== undefined)) stage.caveat(caveat);
     },
     convergence: () => new ClusterConvergence(),
   };
@@ -297,6 +311,7 @@ class Client {
       name,
       random,
       notes: this.#run.notes,
+      isUpgraded: this.#stage.rollout?.isUpgraded() ?? true,
       sleep: (ms) => clock.sleep(micros(ms)),
       assert: (condition, message) => this.#checks.assert(condition, message),
       ...this.#recordedCalls(calling),
@@ -310,7 +325,7 @@ class Client {
     const { actor, call } = callsThrough(
       {
         invoke(target, ...others) {
-          checkServed(program.actors, 'a client', target);
+          checkServed([...program.actors, ...(program.previousActors ?? [])], 'a client', target);
           called.set(target.key, target);
           const invoke = (): Promise<CallResult> => recorded.invoke(target, ...others);
           return tally?.count(invoke, isServed) ?? invoke();
@@ -331,13 +346,24 @@ const SENTENCES: NonNullable<Scenario['sentences']> = {
 
 const COUNT_MAX = 20;
 
-type Checked = Pick<ActorSimulationOptions<never>, 'actors' | 'operations' | 'nodes' | 'clients' | 'models'>;
+type Checked = Pick<
+  ActorSimulationOptions<never>,
+  'actors' | 'operations' | 'nodes' | 'clients' | 'models' | 'previousActors' | 'rollouts' | 'asGoodAsBefore'
+>;
 
-function checkValues(name: string, { actors, operations, nodes, clients, models = [] }: Checked): void {
+function checkValues(name: string, options: Checked): void {
+  const { actors, previousActors, operations, nodes, clients, models = [], asGoodAsBefore } = options;
   const refuse = (why: string): never => {
     throw new UsageError(`simulation '${name}' ${why}`);
   };
   if (!Array.isArray(actors) || actors.length === 0) refuse('needs actors, as in { actors: [Cart] }');
+  if (previousActors !== undefined) {
+    if (!Array.isArray(previousActors) || !previousActors.every((type?: Partial<ActorType>) => typeof type?.create === 'function'))
+      refuse('needs types of actors as previousActors, as in { previousActors: [OldCart] }');
+    rolloutKindsIn(`simulation '${name}'`, options.rollouts);
+  }
+  if (typeof (asGoodAsBefore ?? false) !== 'boolean')
+    refuse(`needs true or false as asGoodAsBefore, not ${JSON.stringify(asGoodAsBefore)}`);
   if (typeof operations !== 'object' || operations === null || Object.keys(operations).length === 0) {
     refuse('needs operations, as in { operations: { add: ({ actor }) => actor(Cart, "c1").add(item) } }');
   }

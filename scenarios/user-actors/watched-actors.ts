@@ -11,8 +11,13 @@ import { keepBeside } from '../../src/simulation-api/simulation-events.js';
 import { asJson, type CodeEvent } from './call-events.js';
 import type { ReportUnseen } from './unseen-errors.js';
 
-export const watchedActors = (types: readonly ActorType[], tracer: Tracer, report: ReportUnseen): readonly ActorType[] =>
-  types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), actor, types, tracer, report) }));
+/** @param known with the types that only other nodes have. */
+export const watchedActors = (
+  types: readonly ActorType[],
+  known: readonly ActorType[],
+  tracer: Tracer,
+  report: ReportUnseen,
+): readonly ActorType[] => types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), actor, known, tracer, report) }));
 
 /** The cluster would call it retriable, as during a rolling update, and the run would pass without a single result. Throws UsageError. */
 export function checkServed(types: readonly ActorType[], caller: string, target: ActorRef): void {
