@@ -142,7 +142,8 @@ export class Failures {
     const printed = process.refusedInStep === process.steps ? logs.slice(-PRINTED_ERROR_LINES_MAX) : [];
     this.refusal ??= refusalIn([handled ?? '', ...printed].join('\n'));
     if (this.refusal !== undefined) this.#options.failRun(`${process.node} ended with ${why}`);
-    else if (handled === undefined || this.#reportUncaught(process, handled)) this.#restarts(process, why);
+    // To die of SIGTERM is no failure.
+    else if (handled === undefined ? !process.stopping : this.#reportUncaught(process, handled)) this.#restarts(process, why);
   }
 
   /** The error for which a handler ends the process now, if any. */
