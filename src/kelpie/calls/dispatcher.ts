@@ -223,7 +223,8 @@ export class Dispatcher implements ActivationHost {
     // Code of the activation before may still run.
     const codeEnded = this.#stoppedCode.get(activation.actor.key);
     if (codeEnded !== undefined) await codeEnded;
-    if (config.placement !== 'affinity' || buggified(platform, 'nodes/read-again')) await this.#nodes.refresh();
+    const needsList = config.placement !== 'affinity' || this.#nodes.hasOutdated(activation.actor);
+    if (needsList || buggified(platform, 'nodes/read-again')) await this.#nodes.refresh();
     await activation.start();
   }
 
