@@ -81,7 +81,8 @@ function create(name: ActorTypeName, instance: Instance, state: State, actor: Ac
   }).create(actor);
 }
 
-export function programActors(platform: Platform, hosts: Hosts): readonly ActorType[] {
+/** @param nodeVersion of this process, in a run with a rollout. Otherwise operations deploy a version to all nodes at once. */
+export function programActors(platform: Platform, hosts: Hosts, nodeVersion?: number): readonly ActorType[] {
   const world = outsideWorldOf(hosts);
   /** All actors of a node share their initial state, as with `state: () => DEFAULTS`. */
   const defaults: State[] = [];
@@ -93,13 +94,13 @@ export function programActors(platform: Platform, hosts: Hosts): readonly ActorT
     }
 
     get version(): number {
-      return world.version;
+      return nodeVersion ?? world.version;
     }
 
-    readonly migrate = (state: unknown, from: number): State => migrated(state as State, from, world.version);
+    readonly migrate = (state: unknown, from: number): State => migrated(state as State, from, this.version);
 
     create(actor: ActorRef): Actor<Stored> {
-      const { version } = world;
+      const { version } = this;
       defaults[version] ??= initialState(version);
       return create(this.namespace, { platform, world, version }, defaults[version], actor);
     }

@@ -1,19 +1,21 @@
 /** Makes a scenario of generated actors. A preset says which features its seeds always or never have. */
 import type { Micros } from '../../src/core/ports.js';
 import type { Operation, Workload } from '../../src/core/run.js';
-import type { Scenario } from '../../src/core/scenario.js';
+import type { Scenario, Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import { PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import { kelpieScenario } from '../builders/kelpie-scenario.js';
-import { allInvariantsExcept, clientContext, type KelpieKnobs, performOnSchedule } from '../builders/kelpie-system.js';
+import { allInvariantsExcept, type ClientContext, clientContext, type KelpieKnobs, performOnSchedule } from '../builders/kelpie-system.js';
 import { drawProgramOperations, type FeatureChoice } from './generate.js';
 import { PROGRAM_OPERATION_KINDS, programKind } from './operation-kinds.js';
 import { isProgramOperation, type ProgramOperation } from './operations.js';
 import { ownProgram, programActors } from './program-actors.js';
 import { ProgramClient } from './program-client.js';
+import { measureAfterRollout, measureBeforeRollout, versionedMeter } from '../fitness/upgrade-probe.js';
+import { drawProgramRollout, nodeVersion } from './rollouts.js';
 
 export interface Preset extends Required<Pick<Scenario, 'id' | 'summary' | 'sometimes'>>, Pick<Scenario, 'mainFaults' | 'network'> {
   readonly features?: FeatureChoice;
@@ -21,6 +23,8 @@ export interface Preset extends Required<Pick<Scenario, 'id' | 'summary' | 'some
   /** The kind of the operations in cases that earlier versions have saved, and the program that does the same. */
   readonly former?: { readonly kinds: readonly string[]; convert(operation: Operation): ProgramOperation };
 }
+
+type StagedClient = ProgramClient & { readonly context: ClientContext; readonly stage: Stage<KelpieParts> };
 
 const NODES = 3;
 const CLIENTS = [1, 2, 3];
@@ -37,25 +41,35 @@ const KNOBS = {
 export function programScenario({ features = {}, knobs, former, mainFaults = {}, network = {}, ...preset }: Preset): Scenario<KelpieParts> {
   const current = (operations: readonly Operation[]): readonly ProgramOperation[] =>
     operations.flatMap((operation) => (isProgramOperation(operation) ? [operation] : (former?.convert(operation) ?? [])));
-  const scenario = kelpieScenario<Workload, ProgramOperation, ProgramClient>({
+  const scenario = kelpieScenario<Workload, ProgramOperation, StagedClient>({
     ...preset,
     invariants: allInvariantsExcept('conservation'),
     // Time is judged only without faults. A preset about faults names them in `mainFaults`.
     faultFactor: 0.3,
     chaosMicros: [4 * SECOND, 8 * SECOND],
     knobs: { ...KNOBS, ...knobs },
-    program: (platform, { hosts }) => ({
-      actors: programActors(platform, hosts),
-      services: [new Migrations(), new Reminders(), ownProgram(hosts)],
-    }),
-    openClient: (context, { hosts }) => new ProgramClient(context, hosts),
+    program(platform, stage) {
+      const version = nodeVersion(stage);
+      const meters = version === undefined ? [] : [versionedMeter(platform.clock, version)];
+      return {
+        actors: [...programActors(platform, stage.hosts, version), ...meters],
+        services: [new Migrations(), new Reminders(), ownProgram(stage.hosts)],
+      };
+    },
+    openClient: (context, stage) => Object.assign(new ProgramClient(context, stage.hosts), { context, stage }),
     draw(random, chaosMicros) {
       const operations = random.fork('sizes').between(OPERATIONS.min, OPERATIONS.max);
       const options = { nodes: NODES, clients: CLIENTS, chaosMicros, operations, features };
       return { nodes: NODES, clients: CLIENTS.length, operations: drawProgramOperations(random, options) };
     },
-    setUp: (client) => client.awaitCluster(),
-    verify: (client, workload) => client.finish(current(workload.operations), IDLE_MICROS_MAX),
+    async setUp(client) {
+      await client.awaitCluster();
+      if (client.stage.rollout !== undefined) await measureBeforeRollout(client.context, client.stage);
+    },
+    async verify(client, workload) {
+      await client.finish(current(workload.operations), IDLE_MICROS_MAX);
+      if (client.stage.rollout !== undefined) await measureAfterRollout(client.context, client.stage);
+    },
   });
   return {
     ...scenario,
@@ -63,6 +77,7 @@ export function programScenario({ features = {}, knobs, former, mainFaults = {},
     convergenceMicros: scenario.convergenceMicros + (features?.hangs === 'never' ? 0 : HANGING_MICROS),
     mainFaults,
     network,
+    drawRollout: drawProgramRollout,
     operationKinds: {
       ...PROGRAM_OPERATION_KINDS,
       ...Object.fromEntries((former?.kinds ?? []).map((kind) => [kind, programKind(former?.convert)])),
