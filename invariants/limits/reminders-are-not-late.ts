@@ -19,6 +19,8 @@ class RemindersAreNotLateChecker implements Checker {
   readonly #delays = new Map<string, Micros>();
   /** By reminder and the commit that has planned it. */
   readonly #waiting = new Map<string, { readonly event: number; readonly dueMicros: Micros }>();
+  /** The node that keeps the clock of reminders, and whether it has died since. */
+  #keeper = { node: '', hasDied: false };
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -46,7 +48,13 @@ class RemindersAreNotLateChecker implements Checker {
         const seen = `it is ${at - set.dueMicros} us late, without a fault since it was set`;
         return violationAt(event, expected, seen, undefined, [set.event]);
       }
+      case 'reminder.clock':
+        this.#keeper = { node: event.node, hasDied: false };
+        return undefined;
       default:
+        // The successor of a dead keeper first watches its silence, and begins again after each restart.
+        if (body.type === 'stop' && !this.#keeper.hasDied) return undefined;
+        if ((body.type === 'kill' || body.type === 'crash') && event.node === this.#keeper.node) this.#keeper.hasDied = true;
         if (body.type === 'fault' && body.action === 'begins') this.#activeFaults.add(body.label);
         if (body.type === 'fault' && body.action === 'heals') this.#activeFaults.delete(body.label);
         this.#delays.clear();
@@ -60,6 +68,17 @@ export const remindersAreNotLate: Invariant<EventBody> = {
   id: 'reminders-are-not-late',
   statement: 'A reminder that meets no fault is found within 15 s of its time, even right after a long outage.',
   kind: 'always',
-  eventTypes: [...CALENDAR_TYPES, 'fault', 'kill', 'crash', 'pause', 'reminder.set', 'reminder.write', 'reminder.find'],
+  eventTypes: [
+    ...CALENDAR_TYPES,
+    'fault',
+    'kill',
+    'crash',
+    'pause',
+    'stop',
+    'reminder.clock',
+    'reminder.set',
+    'reminder.write',
+    'reminder.find',
+  ],
   start: () => new RemindersAreNotLateChecker(),
 };

@@ -43,6 +43,8 @@ class CallsTakeTheirTimeChecker implements Checker {
   /** Nothing is judged before then. Nodes start during the setup. */
   #quietSince: Micros = Number.POSITIVE_INFINITY;
   #isDisturbed = false;
+  /** In a rollout, clients keep calling nodes that are down, and wait for their timeout. */
+  #hasRollout = false;
   #conflictUntil: Micros = 0;
 
   constructor(knobs: Knobs, messageMicros: Micros) {
@@ -74,7 +76,9 @@ class CallsTakeTheirTimeChecker implements Checker {
       this.#isHealed ||= body.phase === 'heal';
       if (body.phase === 'chaos' && !this.#isDisturbed) this.#quietSince = event.at;
       if (body.phase === 'heal' && this.#isDisturbed) this.#quietSince = event.at + this.#recoveryMicros;
-    } else if (disturbs(body as Parameters<typeof disturbs>[0])) {
+    } else if (body.type === 'boot') {
+      this.#hasRollout ||= body.version !== undefined;
+    } else if (disturbs(body as Parameters<typeof disturbs>[0]) || (body.type === 'stop' && this.#hasRollout)) {
       this.#isDisturbed = true;
       this.#quietSince = this.#isHealed ? event.at + this.#recoveryMicros : Number.POSITIVE_INFINITY;
       // The caller of these may have died.
@@ -138,6 +142,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
   kind: 'always',
   eventTypes: [
     ...DISTURBANCES,
+    ...(['boot', 'stop'] as const),
     ...(['phase', 'database', 'request.refuse', 'activate.load', 'activate.fail', 'deactivate.done', 'invoke.end'] as const),
     ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.step', 'program.end'] as const),
   ],
