@@ -1,12 +1,14 @@
 /**
  * Three `kelpie-node` processes as they run in production: their TCP transport, their files, their logs and their client of FoundationDB, on
- * simulated machines. Clients add to counters while nodes are killed and the network fails.
+ * simulated machines. Clients add to counters while nodes are killed and the network fails. If KELPIE_BEFORE names the built checkout of
+ * another release, the nodes are upgraded from that one meanwhile.
  */
 import { type HostContext, type Sim, simulation } from 'kelpie-dst';
 import { KelpieClient } from '../../src/kelpie/calls/client.js';
 import { actorRef } from '../../src/kelpie/values/ids.js';
 import { openTcpTransport } from '../../src/real/tcp-transport.js';
 
+const BEFORE = process.env['KELPIE_BEFORE'];
 const NODES = ['n1', 'n2', 'n3'];
 const PORT = 7_101;
 const READY_MS = 10_000;
@@ -32,6 +34,7 @@ async function startNodes(sim: Sim): Promise<void> {
       args: ['--config', 'node.json'],
       files: { 'node.json': settingsOf(node), 'fdb.cluster': 'simulated:simulated@127.0.0.1:4500' },
       restart: 'always',
+      ...(BEFORE !== undefined && { previous: `${BEFORE}/dist/runner/kelpie-node.js` }),
     });
   }
   await sim.sleep(READY_MS);
@@ -51,10 +54,11 @@ export default simulation(
     await startNodes(sim);
     /** Additions to each counter that were acknowledged, and those whose outcome is unknown. */
     const done = new Map(COUNTERS.map((counter) => [counter, { added: 0, unknown: 0 }]));
+    let isRollingOut = BEFORE !== undefined;
     const adding = CLIENTS.map((name) =>
       sim.host(name, async (host) => {
         const client = await clientOf(host);
-        for (let nth = 0; nth < ADDITIONS; nth++) {
+        for (let nth = 0; nth < ADDITIONS || isRollingOut; nth++) {
           const counter = host.random.pick(COUNTERS);
           const { kind } = await client.invoke(actorRef('counter', counter), 'add', 1);
           const own = done.get(counter);
@@ -65,6 +69,11 @@ export default simulation(
         await client.close();
       }),
     );
+    if (isRollingOut) {
+      await sim.sleep(2 * PAUSE_MS);
+      await sim.rollOut();
+      isRollingOut = false;
+    }
     await Promise.all(adding.map(({ finished }) => finished));
     await sim.host('reader', async (host) => {
       const client = await clientOf(host);
