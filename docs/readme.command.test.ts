@@ -28,6 +28,9 @@ exec node "$NODE" "$@"
 /** A storm and its shrinking on a machine with other work. */
 const SESSION_MILLIS_MAX = 600_000;
 
+/** A reader has an identity, which the machine of a test may lack. */
+const GIT = { GIT_CONFIG_GLOBAL: '/dev/null', GIT_AUTHOR_NAME: 'Reader', GIT_COMMITTER_NAME: 'Reader', EMAIL: 'reader@example.com' };
+
 /** What the pages tell the reader to install. */
 const INSTALLED = ['express', 'ioredis', 'pg'];
 
@@ -71,7 +74,7 @@ function take(step: Step, cwd: string, flags: readonly string[] = []): void {
     const { stdout, stderr } = spawnSync('sh', ['-c', command], {
       cwd,
       encoding: 'utf8',
-      env: { ...process.env, CLI: cli, FLAGS: flags.join(' '), NODE: node, PATH: `${cwd}/bin:${process.env['PATH'] ?? ''}` },
+      env: { ...process.env, ...GIT, CLI: cli, FLAGS: flags.join(' '), NODE: node, PATH: `${cwd}/bin:${process.env['PATH'] ?? ''}` },
     });
     const missing = missingIn(stdout, lines);
     expect({ command, missing, ...(missing.length === 0 ? {} : { stdout, stderr }) }).toEqual({ command, missing: [] });

@@ -24,6 +24,7 @@ export const json: RunReporter = {
       ...(faultEffects === undefined ? {} : { faultEffects }),
       ...(explanation === undefined ? {} : { explained: explanation }),
       ...(run.caveats === undefined ? {} : { caveats: run.caveats }),
+      ...(run.versions === undefined ? {} : { versions: run.versions }),
       violations: run.violations,
       ...(specState === undefined ? {} : { specState }),
       pending: run.pending,

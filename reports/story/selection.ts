@@ -112,6 +112,7 @@ export class Selection {
     this.#weigh([this.failure, turn && happenings.of(turn)], WEIGHT.failure);
     for (const hit of this.hits) this.#weighFault(hit);
     this.#weighCrashes(isGuessing);
+    this.#weigh(this.#changesOfVersion(trace).slice(-STRIKES_MAX), WEIGHT.crash);
     for (const operation of this.witnesses) this.#weighOperation(operation);
     if (hasSubjects) new Subjects(run, trace).weigh(this.weights, happenings);
     else this.#weigh(this.#working().slice(-RELATED_MAX), WEIGHT.related);
@@ -134,6 +135,18 @@ export class Selection {
 
   #weigh(some: readonly (Happening | undefined)[], weight: number): void {
     this.weights.weigh(some, weight);
+  }
+
+  #changesOfVersion(trace: readonly TraceEvent[]): readonly Happening[] {
+    const versions = new Map<string, unknown>();
+    const changes: Happening[] = [];
+    for (const event of trace) {
+      if (event.body.type !== 'boot' || event.index > (this.failure?.index ?? Infinity)) continue;
+      const version = fieldOf(event, 'version');
+      if (versions.has(event.node) && versions.get(event.node) !== version) changes.push(this.happenings.of(event));
+      versions.set(event.node, version);
+    }
+    return changes;
   }
 
   /** Of several wrong values, the one that was written nearest to the first fault that matters. */

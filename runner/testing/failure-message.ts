@@ -7,6 +7,7 @@ import { currentOrigin } from '../files/current-origin.js';
 import { isPlainNetwork } from '../cases/plain-world.js';
 import type { SeedFailure } from './check-seeds.js';
 import type { CountedCaveat } from '../runs/caveat-counts.js';
+import { upgradeSentence, versionsSentence } from '../../reports/versions-text.js';
 
 function caseText({ faults, network }: Case): string {
   const parts = [faults.length === 0 ? 'no faults' : faults.map((fault) => `${fault.id} ${describeFault(fault)}`).join('; ')];
@@ -16,10 +17,14 @@ function caseText({ faults, network }: Case): string {
 /** @param again the command that runs this seed alone. */
 export function failureMessage(name: string, { run, seed, file, tried, trace, shrunk, explanation }: SeedFailure, again: string): string {
   const events = plainLog(run, trace, explanation && { explanation });
+  const versions = versionsSentence(run);
+  const upgrade = explanation && upgradeSentence(explanation);
   return [
     `${name} fails with ${file === undefined ? `seed ${seed}, after ${counted(tried, 'seed')}` : `the kept case ${file}`} (${run.verdict})`,
     '',
     ...plainFailure(run),
+    ...(versions === undefined ? [] : [`  versions   ${versions}`]),
+    ...(upgrade === undefined ? [] : [`  upgrade    ${upgrade}`]),
     ...events,
     ...(explanation?.outOfBudget === undefined ? [] : ['', explanation.outOfBudget]),
     ...(shrunk === undefined ? [] : ['', `Smallest case: ${caseText(shrunk.case)}`]),

@@ -16,7 +16,7 @@ const PREVIOUS_VERSION = 1;
 export function drawProgramRollout(random: Random, workload: Workload, workMicros: Micros): Rollout | undefined {
   const version = deployedVersion(workload);
   if (version === undefined) return undefined;
-  const rollout = drawRollout(random, { kinds: ROLLOUT_KINDS, hosts: serverIds(workload), workMicros });
+  const rollout = drawRollout(random, { kinds: ROLLOUT_KINDS, hosts: serverIds(workload), workMicros, operations: workload.operations });
   // Older code refuses a newer state, so only the current version can read everything back.
   return rollout?.kind === 'rollback' && version > PREVIOUS_VERSION ? { ...rollout, isRepeated: true } : rollout;
 }

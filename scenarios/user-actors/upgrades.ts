@@ -24,7 +24,12 @@ export function drawActorRollout(
 ): Rollout | undefined {
   const { actors, previousActors, rollouts } = versions;
   if (previousActors === undefined) return undefined;
-  const rollout = drawRollout(random, { kinds: rolloutKindsIn(owner, rollouts), hosts: serverIds(workload), workMicros });
+  const rollout = drawRollout(random, {
+    kinds: rolloutKindsIn(owner, rollouts),
+    hosts: serverIds(workload),
+    workMicros,
+    operations: workload.operations,
+  });
   const isOneWay = actors.some((type) => (versionIn(previousActors, type) ?? Number.NEGATIVE_INFINITY) < (type.version ?? 0));
   return rollout?.kind === 'rollback' && isOneWay && rollouts === undefined ? { ...rollout, isRepeated: true } : rollout;
 }
@@ -49,7 +54,7 @@ class MigrationWatch {
       // Such a seed tests a fresh installation on purpose.
       if (mayMigrate && !hasRollout) return [];
       const remedy = mayMigrate
-        ? "Store a state in 'setUp', and call that actor again in 'check'."
+        ? "If that is so in most runs, store a state in 'setUp', and call that actor again in 'check'."
         : "Roll it out from a lower version in 'previousActors'.";
       const text = `The migrate of '${type.namespace}' never ran, so an upgrade that breaks its stored state would pass. ${remedy}`;
       return [{ id: `never-checked/migrate/${type.namespace}`, text }];

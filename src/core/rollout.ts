@@ -54,12 +54,26 @@ export interface RolloutChoices {
   readonly hosts: readonly NodeId[];
   /** How long the system is at work. */
   readonly workMicros: Micros;
+  /** For work that comes in bursts, which an evenly chosen moment would often miss. */
+  readonly operations?: readonly { readonly atMicros: Micros }[];
 }
 
 /** One seed in so many tests a fresh installation of the current version. */
 const WITHOUT_ROLLOUT_ONE_IN = 5;
 
-export function drawRollout(random: Random, { kinds, hosts, workMicros }: RolloutChoices): Rollout | undefined {
+/** An operation is then in flight, or has just stored its data. */
+const AFTER_OPERATION_MICROS: readonly Micros[] = [2_000, 20_000, 200_000, 500_000];
+
+/** In the first half of the work, so that each version gets some. */
+function drawStart(random: Random, { workMicros, operations = [] }: RolloutChoices): Micros {
+  if (operations.length === 0) return random.between(Math.floor(workMicros / 10), Math.floor(workMicros / 2));
+  const moments = operations.map(({ atMicros }) => atMicros).sort((a, b) => a - b);
+  const moment = moments[random.between(moments.length >> 3, moments.length >> 1)] ?? 0;
+  return Math.min(workMicros, moment + random.pick(AFTER_OPERATION_MICROS));
+}
+
+export function drawRollout(random: Random, choices: RolloutChoices): Rollout | undefined {
+  const { kinds, hosts, workMicros } = choices;
   if (hosts.length === 0 || kinds.length === 0 || random.fork('none').chance(1, WITHOUT_ROLLOUT_ONE_IN)) return undefined;
   const kind = random.fork('kind').pick(kinds);
   const order = random.fork('order').shuffle(hosts);
@@ -70,7 +84,7 @@ export function drawRollout(random: Random, { kinds, hosts, workMicros }: Rollou
   const some = random.fork('count').between(Math.min(1, hosts.length - 1), hosts.length - 1);
   const upgraded = manner === 'mixed' && (some > 0 || kind === 'mixed') ? order.slice(0, some) : order;
   const waves = manner === 'all-at-once' ? [hosts] : upgraded.map((host) => [host]);
-  const atMicros = random.fork('time').between(Math.floor(workMicros / 10), Math.floor(workMicros / 2));
+  const atMicros = drawStart(random.fork('time'), choices);
   const rollout = { kind, waves, kept: order.slice(upgraded.length), atMicros, gapMicros: 0 };
   const shareMicros = Math.floor((workMicros - atMicros) / (stepsOf(rollout).length + 1));
   return { ...rollout, gapMicros: random.fork('gap').between(Math.floor(shareMicros / 4), shareMicros) };

@@ -14,7 +14,17 @@ const LIBRARY: readonly Section[] = [
       'There are two ways. In a [simulation](../simulations/assertions.md), you start hosts and say what must hold. ' +
       'For [`races`](../races/your-service.md), you describe a service and its requests, and need no assertion.',
     topics: [
-      ['simulation', 'SimulationOptions', 'Sim', 'HostOptions', 'RestartPolicy', 'ProgramOptions', 'HostHandle', 'HostContext'],
+      [
+        'simulation',
+        'SimulationOptions',
+        'Sim',
+        'HostOptions',
+        'RestartPolicy',
+        'ProgramOptions',
+        'HostHandle',
+        'HostVersion',
+        'HostContext',
+      ],
       ['defineRaces', 'RacesDefinition', 'RaceRequest', 'RaceResponse', 'RaceHost', 'RaceRule', 'RaceCheck'],
     ],
   },
