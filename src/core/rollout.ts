@@ -75,12 +75,12 @@ function drawStart(random: Random, { workMicros, operations = [] }: RolloutChoic
 export function drawRollout(random: Random, choices: RolloutChoices): Rollout | undefined {
   const { kinds, hosts, workMicros } = choices;
   if (hosts.length === 0 || kinds.length === 0 || random.fork('none').chance(1, WITHOUT_ROLLOUT_ONE_IN)) return undefined;
-  const kind = random.fork('kind').pick(kinds);
+  // A single host that stays behind would never run the current version.
+  const kind = random.fork('kind').pick(hosts.length === 1 && kinds.length > 1 ? kinds.filter((other) => other !== 'mixed') : kinds);
   const order = random.fork('order').shuffle(hosts);
   // Versions meet during a rollback only if they may during an upgrade.
   const manners = kinds.filter((other) => other !== 'rollback');
   const manner = kind === 'rollback' && manners.length > 0 ? random.fork('manner').pick(manners) : kind;
-  // A single host stays behind the hosts that have only one version.
   const some = random.fork('count').between(Math.min(1, hosts.length - 1), hosts.length - 1);
   const upgraded = manner === 'mixed' && (some > 0 || kind === 'mixed') ? order.slice(0, some) : order;
   const waves = manner === 'all-at-once' ? [hosts] : upgraded.map((host) => [host]);
