@@ -61,7 +61,7 @@ export interface UpgradeOptions {
 }
 
 /** A host of a simulation, which can change its version. */
-export interface SimHost<T> extends HostHandle<T> {
+export interface SimHost<T> extends Omit<HostHandle<T>, 'restart'> {
   /**
    * Starts another program with the same name, address and disk, after a graceful shutdown if the host runs. Resolves when the old process
    * has ended. Later restarts keep the new program. Throws UsageError for a file that does not exist.

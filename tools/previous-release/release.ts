@@ -21,6 +21,8 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   CheckOptions: 'It leaves out a new option that only storms read.',
   Config: 'It names the new option `defaults`.',
   DrawableScenario: 'It has further optional fields.',
+  'ProgramOptions.modules': 'It also takes the name of a package, which was an error.',
+  'Sim.host': 'It takes the option `previous`, and its result has a further overload of `restart`.',
   'kelpie-simulation:KelpieEvent': 'It has further types of events, and all released ones.',
   workload: 'Every call compiles. Its last overload, which `Parameters` takes, is again that of 0.5.0.',
 };
