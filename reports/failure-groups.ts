@@ -17,7 +17,11 @@ export interface FailureRuns {
   readonly smallest: { readonly seed: Seed; readonly events: number; readonly traceHash: string };
   /** The command that runs the smallest again. */
   readonly reproduce: string;
+  /** The same with `--hash`. Absent if the run has no hash that this version can repeat from a seed. */
+  readonly reproduceWithHash?: string;
 }
+
+export const printedCommand = ({ reproduce, reproduceWithHash }: FailureRuns): string => reproduceWithHash ?? reproduce;
 
 /** The failures of one kind that need the same. */
 export interface FailureCause extends FailureRuns {

@@ -4,7 +4,21 @@ import type { RunReporter } from './reporter.js';
 
 export const json: RunReporter = {
   id: 'json',
-  report({ run, origin, wallMs, reproduce, shrink, traceFile, determinismCheck, faultEffects, specState, explanation, overview, tlc }) {
+  report({
+    run,
+    origin,
+    logged,
+    wallMs,
+    reproduce,
+    shrink,
+    traceFile,
+    determinismCheck,
+    faultEffects,
+    specState,
+    explanation,
+    overview,
+    tlc,
+  }) {
     const { profile, bug } = run.case;
     return jsonDocument({
       seed: run.seed,
@@ -20,6 +34,7 @@ export const json: RunReporter = {
       events: run.events,
       traceEvents: run.traceEvents,
       traceHash: run.traceHash,
+      ...(logged === undefined ? {} : { logged }),
       ...(determinismCheck === undefined ? {} : { determinismCheck }),
       ...(faultEffects === undefined ? {} : { faultEffects }),
       ...(explanation === undefined ? {} : { explained: explanation }),

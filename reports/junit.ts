@@ -1,26 +1,33 @@
 /** Reports a storm as JUnit XML, which most CI systems show: a test case for each scenario, and one for the coverage. */
-import { causeLines, isOpen, type ListedGroup, listedGroups } from './failure-groups.js';
+import { causeLines, isOpen, type ListedGroup, listedGroups, printedCommand } from './failure-groups.js';
 import type { StormReporter } from './reporter.js';
 import { failingGapsOf, failsCoverage, type StormReport, whyUndecided } from './storm-report.js';
 import { counted } from './text.js';
+import { type Origin, originText } from './origin.js';
 
 export const junit: StormReporter = {
   id: 'junit',
-  report: (storm) => junitSuite('storm', [...scenarioCases(storm), coverageCase(storm), ...undecidedCases(storm)], storm.wallMs),
+  report: (storm) => junitSuite('storm', [...scenarioCases(storm), coverageCase(storm), ...undecidedCases(storm)], storm),
 };
 
-export function junitSuite(command: string, cases: readonly TestCase[], wallMs: number): string {
+export function junitSuite(command: string, cases: readonly TestCase[], { wallMs, origin }: SuiteFacts): string {
   const failures = cases.filter(({ failure }) => failure !== undefined).length;
   const seconds = (wallMs / 1_000).toFixed(3);
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     '<testsuites>',
     `  <testsuite name="kelpie-dst ${command}" tests="${cases.length}" failures="${failures}" errors="0" skipped="0" time="${seconds}">`,
+    ...(origin === undefined ? [] : [`    <properties><property name="origin" value="${escaped(originText(origin))}"/></properties>`]),
     ...cases.flatMap((one) => caseLines(command, one)),
     '  </testsuite>',
     '</testsuites>',
     '',
   ].join('\n');
+}
+
+interface SuiteFacts {
+  readonly wallMs: number;
+  readonly origin?: Origin | undefined;
 }
 
 interface TestCase {
@@ -45,7 +52,7 @@ function scenarioCases(storm: StormReport): TestCase[] {
 }
 
 const groupText = (group: ListedGroup): string =>
-  [group.title, ...causeLines(group), counted(group.count, 'seed'), group.reproduce].join('\n  ');
+  [group.title, ...causeLines(group), counted(group.count, 'seed'), printedCommand(group)].join('\n  ');
 
 function undecidedCases(storm: StormReport): TestCase[] {
   const message = whyUndecided(storm);

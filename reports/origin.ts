@@ -7,15 +7,38 @@ export interface Origin {
   readonly commit?: string | undefined;
   /** Tracked files differed from that commit. */
   readonly modified?: true | undefined;
+  /** The version of Node, such as `24.12.0`. Like the next two, it is absent in what 0.6.0 has stored. */
+  readonly node?: string | undefined;
+  /** As in `process.platform`. */
+  readonly platform?: string | undefined;
+  /** As in `process.arch`. */
+  readonly arch?: string | undefined;
 }
 
 /** Enough for `git checkout` in the largest repositories. */
 const COMMIT_DIGITS = 12;
 
-/** Such as `kelpie-dst 0.6.0, commit 959c4da4e1f0 with changes`. */
-export function originText({ version, commit, modified }: Origin): string {
-  if (commit === undefined) return `kelpie-dst ${version}`;
-  return `kelpie-dst ${version}, commit ${commit.slice(0, COMMIT_DIGITS)}${modified === true ? ' with changes' : ''}`;
+const commitText = ({ commit, modified }: Origin): string | undefined =>
+  commit && `commit ${commit.slice(0, COMMIT_DIGITS)}${modified === true ? ' with changes' : ''}`;
+
+/** Each is undefined for an origin that does not say. */
+const PARTS: readonly ((origin: Origin) => string | undefined)[] = [
+  ({ version }) => `kelpie-dst ${version}`,
+  commitText,
+  ({ node }) => node && `Node ${node}`,
+  ({ platform, arch }) => platform && `${platform} ${arch}`,
+];
+
+/** Such as `kelpie-dst 0.7.0, commit 959c4da4e1f0 with changes, Node 24.12.0, linux x64`. */
+export const originText = (origin: Origin): string => PARTS.flatMap((part) => part(origin) ?? []).join(', ');
+
+/** Such as `Node 24.12.0 instead of Node 26.1.0`, for each part that both name. */
+export function originDifferences(before: Origin, now: Origin): readonly string[] {
+  return PARTS.flatMap((part) => {
+    const earlier = part(before);
+    const current = part(now);
+    return earlier === undefined || current === undefined || earlier === current ? [] : `${current} instead of ${earlier}`;
+  });
 }
 
 /** Like `originText`, for stored data, which has had an origin since 0.6.0. */

@@ -15,6 +15,8 @@ export interface RunReportInput {
   readonly wallMs: number;
   /** The command that runs the case again. */
   readonly reproduce: string;
+  /** The comparison with `--hash`. */
+  readonly logged?: { readonly hash: string; readonly isSame: boolean };
   /** The command that looks for a smaller case; absent when the case cannot be shrunk. */
   readonly shrink?: string;
   /** The file with all events; absent when the user asked for none. */

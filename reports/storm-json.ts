@@ -6,16 +6,19 @@ import { jsonDocument } from './json-document.js';
 export const stormJson: StormReporter = {
   id: 'storm-json',
   report(storm) {
-    const groups = listedGroups(storm).map(({ kind: { scenario }, message, count, seeds, smallest, reproduce, accepted, causes }) => ({
-      scenario,
-      message,
-      count,
-      seeds,
-      smallest,
-      reproduce,
-      accepted,
-      causes: causes.map(({ id, needs }) => ({ id, needs })),
-    }));
+    const groups = listedGroups(storm).map(
+      ({ kind: { scenario }, message, count, seeds, smallest, reproduce, reproduceWithHash, accepted, causes }) => ({
+        scenario,
+        message,
+        count,
+        seeds,
+        smallest,
+        reproduce,
+        reproduceWithHash,
+        accepted,
+        causes: causes.map(({ id, needs }) => ({ id, needs })),
+      }),
+    );
     return jsonDocument({ ...storm, groups });
   },
 };

@@ -1,7 +1,7 @@
 /** Reports a storm at the terminal: a few lines for each group of failures, the coverage, and what is missing in it. */
 import { Chalk, type ChalkInstance } from 'chalk';
 import { sampledRunText, type StormCrossCheck, stormCrossCheckLines } from './cross-check.js';
-import { causeLines, isOpen, type ListedGroup, listedGroups } from './failure-groups.js';
+import { causeLines, isOpen, type ListedGroup, listedGroups, printedCommand } from './failure-groups.js';
 import { storedOriginText } from './origin.js';
 import type { StormReporter } from './reporter.js';
 import {
@@ -62,7 +62,7 @@ function verdictText(storm: StormReport, paint: ChalkInstance): string {
 }
 
 function groupLines(group: ListedGroup, nth: number, all: readonly ListedGroup[], loud: (text: string) => string): string[] {
-  const { kind, title, count, seeds, smallest, reproduce } = group;
+  const { kind, title, count, seeds, smallest } = group;
   const named = seeds.slice(0, SEEDS_MAX).join(', ');
   const more = count > Math.min(SEEDS_MAX, seeds.length) ? `, and ${grouped(count - Math.min(SEEDS_MAX, seeds.length))} more` : '';
   const firstOfKind = all.findIndex((other) => other.kind === kind) + 1;
@@ -72,7 +72,7 @@ function groupLines(group: ListedGroup, nth: number, all: readonly ListedGroup[]
     seeds.length === 0
       ? `   ${kind.scenario}, ${counted(count, 'guided run')}; the smallest has ${counted(smallest.events, 'event')}`
       : `   ${kind.scenario}, ${counted(count, 'seed')}: ${named}${more}; smallest: ${smallest.seed} with ${counted(smallest.events, 'event')}`,
-    `   ${reproduce}`,
+    `   ${printedCommand(group)}`,
   ];
 }
 

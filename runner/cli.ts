@@ -3,6 +3,7 @@
 import { stopCountingCalls } from '../src/servers/postgres/engine/compiler-flags.js';
 import { runsOnlyKelpie } from './cases/only-kelpie.js';
 import { writeOutputWhole } from './output/whole-output.js';
+import { EXIT } from '../src/core/run.js';
 
 // After any change of its flags, V8 compiles Node's own modules again in each thread, which is a twelfth of a run of Kelpie.
 if (!runsOnlyKelpie(process.argv.slice(2))) stopCountingCalls();
@@ -14,4 +15,10 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 // Nothing could report an error of stderr.
 process.stderr.on('error', () => {});
 
-await import('./commands/command-line.js');
+try {
+  await import('./commands/command-line.js');
+} catch (error) {
+  // Node's own exit code would be that of a failing seed.
+  process.stderr.write(`kelpie-dst: the installation is broken (${String(error)}); remove node_modules, and install again\n`);
+  process.exitCode = EXIT.usage;
+}

@@ -22,7 +22,7 @@ function installed(root) {
   return directory;
 }
 
-function noticeOf(directory) {
+export function noticeOf(directory) {
   const { name, version, author, license } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
   const text = existsSync(join(directory, 'LICENSE')) ? readFileSync(join(directory, 'LICENSE'), 'utf8') : `By ${author}\n`;
   return `/*! ${name} ${version}, ${license} licence\n${text}*/`;

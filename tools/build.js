@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { chmodSync, renameSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
+import { buildFetch } from './build-fetch.js';
 import { buildFoundationdb } from './build-foundationdb.js';
 import { buildPage } from './build-page.js';
 import { bundlePackage } from './bundle-package.js';
@@ -32,6 +33,7 @@ async function build() {
     await bundlePackage(root, fresh, manifest, config === 'tsconfig.bench.json');
     await buildPage(root, fresh);
     await buildFoundationdb(root, fresh);
+    await buildFetch(root, fresh);
   } finally {
     // The compiler must have ended before its folder is removed.
     await declared;

@@ -47,3 +47,37 @@ jobs:
         with:
           name: storm
           path: found
+
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          # Exact, because the runs of programs depend on it.
+          node-version: 26.15.1
+          cache: npm
+      - run: npm ci && npx kelpie-dst run --seed 42
+      - run: node .ci/platform-hashes.js | tee hashes.txt
+      - uses: actions/upload-artifact@v4
+        with:
+          name: hashes-${{ matrix.os }}
+          path: hashes.txt
+
+  same-hashes:
+    needs: platforms
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: hashes-*
+      - run: diff --from-file hashes-{ubuntu,macos,windows}-latest/hashes.txt

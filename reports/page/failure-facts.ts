@@ -12,12 +12,15 @@ import { spansOf } from './spans.js';
 import { happeningsOf, type RecordedRun, wholeRunOf } from './whole-run.js';
 import { workloadHistoryOf } from './workload-history.js';
 import { upgradeSentence, versionsSentence } from '../versions-text.js';
+import { type Origin, originText } from '../origin.js';
 
 export interface Failure extends RecordedRun {
   readonly explanation: Explanation;
   /** The command that runs the case again. */
   readonly reproduce: string;
   readonly shrink?: string;
+  /** Absent for a run that the page itself has made. */
+  readonly origin?: Origin;
   /** The normal value of each knob of the scenario. */
   readonly normalKnobs: Readonly<Record<string, number>>;
   readonly rerun: Rerun;
@@ -75,7 +78,7 @@ export function factsOf(failure: Failure): PageFacts {
     // A flat curve says nothing.
     likelihood: turningPoint === undefined ? [] : (explanation.likelihood?.points ?? []),
     ...(violation?.history === undefined ? {} : { history: violation.history }),
-    settings: settingsOf(run),
+    settings: [...settingsOf(run), ...(failure.origin === undefined ? [] : [{ name: 'version', value: originText(failure.origin) }])],
     changedKnobs: changedKnobs(run, normalKnobs),
     verdict: run.verdict,
     ...(violation === undefined ? {} : { invariant: violation.invariant }),

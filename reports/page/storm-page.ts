@@ -1,5 +1,5 @@
 /** The page of a storm: its failures with their own pages, its coverage, and what further seeds would add. */
-import { causeLines, isOpen, type ListedGroup, listedGroups } from '../failure-groups.js';
+import { causeLines, isOpen, type ListedGroup, listedGroups, printedCommand } from '../failure-groups.js';
 import { storedOriginText } from '../origin.js';
 import {
   examinationText,
@@ -74,7 +74,7 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
 
 function failureTable(groups: readonly ListedGroup[], pages: readonly (string | undefined)[]): string {
   const rows = groups.map((group, place) => {
-    const { title, kind, count, smallest, reproduce } = group;
+    const { title, kind, count, smallest } = group;
     const page = pages[place];
     const name = page === undefined ? text(title) : `<a href="${escaped(encodeURI(page))}">${text(title)}</a>`;
     return [
@@ -83,7 +83,7 @@ function failureTable(groups: readonly ListedGroup[], pages: readonly (string | 
       text(kind.scenario),
       grouped(count),
       `${text(String(smallest.seed))}, ${counted(smallest.events, 'event')}`,
-      `<code>${text(reproduce)}</code>`,
+      `<code>${text(printedCommand(group))}</code>`,
     ];
   });
   return table(['Failure', 'Cause', 'Scenario', 'Runs', 'Smallest seed', 'Command'], rows);

@@ -1,5 +1,6 @@
 /** The result of `kelpie-dst races`, as plain data. */
 import type { Caveat } from '../../src/core/run.js';
+import type { Origin } from '../origin.js';
 
 /** A statement, command, call or change of a file. */
 export interface RaceStep {
@@ -130,6 +131,8 @@ export interface RacesReport {
   /** Where findings can be accepted. */
   readonly acceptedFile: string;
   readonly wallMs: number;
+  /** The versions and the platform that made the report. */
+  readonly origin?: Origin;
 }
 
 /** @deprecated Use `RacesReport`. */

@@ -6,6 +6,7 @@ import { failsSearch, type Participant, type RaceFinding, type RacesReport, type
 import { shownSteps } from './races-steps.js';
 import { counted, folded, printable, printableLines } from '../text.js';
 import { shownText } from '../plain-events.js';
+import { originText } from '../origin.js';
 
 const LIST_MAX = 8;
 const WIDTH = 120;
@@ -128,6 +129,7 @@ export function summaryText({
   acceptedFile,
   verdict,
   wallMs,
+  origin,
 }: RacesReport): string {
   const open = findings.filter(({ accepted }) => accepted === undefined);
   const errors = open.filter(({ level }) => level === 'error').length;
@@ -168,6 +170,7 @@ export function summaryText({
       'caveat',
       caveats.map(({ text }) => text),
     ),
+    ...listed('version', origin === undefined ? [] : [originText(origin)]),
     ...listed('took', [
       `${(wallMs / 1_000).toFixed(1)} s for ${counted(tried.runs, 'run')}, ${tried.runs - tried.warmRuns} of them in a newly started app`,
     ]),
@@ -187,7 +190,7 @@ export function summaryText({
 
 /** A failing test for each error, and one test for the search as a whole. */
 export function racesJunit(report: RacesReport): string {
-  const { findings, verdict, notTried, wallMs } = report;
+  const { findings, verdict, notTried, wallMs, origin } = report;
   const cases = findings.map((finding) => ({
     name: finding.id,
     failure: failsSearch(finding, report.failOn) ? { message: titleOf(finding), text: findingText(finding, false) } : undefined,
@@ -196,5 +199,5 @@ export function racesJunit(report: RacesReport): string {
     name: `${report.file} is searched for races`,
     failure: verdict === 'unknown' ? { message: 'no result', text: notTried.join('\n') } : undefined,
   };
-  return junitSuite('races', [...cases, whole], wallMs);
+  return junitSuite('races', [...cases, whole], { wallMs, origin });
 }

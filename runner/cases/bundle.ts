@@ -11,6 +11,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { writeWhole } from '../files/write-whole.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { ownPlaces } from './own-places.js';
+import { refusePlugAndPlay } from '../../src/node/broken-installation.js';
 
 const SOURCE = /\.[cm]?[jt]sx?$/;
 
@@ -56,6 +57,7 @@ function packagesOf(entry: string): string | undefined {
  * resolves the relative names of a source map from there. Throws UsageError.
  */
 export function bundleFolder(entry: string): string {
+  refusePlugAndPlay();
   const packages = packagesOf(entry);
   if (packages !== undefined) {
     const cache = join(packages, '.cache', 'kelpie-dst');

@@ -5,6 +5,7 @@ import manifest from '../../package.json' with { type: 'json' };
 import { UserProject } from '../fixtures/user-project.js';
 
 const { version } = manifest;
+const ORIGIN = { version, node: process.versions.node, platform: process.platform, arch: process.arch };
 const project = new UserProject({ 'package.json': '{ "name": "kelpie-dst" }' });
 afterAll(() => project.remove());
 
@@ -40,9 +41,9 @@ describe('a failure of a storm without --scenario', () => {
   });
 
   test('keeps the version and the weights of its storm', () => {
-    expect(report.origin).toEqual({ version });
+    expect(report.origin).toEqual(ORIGIN);
     const header = JSON.parse(project.read('found/storm.json'));
-    expect(header.origin).toEqual({ version });
+    expect(header.origin).toEqual(ORIGIN);
     // As a later version finds it, whose weights differ.
     const earlier = { ...header, origin: { version: '0.5.9' }, plan: { ...header.plan, mix: header.plan.mix.map((weight) => 2 * weight) } };
     project.write({ 'found/storm.json': JSON.stringify(earlier) });
@@ -56,9 +57,9 @@ describe('a failure of a storm without --scenario', () => {
   test('is replayed with a hint if another version saved it', () => {
     const path = project.shell('ls found/failures/01-*.json').output.trim();
     const { origin, ...unsigned } = JSON.parse(project.read(path));
-    expect(origin).toEqual({ version });
+    expect(origin).toEqual(ORIGIN);
     project.write({ 'old.json': JSON.stringify(unsigned) });
-    expect(kelpie('replay old.json').output).toContain(`saved by kelpie-dst 0.5.0 or earlier, and this is kelpie-dst ${version}\n`);
+    expect(kelpie('replay old.json').output).toContain(`saved by kelpie-dst 0.5.0 or earlier, and this is kelpie-dst ${version}, Node `);
   });
 });
 

@@ -10,6 +10,7 @@ import { printReport, writePage } from './replay/report.js';
 import { requestOf } from './replay/request.js';
 import { checkAndExplain, type Explained, judge, runAgain } from './replay/reruns.js';
 import { exitCodeOf } from './tlc-flags.js';
+import { exitCodeBeside } from '../runs/logged-run.js';
 
 export const replayCommand: Command<ReplayArguments> = {
   flags: REPLAY_FLAGS,
@@ -38,7 +39,7 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
     const explained = await checkAndExplain(judged, request, recording);
     await writePage(explained, request);
     await printReport(explained, request);
-    return exitCodeOfReplay(explained);
+    return exitCodeBeside(explained.replayed.logged, exitCodeOfReplay(explained));
   } finally {
     await recording?.explainer?.end();
   }

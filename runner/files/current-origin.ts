@@ -1,4 +1,4 @@
-/** The version of this package and the commit of the current directory, which reports and stored results name. */
+/** The version of this package, the commit of the current directory and the running Node, which reports and stored results name. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,11 +17,11 @@ export const packageVersion = (): string =>
 export const currentOrigin = (): Origin => (current ??= originIn(process.cwd()));
 
 export function originIn(directory: string): Origin {
-  const version = packageVersion();
+  const installed = { version: packageVersion(), node: process.versions.node, platform: process.platform, arch: process.arch };
   const commit = git(directory, 'rev-parse', '--verify', 'HEAD');
-  if (commit === undefined) return { version };
+  if (commit === undefined) return installed;
   const changes = git(directory, 'status', '--porcelain', '--untracked-files=no') ?? '';
-  return { version, commit, ...(changes === '' ? {} : { modified: true }) };
+  return { ...installed, commit, ...(changes === '' ? {} : { modified: true }) };
 }
 
 /** Undefined without Git, without a repository, and before its first commit. */

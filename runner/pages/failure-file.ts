@@ -13,6 +13,7 @@ import type { CaseOutcome } from '../runs/run-case.js';
 import { type OwnSimulator, ownSimulator } from './own-simulator.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { withoutLocalPaths } from '../../reports/shell-command.js';
+import { currentOrigin } from '../files/current-origin.js';
 
 export interface ExplainedRun extends Pick<Failure, 'overview' | 'tlc'> {
   readonly outcome: CaseOutcome;
@@ -77,6 +78,7 @@ async function pageOf(
     explanation: explanation ?? explain(run, trace),
     reproduce: withoutLocalPaths(reproduce, process.cwd()),
     ...(shrink === undefined ? {} : { shrink: withoutLocalPaths(shrink, process.cwd()) }),
+    origin: currentOrigin(),
     normalKnobs: Object.fromEntries(Object.entries(ranges).map(([name, { normal }]) => [name, normal])),
     rerun,
   };

@@ -29,6 +29,8 @@ const LOOKS_AT_LOAD = 55;
 /** The attempt has no final answer. */
 class Unanswered extends Error {}
 
+const EVENT_END = '\n\n';
+
 const isStream = ({ headers }: Pick<Response, 'headers'>): boolean => headers.get('content-type') === STREAM;
 const messageOf = ({ incarnation = null, message = null }: Fields): Fields => ({ incarnation, message });
 const endOf = ({ status = null, answer = null, error = null, iterations = null }: Fields): Fields => ({
@@ -94,14 +96,18 @@ class HttpClient {
     }
   }
 
-  /** Reads a stream, and sometimes leaves it early. */
+  /** Reads a stream, and sometimes leaves it after an event. Not after a chunk, since versions of Node divide a body differently. */
   async #follow({ body }: Response): Promise<Pick<Received, 'text' | 'isComplete'>> {
     const decoder = new TextDecoder();
     let text = '';
+    let read = 0;
     try {
       for await (const chunk of body ?? []) {
         text += decoder.decode(chunk as Uint8Array, { stream: true });
-        if (this.#random.chance(1, 4)) return { text, isComplete: false };
+        while (text.includes(EVENT_END, read)) {
+          read = text.indexOf(EVENT_END, read) + EVENT_END.length;
+          if (this.#random.chance(1, 4)) return { text: text.slice(0, read), isComplete: false };
+        }
       }
       return { text, isComplete: true };
     } catch {

@@ -8,6 +8,7 @@ import { Attached } from '../../src/core/attached.js';
 import type { HostHandle } from '../../src/core/hosts.js';
 import type { NodeId, Platform } from '../../src/core/ports.js';
 import type { Stage } from '../../src/core/scenario.js';
+import { checkInstalled } from '../../src/node/broken-installation.js';
 import { checkNode } from '../../src/node/probes.js';
 import { hostStarter } from '../../src/simulation-api/host-starter.js';
 import { Checks } from '../../src/simulation-api/running-checks.js';
@@ -17,6 +18,7 @@ import { serveServices, servicesAt } from './simulated-services.js';
 import { tracedEnvironment } from './traced-environment.js';
 
 checkNode();
+checkInstalled("the scenario 'kelpie-node'", ['fastify', 'pino', 'prom-client']);
 
 const PROGRAM = fileURLToPath(new URL('../kelpie-node.js', import.meta.url));
 const NODES: readonly NodeId[] = ['n1', 'n2', 'n3'];

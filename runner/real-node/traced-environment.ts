@@ -3,7 +3,7 @@ import type { Ambient } from '../../src/core/ambient.js';
 import { Attached } from '../../src/core/attached.js';
 import type { Environment } from '../../src/core/environment.js';
 import type { Platform } from '../../src/core/ports.js';
-import { nodeEnvironment } from '../../src/node/environment.js';
+import { pinnedEnvironment } from '../../src/node/environment.js';
 import { eventChannel, type PublishedEvent } from '../../src/real/event-channel.js';
 import { running } from '../../src/sim/guard/gate.js';
 import type { ReplacesEvent } from './replacements.js';
@@ -28,9 +28,9 @@ function receiverFor({ node: host, tracer }: Platform): Receiver {
 }
 
 export const tracedEnvironment: Environment = {
-  ...nodeEnvironment,
+  ...pinnedEnvironment,
   program(...given) {
-    const run = nodeEnvironment.program(...given);
+    const run = pinnedEnvironment.program(...given);
     return (process) => {
       receivers.set(process.ambient, receiverFor(process.platform));
       return run(process);

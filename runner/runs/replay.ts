@@ -4,6 +4,7 @@ import type { Origin } from '../../reports/origin.js';
 import type { Run } from '../../src/core/run.js';
 import type { Recheck } from '../campaigns/recheck/recheck.js';
 import { type Expected, failsAlike, verdictOf } from './case-verdict.js';
+import type { LoggedComparison } from './logged-run.js';
 import { signatureOf, unmaskedSignatureOf } from './signature.js';
 import { MASK } from '../../src/core/secrets/known-secrets.js';
 
@@ -23,8 +24,12 @@ export interface Replayed {
   readonly differs?: FirstDifference;
   /** Files of the project that the programs read, and that have changed since the case was saved. Absent if there are none. */
   readonly changedFiles?: readonly string[];
-  /** What saved the case, if that was another version or commit. Null for versions before 0.6.0, which did not say. */
+  /** What saved the case, if that was another version, commit, Node or platform. Null for versions before 0.6.0, which did not say. */
   readonly savedBy?: Origin | null;
+  /** The command that replays the case on the Node that saved it, if the run differs and this is another. */
+  readonly onLoggedNode?: string;
+  /** The comparison of a seed with `--hash`. */
+  readonly logged?: LoggedComparison;
 }
 
 export interface FirstDifference {
@@ -50,8 +55,8 @@ export function judgeReplay(expected: Expected, run: Run): Replayed {
     return { outcome: 'changed', explanation: `${what} is gone, and there is another failure: ${signatureOf(run)} (${hashes})` };
   }
   if (sameEvents) return { outcome: 'reproduced', explanation: `${what} again, after the same events (${hashes})` };
-  const why = run.verdict === 'nondeterminism' ? 'the program is not deterministic' : 'the code or the version of Node.js has changed';
-  return { outcome: 'drifted', explanation: `${what} again, after other events (${hashes}): ${why}` };
+  const why = run.verdict === 'nondeterminism' ? ': the program is not deterministic' : '';
+  return { outcome: 'drifted', explanation: `${what} again, after other events (${hashes})${why}` };
 }
 
 /**
@@ -63,12 +68,19 @@ export function judgeRechecked(expected: Expected, run: Run, { tried, runs, othe
   if (run.verdict !== 'pass') {
     const isAlike = failsAgain(expected, run);
     const how = isAlike ? `${nameOf(expected)} again` : `there is another failure: ${signatureOf(run)}`;
-    const explanation = `${how}, in the nearby case above. The saved case passes, but only because the code has changed around it`;
+    const explanation = `${how}, in the nearby case above. The saved case passes, but only because its run has changed`;
     return { outcome: isAlike ? 'drifted' : 'changed', explanation, recheck };
   }
   if (runs > 0) return { ...judgeReplay(expected, run), recheck };
   const explanation = `the case passes, but that does not show a fix: ${tried}. Search again with the command that found it`;
   return { outcome: 'unknown', explanation, recheck };
+}
+
+/** The outcome of a seed whose run is not the logged one. The log does not say how that has failed. */
+export function judgeOtherRun({ verdict, traceHash }: Run): Replayed {
+  return verdict === 'pass'
+    ? { outcome: 'unknown', explanation: `the seed passes, but after other events than were logged (trace hash ${traceHash})` }
+    : { outcome: 'drifted', explanation: `the seed fails, after other events than were logged (trace hash ${traceHash || 'none'})` };
 }
 
 /** Whether the same invariant is violated again, not necessarily first. */

@@ -40,7 +40,7 @@ export function authorOfFile(address: string): Author {
   if (COMPILED.test(path)) return USER;
   ownRoot ??= findRoot();
   const own = path.startsWith(ownRoot) && /^[\\/]/.test(path.slice(ownRoot.length)) ? path.slice(ownRoot.length) : undefined;
-  return PACKAGE.exec(own ?? path)?.[1] ?? (own === undefined || EXAMPLES.test(own) ? USER : PLATFORM);
+  return PACKAGE.exec(own ?? path)?.[1]?.replace('\\', '/') ?? (own === undefined || EXAMPLES.test(own) ? USER : PLATFORM);
 }
 
 /** By file, and for bundles by position. The code of a thread bounds it. */
@@ -61,6 +61,10 @@ export function authorOf(frame: NodeJS.CallSite): Author {
     return author;
   });
 }
+
+/** Whether the frame is of a program or its packages. Kelpie's own program is loaded like any other. */
+export const isOfProgram = (frame: NodeJS.CallSite): boolean =>
+  authorOf(frame) !== PLATFORM || SINGLE_MODULE.test(frame.getFileName() ?? '');
 
 /** By position, and for a file that has no build's map by its name. The code of a thread bounds it. */
 const writers = new Map<string, Written>();

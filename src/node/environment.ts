@@ -24,7 +24,7 @@ import { Dns } from './net/names.js';
 import { listen } from './net/servers.js';
 import { secureConnect, simulateTls, wrapSecurely } from './net/tls.js';
 import { connectHttp2, connectHttp2Promised, createHttp2Server, isHttp2Server, performServerHandshake } from './http/http2.js';
-import { runProgram } from './program.js';
+import { type Program, runProgram } from './program.js';
 import { refusalOf, refuse } from './refusals.js';
 import { checkedDefault, CONNECT_DEFAULTS, connect, type ConnectDefaults, setSocketTimeout } from './net/sockets.js';
 import { NONCES } from './crypto/nonces.js';
@@ -40,6 +40,9 @@ import type { Handled } from '../simulation-api/simulation-events.js';
 import { injectServiceFaults, warnOfNoServiceFaults } from './http/service-faults.js';
 import { ownProcessOf } from './process/own-process.js';
 import { locksOf } from './process/web-locks.js';
+import { ERROR_LOOKUPS } from './linux/system-errors.js';
+import { withLinuxFlags } from './linux/real-flags.js';
+import { separateChunks } from './http/separate-chunks.js';
 
 /** What Node keeps for a process, made when it is first used. */
 class NodeProcess {
@@ -50,6 +53,8 @@ class NodeProcess {
   readonly connectDefaults: ConnectDefaults = {};
   /** Undefined if it runs a function of the simulation, and no entry module. */
   program: ProgramOptions | undefined;
+  /** See `pinnedEnvironment`. */
+  isPinned = false;
   #web: OwnWeb | undefined;
   #sockets: WebFetch | undefined;
   #files: typeof fs | undefined;
@@ -68,7 +73,7 @@ class NodeProcess {
   }
 
   get #ownWeb(): OwnWeb {
-    this.#web ??= webFetch(this.process.names);
+    this.#web ??= webFetch(this.process.names, this.isPinned ? 'pinned' : 'node');
     return this.#web;
   }
 
@@ -107,7 +112,7 @@ const each = (names: readonly string[], provided: Provided): Readonly<Record<str
   Object.fromEntries(names.map((name) => [name, provided]));
 
 /** Logs the requests of an HTTP server, and limits their time. Also logs the commands of the stand-ins for other servers. */
-function serves({ log, process }: NodeProcess, server: net.Server): () => void {
+function serves({ log, process, isPinned }: NodeProcess, server: net.Server): () => void {
   const handles = (socket: net.Socket, body: string, description: EventDescription<Handled>): void =>
     log.handles(peerOf(process, socket), body, description);
   const requested = ({ socket, method = '', url = '', httpVersionMajor }: http.IncomingMessage): void => {
@@ -117,6 +122,7 @@ function serves({ log, process }: NodeProcess, server: net.Server): () => void {
   if (server.listenerCount('service-command') === 0) {
     if (!isHttp2Server(server) || server.listenerCount('request') > 0) server.prependListener('request', requested);
     server.prependListener('service-command', handles);
+    if (isPinned) server.prependListener('request', separateChunks);
   }
   if (isHttp2Server(server)) warnOfNoServiceFaults(process);
   injectServiceFaults(process, server);
@@ -192,7 +198,10 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
     ]),
   ),
   ...Object.fromEntries(
-    Object.entries({ ...NEW_KEYS, ...ATOMICS }).map(([api, make]): [string, Provided] => [api, (_own, call) => make(call)]),
+    Object.entries({ ...NEW_KEYS, ...ATOMICS, ...ERROR_LOOKUPS }).map(([api, make]): [string, Provided] => [
+      api,
+      (_own, call) => make(call),
+    ]),
   ),
   ...Object.fromEntries(
     Object.entries(OWN_VIEW).map(([api, view]): [string, Provided] => [api, ({ process }, call) => view(process, call)]),
@@ -256,9 +265,13 @@ const FILE_FUNCTION = /^fs(\/promises)?\.(\w+)$/;
 function fileFunction(api: string): Provided | undefined {
   const [, promises, name = ''] = FILE_FUNCTION.exec(api) ?? [];
   if (name === '') return undefined;
-  return ({ files }, { args }) => {
+  return ({ files, program }, { args }) => {
     const module = promises === undefined ? files : files.promises;
-    return Reflect.apply(Reflect.get(module, name) as (...given: unknown[]) => unknown, module, args);
+    return Reflect.apply(
+      Reflect.get(module, name) as (...given: unknown[]) => unknown,
+      module,
+      program === undefined ? withLinuxFlags(name, args) : args,
+    );
   };
 }
 
@@ -278,12 +291,16 @@ function ownOf(process: RunningProcess): NodeProcess {
   return own;
 }
 
-export const nodeEnvironment: Environment = {
-  program(path, options, called) {
+const programStarter =
+  (pinned: Pick<Program, 'version'>): Environment['program'] =>
+  (path, options, called) => {
     const file = entryFile(path, options, called);
     const agentsOf = (process: RunningProcess): Agents => Object.assign(ownOf(process), { program: options }).agents;
-    return (process) => runProgram({ entry: file, options, agentsOf }, process);
-  },
+    return (process) => runProgram({ entry: file, options, agentsOf, ...pinned }, process);
+  };
+
+export const nodeEnvironment: Environment = {
+  program: programStarter({}),
   callSite,
   isFunctionInCheck,
   placeOf,
@@ -293,5 +310,15 @@ export const nodeEnvironment: Environment = {
       const provided = Object.hasOwn(PROVIDED, api) ? PROVIDED[api] : (fileFunction(api) ?? dnsFunction(api));
       return provided === undefined ? NOT_PROVIDED : provided(own, call);
     };
+  },
+};
+
+/** For a scenario whose runs must not depend on the version of Node. Versions differ in `fetch`, in HTTP chunks and in `process.version`. */
+export const pinnedEnvironment: Environment = {
+  ...nodeEnvironment,
+  program: programStarter({ version: 'v20.19.0' }),
+  attach(process) {
+    ownOf(process).isPinned = true;
+    return nodeEnvironment.attach(process);
   },
 };

@@ -31,11 +31,15 @@ import { Patches } from './process/patches.js';
 import { Input, logOf } from './process/standard-streams.js';
 import { refuse } from './refusals.js';
 import { betterSqlite } from './sqlite/better-sqlite3.js';
+import { factsForCaller } from './linux/native-packages.js';
+import { type PlatformFacts, showPlatform } from './linux/platform-facts.js';
 
 /** What all processes of a host have in common. */
 export interface Program {
   readonly entry: EntryFile;
   readonly options: ProgramOptions & Pick<HostOptions, 'callable'>;
+  /** Replaces `process.version`. */
+  readonly version?: string;
   /** Called once for each process and thread. */
   readonly agentsOf: (running: RunningProcess) => Agents;
 }
@@ -66,6 +70,9 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
   const { running, object: process, console, files } = own;
   const patches = running.present(() => new Patches());
   hideSimulatorFrames(patches, project.places);
+  const facts = (): PlatformFacts => factsForCaller(project, options.addons ?? []);
+  showPlatform(process, facts);
+  if (program.version !== undefined) Object.assign(process, { version: program.version });
   const family = familyOf(program, own);
   const given = modules(family);
   const children = {
@@ -84,7 +91,7 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
     aliases,
     searched: (process.env['NODE_PATH'] ?? '').split(':').flatMap((one) => (one === '' ? [] : posix.resolve(process.cwd(), one))),
     provides: (name) => STAND_INS.includes(name),
-    provided: builtinModules({ process: own, files, agents, running, patches, children, load: (file) => loader.import(file) }),
+    provided: builtinModules({ process: own, files, agents, running, patches, children, facts, load: (file) => loader.import(file) }),
     addon: (addon) => addonOf(entry, addon, options.addons ?? [], own),
     usesPackage: ({ folder }) => {
       // The root of a workspace is no package of the project.

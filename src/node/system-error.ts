@@ -1,6 +1,6 @@
 /** Errors as Node makes them from the answers of an operating system. */
-import { constants } from 'node:os';
+import { ERRNO } from './linux/constants.js';
 
-export function systemError(code: keyof typeof constants.errno, syscall: string): NodeJS.ErrnoException {
-  return Object.assign(new Error(`${syscall} ${code}`), { errno: -constants.errno[code], code, syscall });
+export function systemError(code: keyof typeof ERRNO, syscall: string): NodeJS.ErrnoException {
+  return Object.assign(new Error(`${syscall} ${code}`), { errno: -ERRNO[code], code, syscall });
 }

@@ -4,6 +4,7 @@ import type { RunningProcess } from '../core/environment.js';
 import { afterWork } from '../sim/guard/chance.js';
 import { unguarded } from '../sim/guard/gate.js';
 import { zlibMicros } from '../sim/guard/pool.js';
+import { writeUnixHeader } from './linux/gzip-header.js';
 
 /** The part of Node's native stream that its own class uses. */
 interface ZlibHandle {
@@ -39,6 +40,7 @@ export function computeHere(process: RunningProcess, stream: object): void {
   const handle = handleOf(stream);
   if (handle === null || Object.hasOwn(handle, 'write')) return;
   const answer = (answered ??= unguarded(nodesCallback));
+  writeUnixHeader(stream);
   handle.write = (...args) => {
     handle.writeSync(...args);
     // The fourth argument is the length of the input.

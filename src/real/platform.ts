@@ -36,6 +36,7 @@ import { openSandboxes, type RealSandboxes } from './sandboxes/real-sandboxes.js
 import { readableWarnings } from './sandboxes/sandbox-settings.js';
 import { openTcpTransport, type TcpTransport } from './tcp-transport.js';
 import { LogTracer } from './tracer.js';
+import { UsageError } from '../core/usage-error.js';
 
 export interface RealPlatform extends Platform {
   readonly transport: TcpTransport;
@@ -59,6 +60,9 @@ export interface PlatformOptions {
  * with `in-use`, `unavailable`, a DiskErrorCode, or `invalid-argument` for a header of a service.
  */
 export async function realPlatform(config: NodeConfig, { logs, signals }: PlatformOptions = {}): Promise<RealPlatform> {
+  if (process.platform === 'win32') {
+    throw new UsageError('a real node cannot run on Windows, which does not sync directories; run it in WSL or in a Linux container');
+  }
   if (logs !== undefined && logs !== null && typeof logs.write !== 'function') {
     const problem = 'expected a stream with a method write; for a file, pass fs.createWriteStream(path)';
     throw new ConfigError(`node ${config.node}`, [{ field: 'logs', problem }]);

@@ -27,4 +27,29 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   workload: 'Every call compiles. Its last overload, which `Parameters` takes, is again that of 0.5.0.',
 };
 
-export const DIFFERENCES: readonly Difference[] = [];
+export const DIFFERENCES: readonly Difference[] = [
+  {
+    file: 'runner/commands/logged-seed.command.test.ts',
+    released: 'expect(report.origin).toEqual(',
+    today: 'expect(report.origin).toMatchObject(',
+    unpromised: '`origin` has no further fields.',
+  },
+  {
+    file: 'runner/commands/logged-seed.command.test.ts',
+    released: 'expect(header.origin).toEqual(',
+    today: 'expect(header.origin).toMatchObject(',
+    unpromised: '`origin` has no further fields.',
+  },
+  {
+    file: 'runner/commands/logged-seed.command.test.ts',
+    released: 'expect(origin).toEqual(',
+    today: 'expect(origin).toMatchObject(',
+    unpromised: '`origin` has no further fields.',
+  },
+  {
+    file: 'runner/commands/logged-seed.command.test.ts',
+    released: 'version}\\n`',
+    today: 'version}, Node `',
+    unpromised: 'The wording of a report.',
+  },
+];

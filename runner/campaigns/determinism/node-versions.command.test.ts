@@ -1,11 +1,11 @@
 /** One seed gives one trace in another process, and on every release line of Node in another time zone and locale. The versions come from the registry. */
 // @module-tag slow
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { fullOnly } from '../../../src/fixtures/effort.js';
+import { fullOnly, scaled } from '../../../src/fixtures/effort.js';
 import { bin } from '../../fixtures/built.js';
 import { npm } from '../../fixtures/user-project.js';
 
@@ -14,7 +14,7 @@ const directory = mkdtempSync(join(tmpdir(), 'kelpie-dst-versions-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 function installed(version: string): string {
-  npm(directory, 'install', '--prefix', version, `node@${version}`);
+  if (!existsSync(join(directory, version))) npm(directory, 'install', '--prefix', version, `node@${version}`);
   return join(directory, version, 'node_modules', '.bin', 'node');
 }
 
@@ -22,7 +22,7 @@ function passingHashes(node: string, args: readonly string[], env = {}): readonl
   const output = execFileSync(node, args, { encoding: 'utf8', env: { ...process.env, ...env } });
   const lines = output.trim().split('\n');
   expect(lines.filter((line) => !/ pass \w+$/.test(line))).toEqual([]);
-  expect(lines.length).toBeGreaterThanOrEqual(10);
+  expect(lines.length).toBeGreaterThanOrEqual(scaled(10));
   return lines;
 }
 
@@ -43,6 +43,15 @@ test.each(['20.19.0', ...fullOnly('22', '24', '26')])('Node %s has the same hash
   const page = join(directory, `${version}.html`);
   execFileSync(node, [bin, 'run', '--scenario', 'examples/counter/counter.sim.ts', '--seed', '1', '--html', page]);
   expect(readFileSync(page, 'utf8')).toContain('id="simulator"');
+});
+
+const DEPLOYED = ['.ci/platform-hashes.js', String(scaled(10)), 'kelpie-node'];
+let deployed: readonly string[] | undefined;
+
+test.each(['20.19.0', ...fullOnly('22', '24', '26')])('kelpie-node has the same hashes on Node %s', (version) => {
+  deployed ??= passingHashes(process.execPath, DEPLOYED);
+  expect(deployed).toHaveLength(scaled(10));
+  expect(passingHashes(installed(version), DEPLOYED, ELSEWHERE)).toEqual(deployed);
 });
 
 test('packages have the same hashes in a second process', { tags: 'full' }, () => {

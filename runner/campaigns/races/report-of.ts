@@ -5,6 +5,7 @@ import { EXIT } from '../../../src/core/run.js';
 import { acceptedPathOf } from '../../files/accepted.js';
 import { type Located, oneOfEachCode } from './same-code.js';
 import type { Explored } from './search/tally.js';
+import { currentOrigin } from '../../files/current-origin.js';
 
 export const EXIT_OF_VERDICT = { violation: EXIT.bug, pass: EXIT.clean, unknown: EXIT.undecided } as const;
 const NOTHING_WRITES = 'anything at all, because no request writes; add one that does';
@@ -97,5 +98,6 @@ export function reportOf(searched: Searched, saved: readonly Saved[], accepted: 
     unmatched,
     acceptedFile: acceptedPathOf(file),
     wallMs,
+    origin: currentOrigin(),
   };
 }

@@ -35,7 +35,14 @@ export interface Plan {
 
 export const SEED_SCHEMA = z.union([z.int().min(0), z.string().regex(/^[0-9a-f]{40}$/)]);
 
-export const ORIGIN_SCHEMA = z.object({ version: z.string(), commit: z.string().optional(), modified: z.literal(true).optional() });
+export const ORIGIN_SCHEMA = z.object({
+  version: z.string(),
+  commit: z.string().optional(),
+  modified: z.literal(true).optional(),
+  node: z.string().optional(),
+  platform: z.string().optional(),
+  arch: z.string().optional(),
+});
 
 export const HASH_VERSION_SCHEMA = z.literal([1, 2]).optional();
 

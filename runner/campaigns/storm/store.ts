@@ -165,7 +165,7 @@ function changeOf(folder: string, stored: ProjectDigests, now: ProjectDigests): 
 
 function upgradeSince(begun: Origin | undefined): Caveat | undefined {
   const now = currentOrigin();
-  if (begun?.version === now.version) return undefined;
+  if (begun?.version === now.version && (begun.node ?? now.node) === now.node) return undefined;
   return {
     id: 'resumed-after-upgrade',
     text: `The storm began with ${storedOriginText(begun)}, and went on with ${originText(now)}. A seed repeats its run only with the version that ran it.`,

@@ -19,12 +19,13 @@ import { type FiredRun, RUNS_WITHOUT_FAULT_MAX, type EffectCheck } from './fault
 import { StepTally } from './step-coverage.js';
 import type { Failure, SeedResult } from './seed-result.js';
 import type { Acceptance } from './causes/acceptance.js';
-import { Failures, type Grouping } from './causes/failures.js';
+import { Failures, type Grouping, type FailureCommands } from './causes/failures.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { IdleInvariants } from '../../runs/idle-invariants.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import type { Stopped } from './storm-options.js';
 import { optionOf } from '../../../src/core/defaults.js';
+import { hashFlag } from '../../runs/logged-run.js';
 
 /** A fault that fewer seeds drew may have had nothing to affect. */
 const DRAWN_MIN = 5;
@@ -115,12 +116,12 @@ export class Tally {
 
   /** One failure of each group that is not accepted, in the order of the summary. */
   examples(grouping: Grouping): readonly Failure[] {
-    return this.failures.groups(grouping, () => '').examples;
+    return this.failures.groups(grouping, () => ({ reproduce: '' })).examples;
   }
 
   report(plan: Plan, catalogue: Catalogue, session: Session): StormReport {
-    const { origin, stopped, wallMs, runs, commandOf, machines, faultEffects, acceptance } = session;
-    const { kinds } = this.failures.groups({ plan, catalogue, acceptance }, (failure) => reproduceOf(failure, commandOf));
+    const { origin, stopped, wallMs, runs, machines, faultEffects, acceptance } = session;
+    const { kinds } = this.failures.groups({ plan, catalogue, acceptance }, (failure) => failureCommands(failure, session));
     const ids = [...this.#drawn.keys()].sort();
     const faults: FaultFigures[] = ids.map((id) => ({
       id,
@@ -237,6 +238,14 @@ export function exitCodeOf(report: StormReport): number {
 export function reproduceOf({ scenario, seed, verdict, case: guided, past }: Failure, commandOf: Session['commandOf']): string {
   const command = [commandOf(scenario, seed, guided !== undefined), ...flagWords('past', past?.join())].join(' ');
   return verdict === 'nondeterminism' && guided === undefined ? `${command} --check-determinism` : command;
+}
+
+function failureCommands(failure: Failure, { commandOf, origin }: Session): FailureCommands {
+  const reproduce = reproduceOf(failure, commandOf);
+  const isRepeatable = failure.traceHash !== '' && failure.verdict !== 'nondeterminism' && failure.case === undefined;
+  // The seed of an earlier version is repeated with that version, which may not know the flag.
+  if (!isRepeatable || origin?.node === undefined) return { reproduce };
+  return { reproduce, reproduceWithHash: `${reproduce} ${hashFlag({ hash: failure.traceHash, node: origin.node })}` };
 }
 
 function count(counts: Map<string, number>, name: string): void {

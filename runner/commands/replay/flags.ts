@@ -5,9 +5,11 @@ import type { Help } from '../command.js';
 import { DEBUG_FLAGS, LOGS_FLAG } from '../debug-flags.js';
 import { FAILURE_REPORT_FLAGS } from '../flags.js';
 import { tlcFlags } from '../tlc-flags.js';
+import { HASH_FLAG } from '../../runs/logged-run.js';
 
 export const REPLAY_FLAGS = {
   ...SEED_CASE_FLAGS,
+  hash: HASH_FLAG,
   ...FAILURE_REPORT_FLAGS,
   ...tlcFlags('Have TLC confirm the steps of the run against the TLA+ specs; needs Java'),
   logs: LOGS_FLAG,
@@ -19,7 +21,7 @@ export type ReplayArguments = InferredOptionTypes<typeof REPLAY_FLAGS> & { reado
 export const REPLAY_HELP: Help<keyof typeof REPLAY_FLAGS> = {
   needs: "a case file of 'storm --out', or a seed",
   groups: {
-    'With a seed': ['scenario', 'bug'],
+    'With a seed': ['scenario', 'bug', 'hash'],
     Checks: ['tlc', 'tlc-jar', 'past'],
     Debugging: ['logs', 'when', 'debug', 'at', 'debug-port'],
     Output: ['html', 'verbose', 'json', 'color'],

@@ -1,6 +1,6 @@
 /** What `replay` prints and writes. */
 import { jsonDocument } from '../../../reports/json-document.js';
-import { originText, storedOriginText } from '../../../reports/origin.js';
+import { originDifferences, originText, storedOriginText } from '../../../reports/origin.js';
 import type { RunReportInput } from '../../../reports/reporter.js';
 import type { TerminalOptions } from '../../../reports/terminal.js';
 import { printable } from '../../../reports/text.js';
@@ -15,6 +15,8 @@ import { specStateOf } from '../../spec-checking/spec-state.js';
 import { pageText, wantsColour } from '../flags.js';
 import type { Request } from './request.js';
 import { type Explained, record } from './reruns.js';
+import { comparisonText } from '../../runs/logged-run.js';
+import { isWrittenAsSeed } from '../../cases/seed.js';
 
 export async function writePage({ run, outcome, commands, tlc, explanation }: Explained, request: Request): Promise<void> {
   const { page, before } = request;
@@ -28,7 +30,8 @@ export async function writePage({ run, outcome, commands, tlc, explanation }: Ex
   );
 }
 
-export async function printReport(explained: Explained, { args, before, page }: Request): Promise<void> {
+export async function printReport(explained: Explained, request: Request): Promise<void> {
+  const { args, before, page } = request;
   const { run, outcome, replayed, commands, tlc, explanation } = explained;
   const { catalogue } = before.project;
   const input = {
@@ -41,15 +44,19 @@ export async function printReport(explained: Explained, { args, before, page }: 
   const style = { colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose };
   const code = outcome.run.verdict === 'pass' ? '' : caseCode(run, find('scenario', catalogue.scenarios, run.scenario));
   if (args.json) printJson(documentOf(replayed, input));
-  else printText(`${textOf(replayed, input, style)}${code}${page === undefined ? '' : pageText(page.path)}`);
+  else
+    printText(`${textOf(replayed, input, style)}${comparedText(replayed, request)}${code}${page === undefined ? '' : pageText(page.path)}`);
 }
 
-function documentOf({ outcome, explanation, recheck, differs, changedFiles, savedBy }: Replayed, ran: RunReportInput): string {
+function documentOf(replayed: Replayed, ran: RunReportInput): string {
+  const { outcome, explanation, recheck, differs, changedFiles, savedBy, onLoggedNode, logged } = replayed;
   const document = {
     outcome,
     explanation,
     origin: currentOrigin(),
     ...(savedBy === undefined ? {} : { savedBy }),
+    ...(onLoggedNode === undefined ? {} : { onLoggedNode }),
+    ...(logged === undefined ? {} : { logged }),
     ...(recheck === undefined ? {} : { recheck }),
     ...(differs === undefined ? {} : { differs }),
     ...(changedFiles === undefined ? {} : { changedFiles }),
@@ -73,6 +80,18 @@ const savedByText = (savedBy: Replayed['savedBy']): string =>
   savedBy === undefined
     ? ''
     : `The case was saved by ${printable(storedOriginText(savedBy ?? undefined))}, and this is ${originText(currentOrigin())}\n`;
+
+/** What the run was compared with, and what differs between the two. */
+function comparedText({ outcome, logged, onLoggedNode }: Replayed, { args, before }: Request): string {
+  if (logged !== undefined) return comparisonText(logged);
+  if (isWrittenAsSeed(args.what)) return 'Both runs were made now. To compare them with a logged run, add its --hash.\n';
+  const saved = before.file?.origin;
+  if (outcome === 'reproduced' || saved?.node === undefined) return '';
+  const differences = originDifferences(saved, currentOrigin());
+  if (differences.length === 0) return 'The version of kelpie-dst, Node and the platform are those that saved the case.\n';
+  const command = onLoggedNode === undefined ? '' : `Run it on the Node that saved it:\n  ${onLoggedNode}\n`;
+  return `This run has ${printable(differences.join(', and '))}.\n${command}`;
+}
 
 /** So many other failures are named. */
 const OTHERS_MAX = 3;

@@ -16,6 +16,7 @@ import { openOneWithNotice } from '../built-in-notice.js';
 import { type Debugging, debuggingOf } from '../debug-flags.js';
 import { crossCheckerOf, wantsTlc } from '../tlc-flags.js';
 import type { ReplayArguments } from './flags.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 
 export interface Request {
   readonly args: ReplayArguments;
@@ -63,6 +64,8 @@ async function beforeOf(what: string, flags: ReplayArguments, signal: AbortSigna
     return unsaved(project, run, [what, ...seedFlagsOf(run, project)]);
   }
   refuseSeedFlags(what, flags);
+  if (flags.hash !== undefined)
+    throw new UsageError(`--hash cannot be used with the file '${what}', which contains its hash; leave it out`);
   const { file, project } = await readSavedCase(what, flags.scenario);
   const { case: run, expected } = file;
   const same = [pathWord(what), ...flagWords('scenario', flags.scenario)];

@@ -14,7 +14,7 @@ import { isWrittenAsSeed } from '../../cases/seed.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { printError } from '../../output/print.js';
 import { debugRun } from '../../runs/debug-run.js';
-import { firstDifference, judgeRechecked, judgeReplay, type Replayed } from '../../runs/replay.js';
+import { firstDifference, judgeOtherRun, judgeRechecked, judgeReplay, type Replayed } from '../../runs/replay.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
 import { compared, withTrace } from '../../runs/with-trace.js';
 import type { CrossChecker } from '../../spec-checking/cross-check/cross-checker.js';
@@ -22,6 +22,8 @@ import { printLogs } from '../debug-flags.js';
 import { crossChecked } from '../tlc-flags.js';
 import { explainerOf, type Recording } from './recording.js';
 import type { Request } from './request.js';
+import { commandOnNode, compareWithLogged } from '../../runs/logged-run.js';
+import { originDifferences } from '../../../reports/origin.js';
 
 const NONDETERMINISTIC =
   'two runs of this seed differ, so the program is not deterministic; run --check-determinism looks for the first difference';
@@ -98,8 +100,12 @@ export async function checkAndExplain(judged: Judged, request: Request, recordin
   const tlcDisagrees = outcome !== simulated;
   const commands = withTlc(isNearby ? await savedCommands(simulated, request) : before.commands, checker, tlcDisagrees);
   const isNondeterministic = isWrittenAsSeed(args.what) && judgement.outcome !== 'reproduced';
+  const logged = args.hash && compareWithLogged(args.hash, own.run, before.commands.reproduce);
+  const onLoggedNode = judgement.outcome === 'reproduced' ? undefined : commandOnNode(before.file?.origin?.node, before.commands.reproduce);
   const replayed: Replayed = {
-    ...judgement,
+    ...(logged?.isSame === false && !isNondeterministic ? judgeOtherRun(own.run) : judgement),
+    ...(logged && { logged }),
+    ...(onLoggedNode !== undefined && { onLoggedNode }),
     ...otherOriginOf(before.file),
     ...(tlcDisagrees && { explanation: `${judgement.explanation}, but TLC disagrees` }),
     ...(isNondeterministic && { explanation: NONDETERMINISTIC }),
@@ -154,7 +160,5 @@ async function differenceOf(
 function otherOriginOf(file: CaseFile | undefined): Pick<Replayed, 'savedBy'> {
   if (file === undefined) return {};
   const { origin: saved = null } = file;
-  const { version, commit } = currentOrigin();
-  const isOtherCommit = commit !== undefined && saved?.commit !== undefined && saved.commit !== commit;
-  return saved?.version !== version || isOtherCommit ? { savedBy: saved } : {};
+  return saved === null || originDifferences(saved, currentOrigin()).length > 0 ? { savedBy: saved } : {};
 }

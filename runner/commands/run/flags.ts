@@ -5,6 +5,7 @@ import type { Help } from '../command.js';
 import { DEBUG_FLAGS, LOGS_FLAG } from '../debug-flags.js';
 import { COLOUR_FLAG, formerName, HTML_FLAG, JSON_FLAG, once, PAST_FLAG, PROFILE_FLAG, VERBOSE_FLAG, WHEN_FLAG } from '../flags.js';
 import { tlcFlags } from '../tlc-flags.js';
+import { HASH_FLAG } from '../../runs/logged-run.js';
 
 export const RUN_FLAGS = {
   scenario: {
@@ -14,6 +15,7 @@ export const RUN_FLAGS = {
     coerce: once('scenario'),
   },
   seed: { type: 'string', describe: 'Integer from 0, or a 40-digit git hash; random by default', coerce: once('seed') },
+  hash: HASH_FLAG,
   profile: PROFILE_FLAG,
   fault: { type: 'string', array: true, requiresArg: true, describe: "Only these faults ('list faults'); may be repeated" },
   strategy: {
@@ -63,7 +65,7 @@ export const RUN_HELP: Help<keyof typeof RUN_FLAGS> = {
   groups: {
     'What to run': ['scenario', 'seed', 'bug'],
     Faults: ['fault', 'profile', 'sim-time', 'strategy'],
-    Checks: ['tlc', 'tlc-jar', 'check-determinism', 'hang-timeout', 'past'],
+    Checks: ['hash', 'tlc', 'tlc-jar', 'check-determinism', 'hang-timeout', 'past'],
     Debugging: ['logs', 'fault-effects', 'when', 'debug', 'at', 'debug-port'],
     Output: ['html', 'trace', 'verbose', 'json', 'color'],
   },

@@ -8,6 +8,7 @@ import { exitCodeOf } from '../tlc-flags.js';
 import { shrinkCommandOf } from './next-commands.js';
 import type { Request } from './request.js';
 import type { Checked } from './reruns.js';
+import { compareWithLogged, comparisonText, exitCodeBeside } from '../../runs/logged-run.js';
 
 /** Returns the error, if there is one. */
 export async function writeTrace({ outcome }: Checked, { traceFile }: Request): Promise<Error | undefined> {
@@ -25,6 +26,7 @@ export async function report(result: Result, { args, traceFile, page, reporter, 
   const { first, reproduce, simulated, equalIn, outcome, tlc, explanation, unwritten } = result;
   const { overview, wallMs } = first.outcome;
   const isFailure = simulated.run.verdict !== 'pass';
+  const logged = args.hash && compareWithLogged(args.hash, first.outcome.run, reproduce);
   const shown = {
     ...(overview && { overview }),
     ...(tlc && { tlc }),
@@ -41,17 +43,19 @@ export async function report(result: Result, { args, traceFile, page, reporter, 
         : {}),
       ...shown,
       origin: currentOrigin(),
+      ...(logged && { logged }),
       wallMs,
       ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),
       ...(equalIn === undefined ? {} : { determinismCheck: equalIn }),
       ...(args['fault-effects'] && explanation?.faultEffects !== undefined ? { faultEffects: explanation.faultEffects } : {}),
     }),
   );
+  if (logged !== undefined && !args.json) printText(`\n${comparisonText(logged)}`);
   if (page !== undefined && withoutPage === undefined && !args.json) printText(pageText(page.path));
   if (traceFile !== undefined && !outcome.completed) {
     printError(`${traceFile.path} is not written: the run did not come to its end, so its trace is lost`);
   }
   if (unwritten !== undefined) throw unwritten;
   if (withoutPage !== undefined) throw withoutPage;
-  return exitCodeOf(outcome.run, tlc);
+  return exitCodeBeside(logged, exitCodeOf(outcome.run, tlc));
 }

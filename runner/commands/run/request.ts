@@ -17,6 +17,7 @@ import { parseDuration } from '../duration.js';
 import { oneOf, wantsColour } from '../flags.js';
 import { wantsTlc } from '../tlc-flags.js';
 import type { RunArguments } from './flags.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 
 export interface Request {
   readonly args: RunArguments;
@@ -31,6 +32,7 @@ export interface Request {
 }
 
 export async function requestOf(args: RunArguments, signal: AbortSignal): Promise<Request> {
+  if (args.hash !== undefined && args.seed === undefined) throw new UsageError('--hash belongs to a seed; add the logged --seed');
   const asked = await askedCaseOf(args);
   const hangTimeoutMs =
     args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;

@@ -71,7 +71,7 @@ async function givenOf({ what, scenario, bug, out, json }: ShrinkArguments): Pro
     project,
     run,
     path: out ?? `${what.replace(/\.json$/, '')}.min.json`,
-    flags: `; the code or Node.js has changed since ${storedOriginText(file.origin)} saved it`,
+    flags: `; it was saved by ${storedOriginText(file.origin)}, and 'kelpie-dst replay' says what has changed since`,
   };
 }
 

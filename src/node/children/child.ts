@@ -1,6 +1,5 @@
 /** A further process of Node on the same host, as its parent sees it. */
 import { EventEmitter } from 'node:events';
-import { constants } from 'node:os';
 import { posix } from 'node:path';
 import { Writable } from 'node:stream';
 import { inspect } from 'node:util';
@@ -15,6 +14,7 @@ import { systemError } from '../system-error.js';
 import { commandLineOf, scriptOf } from './command-line.js';
 import { type ChildModules, type Family, Hold, Line } from './family.js';
 import { ChannelEnd } from './ipc.js';
+import { ERRNO } from '../linux/constants.js';
 
 export interface ChildOptions {
   readonly argv0?: string | undefined;
@@ -119,7 +119,7 @@ export class ChildProcess extends EventEmitter {
     this.#hold = new Hold(running, 'ProcessWrap');
     up.open(running);
     if (options.cwd !== undefined && !own.files.existsSync(`${directory}/`)) {
-      process.nextTick(() => this.#exited(-constants.errno.ENOENT, null, systemError('ENOENT', `spawn ${NODE_PATH}`)));
+      process.nextTick(() => this.#exited(-ERRNO.ENOENT, null, systemError('ENOENT', `spawn ${NODE_PATH}`)));
       return;
     }
     const sink = (input: Input | null, how: Stdio | undefined, parents: Sink): Sink =>

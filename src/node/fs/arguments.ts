@@ -1,10 +1,10 @@
 /** Checks the arguments of file functions as Node does, with the same errors. */
-import { constants } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { isDate } from 'node:util/types';
 import type { Micros } from '../../core/ports.js';
 import type { OpenFlags } from '../../sim/disk/system-calls.js';
 import { outOfRange, wrongType, wrongValue } from './errors.js';
+import { fileURLToPath } from '../linux/file-urls.js';
+import { FILE_FLAGS } from '../linux/constants.js';
 
 /** Options of any function, with unchecked values. */
 export type Options = Readonly<Record<string, unknown>>;
@@ -86,10 +86,7 @@ export function modeOf(value: unknown, whenAbsent?: number): number {
   return integer(mode, 'mode', 0, 2 ** 32 - 1);
 }
 
-const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC } = constants;
-const O_DIRECTORY = constants.O_DIRECTORY ?? 0;
-const O_NOFOLLOW = constants.O_NOFOLLOW ?? 0;
-const O_DSYNC = constants.O_DSYNC ?? 0;
+const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC, O_DIRECTORY, O_NOFOLLOW, O_DSYNC } = FILE_FLAGS;
 
 const BASE_FLAGS: Readonly<Record<string, number>> = {
   r: O_RDONLY,

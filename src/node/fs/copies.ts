@@ -6,6 +6,7 @@ import type { ContentFunctions, Context } from './contents.js';
 import { fileError, isSystemCode, systemError, wrongType } from './errors.js';
 import { codeOf, type NameFunctions } from './names.js';
 import { settled, type Steps } from './steps.js';
+import { FILE_FLAGS } from '../linux/constants.js';
 
 const { COPYFILE_EXCL } = constants;
 const COPY_MODE_MAX = 7;
@@ -41,7 +42,7 @@ export function copyFunctions({ absolute }: Context, contents: ContentFunctions,
 
   function* copyFrom(input: number, target: string, exclusive: boolean): Steps<void> {
     const status = yield* contents.fstat(input);
-    const flags = constants.O_WRONLY | constants.O_CREAT | (exclusive ? constants.O_EXCL : 0);
+    const flags = FILE_FLAGS.O_WRONLY | FILE_FLAGS.O_CREAT | (exclusive ? FILE_FLAGS.O_EXCL : 0);
     const output = yield* contents.open(target, flags, status.mode & PERMISSIONS);
     try {
       if ((yield* contents.fstat(output)).ino !== status.ino) yield* fill(output, input, status.mode & PERMISSIONS);

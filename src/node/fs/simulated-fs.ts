@@ -21,6 +21,7 @@ import type { Steps } from './steps.js';
 import { streamsOver } from './streams.js';
 import { readTransfer, writeTransfer } from './transfers.js';
 import { watchFunctions } from './watching.js';
+import { FS_CONSTANTS } from '../linux/modules.js';
 
 /** What the file functions need of their process. */
 export interface FsProcess extends Partial<Pick<Context, 'umask' | 'readInput' | 'randomBytes' | 'warn'>> {
@@ -195,7 +196,7 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
     appendFile: async (target: unknown, data: unknown, options?: unknown) => writePieces(fileOf(target), data, appending(options)),
     watch: changes,
     realpath: forms.withPromise(nativeRealpath),
-    constants: nodeFs.constants,
+    constants: FS_CONSTANTS,
   });
   return fs as unknown as typeof nodeFs;
 }
@@ -206,7 +207,7 @@ const throwFailure = (error: unknown): void => {
 };
 
 const constants = {
-  constants: nodeFs.constants,
+  constants: FS_CONSTANTS,
   F_OK: nodeFs.constants.F_OK,
   R_OK: nodeFs.constants.R_OK,
   W_OK: nodeFs.constants.W_OK,

@@ -1,9 +1,10 @@
 /** Node's `Stats`, `BigIntStats`, `Dirent` and `StatFs` of simulated files. */
-import { constants, Dirent, Stats } from 'node:fs';
+import { Dirent, Stats } from 'node:fs';
 import type { Micros } from '../../core/ports.js';
 import type { Entry, FileKind, Status } from '../../sim/disk/system-calls.js';
+import { FILE_MODES } from '../linux/constants.js';
 
-const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFIFO, S_IFCHR, S_IFBLK, S_IFSOCK } = constants;
+const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFIFO, S_IFCHR, S_IFBLK, S_IFSOCK } = FILE_MODES;
 const TYPE_BITS: Readonly<Record<FileKind, number>> = { file: S_IFREG, directory: S_IFDIR, link: S_IFLNK };
 /** `UV_DIRENT_FILE` and its neighbours. */
 const ENTRY_TYPES: Readonly<Record<FileKind, number>> = { file: 1, directory: 2, link: 3 };

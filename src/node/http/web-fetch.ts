@@ -2,7 +2,9 @@
  * `fetch` and its classes, evaluated anew for each process. Node has one copy for a thread, whose connections, timers and caches would pass from
  * one host to another, and from run to run.
  */
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Callable } from '../../core/ambient.js';
 import { DISPATCHER_KEYS } from '../../sim/guard/dispatchers.js';
@@ -10,6 +12,7 @@ import { loading } from '../../sim/guard/gate.js';
 import { separateGlobal } from './separate-global.js';
 import { unchangedCheck } from '../process/built-ins.js';
 import { afterRun, beginRun } from '../previous-run.js';
+import { findRoot } from '../call-sites.js';
 
 /** What Node's own copy of undici exports. */
 export interface WebFetch {
@@ -111,15 +114,27 @@ export function nodesSource(): string {
   return source;
 }
 
+/** The default buffer of a stream is smaller in Node 20, where a large body would pause its socket. */
+const pinnedSource = (): string =>
+  readFileSync(join(findRoot(), 'dist', 'fetch.cjs'), 'utf8').replace(
+    'Readable({ read: resume })',
+    'Readable({ read: resume, highWaterMark: 65536 })',
+  );
+
 interface Source {
   readonly evaluate: Evaluate;
   readonly canReset: boolean;
 }
 
-let source: Source | undefined;
+/** The undici of the running Node, or the one that the build has bundled. */
+type FetchVersion = 'node' | 'pinned';
 
-function compiledSource(): Source {
-  let text = nodesSource();
+const sources: Partial<Record<FetchVersion, Source>> = {};
+
+const sourceOf = (version: FetchVersion): Source => (sources[version] ??= loading(() => compiledSource(version)));
+
+function compiledSource(version: FetchVersion): Source {
+  let text = version === 'node' ? nodesSource() : pinnedSource();
   let canReset = true;
   for (const [declaration, reset] of RESETS) {
     canReset &&= text.split(declaration).length === 2;
@@ -188,21 +203,19 @@ class Copy implements OwnWeb {
 }
 
 /** Copies that no process of the current run has. */
-const free: Copy[] = [];
+const free: Readonly<Record<FetchVersion, Copy[]>> = { node: [], pinned: [] };
 
 /** A copy for one process. `run` is any object that belongs to its run only. */
-export function webFetch(run: object): OwnWeb {
+export function webFetch(run: object, version: FetchVersion): OwnWeb {
   beginRun(run);
-  source ??= loading(compiledSource);
-  const copy = free.pop() ?? new Copy(source);
+  const copy = free[version].pop() ?? new Copy(sourceOf(version));
   afterRun(run, () => {
-    if (copy.reset()) free.push(copy);
+    if (copy.reset()) free[version].push(copy);
   });
   return copy;
 }
 
 /** A copy that is not used again: sockets of the Web keep random bytes for later. */
 export function webSockets(): WebFetch {
-  source ??= loading(compiledSource);
-  return new Copy(source).exports;
+  return new Copy(sourceOf('node')).exports;
 }

@@ -1,13 +1,14 @@
 /** Finds an entry module and its project, when a simulation names it. */
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { ProgramOptions } from '../../core/environment.js';
 import { UsageError } from '../../core/usage-error.js';
 import { loading } from '../../sim/guard/gate.js';
-import { pathOf } from './commonjs.js';
 import { Project } from './project.js';
 import { projectFolder } from './project-folder.js';
 import { Resolution } from './resolution.js';
+import { refusePlugAndPlay } from '../broken-installation.js';
 
 /** Paths are those that the program sees. */
 export interface EntryFile {
@@ -19,6 +20,8 @@ export interface EntryFile {
   readonly aliases: ReadonlyMap<string, string>;
 }
 
+const realPathOf = (name: string | URL): string => (String(name).startsWith('file:') ? fileURLToPath(name) : String(name));
+
 const PACKAGE = /^(?:@[\w.-]+\/)?\w[\w.-]*$/;
 const FRAME = /(?:\(|at (?:async )?)((?:file:\/\/|[a-z]:\\|\/)(?:[^()]|\([^()]*\))*?):\d+:\d+\)?$/i;
 
@@ -28,7 +31,7 @@ export function fileOfCaller(called: (...args: never) => unknown): string | unde
   Error.captureStackTrace(holder, called);
   const [, address] = FRAME.exec(holder.stack?.split('\n')[1]?.trim() ?? '') ?? [];
   if (address === undefined) return undefined;
-  return pathOf(address);
+  return realPathOf(address);
 }
 
 function folderOfCaller(called: (...args: never) => unknown): string | undefined {
@@ -40,7 +43,7 @@ function folderOfCaller(called: (...args: never) => unknown): string | undefined
 const withSource = (path: string): readonly string[] => [path, path.replace(/\.([cm]?)js$/, '.$1ts')];
 
 function search(name: string, called: (...args: never) => unknown): { folders: readonly string[]; found: string | undefined } {
-  const given = pathOf(name);
+  const given = realPathOf(name);
   const folders = [...new Set([folderOfCaller(called) ?? process.cwd(), process.cwd()])];
   const found = folders.flatMap((folder) => withSource(resolve(folder, given))).find((path) => existsSync(path));
   return { folders, found };
@@ -59,6 +62,7 @@ const projects = new Map<string, Project>();
 
 /** Throws UsageError for a file that does not exist or compile. @param called the function whose caller the paths are relative to */
 export function entryFile(name: string, { modules = {} }: ProgramOptions, called: (...args: never) => unknown): EntryFile {
+  refusePlugAndPlay();
   return loading(() => {
     const real = locate(name, called, 'entry module');
     // The program of an installed package belongs to the project that has installed it.

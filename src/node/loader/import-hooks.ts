@@ -2,11 +2,11 @@
  * `module.register`. Hooks are asynchronous and linking is not, so an `import()` first takes its whole graph through the hooks, and the linker then
  * finds what they have changed. Node runs hooks in a thread of their own; here they run in the process that has registered them.
  */
-import { pathToFileURL } from 'node:url';
 import { importerAt, pathOf } from './commonjs.js';
 import type { Links } from './module-text.js';
 import { WORKING_DIRECTORY } from './places.js';
 import { isTypeScriptHook } from './typescript-loaders.js';
+import { pathToFileURL } from '../linux/file-urls.js';
 
 /** These wrap the exports of every module, and talk to their thread. Their callers go on without them. */
 const INSTRUMENTATION = /import-in-the-middle|@opentelemetry|@sentry|@apm-js-collab|dd-trace|newrelic|elastic-apm-node/;

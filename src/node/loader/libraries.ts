@@ -1,6 +1,7 @@
 /** The libraries of the loader. Each is loaded on first use: a simulation without entry modules needs none, and a warm cache few. */
 import { createRequire } from 'node:module';
-import { UsageError } from '../../core/usage-error.js';
+import { messageOf } from '../../core/values.js';
+import { refuseInstallation } from '../broken-installation.js';
 
 interface Libraries {
   '@jridgewell/remapping': typeof import('@jridgewell/remapping').default;
@@ -28,14 +29,21 @@ const LOADERS: { readonly [Name in keyof Libraries]: () => unknown } = {
   'oxc-transform': () => require('oxc-transform'),
 };
 
-/** Reads the real disk, so call it while `loading`. Throws UsageError if the library's binary is not installed. */
+/** Reads the real disk, so call it while `loading`. Throws UsageError if the library or its binary is not installed. */
 export function library<Name extends keyof Libraries>(name: Name): Libraries[Name] {
   try {
     return LOADERS[name]() as Libraries[Name];
   } catch (error) {
-    if (!(error instanceof Error && error.message.includes('native binding'))) throw error;
-    throw new UsageError(
-      `programs are loaded with ${name}, whose binary for this platform is missing; install again without --omit=optional`,
-    );
+    return refuseLibrary(name, error);
   }
+}
+
+/** esbuild looks for its binary only when it is first called. */
+export function refuseLibrary(name: keyof Libraries, error: unknown): never {
+  const [reason] = messageOf(error)
+    .trim()
+    .split(/\.?\n|\. /);
+  return refuseInstallation(
+    `programs are loaded with ${name}, whose binary for this platform is missing or damaged (${reason}); remove node_modules, and install again without --omit=optional`,
+  );
 }

@@ -79,7 +79,7 @@ export class Project {
     const known = byFile.get(from) ?? new Map<string, string | undefined>();
     if (known.size === 0) byFile.set(from, known);
     return once(known, specifier, () => {
-      // Packages take the path of their caller from a stack trace, where it is real.
+      // A simulation may have given its program a real path.
       const isReal = isWithin(specifier, this.places.root);
       const wanted = posix.isAbsolute(specifier) ? (this.places.real(specifier) ?? (isReal ? specifier : undefined)) : specifier;
       if (wanted === undefined) return undefined;

@@ -2,8 +2,9 @@
 import { basename, extname } from 'node:path';
 import type { BuildFailure, Loader, TransformOptions } from 'esbuild';
 import type { TsConfigJson } from 'get-tsconfig';
-import { library } from './libraries.js';
+import { library, refuseLibrary } from './libraries.js';
 import type { Replacement } from './metadata-aliases.js';
+import { UsageError } from '../../core/usage-error.js';
 
 export type CompilerOptions = TsConfigJson.CompilerOptions;
 
@@ -98,7 +99,7 @@ export function toJavaScript(
     return { code: withCallableNamespaces(code.replace(EXPORT, LENIENT_EXPORT), options), map };
   } catch (error) {
     const [first] = (error as Partial<BuildFailure>).errors ?? [];
-    if (first === undefined) throw error;
+    if (first === undefined) throw error instanceof UsageError ? error : refuseLibrary('esbuild', error);
     if (isCommonJs && TOP_LEVEL_AWAIT.test(first.text)) return toJavaScript(path, source, options, false, aliases);
     throw new SyntaxError(`${path}:${first.location?.line ?? 1}:${(first.location?.column ?? 0) + 1}: ${first.text}`);
   }

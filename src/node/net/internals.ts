@@ -1,8 +1,8 @@
 /** The parts of Node's sockets that are not public. A version of Node that lacks one is refused at first use. */
 import net from 'node:net';
-import { getSystemErrorMap } from 'node:util';
 import { UsageError } from '../../core/usage-error.js';
 import { unguarded } from '../../sim/guard/gate.js';
+import { SYSTEM_ERRORS } from '../linux/system-errors.js';
 
 export const OTHER_NODE_REMEDY = 'use Node 20, 22, 24 or 26, or update kelpie-dst';
 
@@ -37,7 +37,7 @@ export const hasAllKeys = (): boolean => !Object.values(KEYS).includes(undefined
 
 export const keyOf = (name: keyof typeof KEYS): symbol => KEYS[name] ?? changedInNode(`the field '${name}' of its sockets`);
 
-const ERROR_NUMBERS = new Map([...getSystemErrorMap()].map(([number, [name]]) => [name, number]));
+const ERROR_NUMBERS = new Map([...SYSTEM_ERRORS].map(([number, [name]]) => [name, number]));
 
 /** The number by which libuv reports an error, such as `ECONNRESET`. */
 export const errorNumber = (name: string): number => ERROR_NUMBERS.get(name) ?? changedInNode(`the error ${name}`);

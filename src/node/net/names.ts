@@ -10,6 +10,7 @@ import type { RunningProcess } from '../../core/environment.js';
 import { through, unguarded } from '../../sim/guard/gate.js';
 import { canonical, isLoopback, isWildcard, MAPPED } from './addresses.js';
 import { binding, errorNumber } from './internals.js';
+import { type DNS_HINTS, translateFlags } from '../linux/constants.js';
 
 const TTL_SECONDS = 30;
 const LOCALHOST = /^(?:.+\.)?localhost\.?$/i;
@@ -55,12 +56,26 @@ function find(process: RunningProcess, name: string): { readonly address: string
   return node !== process.node && process.lookupFails(node) ? 'failed' : { address: process.names.addressOf(node) };
 }
 
+const visibleHints = (): Readonly<Record<keyof typeof DNS_HINTS, number>> => ({
+  ADDRCONFIG: dns.ADDRCONFIG,
+  ALL: dns.ALL,
+  V4MAPPED: dns.V4MAPPED,
+});
+const REAL_HINTS = visibleHints();
+
+/** A program has the values of Linux, and Node accepts only those of the real platform. */
+function withRealHints(options: unknown): unknown {
+  const hints = (options as dns.LookupOptions | undefined)?.hints;
+  if (typeof hints !== 'number' || dns.V4MAPPED === REAL_HINTS.V4MAPPED) return options;
+  return { ...(options as object), hints: translateFlags(hints, visibleHints(), REAL_HINTS) };
+}
+
 function addressInfo(process: RunningProcess, name: string, family: number, hints: number): Outcome {
   const found = find(process, name);
   if (typeof found === 'string') return [errorNumber(found === 'failed' ? 'EAI_AGAIN' : 'EAI_NONAME')];
   if (family !== 6) return [0, [found.address]];
   if (isLoopback(found.address)) return [0, ['::1']];
-  return (hints & dns.V4MAPPED) === 0 ? [errorNumber('EAI_NONAME')] : [0, [MAPPED + found.address]];
+  return (hints & REAL_HINTS.V4MAPPED) === 0 ? [errorNumber('EAI_NONAME')] : [0, [MAPPED + found.address]];
 }
 
 const nameAt = (process: RunningProcess, given: string): string | undefined => {
@@ -172,7 +187,7 @@ export class Dns {
         if (isPromised) return promised((done) => void Reflect.apply(dns.lookup, dns, [args[0], args[1], done]), found);
         const native = (request: Request, host: string, family: number, hints: number): number =>
           respond(process, request, () => addressInfo(process, host, family, hints));
-        return withNative('getaddrinfo', native, call);
+        return withNative('getaddrinfo', native, { ...call, args: args.map(withRealHints) });
       }
       case 'lookupService': {
         const found = (hostname: string, service: string): unknown => ({ hostname, service });

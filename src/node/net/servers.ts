@@ -3,7 +3,6 @@ import { AsyncResource } from 'node:async_hooks';
 import { errorMonitor, type EventEmitter } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
-import { getSystemErrorMap } from 'node:util';
 import type { Call } from '../../core/ambient.js';
 import type { ListenOptions, TcpConnection, TcpListener, TcpPort } from '../../core/tcp.js';
 import { NOT_PROVIDED } from '../../sim/guard/guard.js';
@@ -14,6 +13,7 @@ import { errorNumber, normalized, override, type SocketAddress, socketAddress } 
 import { createSocketFile, findSocketFile, removeSocketFile } from './socket-files.js';
 import { SocketHandle, type SocketHost } from './socket-handle.js';
 import { simulateTls } from './tls.js';
+import { SYSTEM_ERRORS } from '../linux/system-errors.js';
 
 /** Flags of `uv_tcp_bind`. */
 const [IPV6_ONLY, REUSE_PORT] = [1, 2];
@@ -106,7 +106,7 @@ class ServerHandle {
 
 function listenError(code: string, address: string, port: number): Error {
   const errno = errorNumber(code);
-  const message = `listen ${code}: ${getSystemErrorMap().get(errno)?.[1] ?? ''} ${address}${port > 0 ? `:${port}` : ''}`;
+  const message = `listen ${code}: ${SYSTEM_ERRORS.get(errno)?.[1] ?? ''} ${address}${port > 0 ? `:${port}` : ''}`;
   return Object.assign(new Error(message), { code, errno, syscall: 'listen', address }, port === 0 ? {} : { port });
 }
 

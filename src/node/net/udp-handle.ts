@@ -1,7 +1,6 @@
 /** What libuv and Linux do for one `dgram.Socket`. Node calls these methods, and most return 0 or the number of an error. */
 import { AsyncResource } from 'node:async_hooks';
 import net from 'node:net';
-import { getSystemErrorMap } from 'node:util';
 import type { RunningProcess } from '../../core/environment.js';
 import { PortError } from '../../core/ports.js';
 import type { UdpAddress, UdpSocket } from '../../core/udp.js';
@@ -10,6 +9,7 @@ import { refuse } from '../refusals.js';
 import { canonical, isLoopback, isWildcard, MAPPED } from './addresses.js';
 import { errorNumber, type SocketAddress, socketAddress } from './internals.js';
 import { isBroadcast, isMulticast, membershipOf, UdpRoutes } from './udp-routes.js';
+import { SYSTEM_ERRORS } from '../linux/system-errors.js';
 
 type Found = (error: Error | null, address: string) => void;
 export type Lookup = (host: string, family: number, found: Found) => void;
@@ -211,7 +211,7 @@ export class UdpHandle {
     const name = isForReceiving ? 'recv' : 'send';
     if (bytes > INT32_MAX || !this.#hasDescriptor) {
       const errno = errorNumber(bytes > INT32_MAX ? 'EINVAL' : 'EBADF');
-      const [code, message] = getSystemErrorMap().get(errno) ?? [];
+      const [code, message] = SYSTEM_ERRORS.get(errno) ?? [];
       Object.assign(failure, { errno, code, message, syscall: `uv_${name}_buffer_size` });
       return undefined;
     }

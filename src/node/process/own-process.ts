@@ -3,7 +3,6 @@ import { Console } from 'node:console';
 import { EventEmitter } from 'node:events';
 import type fs from 'node:fs';
 import type net from 'node:net';
-import { constants } from 'node:os';
 import { inspect } from 'node:util';
 import { Attached } from '../../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
@@ -19,6 +18,7 @@ import { localeIn } from './own-locale.js';
 import { figuresOf } from './process-figures.js';
 import { type Input, Output, type Sink } from './standard-streams.js';
 import { warningsOf } from './warnings.js';
+import { ERRNO, SIGNALS } from '../linux/constants.js';
 
 /** Thrown by `process.exit`, which never returns. The process is gone by then, so nothing else that it does has an effect. */
 class ProcessExited extends Error {
@@ -57,10 +57,13 @@ export interface Launch {
 
 /** Throws for a signal that does not exist. 0 stands for none. */
 export function signalNamed(given: unknown): NodeJS.Signals | 0 {
-  const found = Object.entries(constants.signals).find(([name, number]) => given === name || given === number);
+  const found = Object.entries(SIGNALS).find(([name, number]) => given === name || given === number);
   if (found !== undefined || given === 0) return (found?.[0] ?? 0) as NodeJS.Signals | 0;
   throw typeError('ERR_UNKNOWN_SIGNAL', `Unknown signal: ${String(given)}`);
 }
+
+/** @param name a result of `signalNamed` */
+const signalNumber = (name: NodeJS.Signals): number => SIGNALS[name as keyof typeof SIGNALS];
 
 /** Listeners of `uncaughtException` get an error even if the reason of a rejection is none. */
 function raisedFor(reason: unknown): unknown {
@@ -194,7 +197,7 @@ export class OwnProcess {
   }
 
   #takeSignal(name: NodeJS.Signals): void {
-    const number = constants.signals[name];
+    const number = signalNumber(name);
     const events: EventEmitter = this.object;
     if (name !== 'SIGKILL' && (events.emit(name, name, number) || IGNORED_SIGNALS.has(name))) return;
     this.halt(SIGNALLED + number, name);
@@ -276,7 +279,7 @@ export class OwnProcess {
         return exit(code);
       },
       abort: (): never => {
-        this.halt(SIGNALLED + constants.signals.SIGABRT, 'SIGABRT');
+        this.halt(SIGNALLED + SIGNALS.SIGABRT, 'SIGABRT');
         return exit();
       },
       kill: (pid: unknown, signal: unknown = 'SIGTERM') => this.#kill(pid, signal),
@@ -334,12 +337,11 @@ export class OwnProcess {
     const name = signalNamed(signal);
     if (Number(pid) <= 0) throw refusalOf(this.running, 'process.kill of a process group');
     const target = this.running.find(Number(pid));
-    if (target === undefined)
-      throw Object.assign(new Error('kill ESRCH'), { errno: -constants.errno.ESRCH, code: 'ESRCH', syscall: 'kill' });
+    if (target === undefined) throw Object.assign(new Error('kill ESRCH'), { errno: -ERRNO.ESRCH, code: 'ESRCH', syscall: 'kill' });
     if (name === 0) return true;
     const own = owners.get(target);
     if (own !== undefined) own.signal(name);
-    else if (!IGNORED_SIGNALS.has(name)) target.exit(SIGNALLED + constants.signals[name]);
+    else if (!IGNORED_SIGNALS.has(name)) target.exit(SIGNALLED + signalNumber(name));
     return true;
   }
 }

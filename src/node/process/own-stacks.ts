@@ -3,8 +3,8 @@
  * as job queues do for a failed job.
  */
 import { withSeenPaths } from '../../sim/hosts/stack-paths.js';
-import { authorOf, PLATFORM, SINGLE_MODULE } from '../call-sites.js';
-import type { Places } from '../loader/places.js';
+import { isOfProgram } from '../call-sites.js';
+import { type Places, WORKING_DIRECTORY } from '../loader/places.js';
 import type { Patches } from './patches.js';
 
 const FRAMES_SHOWN = 10;
@@ -14,20 +14,73 @@ const FRAMES_CAPTURED = 30;
 const isOfNode = (site: NodeJS.CallSite): boolean => !/^(?:file:|\/|[a-z]:\\)/i.test(site.getFileName() ?? '');
 
 function shown(sites: readonly NodeJS.CallSite[]): NodeJS.CallSite[] {
-  const isPlatform = sites.map((site) => authorOf(site) === PLATFORM && !SINGLE_MODULE.test(site.getFileName() ?? ''));
+  const isPlatform = sites.map((site) => !isOfProgram(site));
   // Below the outermost call of the program lies what has called it.
   const outermost = sites.findLastIndex((site, at) => isPlatform[at] === false && !site.isAsync());
   const kept = sites.filter((site, at) => isPlatform[at] === false || (isOfNode(site) && at < outermost));
   return Error.stackTraceLimit === FRAMES_CAPTURED ? kept.slice(0, FRAMES_SHOWN) : kept;
 }
 
-export function hideSimulatorFrames(patches: Patches, places: Places): void {
-  const format = Reflect.get(Error, 'prepareStackTrace') as ((error: Error, sites: NodeJS.CallSite[]) => unknown) | undefined;
-  if (format === undefined) return;
-  const prepare = (error: Error, sites: readonly NodeJS.CallSite[]): unknown => {
-    const stack = format(error, shown(sites));
-    return typeof stack === 'string' ? withSeenPaths(stack, (real) => (places.isNear(real) ? places.seen(real) : undefined)) : stack;
+/** Package managers hoist, nest and link packages in their own ways, so a stack shows each one directly in `node_modules`. */
+function pathInStack(real: string, places: Places): string | undefined {
+  const [, inPackages] = /^.*[\\/](node_modules[\\/].*)$/.exec(real) ?? [];
+  if (inPackages !== undefined) return `${WORKING_DIRECTORY}/${inPackages.replaceAll('\\', '/')}`;
+  return places.isNear(real) ? places.seen(real) : undefined;
+}
+
+type Format = (error: Error, sites: NodeJS.CallSite[]) => unknown;
+
+const REAL_SITE = Symbol('real call site');
+const SIMULATOR_FILE = 'node:internal/simulator';
+
+const realSite = (site: NodeJS.CallSite): NodeJS.CallSite => (Reflect.get(site, REAL_SITE) as NodeJS.CallSite | undefined) ?? site;
+
+/** Packages find the files of their callers in this way, so a call site has the exact path on the simulated disk. */
+function seenSite(site: NodeJS.CallSite, places: Places): NodeJS.CallSite {
+  if (isOfNode(site)) return site;
+  const real = site.getFileName() ?? '';
+  const pathFor = (method: PropertyKey): string => {
+    if (!isOfProgram(site)) return SIMULATOR_FILE;
+    return (method === 'toString' ? pathInStack(real, places) : undefined) ?? places.seen(real);
   };
-  patches.set(Error, 'prepareStackTrace', { value: prepare, writable: true, configurable: true });
+  return new Proxy(site, {
+    get(target, key) {
+      if (key === REAL_SITE) return target;
+      const member: unknown = Reflect.get(target, key);
+      if (typeof member !== 'function') return member;
+      return (): unknown => {
+        const result: unknown = member.call(target);
+        return typeof result === 'string' ? result.replace(real, () => pathFor(key)) : result;
+      };
+    },
+  });
+}
+
+/** `Error.prepareStackTrace`, which a program may replace with a function that reads the call sites. */
+function formatProperty(usual: Format, places: Places): PropertyDescriptor {
+  const prepared = new WeakSet<Format>([usual]);
+  let current = usual;
+  const get = (): Format => current;
+  const set = (given: unknown): void => {
+    const format = typeof given === 'function' ? (given as Format) : usual;
+    const withSeenSites: Format = (error, sites) =>
+      format(
+        error,
+        sites.map((site) => seenSite(realSite(site), places)),
+      );
+    current = prepared.has(format) ? format : withSeenSites;
+    prepared.add(current);
+  };
+  return { get, set, configurable: true };
+}
+
+export function hideSimulatorFrames(patches: Patches, places: Places): void {
+  const format = Reflect.get(Error, 'prepareStackTrace') as Format | undefined;
+  if (format === undefined) return;
+  const prepare: Format = (error, sites) => {
+    const stack = format(error, shown(sites.map(realSite)));
+    return typeof stack === 'string' ? withSeenPaths(stack, (real) => pathInStack(real, places)) : stack;
+  };
+  patches.set(Error, 'prepareStackTrace', formatProperty(prepare, places));
   patches.set(Error, 'stackTraceLimit', { value: FRAMES_CAPTURED, writable: true, enumerable: true, configurable: true });
 }

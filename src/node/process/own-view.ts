@@ -9,6 +9,7 @@ import { FORMATTING } from '../../sim/guard/console.js';
 import { NOT_PROVIDED, through, unguarded } from '../../sim/guard/gate.js';
 import { outputsOf } from './outputs.js';
 import { type OwnProcess, ownProcessOf } from './own-process.js';
+import { withUnixHeader } from '../linux/gzip-header.js';
 
 type View = (running: RunningProcess, call: Call) => unknown;
 
@@ -119,6 +120,8 @@ export const OWN_VIEW: Readonly<Record<string, View>> = {
   'os.homedir': (running) => ownProcessOf(running)?.object.env['HOME'] ?? '/home/node',
   'os.release': () => '6.1.0',
   'os.version': () => '#1 SMP',
+  'navigator.platform': () => 'Linux x86_64',
+  'zlib.gzipSync': (_running, call) => withUnixHeader(nodes(call) as Buffer),
   'util.parseArgs': ofProgram(({ object: { argv, execArgv } }, call) => {
     const isEval = execArgv.some((word) => /^(?:-e|--eval)\b/.test(word));
     return nodes(call, withOption(call.args, 0, 'args', () => argv.slice(isEval ? 1 : 2)).map(withInherited));

@@ -5,21 +5,9 @@ import { USER } from '../../sim/disk/attributes.js';
 import { wrongType } from '../fs/errors.js';
 import { refuse } from '../refusals.js';
 import { MEMORY_BYTES, PROCESS_BYTES } from './machine-figures.js';
-import { ownReport } from './report.js';
 
-/** Of the tool's own process: packages choose their binaries and features by them. The functions among them are guarded. */
-const SHARED = [
-  'allowedNodeEnvironmentFlags',
-  'arch',
-  'config',
-  'features',
-  'hrtime',
-  'memoryUsage',
-  'platform',
-  'release',
-  'version',
-  'versions',
-];
+/** Of the tool's own process: packages choose their features by them. The functions among them are guarded. */
+const SHARED = ['allowedNodeEnvironmentFlags', 'features', 'hrtime', 'memoryUsage', 'version', 'versions'];
 const USAGE = [
   'userCPUTime',
   'systemCPUTime',
@@ -82,6 +70,8 @@ export function figuresOf(running: RunningProcess): object {
     constrainedMemory: () => 0,
     resourceUsage: () => ({ ...each([...USAGE, ...EVENTS], () => 0), maxRSS: PROCESS_BYTES / 1_024 }),
     getActiveResourcesInfo: () => running.resources(),
-    report: { ...ownReport(), writeReport: refused('report.writeReport') },
+    // Only Windows has `libUrl`.
+    release: Object.fromEntries(Object.entries(globalThis.process.release).filter(([name]) => name !== 'libUrl')),
+    report: { writeReport: refused('report.writeReport') },
   };
 }

@@ -41,6 +41,7 @@ export interface InstalledGuard {
   /** The simulated process whose code runs now. Undefined while the host's code runs. */
   current(): Ambient | undefined;
   refused(use: AmbientUse): void;
+  readonly abort?: ((error: Error) => void) | undefined;
   /** Whether a watchdog has terminated code of this run. */
   readonly wasTerminated?: (() => boolean) | undefined;
 }
@@ -155,6 +156,9 @@ export function actingFor<T>(ambient: Ambient, action: () => T): T {
   }
 }
 
+/** Ends the guarded run, if there is one. It then throws this error. */
+export const abortRun = (error: Error): void => guarding?.guard.abort?.(error);
+
 /** Whether code of a simulated process runs now. */
 export const isSimulating = (): boolean => running() !== undefined;
 
@@ -208,6 +212,8 @@ const REQUIRE_LOADER = 'node:internal/modules/cjs/loader';
 export const callersOf = (called: (...args: never) => unknown, frames: number): readonly string[] =>
   framesBelow(called, frames).map((site) => site.getFileName() ?? '');
 
+const RAW_SITES: PropertyDescriptor = { value: (_error: Error, sites: unknown) => sites, writable: true, configurable: true };
+
 /** The frames themselves, without source maps. Empty outside of a run. */
 export function framesBelow(called: (...args: never) => unknown, frames: number): readonly NodeJS.CallSite[] {
   const now = guarding;
@@ -223,7 +229,8 @@ export function framesBelow(called: (...args: never) => unknown, frames: number)
   now.restoreError = restore;
   const seen: { stack?: unknown } = {};
   try {
-    Error.prepareStackTrace = (_error, sites) => sites;
+    // An assignment would call the setter of a simulated process.
+    Reflect.defineProperty(Error, 'prepareStackTrace', RAW_SITES);
     Error.stackTraceLimit = frames;
     Error.captureStackTrace(seen, called);
     // V8 formats the stack when it is first read, so read it before the hook is restored.

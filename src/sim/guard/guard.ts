@@ -77,6 +77,8 @@ export interface GuardOptions {
   current(): Ambient | undefined;
   /** Called for each refusal before the error is thrown, so the run fails even if the program catches the error. */
   refused(use: AmbientUse): void;
+  /** Ends the run without a verdict. */
+  readonly abort?: (error: Error) => void;
   /** Whether a watchdog has terminated code of this run. */
   readonly wasTerminated?: (() => boolean) | undefined;
 }
@@ -92,10 +94,10 @@ export class Guard {
 
   /** Throws, and changes nothing, if a guard is installed in this thread already or the host froze an object that must be changed. */
   install(): void {
-    const { mode, wasTerminated } = this.#options;
+    const { mode, abort, wasTerminated } = this.#options;
     if (mode === 'off') return;
     const refused = (use: AmbientUse): void => this.#options.refused(use);
-    startGuarding({ mode, current: () => this.#options.current(), refused, wasTerminated });
+    startGuarding({ mode, current: () => this.#options.current(), refused, abort, wasTerminated });
     try {
       if (kept) prepared().renewGetters();
       else prepared().put();

@@ -271,10 +271,12 @@ export const outsideSections: readonly Section[] = [
   rules(
     'Navigator.prototype',
     () => prototypeOf(globalObject('navigator')),
-    eachRule(['hardwareConcurrency', 'language', 'languages', 'locks'], (name) => provided(`navigator.${name}`, true)),
+    eachRule(['hardwareConcurrency', 'language', 'languages', 'locks', 'platform'], (name) => provided(`navigator.${name}`, true)),
   ),
   rules('worker_threads', () => builtin('worker_threads'), { locks: provided('navigator.locks', true) }),
   providedAll('util', () => builtin('util'), ['parseArgs', 'deprecate', 'debuglog', 'debug']),
+  providedAll('util', () => builtin('util'), ['getSystemErrorMap', 'getSystemErrorName', 'getSystemErrorMessage']),
+  providedAll('zlib', () => builtin('zlib'), ['gzipSync']),
   providedAll('vm', () => builtin('vm'), ['createContext']),
   providedAll('vm.Script', () => classPrototype('vm', 'Script'), ['runInContext']),
   providedAll('URL', () => globalObject('URL'), ['createObjectURL', 'revokeObjectURL']),

@@ -3,25 +3,31 @@
  * files, which are the same on every machine. Reports show the real ones.
  */
 const FRAME = /^ +at .*$/gm;
-const PATH = /(?<=\(|at |async )(file:\/\/)?(\/.*?)(?=:\d+:\d+)/g;
+const PLACE = /(?<=\(|at |async )(file:\/\/)?((?:\/|[A-Za-z]:\\).*?)(:\d+:\d+)/g;
+const SLASH_BEFORE_DRIVE = /^\/(?=[A-Za-z]:)/;
 
-/** By the path that a program has seen. The code of a thread bounds it. */
+/** By the path that a program has seen and the position, since two versions of a package have one path. The code of a thread bounds it. */
 const realPaths = new Map<string, string>();
 
-const withPaths = (stack: string, change: (path: string) => string | undefined): string =>
+function pathInUrl(encoded: string): string {
+  const path = decodeURI(encoded);
+  return SLASH_BEFORE_DRIVE.test(path) ? path.slice(1).replaceAll('/', '\\') : path;
+}
+
+const withPaths = (stack: string, change: (path: string, position: string) => string | undefined): string =>
   stack.replace(FRAME, (frame) =>
-    frame.replace(
-      PATH,
-      (whole, scheme: string | undefined, path: string) => change(scheme === undefined ? path : decodeURI(path)) ?? whole,
-    ),
+    frame.replace(PLACE, (whole, scheme: string | undefined, path: string, position: string) => {
+      const changed = change(scheme === undefined ? path : pathInUrl(path), position);
+      return changed === undefined ? whole : changed + position;
+    }),
   );
 
 /** @param seenOf undefined for a file that is no part of the project. */
 export const withSeenPaths = (stack: string, seenOf: (real: string) => string | undefined): string =>
-  withPaths(stack, (real) => {
+  withPaths(stack, (real, position) => {
     const seen = seenOf(real);
-    if (seen !== undefined) realPaths.set(seen, real);
+    if (seen !== undefined) realPaths.set(seen + position, real);
     return seen;
   });
 
-export const withRealPaths = (stack: string): string => withPaths(stack, (seen) => realPaths.get(seen));
+export const withRealPaths = (stack: string): string => withPaths(stack, (seen, position) => realPaths.get(seen + position));

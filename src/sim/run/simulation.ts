@@ -241,6 +241,7 @@ export class Simulation<Parts> {
         return process === undefined ? undefined : this.#machines.get(process.node)?.ambient(process);
       },
       refused: (use) => this.#failures.refused(use),
+      abort: (error) => this.#realServers.abort(error),
       wasTerminated: options.wasTerminated,
     });
     this.#rejections = new RejectionCatcher((reason, promise) => {

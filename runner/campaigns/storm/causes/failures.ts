@@ -113,8 +113,8 @@ export class Failures {
     return needs && acceptingId(failure, needs, acceptance);
   }
 
-  /** @param reproduce the command that runs a failure again. */
-  groups(grouping: Grouping, reproduce: (failure: Failure) => string): Groups {
+  /** @param reproduce the commands that run a failure again. */
+  groups(grouping: Grouping, reproduce: (failure: Failure) => FailureCommands): Groups {
     const { acceptance } = grouping;
     const causeOf = (failure: Failure): string =>
       JSON.stringify([this.needsOf(failure, acceptance), this.acceptingId(failure, acceptance)]);
@@ -184,7 +184,9 @@ function faultsBehind(failures: readonly Failure[], needs: Needs, { faults }: Ca
     .map(({ id }) => id);
 }
 
-function runsOf(failures: readonly Failure[], example: Failure, reproduce: (failure: Failure) => string): FailureRuns {
+export type FailureCommands = Pick<FailureRuns, 'reproduce' | 'reproduceWithHash'>;
+
+function runsOf(failures: readonly Failure[], example: Failure, reproduce: (failure: Failure) => FailureCommands): FailureRuns {
   const { message, seed, events, traceHash } = example;
   const first = failures.toSorted((a, b) => a.position - b.position).slice(0, SEEDS_NAMED_MAX);
   return {
@@ -192,6 +194,6 @@ function runsOf(failures: readonly Failure[], example: Failure, reproduce: (fail
     count: failures.length,
     seeds: first.flatMap((failure) => (failure.case === undefined ? [failure.seed] : [])),
     smallest: { seed, events, traceHash },
-    reproduce: reproduce(example),
+    ...reproduce(example),
   };
 }
