@@ -24,7 +24,7 @@ export function drawActorRollout(
 ): Rollout | undefined {
   const { actors, previousActors, rollouts } = versions;
   if (previousActors === undefined) return undefined;
-  const rollout = drawRollout(random, {
+  const rollout = drawRollout(random.fork('upgrade'), {
     kinds: rolloutKindsIn(owner, rollouts),
     hosts: serverIds(workload),
     workMicros,

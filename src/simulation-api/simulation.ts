@@ -209,7 +209,7 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
       const { upgraded: hosts, callsRollOut } = discovery;
       if (hosts.length === 0) return undefined;
       const workMicros = operations.length === 0 ? discovery.micros : Math.max(...operations.map(({ atMicros }) => atMicros));
-      const rollout = drawRollout(random, { kinds: rolloutKindsIn(owner, this.rollouts), hosts, workMicros });
+      const rollout = drawRollout(random.fork('upgrade'), { kinds: rolloutKindsIn(owner, this.rollouts), hosts, workMicros });
       if (rollout === undefined || !callsRollOut) return rollout;
       return { ...rollout, awaitsCall: true, atMicros: random.fork('delay').between(0, Math.floor(rollout.gapMicros / 2)) };
     },

@@ -55,6 +55,10 @@ describe('a rollout', () => {
     }
   });
 
+  test('of every kind is among the first eight seeds, since slow systems get no more', async () => {
+    expect(new Set((await runsOf({}, cluster, 8)).map(({ run }) => run.case.rollout?.kind)).size).toBe(4);
+  });
+
   test('never mixes versions for a team that does not promise that, whatever faults do', async () => {
     const runs = await runsOf({ rollouts: ['all-at-once', 'rollback'], faults: 'swarm' }, cluster, scaled(100));
     expect(runs.flatMap(statesOf).filter((state) => new Set(state).size > 1)).toEqual([]);
