@@ -1,4 +1,4 @@
-/** Runs the commands and programs that the pages show, and compares their output. CONTRIBUTING.md describes the notation. */
+/** Runs the commands and programs that the pages show, and compares their output. reference/extending.md describes the notation. */
 // @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,15 @@ const root = join(import.meta.dirname, '..');
 const cli = join(root, 'dist', 'runner', 'cli.js');
 const node = join(root, 'dist', 'runner', 'kelpie-node.js');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-const pages = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'specs/README.md', ...writtenPages(root)];
+const pages = [
+  'README.md',
+  'ARCHITECTURE.md',
+  'CONTRIBUTING.md',
+  'CHANGELOG.md',
+  'specs/README.md',
+  'tools/README.md',
+  ...writtenPages(root),
+];
 const TUTORIAL = 'docs/start/tutorial.md';
 /** Start the programs as they are built here. */
 const NPX = `#!/bin/sh
@@ -97,7 +105,6 @@ const FULL_ONLY = [
   'docs/races/findings.md',
   'docs/races/production-trials.md',
   'docs/races/rules.md',
-  'docs/reference/kelpie-storms.md',
   'docs/simulations/assertions.md',
   'docs/simulations/crashes.md',
   'docs/stores/foundationdb.md',

@@ -245,7 +245,7 @@ test.each(['fail()', 'setTimeout(fail, 1000)'])("pino's last line before %s is n
 
 const entryWithPackages = (text: string) => join(projectWith({ 'main.mjs': text, ...PACKAGES }), 'main.mjs');
 const isOldNode = Number.parseInt(process.versions.node, 10) < 24;
-// CONTRIBUTING.md says how to install it.
+// .ci/setup installs it.
 const hasSqlite = !isOldNode && existsSync('node_modules/better-sqlite3');
 
 test.runIf(hasSqlite)('each process has the error class of its own better-sqlite3, which opens no real file', async () => {
