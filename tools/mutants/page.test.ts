@@ -75,9 +75,6 @@ test('the page has a row for each directory, for each killer and for each surviv
   expect(page).toContain('- 42 % (15–75) of all mutants are killed by the storm');
   expect(page).toContain('- 60 % (23–89) without the 1 equivalent ones and the 1 that change only');
   expect(page).toContain('- 80 % (37–97) of these, if the 1 that unit tests kill count too.');
-  expect(page).toContain('| `src/kelpie/ownership` | 10 | 8 | 1 | 7 | 3 | 3 | 1 | 42 % (15–75) | 60 % (23–89) | 80 % (37–97) |');
-  expect(page).toContain('| `src/kelpie` | 1 | 0 | 0 | 0 | 0 | 0 | 0 | - | - | - |');
-  expect(page).toMatch(/\| liveness \| 2 \| 1 \|\n\| single-activation \| 1 \| 3 \|/);
   expect(page).toContain('| `s1` | ownership/lease-judge.ts:12 | `a \\|\\| b` | `true` | 42 | 0 | equivalent: both are the same |');
   expect(page).toContain('| `u1` | ownership/lease-judge.ts:12 | `a \\|\\| b` | `true` | 0 | 0 |  |');
   for (const absent of ['gone', 'n1']) expect(page).not.toContain(absent);

@@ -1,7 +1,5 @@
 /** Writes `docs/reports/mutants.md`: how many mutants a storm finds, and which survive. */
-import { dirname } from 'node:path/posix';
 import { counted } from '../../reports/text.js';
-import { median } from '../../runner/campaigns/median.js';
 import { isDrawn, type Sample } from './mutant.js';
 import type { MutantResult } from './results.js';
 import type { Kind, MutantVerdict } from './verdicts.js';
@@ -141,24 +139,6 @@ export function mutantsPage({ keys, results, digests, verdicts }: PageInput): st
       ? '- no survivor is known to be killed by unit tests; `--tests` tries them.'
       : `- ${withInterval(scorePart.tests(all))} of these, if the ${all.read['unit-tests']} that unit tests kill count too.`,
     '',
-    '| directory | mutants | drawn | do not compile | run | killed | survived | not reached | score | without equivalent | with unit tests |',
-    '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |',
-    // A sample has too few mutants for a score of each file.
-    ...[...new Set(files.map((file) => dirname(file)))].map((directory) => {
-      const own = drawn.filter(({ file }) => dirname(file) === directory);
-      const mutants = [...keys].flatMap(([file, some]) => (dirname(file) === directory ? some : [])).length;
-      const tally = tallyOf(own, verdicts);
-      const { refused, run, killed, survived, unreached } = tally;
-      const cells = [`\`${directory}\``, mutants, own.length, refused, run, killed, survived, unreached];
-      return row([...cells, ...[scorePart.plain, scorePart.invariants, scorePart.tests].map((part) => withInterval(part(tally)))]);
-    }),
-    '',
-    '## What killed them',
-    '',
-    '| invariant or verdict | mutants | median runs |',
-    '| --- | ---: | ---: |',
-    ...killers(drawn).map(({ by, times, medianRuns }) => row([by, times, medianRuns])),
-    '',
     '## Survivors',
     '',
     '*runs*: runs of the storm that reach the mutant. *differ*: how many of them had another trace than without it.',
@@ -199,19 +179,6 @@ function code(text: string): string {
   const fence = '`'.repeat(ticks + 1);
   const pad = ticks === 0 ? '' : ' ';
   return `${fence}${pad}${short.replaceAll('|', '\\|')}${pad}${fence}`;
-}
-
-/** How many mutants each invariant or verdict killed, the most first. */
-function killers(
-  results: readonly MutantResult[],
-): readonly { readonly by: string; readonly times: number; readonly medianRuns: number }[] {
-  const attempts = new Map<string, number[]>();
-  for (const result of results) {
-    if (result.status === 'killed') attempts.set(result.by, [...(attempts.get(result.by) ?? []), result.attempts]);
-  }
-  return [...attempts]
-    .map(([by, runs]) => ({ by, times: runs.length, medianRuns: median(runs) }))
-    .sort((a, b) => b.times - a.times || (a.by < b.by ? -1 : 1));
 }
 
 /** Verdicts on mutants that no longer exist because their code has changed. `keys`: those of all files. */

@@ -9,13 +9,16 @@ interface Page {
   readonly all: ReadonlyMap<string, Export>;
   /** The names that have a heading. */
   readonly shown: ReadonlySet<string>;
+  /** The types that have one on the page of the main entry. */
+  readonly shownInMain: ReadonlySet<string>;
 }
 
 const block = (code: string): readonly string[] => ['```ts', code, '```', ''];
 const paragraph = (text = ''): readonly string[] => (text === '' ? [] : [text, '']);
 
 /** The package has its sources, so the link also works in `node_modules`. */
-function linkTo({ name, file }: Export, { root, shown }: Page): string {
+function linkTo({ name, file }: Export, { root, shown, shownInMain }: Page): string {
+  if (!shown.has(name) && shownInMain.has(name)) return `[\`${name}\`](kelpie-dst.md#${name.toLowerCase()})`;
   const source = relative(root, file)
     .split(sep)
     .slice(1)
@@ -27,7 +30,7 @@ function linkTo({ name, file }: Export, { root, shown }: Page): string {
 /** Its own members and those that it inherits from interfaces without a heading, and links to its other parents. */
 function flattened(own: Export, page: Page): { members: readonly Member[]; links: readonly string[] } {
   const inherited = own.parents().map(({ type, without, only }) => {
-    const isLinked = page.shown.has(type.name) || type.members === undefined;
+    const isLinked = page.shown.has(type.name) || page.shownInMain.has(type.name) || type.members === undefined;
     if (isLinked) return { members: [], links: [linkTo(type, page) + without.map((name) => ` without \`${name}\``).join(' and')] };
     const all = flattened(type, page);
     return { ...all, members: all.members.filter(({ name }) => !without.includes(name) && (only?.includes(name) ?? true)) };
@@ -85,6 +88,8 @@ function restOf(page: Page): readonly string[] {
   return sections.flatMap(([title, lines]) => (lines.length === 0 ? [] : [`## ${title}`, '', ...lines, '']));
 }
 
+const namesIn = (sections: readonly Section[]): ReadonlySet<string> => new Set(sections.flatMap(({ topics }) => topics.flat()));
+
 /** Throws for a value without a description or an example. @param root of the repository, after a build */
 export function apiPage(root: string, specifier: string, declarations: string): string {
   const all = exportsOf(declarations);
@@ -92,7 +97,7 @@ export function apiPage(root: string, specifier: string, declarations: string): 
   const bare = values.find(({ text, example }) => text === '' || example === undefined);
   if (bare !== undefined) throw new Error(`the export ${bare.name} needs a TSDoc comment with an @example`);
   const sections = LAYOUTS[specifier] ?? [{ title: 'Functions and constants', topics: values.map(({ name }) => [name] as const) }];
-  const page = { root, all, shown: new Set(sections.flatMap(({ topics }) => topics.flat())) };
+  const page = { root, all, shown: namesIn(sections), shownInMain: namesIn(LAYOUTS['kelpie-dst'] ?? []) };
   const contents = sections.map(
     ({ title, topics }) => `| ${title} | ${topics.map(([name]) => `[\`${name}\`](#${name.toLowerCase()})`).join(', ')} |`,
   );

@@ -31,11 +31,12 @@ function parametersOf(fault: Fault): string {
   const wanted = (name: string): string => /must be (.*), not/.exec(fault.check({ ...sample, [name]: '?' }) ?? '')?.[1] ?? 'any';
   return Object.keys(sample)
     .filter((name) => name !== 'startMicros' && name !== 'durationMicros')
-    .map(
-      (name) =>
-        `\`${name}\`: ${wanted(name)
-          .replace(/^a rate .*/, 'a rate')
-          .replace('at least 1 different ', '')}`,
+    .map((name) =>
+      name === 'rate' || wanted(name) === 'a list of at least 1 different node names'
+        ? `\`${name}\``
+        : `\`${name}\`: ${wanted(name)
+            .replace('an integer from ', '')
+            .replace(/^a rate .*/, 'a rate')}`,
     )
     .join('<br>');
 }
@@ -72,7 +73,7 @@ function faultsPage(): string {
     GENERATED,
     '',
     'Name faults in the option `faults` or with `--fault`. The seed generates their parameters, and a saved case has them in `params`, where you can edit them.',
-    'Every fault also has `startMicros` and `durationMicros`. A rate is `{ "numerator": 1, "denominator": 10 }`. `kelpie-dst list faults` also shows those of Kelpie.',
+    'Every fault also has `startMicros` and `durationMicros`. Numbers are integers. A `rate` looks like `{ "numerator": 1, "denominator": 10 }`, and other parameters without a description are lists of hosts. `kelpie-dst list faults` also shows those of Kelpie.',
     '',
     'Faults of `database` that name a numeric error or FoundationDB act only on the simulated FoundationDB.',
     '',
