@@ -147,6 +147,27 @@ test('a renewal stamps the node if it gives any lease a new term', () =>
     expect(await read(registryKeys.termStamp('n1'))).toBeDefined();
   }));
 
+test.each([
+  ['that it renews', 0, 2],
+  ['that has gone', 1, 1],
+])('a renewal during a change of a lease %s (number %i) takes %i attempts', (_, changed, attempts) =>
+  registry(async ({ claim, runtime, write }) => {
+    const { held } = await claim();
+    const claims = [held, { ...held, ...requestOf('b') }];
+    const { database } = runtime.platform;
+    let commits = 0;
+    const transaction: typeof database.transaction = (options) => {
+      const begun = database.transaction(options);
+      const commit = begun.commit.bind(begun);
+      return Object.assign(begun, {
+        commit: () => (++commits === 1 ? write(claims[changed].keys.lease, undefined).then(commit) : commit()),
+      });
+    };
+    await renewLeases({ ...runtime, platform: { ...runtime.platform, database: { transaction, close: () => database.close() } } }, claims);
+    expect(commits).toBe(attempts);
+  }),
+);
+
 describe('a release', () => {
   test.each([
     [1, undefined, 0],

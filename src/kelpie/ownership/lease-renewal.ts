@@ -39,7 +39,9 @@ export const renewLeases: RenewLeases = async (runtime, claims) => {
       // A snapshot read, which cannot conflict. If this node is failed at the same time, the next renewal notices, and failover only takes
       // longer.
       readNode(transaction.snapshot, runtime.node),
-      ...claims.map(({ keys, actor }) => orDamage(transaction.get(keys.lease).then((stored) => leaseRecord.decode(stored, actor.key)))),
+      ...claims.map(({ keys, actor }) =>
+        orDamage(transaction.snapshot.get(keys.lease).then((stored) => leaseRecord.decode(stored, actor.key))),
+      ),
     ]);
     // Failover relies on this: see `lease-judge.ts`.
     const ended = node !== undefined && hasEnded(node, runtime.incarnation);
@@ -51,6 +53,8 @@ export const renewLeases: RenewLeases = async (runtime, claims) => {
         return { kind: 'lost', newestToken: lease?.token ?? 0, leaseVersion: 0 };
       }
       if (startMicros >= claim.untilMicros) return { kind: 'expired', leaseVersion: lease.version };
+      // Only now: an actor that has left meanwhile may move on and on, and the other leases would run out during those conflicts.
+      transaction.addReadConflictRange(claim.keys.lease, Uint8Array.of(...claim.keys.lease, 0));
       const leaseVersion = lease.version + 1;
       transaction.set(claim.keys.lease, leaseRecord.encode({ ...lease, version: leaseVersion, expires: wallMicros + lease.micros }));
       return { kind: 'renewed', leaseVersion };
