@@ -55,6 +55,10 @@ class StepsArePromptChecker implements Checker {
   readonly #connections = new Set<string>();
   /** When each node began to use its newest TCP connection. */
   readonly #connectedAt = new Map<NodeId, Micros>();
+  /** The node of each actor whose deactivation is under way. */
+  readonly #deactivating = new Map<string, NodeId>();
+  /** Actors whose code outlasted the stop of their node. As after a crash, their next calls are on trial, which takes transactions. */
+  readonly #leftBehind = new Set<string>();
 
   constructor(messageMicros: Micros) {
     this.#messageMicros = messageMicros;
@@ -65,6 +69,7 @@ class StepsArePromptChecker implements Checker {
     const on = (name: string, node = event.node): string => `${name} on ${node}`;
     const begin = (step: Step, of: string): undefined => void this.#begun.set(`${step} of ${of}`, event);
     const end = (step: Step, of: string): ViolationDetails | undefined => this.#end(step, `${step} of ${of}`, event);
+    if (body.type.startsWith('invoke.') && 'actor' in body && this.#leftBehind.has(String(body.actor))) return undefined;
     switch (body.type) {
       case 'send': {
         const connection = on(`${event.incarnation} ${body.to}:${body.port}`);
@@ -117,7 +122,13 @@ class StepsArePromptChecker implements Checker {
       case 'activate.load':
       case 'claim.lost':
         return end('the activation', on(body.actor));
+      case 'deactivate.start':
+        return void this.#deactivating.set(body.actor, event.node);
+      case 'node.leave':
+        for (const [actor, node] of this.#deactivating) if (node === event.node) this.#leftBehind.add(actor);
+        return undefined;
       case 'deactivate.done':
+        this.#deactivating.delete(body.actor);
         return begin('the release', `${body.actor} with token ${body.token}`);
       case 'claim.release':
         return end('the release', `${body.actor} with token ${body.token}`);
@@ -172,6 +183,8 @@ export const stepsArePrompt: Invariant<EventBody> = {
   eventTypes: [
     ...DISTURBANCES,
     'send',
+    'deactivate.start',
+    'node.leave',
     'client.invoke',
     'client.attempt',
     'client.answer',

@@ -77,6 +77,9 @@ class CallsTakeTheirTimeChecker implements Checker {
       if (body.phase === 'chaos' && !this.#isDisturbed) this.#quietSince = event.at;
       if (body.phase === 'heal' && this.#isDisturbed) this.#quietSince = event.at + this.#recoveryMicros;
     } else if (body.type === 'boot') {
+      // Nobody gets the responses to the calls of its last process.
+      for (const { calls } of this.#actors.values())
+        for (const [name, call] of calls) if (call.event.node === event.node) calls.delete(name);
       this.#hasRollout ||= body.version !== undefined;
     } else if (disturbs(body as Parameters<typeof disturbs>[0]) || (body.type === 'stop' && this.#hasRollout)) {
       this.#isDisturbed = true;

@@ -34,6 +34,8 @@ class FailuresHaveACauseChecker implements Checker {
   readonly #certain = new Map<string, { readonly actor: string; readonly index: number }>();
   /** Actors that have called others, which may have taken effect. */
   readonly #callers = new Set<string>();
+  /** The target of each actor's latest migration. One that has restarted since has forgotten it. */
+  readonly #targets = new Map<string, { readonly node: string; hasRestarted: boolean }>();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -54,7 +56,13 @@ class FailuresHaveACauseChecker implements Checker {
         const expected = `${event.node} learns that its only attempt at ${call.actor} had no effect`;
         return violationAt(event, expected, `the error '${body.code}' leaves that indeterminate`, undefined, [call.index]);
       }
+      case 'migrate.prepare':
+        return void this.#targets.set(body.actor, { node: body.to, hasRestarted: false });
+      case 'boot':
+        for (const target of this.#targets.values()) target.hasRestarted ||= target.node === event.node;
+        return undefined;
       case 'migrate.abort': {
+        if (body.code === 'not-found' && this.#targets.get(body.actor)?.hasRestarted === true) return undefined;
         if (ABORT_CODES[body.step].includes(body.code)) return undefined;
         return violationAt(event, `the migration of ${body.actor} gets past the step ${body.step}`, `it fails with ${body.code}`);
       }
@@ -100,6 +108,8 @@ export const failuresHaveACause: Invariant<EventBody> = {
     'database',
     'commit.start',
     'commit.unknown',
+    'boot',
+    'migrate.prepare',
     'migrate.abort',
   ],
   start(_, messageMicros) {
