@@ -24,3 +24,7 @@ test('an aimed fault fires once', async () => {
   expect(await fired(aimed)).toBe(1);
   expect(await fired({ ...aimed, once: undefined })).toBeGreaterThan(1);
 });
+
+test('a misspelled injection point is refused', () => {
+  expect(() => draw(0, { ...scenario, aimsAt: ['sandboxes'] }, { faults })).toThrow(/'sandboxes' .* choose from .*sandbox/);
+});

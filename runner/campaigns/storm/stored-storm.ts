@@ -122,7 +122,9 @@ function wholePlan(folders: readonly string[], plans: readonly Plan[]): Plan {
       throw new UsageError(`'${sameShard}' and '${folder}' both have shard ${plan.shard.index} of ${plan.shard.of}; name each shard once`);
     seen.set(plan.shard.index, folder);
   }
-  return { ...first, shard: { index: 1, of: 1 } };
+  // No command may carry a hash that a seed cannot repeat.
+  const oldest = plans.find(({ hashVersion }) => hashVersion === 1) ?? first;
+  return { ...oldest, shard: { index: 1, of: 1 } };
 }
 
 /** Undefined when the storm wrote no report. */
