@@ -1,3 +1,4 @@
+import { createHmac } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { serverNamed } from '../commands/draft-servers.js';
 import { requestLiteral } from './description.js';
@@ -98,4 +99,20 @@ test('stores only the variables that the code names', () => {
   // The tests have connected by themselves.
   const env = recordedVariables({ KEY: 'k' }, names, { ...database, maker: 'mongodb' }, [serverNamed('mongodb')]);
   expect(env).toEqual({ KEY: 'k', DB_URL: 'mongodb://db/shop' });
+});
+
+test('a token that lasts for seconds is signed again, if a variable has its secret', () => {
+  const signed = (exp: number) => {
+    const text = token({ exp }).authorization.slice('Bearer '.length, -'.x'.length);
+    return { authorization: `Bearer ${text}.${createHmac('sha256', 'made-up').update(text).digest('base64url')}` };
+  };
+  const usedWith = (KEY: string) => examplesOf([sent('/a', { headers: signed(1_010), env: { KEY } })], []).used;
+  expect(usedWith('made-up')).toMatchObject([{ headers: signed(87_410) }]);
+  expect(usedWith('other')).toEqual([]);
+});
+
+test('a response with the errors of GraphQL is no example', () => {
+  const replies = ['{"data":{"me":1}}', '{"errors":[{"message":"no"}]}'];
+  const all = replies.map((reply, at) => sent('/graphql', { reply, writes: 0, atMs: at }));
+  expect(examplesOf(all, []).used).toMatchObject([{ reply: replies[0] }]);
 });

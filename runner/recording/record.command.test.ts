@@ -42,15 +42,14 @@ const FILES = {
 async function run(connectionString: string | undefined, sql: string) {
   const client = new pg.Client({ connectionString });
   await client.connect();
-  await client.query(sql);
-  await client.end();
+  return client.query(sql).finally(() => client.end());
 }
 
 function projectOf(files = {}) {
   const project = new UserProject({ ...FILES, ...files });
   onTestFinished(() => project.remove());
-  const record = (tests: string) =>
-    project.shell(`UNREAD=hidden DATABASE_URL=${url} kelpie-dst init --races server.js --record '${tests}'`);
+  const record = (tests: string, flags = '') =>
+    project.shell(`UNREAD=hidden DATABASE_URL=${url} kelpie-dst init --races server.js --record '${tests}' ${flags}`);
   return { project, record };
 }
 
@@ -66,7 +65,10 @@ test('a service on MySQL is refused before its tests run', () => {
 
 describe.skipIf(REAL === undefined)('with a real PostgreSQL', () => {
   beforeAll(() => run(REAL, `create database ${NAME}`));
-  afterAll(() => run(REAL, `drop database ${NAME} with (force)`));
+  afterAll(async () => {
+    for (const name of [NAME, `${NAME}_other`, `${NAME}_own`]) await run(REAL, `drop database if exists ${name} with (force)`);
+    await run(REAL, `drop role if exists ${NAME}`);
+  });
 
   test('a test in a transaction is recorded, and its race is found and confirmed', async () => {
     const { project, record } = projectOf();
@@ -79,8 +81,8 @@ describe.skipIf(REAL === undefined)('with a real PostgreSQL', () => {
     const searched = project.shell('kelpie-dst races server.races.js --workers 1 --triples 0 --fail-fast --confirm').output;
     const [script] = /node \S+lost-update\S+\.confirm\.mjs/.exec(searched) ?? [searched];
     await run(url, TABLES);
-    const confirm = async (FIXED: string) => {
-      const server = spawn(process.execPath, ['server.js'], { cwd: project.directory, env: { DATABASE_URL: url, FIXED } });
+    const confirm = async (FIXED: string, DATABASE_URL = url) => {
+      const server = spawn(process.execPath, ['server.js'], { cwd: project.directory, env: { DATABASE_URL, FIXED } });
       onTestFinished(() => void server.kill());
       const port = Number(await once(server.stdout, 'data'));
       return project.shell(`${script} --url http://127.0.0.1:${port} --database ${url} --times 5 --overwrite ${NAME}`);
@@ -90,8 +92,65 @@ describe.skipIf(REAL === undefined)('with a real PostgreSQL', () => {
       output: expect.stringMatching(/"products.likes"\n +together: 4\n +in turn: +5\nConfirmed/),
     });
     expect(await confirm('yes')).toEqual({ code: 0, output: expect.stringContaining('Not seen in 5 tries') });
+    await run(REAL, `create database ${NAME}_other`);
+    await run(`${url}_other`, `${TABLES}; insert into products (likes) values (0)`);
+    expect(await confirm('', `${url}_other`)).toEqual({ code: 2, output: expect.stringContaining('did not change the database') });
+    expect((await run(`${url}_other`, 'select likes from products')).rows).toEqual([{ likes: 1 }]);
+    expect(project.shell('rm .gitignore && git status --short -uall').output).not.toContain('confirm.mjs');
     const misnamed = project.shell(`${script} --url http://127.0.0.1 --database ${url} --overwrite other`);
     expect(misnamed).toEqual({ code: 2, output: expect.stringContaining('nothing was changed') });
+  });
+
+  test("a fetch handler runs in the simulator with its session's role, settings, rows and date", async () => {
+    await run(REAL, `create role ${NAME} login password 'madeUp'`);
+    await run(REAL, `create database ${NAME}_own`);
+    await run(
+      `${url}_own`,
+      `create table notes as select n, n % 2 as tenant from generate_series(1, 600) n; create table hidden (a int);
+      create materialized view total as select count(*) from notes; delete from notes where n = 1;
+      create table versions as select 7 as version; grant all on notes, total, versions to ${NAME};
+      alter table notes enable row level security; create policy own on notes using (tenant::text = current_setting('app.tenant'));
+      alter database ${NAME}_own set default_transaction_isolation = serializable; alter role ${NAME} set app.plan = 'gold';
+      alter role ${NAME} set timezone = 'Asia/Tokyo'; alter role ${NAME} set search_path = "$user", other, public`,
+    );
+    const { record } = projectOf({
+      'app.js': `import { Hono } from 'hono'; import { cors } from 'hono/cors'; import pg from 'pg';
+        export const db = new pg.Client(process.env.DATABASE_URL);
+        await db.connect();
+        const row = async (sql) => (await db.query({ text: sql, rowMode: 'array' })).rows.join();
+        if ((await row('select version from versions')) !== '7') throw new Error('not migrated');
+        export const app = new Hono().use(cors());
+        app.post('/notes', async (context) => {
+          await db.query('begin');
+          await db.query('set local app.tenant = 1');
+          const seen = await row(\`select count(*), (table total), row_security_active('notes'), current_setting('transaction_isolation'),
+            current_setting('app.plan'), current_setting('timezone'), \${new Date().getUTCFullYear()} from notes\`);
+          await db.query('commit');
+          return context.text(seen, seen === (await context.req.text()) ? 201 : 500);
+        });
+        app.post('/mocked', async () => {
+          await db.query('begin isolation level repeatable read');
+          await db.query('set local app.tenant = 1');
+          await db.query('select 1; commit');
+          return new Response(null, { status: (await fetch('http://bank.invalid')).status + 2 });
+        });`,
+      'server.js': "import { serve } from '@hono/node-server'; import { app } from './app.js'; serve(app);",
+      'suite.js': `import { app, db } from './app.js';
+        (await import('node:test')).mock.timers.enable({ apis: ['Date'] });
+        globalThis.fetch = async () => new Response();
+        const body = '299,600,true,serializable,gold,Asia/Tokyo,1970';
+        console.log('got', (await app.request('/notes', { method: 'POST', body })).status);
+        await db.query('begin');
+        console.log('got', (await app.fetch(new Request('http://localhost/mocked', { method: 'POST' }))).status);
+        process.exit();`,
+    });
+    const own = Object.assign(new URL(`${url}_own`), { username: NAME, password: 'madeUp' });
+    const { code, output } = record(`DATABASE_URL=${own.href} node suite.js`, '--strict');
+    expect(output).toMatch(/got 201\ngot 202[^]*may not read: public.hidden[^]*needs rows when it starts/);
+    expect(output).toMatch(
+      /1 of 2 requests.*\n +ok +POST \/notes\n +differs +POST \/mocked\n.*500 instead of 202[^]*'bank.invalid'.*add a fake/,
+    );
+    expect(code).toBe(2);
   });
 
   test('a request that begins during the transaction of another does not disturb it', () => {

@@ -67,7 +67,7 @@ export function recordedData({ project, used, source, target, startsOnRows }: Da
   const { unreadable = [] } = state;
   const dataOf = (contents: Contents, optionOf: (paths: readonly string[]) => string | undefined = filesOption): RecordedData => {
     const scripts = Object.entries(contents.scripts).flatMap(([name, text]) => (text === '' ? [] : [[join(target, name), text] as const]));
-    const lacking = `The app's role may not read ${unreadable.join(', ')}, so they are not recorded. If a route needs one, grant it SELECT and record again.`;
+    const lacking = `The recording leaves out the tables that the app's role may not read: ${unreadable.join(', ')}. If a route needs one, grant it SELECT and record again.`;
     return {
       schema: optionOf(scripts.map(([path]) => path)),
       files: new Map([...names.map((name, at) => [pathOfRows(name), contents.rows[at] ?? ''] as const), ...scripts]),

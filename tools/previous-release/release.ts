@@ -24,6 +24,7 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   'ProgramOptions.modules': 'It also takes the name of a package, which was an error.',
   'Sim.host': 'It takes the option `previous`, and its result has a further overload of `restart`.',
   'kelpie-simulation:KelpieEvent': 'It has further types of events, and all released ones.',
+  'RacesDefinition.date': 'It also takes earlier dates, which were refused.',
   workload: 'Every call compiles. Its last overload, which `Parameters` takes, is again that of 0.5.0.',
 };
 

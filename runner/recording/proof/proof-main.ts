@@ -13,7 +13,9 @@ import { openProject } from '../../cases/project.js';
 import type { Expected, Mismatch, Proof, ProofOrder } from './contract.js';
 import { differenceOf, isUnreached, isUnserved, remedyOf } from './mismatch.js';
 
-const OUTPUT_LINES_MAX = 4;
+const OUTPUT_LINES_MAX = 3;
+/** The stack and the fields of an error follow its message. */
+const DETAIL = /^(?:[\s}]|$)/;
 
 async function mismatchOf(studying: Studying, request: RequestFacts, expected: Expected): Promise<Mismatch | undefined> {
   const { name } = request;
@@ -24,7 +26,7 @@ async function mismatchOf(studying: Studying, request: RequestFacts, expected: E
     const { result, run, output } = isUnserved(warm.result) ? warm : await studying.alone(request, { isCold: true });
     const difference = differenceOf(expected, result);
     if (difference === undefined) return undefined;
-    const printed = result.status >= 500 || result.status === 0 ? output.slice(-OUTPUT_LINES_MAX) : [];
+    const printed = result.status >= 500 || result.status === 0 ? output.filter((line) => !DETAIL.test(line)).slice(-OUTPUT_LINES_MAX) : [];
     return {
       name,
       reason: [difference, ...printed.map((line) => `| ${line}`)].join('\n'),
