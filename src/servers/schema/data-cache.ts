@@ -11,7 +11,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 export type FileTree = ReadonlyMap<string, Uint8Array | undefined>;
 
 /** Raise it when the same inputs give other data, such as after a change of the settings, the setup or the edits. */
-const FORMAT = 1;
+const FORMAT = 2;
 /** Files of up to about 3 MB. Those that were used last are kept. */
 const ENTRIES_MAX = 48;
 const LENGTH_BYTES = 4;

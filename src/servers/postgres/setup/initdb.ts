@@ -8,6 +8,9 @@ import { SETUP_MICROS } from '../../schema/schema.js';
 import { DATA_DIRECTORY } from '../engine/machine.js';
 import { resultOfThread } from '../../schema/thread.js';
 
+/** Without a postmaster, new tables would get OIDs below 16384. PostgreSQL takes those for its own, and ignores their row security. */
+const SKIP_SYSTEM_OIDS = "do $$ begin while pg_nextoid('pg_am', 'oid', 'pg_am_oid_index') < 16384 loop end loop; end $$";
+
 /** The thread has a fixed clock and fixed random bytes, because both end up in the files. */
 const THREAD = `
 const { parentPort, workerData: { entry, nowMs, directory } } = require('node:worker_threads');
@@ -32,6 +35,7 @@ import(entry).then(async ({ PGlite }) => {
       if (isDirectory) visit(prefix + name + '/');
     }
   };
+  await server.exec(${JSON.stringify(SKIP_SYSTEM_OIDS)});
   await server.exec('checkpoint');
   visit('');
   parentPort.postMessage(tree);
