@@ -104,7 +104,7 @@ export class FirstTurn {
   readonly #known = new Map<string, Alone>();
   readonly #waiting: Route[] = [];
   /** Those with a suspicion that it could not confirm. */
-  readonly #suspected: Route[] = [];
+  #suspected: Route[] = [];
   /** The requests that may write, and have not failed alone. */
   #expected: readonly RequestFacts[] = [];
   #hasGroups = false;
@@ -152,7 +152,7 @@ export class FirstTurn {
     const wrong: Route[] = [];
     const studyWrong = async (): Promise<void> => {
       await lane.rest();
-      await this.#confirmErrors(wrong.splice(0));
+      while (wrong.length > 0) await this.#confirmErrors(wrong.splice(0, isLate() ? 1 : FEW_REQUESTS));
       await this.#afterRoute();
     };
     for (const group of surveyed.groups.filter(({ requests }) => requests.some(({ isQuery }) => !isQuery))) {
@@ -257,14 +257,15 @@ export class FirstTurn {
 
   /** Studies the routes in which a glance has seen an error, and races them again. */
   async #confirmErrors(glanced: readonly Route[]): Promise<void> {
-    for (const suspect of glanced) {
-      for (const known of await this.#studiesOf(await this.#inFull(suspect))) {
-        const scope = this.#open(known);
-        const error = (await this.#race(this.#lane, scope, knowledgeForTurn(scope))).suspicions.find(isError);
-        if (!needsNoRecords(error)) continue;
-        await scope.consider(error);
-        this.#suspected.splice(this.#suspected.indexOf(suspect), 1);
-      }
+    const routes: Route[] = [];
+    for (const suspect of glanced) routes.push(...(await this.#inFull(suspect)));
+    const studies = await this.#studiesOf(routes);
+    for (const [at, route] of routes.entries()) {
+      const scope = this.#open(studies[at] as Study);
+      const error = (await this.#race(this.#lane, scope, knowledgeForTurn(scope))).suspicions.find(isError);
+      if (!needsNoRecords(error)) continue;
+      await scope.consider(error);
+      this.#suspected = this.#suspected.filter((suspect) => suspect.requests[0]?.request.name !== route.requests[0]?.request.name);
     }
   }
 

@@ -146,8 +146,9 @@ async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[],
   // Only a service that does something by itself has got requests so far.
   const hasSentRequests = idle.unprompted.length > 0 || studying.habits.background.length > 0 || studying.habits.warmUpMs !== undefined;
   // Their late work would seem to come by itself, so a first watch lets it pass.
-  if (hasSentRequests) await studying.run(watching([]), { nth: 2 });
-  const unprompted = changesOf((await studying.run(watching([]))).observation, comparer).flat();
+  const changedIn = async (nth: number): Promise<readonly string[]> =>
+    changesOf((await studying.run(watching([]), { nth })).observation, comparer).flat();
+  const unprompted = hasSentRequests && (await changedIn(2)).length === 0 ? [] : await changedIn(0);
   const watch = async (name: string, isCold: boolean): Promise<readonly LateWork[]> => {
     let trial = watching([name]);
     for (let nth = 0; nth < PHASE_SAMPLES; nth++) {
