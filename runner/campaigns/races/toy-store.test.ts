@@ -1,3 +1,4 @@
+// @without-recorded-runs
 import { expect, onTestFinished, test } from 'vitest';
 import { STORE_KINDS } from '../../../src/races/stores/index.js';
 import type { StoreKind } from '../../../src/races/stores/store.js';
