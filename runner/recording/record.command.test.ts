@@ -42,7 +42,9 @@ const FILES = {
 async function run(connectionString: string | undefined, sql: string) {
   const client = new pg.Client({ connectionString });
   await client.connect();
-  return client.query(sql).finally(() => client.end());
+  const result = await client.query(sql);
+  await client.end();
+  return result;
 }
 
 function projectOf(files = {}) {

@@ -94,6 +94,7 @@ export class FetchHandlers {
     this.#closeAfter(call, UNANSWERED_MS_MAX);
     this.#context.enterWith(call);
     const onResponse = (response: Response): void => this.#onResponse(response);
+    // oxlint-disable-next-line unicorn/no-thenable -- its value stays undefined
     Object.defineProperty(this.#responses, 'then', {
       configurable: true,
       get(this: Response): undefined {

@@ -58,7 +58,11 @@ export class Journal {
         unplayed.push(plan);
         return resultAfter(canonical(plan));
       },
-      end: () => this.remembered(keyAfter('end'), async () => (await caughtUp()).warm.end()).finally(() => live?.end()),
+      end: async () => {
+        const ended = await this.remembered(keyAfter('end'), async () => (await caughtUp()).warm.end());
+        await live?.end();
+        return ended;
+      },
     };
   }
 
