@@ -24,6 +24,7 @@ class DoubtHasACauseChecker implements Checker {
   readonly #calls = new Map<string, Call>();
   /** By incarnation and actor. */
   readonly #running = new Map<string, Call | undefined>();
+  readonly #invoking = new Set<string>();
   /** By incarnation and actor, for those that activate: what the hook has done. Its error goes to the calls that wait. */
   readonly #hooks = new Map<string, Progress>();
 
@@ -35,6 +36,8 @@ class DoubtHasACauseChecker implements Checker {
     }
     const call = this.#callOf(event, body);
     if (body.type === 'invoke.start') this.#running.set(localKey(event, body.actor), call);
+    if (body.type === 'invoke.start') this.#invoking.add(localKey(event, body.actor));
+    if (body.type === 'invoke.end') this.#invoking.delete(localKey(event, body.actor));
     const hasHookFailed = this.#followHook(event, body);
     if (call === undefined || call.isShared) return undefined;
     call.mayDoubt ||= hasHookFailed;
@@ -62,6 +65,8 @@ class DoubtHasACauseChecker implements Checker {
   }
 
   #callOf(event: TraceEvent, body: AnyBody): Call | undefined {
+    // After the end of an invocation, only a hook can start a call.
+    if (body.type === 'call.start' && !this.#invoking.has(localKey(event, body.actor))) return undefined;
     if (body.type === 'call.start' || body.type === 'call.end' || body.type === 'program.end')
       return this.#running.get(localKey(event, body.actor));
     return 'request' in body && typeof body.request === 'string' ? this.#calls.get(body.request) : undefined;

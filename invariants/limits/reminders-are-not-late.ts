@@ -53,7 +53,7 @@ class RemindersAreNotLateChecker implements Checker {
         return undefined;
       default:
         // The successor of a dead keeper first watches its silence, and begins again after each restart.
-        if (body.type === 'stop' && !this.#keeper.hasDied) return undefined;
+        if (body.type === 'boot' && !this.#keeper.hasDied) return undefined;
         if ((body.type === 'kill' || body.type === 'crash') && event.node === this.#keeper.node) this.#keeper.hasDied = true;
         if (body.type === 'fault' && body.action === 'begins') this.#activeFaults.add(body.label);
         if (body.type === 'fault' && body.action === 'heals') this.#activeFaults.delete(body.label);
@@ -74,7 +74,7 @@ export const remindersAreNotLate: Invariant<EventBody> = {
     'kill',
     'crash',
     'pause',
-    'stop',
+    'boot',
     'reminder.clock',
     'reminder.set',
     'reminder.write',

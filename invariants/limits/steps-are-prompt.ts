@@ -69,7 +69,7 @@ class StepsArePromptChecker implements Checker {
     const on = (name: string, node = event.node): string => `${name} on ${node}`;
     const begin = (step: Step, of: string): undefined => void this.#begun.set(`${step} of ${of}`, event);
     const end = (step: Step, of: string): ViolationDetails | undefined => this.#end(step, `${step} of ${of}`, event);
-    if (body.type.startsWith('invoke.') && 'actor' in body && this.#leftBehind.has(String(body.actor))) return undefined;
+    if ((body.type === 'invoke.start' || body.type === 'invoke.end') && this.#leftBehind.has(body.actor)) return undefined;
     switch (body.type) {
       case 'send': {
         const connection = on(`${event.incarnation} ${body.to}:${body.port}`);
@@ -112,6 +112,8 @@ class StepsArePromptChecker implements Checker {
         begin('the way back', body.request);
         return end('the response', on(`${body.actor} to ${body.request}`));
       case 'client.answer':
+        // A call whose time is over at once makes no attempt. The next one is then that of another call with its id.
+        if (this.#begun.get(`the first attempt of ${body.request}`)?.at === event.at) end('the first attempt', body.request);
         if (body.outcome === 'ok') return end('the way back', body.request);
         return this.#giveUp(`the delivery of ${on(body.request, this.#targets.get(body.request))}`, event);
       case 'database':
