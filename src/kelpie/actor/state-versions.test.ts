@@ -96,20 +96,23 @@ test.each([
   expect(result).toEqual({ kind: 'ok', result: [2] });
 });
 
-test('a node that is stopped for an upgrade during a slow onActivate releases that actor', async () => {
-  const { eventLog } = await simulateCluster({
-    nodes: 1,
-    serve: (platform) => {
-      const slow = defineActor({ name: 'cart', state: () => 0, operations: {}, onActivate: () => platform.clock.sleep(3_000_000) });
-      return new KelpieNode(platform, { parts: correctParts, actors: [slow], config: { drainMicros: 100_000 } }).run();
-    },
-    script: async ({ platform, world }) => {
-      await platform.clock.sleep(1_000_000);
-      const call = new KelpieClient(platform, { nodes: ['n1'] }).invoke(actorRef('cart', 'c'), 'get', null, { deadlineMicros: 10_000_000 });
-      await platform.clock.sleep(1_000_000);
-      world.stop('n1');
-      await call;
-    },
-  });
-  expect(eventsOf(eventLog, 'node.leave')).toMatchObject([{ unreleased: 0 }]);
-});
+test.each([10_000_000, 500_000])(
+  'a node that stops during a slow onActivate releases that actor, with a call of %i us',
+  async (deadlineMicros) => {
+    const { eventLog } = await simulateCluster({
+      nodes: 1,
+      serve: (platform) => {
+        const slow = defineActor({ name: 'cart', state: () => 0, operations: {}, onActivate: () => platform.clock.sleep(60_000_000) });
+        return new KelpieNode(platform, { parts: correctParts, actors: [slow], config: { drainMicros: 100_000 } }).run();
+      },
+      script: async ({ platform, world }) => {
+        await platform.clock.sleep(1_000_000);
+        const call = new KelpieClient(platform, { nodes: ['n1'] }).invoke(actorRef('cart', 'c'), 'get', null, { deadlineMicros });
+        await platform.clock.sleep(1_000_000);
+        world.stop('n1');
+        await Promise.all([call, platform.clock.sleep(10_000_000)]);
+      },
+    });
+    expect(eventsOf(eventLog, 'node.leave')).toMatchObject([{ unreleased: 0 }]);
+  },
+);
