@@ -1,22 +1,31 @@
 /** A failure in one sentence. */
-import type { Run, Violation } from '../src/core/run.js';
+import type { FailedAssertion, Run, Violation } from '../src/core/run.js';
 import { isOfSimulation } from '../src/core/scenario-mode.js';
 import { plainFinding } from './keyed-operations.js';
 import { printable } from './text.js';
 
 const NOT_LINEARIZABLE = 'Violated: linearizability. A client got a result that no order of the operations can explain.';
 
-export function headlineOf({ violations, reason, verdict, case: run }: Run): string {
+export function headlineOf({ violations, reason, verdict, assertion, case: run }: Run): string {
   const [violation] = violations;
   // The statement of a simulation's history only names what the search has not found.
   if (violation?.invariant === 'linearizability' && violation.history?.stuck !== undefined && isOfSimulation(run)) return NOT_LINEARIZABLE;
   if (violation !== undefined) return violationHeadline(violation);
+  if (assertion !== undefined) return printable(`An assertion failed in ${assertion.host}: ${assertion.summary}`);
   return printable((reason ?? verdict).split('\n')[0] ?? '');
 }
 
+/** The verdict of a failed assertion is `crash`, which would mislead a reader. */
+export const verdictText = ({ verdict, assertion }: Pick<Run, 'verdict' | 'assertion'>): string =>
+  assertion === undefined ? verdict : 'failed assertion';
+
+/** That of the failure which a report shows. */
+export const assertionIn = ({ violations: [first], assertion }: Run): FailedAssertion | undefined =>
+  first === undefined ? assertion : first.assertion;
+
 /** The first sentence of the statement, up to a colon: what follows explains it. */
-function violationHeadline({ invariant, statement, seen }: Violation): string {
-  if (invariant === 'assert') return printable(seen);
+function violationHeadline({ invariant, statement, seen, assertion }: Violation): string {
+  if (invariant === 'assert') return printable(assertion?.summary ?? seen);
   const [sentence = ''] = statement.split(/[:.]\s/);
   return `Violated: ${printable(sentence.replace(/\.$/, ''))}.`;
 }

@@ -3,15 +3,19 @@ import type { Run } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { explain } from './explain.js';
 import type { Explanation } from './explanation.js';
-import { headlineOf, seenText } from './headline.js';
+import { assertionIn, headlineOf, seenText } from './headline.js';
 import { storyText } from './story/story-text.js';
 import { folded, printable } from './text.js';
 
 const WIDTH_MAX = 110;
 const LABEL_WIDTH = 11;
 
-/** What went wrong, the summary first. */
-export function plainFailure(run: Run): readonly string[] {
+/** What went wrong, the summary first. @param details of its assertion */
+export function plainFailure(run: Run, details = assertionIn(run)?.details ?? []): readonly string[] {
+  return [...failureLines(run), ...details.map((line) => `  ${printable(line)}`.trimEnd())];
+}
+
+function failureLines(run: Run): readonly string[] {
   const [violation] = run.violations;
   const details = (label: string, text: string): readonly string[] =>
     folded(printable(text), WIDTH_MAX).map((line, index) => `  ${(index === 0 ? label : '').padEnd(LABEL_WIDTH)}${line}`);
@@ -19,7 +23,7 @@ export function plainFailure(run: Run): readonly string[] {
   return [
     headlineOf(run),
     ...(violation.expected === violation.statement ? [] : details('expected', violation.expected)),
-    ...details('seen', seenText(violation)),
+    ...details('seen', violation.assertion?.summary ?? seenText(violation)),
   ];
 }
 

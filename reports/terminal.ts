@@ -20,12 +20,14 @@ import type { RunReporter, RunReportInput, SpecState } from './reporter.js';
 import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, folded, grouped, printable } from './text.js';
 import type { Explanation, FaultImpact } from './explanation.js';
 import { describeRollout, upgradeSentence, versionsSentence } from './versions-text.js';
+import { verdictText } from './headline.js';
 
 const LABEL_WIDTH = 11;
 /** More counters would push the verdict off the screen. */
 const COUNTERS_MAX = 40;
 /** Frames of a stack that say nothing about the program. */
 const OF_THE_SIMULATOR = /^\s*at .*(?:\(node:|[\\/]src[\\/](?:sim|simulation-api)[\\/])/;
+const FRAME = /^ +at /;
 /** What had not converged at the end, beside the first that the summary names. */
 const PENDING_MAX = 6;
 
@@ -163,6 +165,7 @@ function summaryLines(input: RunReportInput & { readonly explanation: Explanatio
     ...(run.reason ?? '')
       .split('\n')
       .slice(1)
+      .filter((line) => run.assertion === undefined || FRAME.test(line))
       .filter((line) => verbose || !OF_THE_SIMULATOR.test(line))
       .map(printable),
     ...log,
@@ -283,7 +286,7 @@ function specText(module: string, { steps, states, divergences }: SpecReport): s
 function verdictLine(run: Run, paint: ChalkInstance): string {
   const budget = run.withinBudget ? '' : '  (beyond the fault budget: only safety is checked)';
   const colour = run.verdict === 'pass' ? paint.green : run.verdict === 'unknown' ? paint.yellow : paint.red;
-  return `${colour.bold(`verdict ${run.verdict}`)}${budget}`;
+  return `${colour.bold(`verdict ${verdictText(run)}`)}${budget}`;
 }
 
 /** Every event that led to the failure, the faults of that moment, and the state of the spec. */

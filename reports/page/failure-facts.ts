@@ -53,7 +53,7 @@ export function factsOf(failure: Failure): PageFacts {
   return {
     hosts: failingHosts(run, trace),
     ...(workload && { workload }),
-    kind: KINDS[run.verdict],
+    kind: run.assertion !== undefined ? 'Failed assertion' : KINDS[run.verdict],
     headline: headlineOf(run, explanation),
     ...expectationOf(run),
     where: whereOf(violation, endMicros),

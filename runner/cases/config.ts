@@ -47,6 +47,10 @@ export interface Config {
   readonly failsOnCrash?: boolean;
   /** Fails a run in which an assertion throws inside `host.handle`. Otherwise its client gets an error, and the run a caveat. */
   readonly failsOnHandlerAssertion?: boolean;
+  /** `sim.eventually` tries again after a failed `expect` or `node:assert`, and reports the last one. */
+  readonly retriesAssertions?: boolean;
+  /** In `simTest`, each run calls `beforeEach`, `afterEach` and cleanups, and has its own mocks and snapshots. */
+  readonly hooksInRuns?: boolean;
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ. */
   readonly timeInCallbacks?: boolean;
   /** Makes a storm undecided if no run of the simulation has passed, even if all failures are accepted. */
@@ -66,6 +70,8 @@ export const CONFIG_OPTIONS: OptionNames<Config> = {
   strict: true,
   failsOnCrash: true,
   failsOnHandlerAssertion: true,
+  retriesAssertions: true,
+  hooksInRuns: true,
   timeInCallbacks: true,
   needsPassingRun: true,
   ignoresNames: true,

@@ -24,5 +24,6 @@ export async function check(simulation: Scenario, options: CheckOptions = {}): P
   if (words.includes('jest')) return (await import('../testing/check-apart.js')).checkApart(simulation, { options, file, words });
   keepStandIns();
   const { checkOf } = await import('../testing/check.js');
-  await checkOf('check', simulation, options, true)({ file, again: (seed) => commandOf(words, file, seed) });
+  const printsDiffs = words.includes('vitest') || words.includes('mocha');
+  await checkOf('check', simulation, options, true)({ file, printsDiffs, again: (seed) => commandOf(words, file, seed) });
 }

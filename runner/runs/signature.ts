@@ -7,7 +7,7 @@ import { userLine } from './source-lines.js';
 /** Precedes the line of the user's code that threw. Signatures of saved cases may lack it. */
 export const THROWN_AT = ' at ';
 
-type Failure = Pick<Run, 'verdict' | 'violations' | 'reason'>;
+type Failure = Pick<Run, 'verdict' | 'violations' | 'reason' | 'assertion'>;
 
 /** A credential becomes `#`, like an id. One that does so anyway stays, so that its signature is the same where it is not known. */
 const asId = (secret: string): string => (/\p{L}/u.test(abstracted(secret)) ? '0' : secret);
@@ -26,11 +26,11 @@ function signatureWith({ verdict, violations, reason }: Failure, mask: (text: st
 }
 
 /** The title of a group of failures: like the signature, as this run reported it. */
-export function messageOf({ verdict, violations: [first], reason = '' }: Failure): string {
-  const [line = ''] = masked(first?.seen ?? reason).split('\n');
+export function messageOf({ verdict, violations: [first], reason = '', assertion }: Failure): string {
+  const [line = ''] = masked(first?.seen ?? assertion?.summary ?? reason).split('\n');
   const where = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
   return (
-    `${first?.invariant ?? verdict}${line === '' ? '' : `: ${line}`}`.slice(0, MESSAGE_LENGTH_MAX) +
+    `${first?.invariant ?? (assertion === undefined ? verdict : 'assert')}${line === '' ? '' : `: ${line}`}`.slice(0, MESSAGE_LENGTH_MAX) +
     (where === undefined ? '' : `${THROWN_AT}${where}`) +
     (first === undefined ? '' : expectation(first))
   );

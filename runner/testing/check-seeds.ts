@@ -13,7 +13,7 @@ import { Budgeted, type Rerunner } from '../runs/reruns.js';
 import { OutOfTime } from '../campaigns/shrink/deadline.js';
 import { shrink } from '../campaigns/shrink/shrink.js';
 import { type DrawOptions, draw } from '../cases/draw.js';
-import { parseSeed } from '../cases/seed.js';
+import { parseSeed, seedAfter } from '../cases/seed.js';
 import { type CaseVerdict, verdictOf } from '../runs/case-verdict.js';
 import { startBusyClock } from '../runs/run-limit.js';
 import { cpuMs } from '../runs/stall.js';
@@ -24,6 +24,7 @@ import { modeOf } from '../../src/core/scenario-mode.js';
 import type { Shrunk } from '../campaigns/shrink/shrinking.js';
 import { versionsAlone } from '../campaigns/explain/versions-alone.js';
 import { explain } from '../../reports/explain.js';
+import { currentOrigin } from '../files/current-origin.js';
 
 export interface SeedOptions {
   /** How many seeds, counted from 0; 100 when left out. */
@@ -98,6 +99,13 @@ export function seedNotice(environment: Environment): string | undefined {
     : `only seed ${seed} runs, because the environment variable DST_SEED selects it. Unset it to run all seeds.`;
 }
 
+function firstSeedOf({ KELPIE_FROM: from = '' }: Environment): Seed {
+  if (from !== 'git') return from === '' ? 0 : seedFrom("KELPIE_FROM takes 'git' or a seed", from);
+  const { commit } = currentOrigin();
+  if (commit === undefined) throw new UsageError('KELPIE_FROM=git needs a Git repository with a commit; set it to a number instead');
+  return seedFrom('KELPIE_FROM', commit);
+}
+
 /** The seeds and case files that the environment asks for, or those of the options. Never empty. Throws UsageError. */
 export function seedsOf({ seeds = SEEDS_DEFAULT, keep = [] }: SeedOptions, environment: Environment): readonly Seed[] {
   const { KELPIE_SEEDS: many = '' } = environment;
@@ -110,7 +118,8 @@ export function seedsOf({ seeds = SEEDS_DEFAULT, keep = [] }: SeedOptions, envir
     const [where, value] = many === '' ? ['seeds', String(seeds)] : ['KELPIE_SEEDS', many];
     throw new UsageError(`${where} must be a whole number from 1 to ${SEEDS_MAX}, not '${value}'`);
   }
-  return [...new Set([...kept, ...Array.from({ length: count }, (_, seed) => seed)])];
+  const first = firstSeedOf(environment);
+  return [...new Set([...kept, ...Array.from({ length: count }, (_, steps) => seedAfter(first, steps))])];
 }
 
 export interface TestContext {

@@ -17,6 +17,9 @@ import { applyStrictConfig, configCaveat } from './config-checks.js';
 import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
 import { ignoredIn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
+import { assertionIn } from '../../reports/headline.js';
+import { forRunner } from '../../src/node/assertions/failed-assertions.js';
+import { SimulationFailure } from './simulation-failure.js';
 
 export interface CheckOptions extends SeedOptions, Omit<SimulationOptions, 'faults' | 'needsPassingRun'> {}
 
@@ -29,13 +32,16 @@ export interface CheckingTest {
   readonly file: string;
   /** Aborts when the test runner has given up on the test. */
   readonly signal?: AbortSignal;
+  /** Whether the test runner prints a diff of an error's `actual` and `expected`. */
+  readonly printsDiffs?: boolean;
+  /** For a test runner whose hooks and assertions take part in each run. */
+  readonly runs?: {
+    adapt(scenario: Scenario): Scenario;
+    /** Gets the run that the test fails with, and returns further lines for its message. */
+    reported(run: Run): readonly string[];
+  };
   /** The command that runs it again: with one seed, or with all seeds and kept cases. */
   again(seed: Seed | undefined): string;
-}
-
-/** The failure of a simulation. Its message says everything, so a stack of the tool would only hide it. */
-class SimulationFailure extends Error {
-  override readonly name = 'SimulationFailure';
 }
 
 /** A usage error may quote options, or the output of a program. */
@@ -73,6 +79,7 @@ export function checkOf(
       settings.crashesMax,
       settings.failsOnCrash,
       settings.failsOnHandlerAssertion,
+      settings.retriesAssertions,
       settings.invariants,
       settings.specs,
     ].every((one) => one === undefined);
@@ -105,9 +112,8 @@ export function checkOf(
     tuneEngine(1);
     const own = await besideTest(file);
     await applyStrictConfig(own, file).catch(throwMasked);
-    const failure = await checkSeeds(isVariant(given) ? own : await withFreshModules(own, file), options, process.env, context).catch(
-      throwMasked,
-    );
+    const loaded = isVariant(given) ? own : await withFreshModules(own, file);
+    const failure = await checkSeeds(test.runs?.adapt(loaded) ?? loaded, options, process.env, context).catch(throwMasked);
     if (failure === undefined) {
       for (const caveat of [...caveats.all(), ...idle.caveats([scenario])]) console.warn(withoutSecrets(caveatMessage(name, caveat)));
       const skipped = await configCaveat(own, file);
@@ -115,14 +121,14 @@ export function checkOf(
       return;
     }
     const again = test.again(failure.file === undefined ? failure.seed : undefined);
-    const lines = [failureMessage(name, failure, again)];
+    const assertion = test.printsDiffs === true ? assertionIn(failure.run) : undefined;
+    const compared = assertion && forRunner(assertion);
+    const lines = [failureMessage(name, failure, again, compared?.details)];
     if (failure.file === undefined && failure.run.verdict !== 'nondeterminism') {
       const { offerCase } = await import('./kept-cases.js');
       lines.push(...(await offerCase(failure, { file, module: source === file ? undefined : source, again })));
     }
-    const error = new SimulationFailure(withoutSecrets(lines.join('\n')));
-    const line = failure.trace.findLast((event) => event.source !== undefined)?.source;
-    error.stack = `${error.name}: ${error.message}${line === undefined ? '' : `\n    at ${line}`}`;
-    throw error;
+    lines.push(...(test.runs?.reported(failure.run) ?? []));
+    throw Object.assign(new SimulationFailure(lines.join('\n'), failure), compared?.comparison);
   };
 }

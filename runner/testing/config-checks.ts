@@ -28,11 +28,15 @@ function configAt(path: string): Promise<Config> {
   return config;
 }
 
+/** Undefined without one. `configCaveat` reports a config that does not load. */
+export async function configOfTest(testFile: string): Promise<Config | undefined> {
+  const path = configFile(dirname(testFile));
+  return path === undefined ? undefined : configAt(path).catch(() => undefined);
+}
+
 /** `defaults` and its options hold in tests too. Throws UsageError if `strict` rejects an option. */
 export async function applyStrictConfig(scenario: Scenario, testFile: string): Promise<void> {
-  const path = configFile(dirname(testFile));
-  // `configCaveat` reports a config that does not load.
-  const config = path === undefined ? undefined : await configAt(path).catch(() => undefined);
+  const config = await configOfTest(testFile);
   if (config !== undefined) applyStrictness(scenario, [config]);
 }
 

@@ -8,21 +8,30 @@ import { isPlainNetwork } from '../cases/plain-world.js';
 import type { SeedFailure } from './check-seeds.js';
 import type { CountedCaveat } from '../runs/caveat-counts.js';
 import { upgradeSentence, versionsSentence } from '../../reports/versions-text.js';
+import { verdictText } from '../../reports/headline.js';
 
 function caseText({ faults, network }: Case): string {
   const parts = [faults.length === 0 ? 'no faults' : faults.map((fault) => `${fault.id} ${describeFault(fault)}`).join('; ')];
   return [...parts, ...(isPlainNetwork(network) ? ['every message takes 1 ms'] : [])].join(', ');
 }
 
-/** @param again the command that runs this seed alone. */
-export function failureMessage(name: string, { run, seed, file, tried, trace, shrunk, explanation }: SeedFailure, again: string): string {
+/**
+ * @param again the command that runs this seed alone.
+ * @param details replace those of its assertion.
+ */
+export function failureMessage(
+  name: string,
+  { run, seed, file, tried, trace, shrunk, explanation }: SeedFailure,
+  again: string,
+  details?: readonly string[],
+): string {
   const events = plainLog(run, trace, explanation && { explanation });
   const versions = versionsSentence(run);
   const upgrade = explanation && upgradeSentence(explanation);
   return [
-    `${name} fails with ${file === undefined ? `seed ${seed}, after ${counted(tried, 'seed')}` : `the kept case ${file}`} (${run.verdict})`,
+    `${name} fails with ${file === undefined ? `seed ${seed}, after ${counted(tried, 'seed')}` : `the kept case ${file}`} (${verdictText(run)})`,
     '',
-    ...plainFailure(run),
+    ...plainFailure(run, details),
     ...(versions === undefined ? [] : [`  versions   ${versions}`]),
     ...(upgrade === undefined ? [] : [`  upgrade    ${upgrade}`]),
     ...events,

@@ -36,6 +36,17 @@ export interface HereOptions extends Variation {
   readonly endsAt?: NonNullable<SimulateOptions['endsAt']>;
 }
 
+/** Calls `work`, which makes one run. No other simulation has the thread meanwhile. Only the run of `prepareHere` has no result. */
+export type AroundRun = <T extends Simulated | void>(work: () => Promise<T>) => Promise<T>;
+
+const surroundings = new WeakMap<Scenario, AroundRun>();
+
+/** Lets a test runner act before and after each run of this scenario. */
+export const surroundRuns = (scenario: Scenario, around: AroundRun): void => void surroundings.set(scenario, around);
+
+const surrounded = <T extends Simulated | void>(scenario: Scenario, work: (watching: Watching) => Promise<T>): Promise<T> =>
+  surroundings.get(scenario)?.(() => watched(work)) ?? watched(work);
+
 /** Waits for simulations that other tests of this thread have begun. Throws UsageError inside of one, which would wait for itself. */
 export function inTurn<T>(work: () => Promise<T>): Promise<T> {
   if (isSimulating()) throw new UsageError('a program that is simulated cannot start another simulation; start it outside');
@@ -68,7 +79,7 @@ export function prepareHere(scenario: Scenario, discovered?: Discovered): Promis
   const { progress } = preparation;
   const outside: Watching = progress === undefined ? {} : { onProgress: progress.write.bind(progress) };
   // What follows is loading again.
-  return inTurn(() => watched(async (watching) => scenario.prepare?.({ ...outside, ...watching }, discovered))).finally(() =>
+  return inTurn(() => surrounded(scenario, async (watching) => scenario.prepare?.({ ...outside, ...watching }, discovered))).finally(() =>
     progress?.write(0, 0, ''),
   );
 }
@@ -103,7 +114,7 @@ async function simulateHere(
   const { mappings, events } = await ownPartsOf(scenario);
   const conformance = mappings.length === 0 ? {} : { conformance: await conformanceOf(mappings) };
   const recording = record ? { record, ...recordingOf(scenario, { events }) } : {};
-  return watched((watching) =>
+  return surrounded(scenario, (watching) =>
     simulate(run, {
       scenario,
       faults,

@@ -16,6 +16,8 @@ export const ON_SINCE = {
   strict: '0.7',
   failsOnCrash: '0.7',
   failsOnHandlerAssertion: '0.7',
+  retriesAssertions: '0.7',
+  hooksInRuns: '0.7',
   timeInCallbacks: '0.7',
   needsPassingRun: '0.7',
   everyNode: '0.7',

@@ -4,7 +4,7 @@
  */
 import type { CallTracker } from './calls.js';
 import type { Micros, NodeId, Platform } from '../core/ports.js';
-import type { Caveat, FailurePlace } from '../core/run.js';
+import type { Caveat, FailedAssertion, FailurePlace } from '../core/run.js';
 import type { Ambient, Call } from '../core/ambient.js';
 import type { TcpStack } from '../core/tcp.js';
 import type { UdpStack } from './udp.js';
@@ -152,4 +152,8 @@ export interface Environment {
    * @param message of the failure, if it has one.
    */
   readonly placeOf?: (error: Pick<Error, 'stack'>, message?: string) => FailurePlace | undefined;
+  /** Undefined unless the error is a failed assertion of a library. */
+  readonly assertionOf?: (error: unknown) => FailedAssertion | undefined;
+  /** Call it before a check. The result says afterwards whether the check only makes assertions, so that returning nothing is its success. */
+  readonly watchAssertions?: (check: () => unknown) => (hasFailedBefore: boolean) => boolean;
 }

@@ -198,6 +198,16 @@ export interface Violation extends FormerViolationFields {
   readonly place?: FailurePlace;
   /** The check has waited in vain. */
   readonly isTimeout?: true;
+  /** The assertion of a library that has failed inside the check. */
+  readonly assertion?: FailedAssertion;
+}
+
+/** What `node:assert`, Chai or the `expect` of a test runner has thrown. */
+export interface FailedAssertion {
+  /** One line. */
+  readonly summary: string;
+  /** The rest of its message, and the diff of its values. */
+  readonly details: readonly string[];
 }
 
 /** Where the user's code has failed. It is no part of the trace. */
@@ -297,6 +307,8 @@ export interface Run {
   readonly reason?: string;
   /** The name and any code of the uncaught error that has ended the run, such as `Error ENOENT`. */
   readonly thrown?: string;
+  /** Present if that error is a failed assertion. */
+  readonly assertion?: FailedAssertion & { readonly host: string };
   readonly violations: readonly Violation[];
   /** What had not converged at the end, in one sentence each. */
   readonly pending: readonly string[];

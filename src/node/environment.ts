@@ -43,6 +43,8 @@ import { locksOf } from './process/web-locks.js';
 import { ERROR_LOOKUPS } from './linux/system-errors.js';
 import { withLinuxFlags } from './linux/real-flags.js';
 import { separateChunks } from './http/separate-chunks.js';
+import { watchAssertions } from './assertions/asserting-checks.js';
+import { assertionOf } from './assertions/failed-assertions.js';
 
 /** What Node keeps for a process, made when it is first used. */
 class NodeProcess {
@@ -304,6 +306,8 @@ export const nodeEnvironment: Environment = {
   callSite,
   isFunctionInCheck,
   placeOf,
+  assertionOf,
+  watchAssertions,
   attach(process) {
     const own = ownOf(process);
     return (api, call) => {

@@ -1,15 +1,22 @@
 /** What a simulation states about itself while it runs: assertions, invariants, liveness and coverage goals, as events of the trace. */
 import { type Invariant, violationAt } from '../core/invariant.js';
 import type { CoverageGoal } from '../core/scenario.js';
-import type { Violation } from '../core/run.js';
+import type { FailurePlace, Violation } from '../core/run.js';
 import type { TraceEvent } from '../core/trace.js';
 import type { CheckEvent } from './simulation-events.js';
 
-export type Evidence = Partial<Pick<Violation, 'history' | 'wrongValues' | 'statement' | 'expected' | 'finding' | 'place' | 'isTimeout'>>;
+export type Evidence = Partial<
+  Pick<Violation, 'history' | 'wrongValues' | 'statement' | 'expected' | 'finding' | 'place' | 'isTimeout' | 'assertion'>
+>;
 
 /** Evidence of failed checks. It is no part of their events, because it would change the hash of the trace. */
 const evidenceOf = new WeakMap<object, Evidence>();
 export const keepEvidence = (event: CheckEvent, evidence: Evidence): void => void evidenceOf.set(event, evidence);
+
+const stacks = new WeakMap<FailurePlace, string>();
+export const keepStack = (place: FailurePlace, stack: string): void => void stacks.set(place, stack);
+/** The stack of a check that has failed in this thread, from which a test runner prints its code frame. */
+export const stackAt = (place: FailurePlace): string | undefined => stacks.get(place);
 
 /** Turns a failed check into the violation of an invariant with the check's own name. */
 export const statedChecks: Invariant<CheckEvent> = {

@@ -8,7 +8,7 @@ import { type HistoryOptions, NotReadyError } from './sim.js';
 import type { Micros, Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Caveat } from '../core/run.js';
-import { type Evidence, keepEvidence } from './checks.js';
+import { type Evidence, keepEvidence, keepStack } from './checks.js';
 import { type HistoryViolation, NAMESAKE, RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
@@ -70,17 +70,21 @@ export const undecidedCheck = (check: string, { reason, remedy }: Undecided): Ca
   text: `The check '${check}' compared too little: ${reason}. ${remedy}`,
 });
 
-function notReady(error: unknown): NotReadyError {
-  if (error instanceof NotReadyError) return error;
-  throw error;
+/** An error of a check after which `eventually` tries again. */
+class Retried {
+  constructor(readonly error: Error) {}
 }
 
-function whenReady(check: () => unknown): unknown {
+function attempt(check: () => unknown, isRetried: (error: unknown) => boolean): unknown {
+  const retried = (error: unknown): Retried => {
+    if (isRetried(error)) return new Retried(error as Error);
+    throw error;
+  };
   try {
     const seen = check();
-    return isPromise(seen) ? seen.then(undefined, notReady) : seen;
+    return isPromise(seen) ? seen.then(undefined, retried) : seen;
   } catch (error) {
-    return notReady(error);
+    return retried(error);
   }
 }
 
@@ -105,7 +109,7 @@ export class Checks {
   readonly #platform: Platform;
   readonly #stage: Stage<unknown>;
   readonly #isFunctionInCheck: () => boolean;
-  readonly #placeOf: Environment['placeOf'];
+  readonly #environment: Environment | undefined;
   readonly #always = new Map<string, { readonly check: () => boolean | string | void; readonly call: Error }>();
   /** Invariants that were never evaluated so far. */
   readonly #unchecked = new Set<string>();
@@ -120,7 +124,7 @@ export class Checks {
     this.#platform = platform;
     this.#stage = stage;
     this.#isFunctionInCheck = environment?.isFunctionInCheck ?? (() => true);
-    this.#placeOf = environment?.placeOf;
+    this.#environment = environment;
   }
 
   /** @param finding identifies an assertion of this package, which has no place in the user's code. */
@@ -157,15 +161,23 @@ export class Checks {
     let quietMicros = 0;
     let idleMicros = 0;
     let hasComplained = false;
+    let hasAsserted = false;
+    const library = this.#stage.option?.('retriesAssertions') === true ? this.#environment : undefined;
+    const isRetried = (error: unknown): boolean => error instanceof NotReadyError || library?.assertionOf?.(error) !== undefined;
     for (;;) {
       const [begun, since] = [clock.monotonicMicros(), this.#stage.quietSinceMicros()];
-      const result = whenReady(check);
+      const onlyAsserts = library?.watchAssertions?.(check);
+      const result = attempt(check, isRetried);
       const returned = isPromise(result) ? await result : result;
-      const seen = returned instanceof NotReadyError ? returned.message : returned;
+      const error = returned instanceof Retried ? returned.error : undefined;
+      const assertion = library?.assertionOf?.(error);
+      const seen = assertion?.summary ?? error?.message ?? returned;
+      hasAsserted ||= assertion !== undefined;
       // Without an earlier complaint, undefined is more likely a misspelled field or a missing `return`.
       const hasNoComplaintLeft = hasComplained && (seen === undefined || seen === null);
       const isInline = (): boolean => String(check).includes(String(seen));
-      if (hasNoComplaintLeft || (typeof seen !== 'string' && this.#holds('eventually', name, seen, isInline))) {
+      const haveAssertionsHeld = seen === undefined && onlyAsserts?.(hasAsserted) === true;
+      if (hasNoComplaintLeft || haveAssertionsHeld || (typeof seen !== 'string' && this.#holds('eventually', name, seen, isInline))) {
         this.#waits.delete(wait);
         return this.#stage.held?.(name, 1);
       }
@@ -178,7 +190,7 @@ export class Checks {
           name,
           message,
           typeof seen === 'string' ? seen : `it did not happen${seen === false ? '' : `; the check returned ${String(seen)}`}`,
-          { ...this.#located(call, seen), isTimeout: true },
+          { ...this.#located(assertion === undefined ? call : (error ?? call), seen), isTimeout: true },
         );
         throw new AssertionFailed(message);
       }
@@ -314,8 +326,10 @@ export class Checks {
   }
 
   #located(call: Error, message?: unknown): Evidence {
-    const place = this.#placeOf?.(call, typeof message === 'string' ? message : undefined);
-    return place === undefined ? {} : { place };
+    const place = this.#environment?.placeOf?.(call, typeof message === 'string' ? message : undefined);
+    const assertion = this.#environment?.assertionOf?.(call);
+    if (place !== undefined) keepStack(place, call.stack ?? '');
+    return { ...(place && { place }), ...(assertion && { assertion }) };
   }
 
   /**

@@ -29,6 +29,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   strict: true,
   failsOnCrash: true,
   failsOnHandlerAssertion: true,
+  retriesAssertions: true,
   needsPassingRun: true,
   timeInCallbacks: true,
 };

@@ -119,11 +119,11 @@ export interface Sim {
   always(name: string, check: () => boolean | string | void): void;
   /**
    * Polls `check` until it returns true or resolves to true. Instead of false, it may give a string that says what is missing. Fails the
-   * simulation after `withinMs` without faults. It polls every `intervalMs`, by default 10.
+   * simulation after `withinMs` without faults. It polls every `intervalMs`, by default 10. With `retriesAssertions`, it may consist of assertions.
    */
   eventually(
     name: string,
-    check: () => boolean | string | Promise<boolean | string>,
+    check: () => boolean | string | void | Promise<boolean | string | void>,
     options: { readonly withinMs: number; readonly intervalMs?: number },
   ): Promise<void>;
   /**
@@ -204,6 +204,8 @@ export interface SimulationOptions {
   readonly failsOnCrash?: boolean;
   /** Fails a run in which an assertion throws inside `host.handle`. Otherwise its client gets an error, and the run a caveat. */
   readonly failsOnHandlerAssertion?: boolean;
+  /** `sim.eventually` tries again after a failed `expect` or `node:assert`, and reports the last one. */
+  readonly retriesAssertions?: boolean;
   /** Makes a storm undecided if no run of the simulation has passed, even if all failures are accepted. */
   readonly needsPassingRun?: boolean;
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */

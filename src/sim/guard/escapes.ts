@@ -79,6 +79,20 @@ const excused = new WeakSet<object>();
 /** For a real resource that the simulation has made harmless, before the next microtask. */
 export const excuse = (resource: object): void => void excused.add(resource);
 
+let cancelsTimeout = false;
+
+/** Cancels the first real timeout that the action sets: the limit of a test runner, which would outlive the run. */
+export function withoutFirstTimeout<T>(action: () => T): T {
+  cancelsTimeout = true;
+  try {
+    return action();
+  } finally {
+    cancelsTimeout = false;
+  }
+}
+
+export const isCancellingTimeout = (): boolean => cancelsTimeout;
+
 function stackHere(): string {
   const limit = Error.stackTraceLimit;
   Error.stackTraceLimit = STACK_FRAMES;
@@ -124,6 +138,11 @@ function created(_id: number, kind: string, _trigger: number, resource: object):
   if (HARMLESS.has(kind)) return;
   const ambient = running();
   if (ambient === undefined || (asyncHooks !== undefined && resource instanceof asyncHooks.AsyncResource)) return;
+  if (kind === 'Timeout' && cancelsTimeout) {
+    cancelsTimeout = false;
+    void Promise.resolve().then(() => unguarded(() => clearTimer?.(resource)));
+    return;
+  }
   const caller =
     kind === 'Immediate' || kind === 'Timeout' ? callersOf(created, CALLER_FRAMES).find((file) => !TIMER_FRAME.test(file)) : undefined;
   if (kind === 'Timeout' && SOCKET_FRAME.test(caller ?? '')) {

@@ -1,7 +1,7 @@
 /** Decides what follows when a program fails: a handler of its own takes the error, its supervisor restarts it, or the run ends. */
 import type { Micros, NodeId } from '../../core/ports.js';
 import { refusalIn } from '../../core/refusal.js';
-import type { Caveat } from '../../core/run.js';
+import type { Caveat, Run } from '../../core/run.js';
 import type { Scenario } from '../../core/scenario.js';
 import type { TraceListener } from '../../core/trace.js';
 import { UsageError } from '../../core/usage-error.js';
@@ -18,18 +18,21 @@ import { failedExit, restarted, UncaughtErrors } from './restart-caveats.js';
 import { type Ignored, isOn, strictError } from '../../core/ignored-input.js';
 import { optionOf, type Switches } from '../../core/defaults.js';
 
+/** What a run says about the error that has ended it. */
+export type Thrown = Pick<Run, 'thrown' | 'assertion'>;
+
 export interface FailuresOptions {
   readonly kernel: Kernel;
   readonly hosts: HostControl;
   readonly plan: FaultPlan;
-  readonly scenario: Pick<Scenario, 'judgesRestarts'> & Switches;
+  readonly scenario: Pick<Scenario, 'judgesRestarts' | 'environment'> & Switches;
   /** Those of the scenario, with the defaults of the case. */
   readonly switches: Switches;
   readonly ledger: Ledger | undefined;
   readonly machines: ReadonlyMap<NodeId, Machine>;
   readonly caveat: (caveat: Caveat) => void;
   /** Ends the run with the verdict `crash`. */
-  readonly failRun: (reason: string, thrown?: string) => void;
+  readonly failRun: (reason: string, thrown?: Thrown) => void;
 }
 
 /** An error of a check reaches the program that emitted the event. If that caught it or was restarted, the run would pass unchecked. */
@@ -84,18 +87,20 @@ export class Failures {
     }
     if (!process.alive && (!process.hasReturned || hosts.isSupervised(process.node))) return;
     const { event, text, whole, kind } = crashOf(error);
+    const assertion = this.#options.scenario.environment?.assertionOf?.(error);
+    const described: Thrown = { thrown: kind, ...(assertion && { assertion: { ...assertion, host: process.node } }) };
     kernel.emit(process, event, () => ({ error: text }));
     this.#options.ledger?.failed(process, whole);
     const machine = machines.get(process.node);
     this.refusal ??= refusalIn(text);
     if (this.refusal === undefined && machine !== undefined && hosts.failed(process, machine)) {
-      if (this.#reportUncaught(process, text, whole, kind)) this.#restarts(process, whole);
+      if (this.#reportUncaught(process, text, whole, described)) this.#restarts(process, whole);
       return;
     }
     if (process.failsRun && error instanceof UsageError) this.#badInput = error.message;
     // A Node program has no `sim`, so its errors are those of the system.
     else if (error instanceof UsageError && process.idle === undefined) this.#misuse ??= error.message;
-    failRun(`${process.node} crashed: ${whole}`, kind);
+    failRun(`${process.node} crashed: ${whole}`, described);
   }
 
   /** A program has used something real. */
@@ -153,11 +158,11 @@ export class Failures {
   }
 
   /** A process that is restarted has died of this error. Returns whether the run goes on. @param whole with its stack */
-  #reportUncaught({ node }: Process, error: string, whole = error, kind?: string): boolean {
+  #reportUncaught({ node }: Process, error: string, whole = error, described?: Thrown): boolean {
     const { scenario, switches, caveat, failRun } = this.#options;
     if (scenario.judgesRestarts === true) return true;
     if (isOn(optionOf(switches, 'failsOnCrash'))) {
-      failRun(`${node} crashed: ${whole}\n${FOR_INTENDED_CRASH}`, kind);
+      failRun(`${node} crashed: ${whole}\n${FOR_INTENDED_CRASH}`, described);
       return false;
     }
     const named = this.#uncaught.caveatOf(node, error, scenario.failsOnCrash === false);

@@ -8,7 +8,9 @@ export interface ResultInput {
   readonly run: Case;
   readonly withinBudget: boolean;
   /** Why the run ended early, if it did. */
-  readonly ended: { readonly verdict: Verdict; readonly reason: string; readonly thrown?: string | undefined } | undefined;
+  readonly ended:
+    | { readonly verdict: Verdict; readonly reason: string; readonly thrown?: Pick<Run, 'thrown' | 'assertion'> | undefined }
+    | undefined;
   readonly pending: readonly string[];
   readonly tcp: { waiting(): readonly string[]; halfOpen(): readonly { readonly node: string; readonly to: string }[] };
   readonly invariants: InvariantChecker;
@@ -57,7 +59,7 @@ export function resultOf(input: ResultInput): Run {
     verdict,
     withinBudget: input.withinBudget,
     ...(reason === undefined ? {} : { reason }),
-    ...(verdict === 'crash' && input.ended?.thrown !== undefined && { thrown: input.ended.thrown }),
+    ...(verdict === 'crash' && input.ended?.thrown),
     violations,
     pending: input.pending,
     ...(waiting.length === 0 ? {} : { waiting }),

@@ -10,7 +10,7 @@ import { SimCalendar } from './calendar.js';
 import { SimCluster } from '../database/cluster.js';
 import { correctCauses } from '../trace/causes.js';
 import { spreadOf } from '../hosts/clock.js';
-import { failingOnError, Failures } from '../hosts/failures.js';
+import { failingOnError, Failures, type Thrown } from '../hosts/failures.js';
 import { checkBudget, checkInput, ignoredParts } from './check-input.js';
 import { unknownHostCaveats } from '../injection/effect-filter.js';
 import { FaultPlan } from '../injection/fault-plan.js';
@@ -420,7 +420,7 @@ export class Simulation<Parts> {
     return machine;
   }
 
-  #crash(reason: string, thrown?: string): void {
+  #crash(reason: string, thrown?: Thrown): void {
     this.#verdict ??= { verdict: 'crash', reason, thrown };
     this.#kernel.stop();
   }

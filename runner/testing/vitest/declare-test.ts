@@ -1,0 +1,130 @@
+/** Turns the arguments of `simTest` into tests of Vitest. */
+import { beforeAll, type RunnerTestCase, type TestContext } from 'vitest';
+import type { Callable } from '../../../src/core/ambient.js';
+import { optionOf, type Switches } from '../../../src/core/defaults.js';
+import { isOn, keepIgnored } from '../../../src/core/ignored-input.js';
+import { knownOptions, type OptionNames, unknownOptions } from '../../../src/core/options.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import { UsageError } from '../../../src/core/usage-error.js';
+import { simulation } from '../../../src/node/simulation.js';
+import { lateOptions } from '../../../src/simulation-api/settings.js';
+import type { Sim, SimulationProgram } from '../../../src/simulation-api/sim.js';
+import { CHECK_OPTIONS, type CheckOptions, checkOf } from '../check.js';
+import { seedsOf } from '../check-seeds.js';
+import { configOfTest } from '../config-checks.js';
+import { vitestCommand } from '../runner-command.js';
+import { withProgramsKnown } from '../vitest-programs.js';
+import { checkVitest, collecting } from './internals.js';
+import { withSourceOf } from './run-fixtures.js';
+import type { SimTestOptions } from './sim-test-types.js';
+import { takeHooks } from './suite-hooks.js';
+import { TestRuns } from './test-runs.js';
+
+/** `test` with its modifiers, or a table of it. */
+export interface Declarer {
+  /** Takes a name, options and a function, whose last argument is the context. */
+  readonly declare: Callable;
+  readonly hasFixtures: boolean;
+  /** Whether the function of the test names fixtures in the place where Vitest looks for them. */
+  readonly readsFixtures: boolean;
+  argumentsOf(row: unknown, sim: Sim, body: Callable): readonly unknown[];
+}
+
+const TIMEOUT_MS = 120_000;
+/** The longest delay of a timer. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+
+const OF_VITEST = {
+  timeout: true,
+  retry: true,
+  repeats: true,
+  concurrent: true,
+  sequential: true,
+  skip: true,
+  only: true,
+  todo: true,
+  fails: true,
+  tags: true,
+  meta: true,
+} as const;
+const OPTIONS: OptionNames<SimTestOptions> = { ...CHECK_OPTIONS, ...OF_VITEST, hooksInRuns: true };
+
+interface Task {
+  readonly name: string;
+  readonly suite?: Task | undefined;
+}
+
+const namesOf = ({ name, suite }: Task): readonly string[] => [...(suite === undefined ? [] : namesOf(suite)), name];
+
+/** Undefined for a name. */
+function givenScenario(first: unknown, body: unknown): Scenario | undefined {
+  if (typeof first === 'string' || (typeof first === 'function' && body !== undefined)) return undefined;
+  const scenario = first as Scenario | undefined;
+  if (typeof scenario?.client !== 'function') {
+    throw new UsageError('simTest takes a simulation, or a name and a function; check that the simulation is exported and imported');
+  }
+  if (body !== undefined)
+    throw new UsageError(`simTest '${scenario.summary}' got a simulation and a function, which would never run; remove one`);
+  return scenario;
+}
+
+/** The id of a simulation consists of the Latin letters and digits of its name, which that of a test may lack. */
+const simulationNamed = (name: string, body: unknown): Scenario =>
+  simulation(/[a-z\d]/i.test(name) ? name : `test ${name}`, body as SimulationProgram);
+
+/** A number after the function is what one test may take, and so one seed. */
+function timeoutOf(options: SimTestOptions, last: unknown): number {
+  if (typeof last !== 'number') return options.timeout ?? TIMEOUT_MS;
+  return last === 0 ? 0 : Math.min(TIMEOUT_MS_MAX, Math.max(TIMEOUT_MS, last * seedsOf(options, process.env).length));
+}
+
+/** The config can be loaded only after the tests are declared. */
+function takeHooksIfWanted(task: RunnerTestCase, own: Switches): void {
+  beforeAll(async () => {
+    if (task.mode === 'skip' || task.mode === 'todo') return;
+    const config = await configOfTest(task.file.filepath);
+    const switches = { defaults: own.defaults ?? config?.defaults, hooksInRuns: own.hooksInRuns ?? config?.hooksInRuns };
+    if (isOn(optionOf(switches, 'hooksInRuns'))) takeHooks(task);
+  }, TIMEOUT_MS);
+}
+
+export function declareTest(declarer: Declarer, first: unknown, second: unknown = {}, third?: unknown): void {
+  const isBodyFirst = typeof second === 'function';
+  const given = (isBodyFirst ? {} : second) as SimTestOptions;
+  const body = (isBodyFirst ? second : third) as Callable | undefined;
+  const scenario = givenScenario(first, body);
+  const name = scenario?.summary ?? (typeof first === 'function' ? first.name : String(first));
+  const ignored = isBodyFirst
+    ? lateOptions('simTest', name, typeof third === 'number' ? undefined : third)
+    : unknownOptions(`simTest '${name}'`, given, OPTIONS);
+  const options: SimTestOptions = knownOptions(given, OPTIONS);
+  if (declarer.hasFixtures && options.hooksInRuns === false) {
+    throw new UsageError(`simTest '${name}' has fixtures, which need their hooks in each run; remove hooksInRuns: false`);
+  }
+  const ofRuns = keepIgnored(knownOptions<CheckOptions>(options, CHECK_OPTIONS), ignored);
+  const checks = new Map<RunnerTestCase, ReturnType<typeof checkOf>>();
+
+  async function test(...args: readonly unknown[]): Promise<void> {
+    const { task, signal } = args.at(-1) as TestContext;
+    checkVitest(task);
+    const file = task.file.filepath;
+    const runs = new TestRuns(task, body && ((sim) => body(...declarer.argumentsOf(args[0], sim, body))));
+    const check = checks.get(task);
+    if (check === undefined)
+      throw new UsageError(`this Vitest has not listed the test '${name}' in its suite; use check(), or update kelpie-dst`);
+    const runSeeds = (): Promise<void> =>
+      check({ file, signal, runs, printsDiffs: true, again: (seed) => vitestCommand(file, namesOf(task), seed) });
+    await withProgramsKnown(file, () => runs.test(runSeeds));
+  }
+
+  const { tasks } = collecting.getCurrentSuite();
+  const declaredBefore = tasks.length;
+  const source = declarer.readsFixtures && body !== undefined ? body : () => undefined;
+  declarer.declare(name, { ...knownOptions(options, OF_VITEST), timeout: timeoutOf(options, third) }, withSourceOf(source, test));
+  for (const task of tasks.slice(declaredBefore)) {
+    if ((scenario ?? body) === undefined && (task.mode === 'todo' || task.mode === 'skip')) continue;
+    // Here, so that a wrong option or seed is an error even if a filter skips the test.
+    checks.set(task, checkOf('simTest', scenario ?? simulationNamed(task.name, body), ofRuns, scenario !== undefined));
+    takeHooksIfWanted(task, { defaults: options.defaults ?? scenario?.defaults, hooksInRuns: declarer.hasFixtures || options.hooksInRuns });
+  }
+}

@@ -1,0 +1,87 @@
+/** All that `simTest` uses of Vitest beyond its test API. ARCHITECTURE.md lists the parts that are not public. */
+import * as vitest from 'vitest';
+import type { RunnerTestCase, RunnerTestSuite, TestContext } from 'vitest';
+import type { Callable } from '../../../src/core/ambient.js';
+import { UsageError } from '../../../src/core/usage-error.js';
+import { isCancellingTimeout, withoutFirstTimeout } from '../../../src/sim/guard/escapes.js';
+import { asObject, globalObject, isSimulating, memberOf } from '../../../src/sim/guard/gate.js';
+
+export type Hook = (context: TestContext, suite: RunnerTestSuite) => unknown;
+export type AroundHook = (runTest: () => Promise<void>, context: TestContext, suite: RunnerTestSuite) => unknown;
+
+export interface Hooks {
+  readonly beforeEach: Hook[];
+  readonly afterEach: Hook[];
+  /** Since Vitest 4.1. */
+  readonly aroundEach?: AroundHook[];
+}
+
+interface Collecting {
+  readonly getCurrentSuite: () => { readonly tasks: readonly RunnerTestCase[] };
+  readonly getSuiteHooks: (suite: RunnerTestSuite) => Hooks;
+}
+
+/** Vitest 4.0 has these functions in an entry that Vitest 5 lacks. */
+async function fromSuiteEntry(entry = 'vitest/suite'): Promise<Collecting> {
+  const exported = (await import(entry)) as Collecting & { readonly getHooks: Collecting['getSuiteHooks'] };
+  return { getCurrentSuite: exported.getCurrentSuite, getSuiteHooks: exported.getHooks };
+}
+
+export const collecting = (memberOf(vitest, 'TestRunner') as Collecting | undefined) ?? (await fromSuiteEntry());
+
+interface RuntimeConfig {
+  readonly sequence: { readonly hooks: 'stack' | 'list' | 'parallel' };
+  readonly expect: { readonly requireAssertions?: boolean };
+  readonly mockReset: boolean;
+}
+
+export const runtimeConfig = (): RuntimeConfig => memberOf(globalObject('__vitest_worker__'), 'config') as RuntimeConfig;
+
+/** Whether the test has taken its own `expect` from its context. Vitest then counts the assertions of that one. */
+export const hasOwnExpect = (context: TestContext): boolean => memberOf(context, '_local') === true;
+
+/** The timers that Vitest has saved before any test could fake them. */
+function safeTimers(): readonly object[] {
+  const keys = Object.getOwnPropertySymbols(globalThis).filter(({ description }) => description === 'vitest:SAFE_TIMERS');
+  return keys.flatMap((key) => asObject(Reflect.get(globalThis, key)) ?? []);
+}
+
+const WAITING_TIMERS = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'];
+
+/** Lets `vi.waitFor`, `vi.waitUntil` and `expect.poll` wait in simulated time. @param guarded the timers with the guard's functions */
+export function simulateWaiting(guarded: object): void {
+  for (const timers of safeTimers()) {
+    for (const name of WAITING_TIMERS) {
+      const real = memberOf(timers, name) as Callable;
+      const simulated = memberOf(guarded, name) as Callable;
+      Reflect.set(timers, name, (...args: unknown[]) => (isSimulating() && !isCancellingTimeout() ? simulated : real)(...args));
+    }
+  }
+}
+
+/** A hook that times out would cancel all seeds. In a run, `timeoutMs` limits it instead. */
+export function callWithoutTimeout<Args extends unknown[]>(hook: (...args: Args) => unknown, ...args: Args): unknown {
+  return hook.name === 'runWithTimeout' && isSimulating() ? withoutFirstTimeout(() => hook(...args)) : hook(...args);
+}
+
+function keepsCallbacks(task: RunnerTestCase): boolean {
+  task.context.onTestFinished(() => undefined, 1);
+  return task.onFinished?.pop()?.name === 'runWithTimeout';
+}
+
+const PROBES: Readonly<Record<string, (task: RunnerTestCase) => boolean>> = {
+  'its saved timers': () => safeTimers().length > 0,
+  'the config of its worker': () => memberOf(memberOf(runtimeConfig(), 'sequence'), 'hooks') !== undefined,
+  'the callbacks of a test': keepsCallbacks,
+  'the expect of a test': ({ context }) => '_local' in context,
+  'the state of snapshots': () => typeof memberOf(vitest.expect.getState().snapshotState, 'clearTest') === 'function',
+};
+
+/** Throws UsageError if this version of Vitest has changed one of the parts. */
+export function checkVitest(task: RunnerTestCase): void {
+  const changed = Object.entries(PROBES).flatMap(([part, probe]) => (probe(task) ? [] : part));
+  if (changed.length === 0) return;
+  throw new UsageError(
+    `this Vitest has changed internals that simTest relies on: ${changed.join(', ')}; use check(), or update kelpie-dst`,
+  );
+}

@@ -1,0 +1,102 @@
+/** One run of a simulation as one test of Vitest: it calls the hooks, and takes over what Vitest collects for the whole test. */
+import type { RunnerTestCase, TestContext } from 'vitest';
+import { assertionOf } from '../../../src/node/assertions/failed-assertions.js';
+import { NotReadyError, type Sim } from '../../../src/simulation-api/sim.js';
+import type { AssertionCounts } from './assertion-counts.js';
+import type { RunHooks } from './run-hooks.js';
+
+export type SoftError = NonNullable<NonNullable<RunnerTestCase['result']>['errors']>[number];
+
+/** Vitest has turned the error into data already. */
+const thrownAgain = ({ message, stack, diff }: SoftError): Error =>
+  Object.assign(new Error(message), { name: 'AssertionError', stack, diff });
+
+export class TestRun {
+  readonly annotations: Parameters<TestContext['annotate']>[] = [];
+  /** Failed soft assertions, except one that the run has failed with. */
+  readonly softErrors: SoftError[] = [];
+  onFailed: RunnerTestCase['onFailed'];
+  /** What `skip` of the context has thrown. */
+  skip: Error | undefined;
+  readonly #task: RunnerTestCase;
+  readonly #counts: AssertionCounts;
+  readonly #hooks: RunHooks | undefined;
+  /** Of earlier retries. */
+  readonly #errorsBefore: number;
+  #isOver = false;
+
+  /** @param hooks those that run inside the simulation */
+  constructor(task: RunnerTestCase, counts: AssertionCounts, hooks: RunHooks | undefined) {
+    this.#task = task;
+    this.#counts = counts;
+    this.#hooks = hooks;
+    this.#errorsBefore = task.result?.errors?.length ?? 0;
+  }
+
+  /** Calls the function of the test, at once if nothing comes before it. */
+  start(sim: Sim, body: (sim: Sim) => unknown): unknown {
+    const hooks = this.#hooks;
+    const argument = this.#withContext(sim);
+    return hooks?.hasSetup === true ? hooks.setUp().then(() => hooks.inScope(() => body(argument))) : body(argument);
+  }
+
+  /** Waits for the function of the simulation, cleans up, and throws the first error. */
+  async finish(client: Promise<void>): Promise<void> {
+    const errors: unknown[] = [];
+    const note = (error: unknown): void => {
+      // A cleanup may change the values.
+      assertionOf(error);
+      if (!this.takesSkip(error)) errors.push(error);
+    };
+    try {
+      await client;
+      if (this.#hooks !== undefined && this.#task.promises?.length) await Promise.all(this.#task.promises);
+      this.#counts.check(this.#hooks !== undefined);
+    } catch (error) {
+      note(error);
+    }
+    this.#isOver = true;
+    for (const cleanup of this.#hooks?.cleanups() ?? []) await cleanup().catch(note);
+    this.takeSoftErrors();
+    if (errors.length > 0) throw errors[0];
+    const soft = this.softErrors.shift();
+    if (soft !== undefined) throw thrownAgain(soft);
+  }
+
+  /** Whether the error comes from `skip`, which then concerns only this run. */
+  takesSkip(error: unknown): boolean {
+    const { result } = this.#task;
+    if (result?.pending !== true) return false;
+    result.pending = false;
+    this.skip = error as Error;
+    return true;
+  }
+
+  takeSoftErrors(): void {
+    const { result } = this.#task;
+    if (result?.errors === undefined) return;
+    this.softErrors.push(...result.errors.splice(this.#errorsBefore));
+    result.state = 'run';
+  }
+
+  /** `sim`, through which the context of the test shows. */
+  #withContext(given: Sim): Sim {
+    const { context } = this.#task;
+    // Cleanups after a failure must not violate an invariant.
+    const always: Sim['always'] = (name, check) =>
+      given.always(name, () => {
+        if (this.#isOver) throw new NotReadyError('the test is over');
+        return check();
+      });
+    const hasHooks = this.#hooks !== undefined;
+    const sim = hasHooks ? { ...given, always } : given;
+    // Vitest assigns the fixture of this name when a hook first needs it.
+    Object.defineProperty(context, 'sim', { get: () => sim, set: () => undefined, configurable: true });
+    // A fixture may have a name such as `host`.
+    const ownerOf = (key: PropertyKey): object => (key in sim && !(hasHooks && Object.hasOwn(context, key)) ? sim : context);
+    return new Proxy(sim, {
+      get: (_sim, key): unknown => Reflect.get(ownerOf(key), key),
+      set: (_sim, key, value) => Reflect.set(ownerOf(key), key, value),
+    });
+  }
+}

@@ -1,0 +1,123 @@
+/** The runs of one test. It resets Vitest's state between them, and gives Vitest what the reported run has left. */
+import { expect, type RunnerTestCase, type TestContext } from 'vitest';
+import type { Run } from '../../../src/core/run.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import { modeOf } from '../../../src/core/scenario-mode.js';
+import { frozenValue } from '../../../src/node/assertions/frozen-value.js';
+import { simulation } from '../../../src/node/simulation.js';
+import { simulate } from '../../../src/sim/simulate.js';
+import type { Simulated } from '../../../src/sim/simulate-options.js';
+import { plainCase } from '../../../src/simulation-api/discovery.js';
+import type { Sim } from '../../../src/simulation-api/sim.js';
+import { surroundRuns, watched } from '../run-here.js';
+import { AssertionCounts } from './assertion-counts.js';
+import { RunHooks } from './run-hooks.js';
+import { watchMocks } from './run-mocks.js';
+import { hasOwnHooks, hooksOf, type SuiteHooks } from './suite-hooks.js';
+import { type SoftError, TestRun } from './test-run.js';
+
+const HOOKS_RAN_ONCE =
+  "The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or defaults: '0.7'.";
+
+/** For a run that has ended before its cleanup. Outside of a simulation, that would reach the real disk and wait in real time. */
+async function cleanUpApart(cleanup: () => Promise<unknown>): Promise<void> {
+  const scenario = simulation('cleanup', async () => void (await cleanup()));
+  await watched((watching) => simulate(plainCase(scenario), { scenario, faults: [], ...watching }));
+}
+
+export class TestRuns {
+  readonly #task: RunnerTestCase;
+  readonly #body: ((sim: Sim) => unknown) | undefined;
+  readonly #suites: readonly SuiteHooks[];
+  readonly #counts: AssertionCounts;
+  readonly #failed = new WeakMap<Run, TestRun>();
+  /** The latest run, and in the end the reported one. */
+  #current: TestRun | undefined;
+  #hasRunToItsEnd = false;
+
+  /** @param body undefined for a simulation from a file. Its hooks run around each run, so that a command can replay its cases. */
+  constructor(task: RunnerTestCase, body: ((sim: Sim) => unknown) | undefined) {
+    this.#task = task;
+    this.#body = body;
+    this.#suites = hooksOf(task);
+    this.#counts = new AssertionCounts(task.context);
+  }
+
+  adapt(scenario: Scenario): Scenario {
+    const body = this.#body;
+    const client: Scenario['client'] = (...args) => {
+      const running = scenario.client(...args);
+      return this.#current?.finish(running) ?? running;
+    };
+    const changed = {
+      ...(modeOf(scenario).isDiscovered && { client }),
+      ...(body && { parts: { program: (sim: Sim): unknown => this.#current?.start(sim, body) } }),
+    };
+    // Descriptors, because a simulation has getters for what its first run finds out.
+    const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };
+    const adapted = Object.create(Object.getPrototypeOf(scenario) as object, fields) as Scenario;
+    surroundRuns(adapted, (work) => this.#around(work));
+    return adapted;
+  }
+
+  reported(run: Run): readonly string[] {
+    this.#current = this.#failed.get(run) ?? this.#current;
+    return hasOwnHooks(this.#task) || this.#suites.length === 0 ? [] : ['', HOOKS_RAN_ONCE];
+  }
+
+  /** Runs all seeds. The test is skipped if each of them has skipped itself. */
+  async test(runSeeds: () => Promise<void>): Promise<void> {
+    const task = this.#task;
+    const { context } = task;
+    const { annotate } = context;
+    // Vitest would send it to its main process in the middle of a run.
+    const keep = async (...args: Parameters<TestContext['annotate']>): Promise<object> => {
+      this.#current?.annotations.push(args);
+      return { message: args[0], type: typeof args[1] === 'string' ? args[1] : 'notice' };
+    };
+    Object.assign(context, { annotate: keep });
+    try {
+      await runSeeds();
+    } catch (error) {
+      const others = this.#current?.softErrors ?? [];
+      if (task.result !== undefined) task.result.errors = [...(task.result.errors ?? []), ...(frozenValue(others) as SoftError[])];
+      task.onFailed = [...(task.onFailed ?? []), ...(this.#current?.onFailed ?? [])];
+      throw error;
+    } finally {
+      Object.assign(context, { annotate });
+      for (const args of this.#current?.annotations ?? []) await annotate(...args);
+    }
+    if (!this.#hasRunToItsEnd && this.#current?.skip !== undefined) throw this.#current.skip;
+  }
+
+  async #around<T extends Simulated | void>(work: () => Promise<T>): Promise<T> {
+    const task = this.#task;
+    const hooks = hasOwnHooks(task) ? new RunHooks(task, this.#suites) : undefined;
+    const areHooksInside = this.#body !== undefined;
+    const run = new TestRun(task, this.#counts, areHooksInside ? hooks : undefined);
+    const callbacksBefore = task.onFailed?.length ?? 0;
+    const undoMocks = hooks && watchMocks();
+    this.#current = run;
+    this.#counts.beginRun();
+    if (hooks !== undefined) expect.getState().snapshotState.clearTest(task.id);
+    try {
+      if (!areHooksInside) await hooks?.setUp();
+      const result = await work();
+      if (result?.run.verdict !== 'pass') {
+        run.takeSoftErrors();
+        // Assertions that the run has left unfinished would never settle.
+        task.promises = [];
+        if (result !== undefined) this.#failed.set(result.run, run);
+      } else this.#hasRunToItsEnd ||= run.skip === undefined;
+      return result;
+    } finally {
+      try {
+        for (const cleanup of hooks?.cleanups() ?? []) await (areHooksInside ? cleanUpApart(cleanup) : cleanup());
+      } finally {
+        run.onFailed = task.onFailed?.splice(callbacksBefore);
+        this.#counts.endRun();
+        undoMocks?.();
+      }
+    }
+  }
+}
