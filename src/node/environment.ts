@@ -45,6 +45,8 @@ import { withLinuxFlags } from './linux/real-flags.js';
 import { separateChunks } from './http/separate-chunks.js';
 import { watchAssertions } from './assertions/asserting-checks.js';
 import { assertionOf } from './assertions/failed-assertions.js';
+import { writeThrough } from './net/socket-handle.js';
+import { fetchOfThread, isHttpMocked, isMockAgent } from './http/mocked-http.js';
 
 /** What Node keeps for a process, made when it is first used. */
 class NodeProcess {
@@ -57,6 +59,8 @@ class NodeProcess {
   program: ProgramOptions | undefined;
   /** See `pinnedEnvironment`. */
   isPinned = false;
+  /** See `testEnvironment`. */
+  isOfTest = false;
   #web: OwnWeb | undefined;
   #sockets: WebFetch | undefined;
   #files: typeof fs | undefined;
@@ -66,6 +70,11 @@ class NodeProcess {
     this.process = process;
     this.log = new RequestLog(process);
     this.dns = new Dns(process);
+  }
+
+  /** Whether it uses `fetch` and the classes of the thread. */
+  get sharesWeb(): boolean {
+    return this.program === undefined && (this.isOfTest || isHttpMocked());
   }
 
   get web(): WebFetch {
@@ -81,6 +90,7 @@ class NodeProcess {
 
   /** For packages that take the dispatcher of `fetch` from the global object. @param hosts the one that the host has there */
   dispatcher(key: symbol, hosts: object): object {
+    if (this.program === undefined && isMockAgent(hosts)) return hosts;
     const own = this.#ownWeb.dispatcher(key) ?? this.#dispatchers.get(key) ?? (Reflect.construct(hosts.constructor, []) as object);
     this.#dispatchers.set(key, own);
     return own;
@@ -134,7 +144,9 @@ function serves({ log, process, isPinned }: NodeProcess, server: net.Server): ()
 /** Characters of a body that the log of requests shows. */
 const LOGGED_BODY_MAX = 60;
 
-const fetched: Provided = async ({ web, log }, { args }) => {
+const fetched: Provided = async (own, { args, original: ofThread }) => {
+  const { log } = own;
+  const web = own.sharesWeb ? fetchOfThread(ofThread) : own.web;
   const [resource, init] = args as Parameters<typeof fetch>;
   // Undici rejects it, and says why.
   if (typeof resource === 'string' && !URL.canParse(resource)) return web.fetch(resource, init);
@@ -151,6 +163,11 @@ const fetched: Provided = async ({ web, log }, { args }) => {
     throw error;
   }
 };
+
+const webClass =
+  (name: keyof WebFetch): Provided =>
+  (own) =>
+    own.sharesWeb ? NOT_PROVIDED : own.web[name];
 
 const unheardSignal = (node: string): Caveat => ({
   id: `signal/${node}`,
@@ -176,6 +193,7 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
   ...Object.fromEntries(Object.entries(FIGURES).map(([api, figure]): [string, Provided] => [api, ({ process }) => figure(process)])),
   'net.Socket.connect': (own, call) => connect(own, call, own.connectDefaults),
   'net.Socket.setTimeout': (_own, call) => setSocketTimeout(call),
+  'net.Socket._writeGeneric': (_own, call) => writeThrough(call),
   'net.Server.listen': (own, call) => listen(own, call, () => serves(own, call.receiver as net.Server)),
   ...each(
     [
@@ -253,10 +271,10 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
   'navigator.locks': ({ process }) => locksOf(process),
   'process.pid': ({ process }) => process.pid,
   fetch: fetched,
-  Request: ({ web }) => web.Request,
-  Response: ({ web }) => web.Response,
-  Headers: ({ web }) => web.Headers,
-  FormData: ({ web }) => web.FormData,
+  Request: webClass('Request'),
+  Response: webClass('Response'),
+  Headers: webClass('Headers'),
+  FormData: webClass('FormData'),
   WebSocket: ({ sockets }, { args }) => new sockets.WebSocket(...args),
   EventSource: ({ web }, { args }) => new web.EventSource(...args),
 };
@@ -326,3 +344,16 @@ export const pinnedEnvironment: Environment = {
     return nodeEnvironment.attach(process);
   },
 };
+
+/** For the function of a test, whose modules may have made or extended a `Request` before the run. Call it outside of a run. */
+export function testEnvironment(): Environment {
+  // Loads the `fetch` of the thread, so that the guard finds its dispatcher.
+  void globalThis.Request.name;
+  return {
+    ...nodeEnvironment,
+    attach(process) {
+      ownOf(process).isOfTest = true;
+      return nodeEnvironment.attach(process);
+    },
+  };
+}

@@ -15,6 +15,7 @@ import { RunHooks } from './run-hooks.js';
 import { watchMocks } from './run-mocks.js';
 import { hasOwnHooks, hooksOf, type SuiteHooks } from './suite-hooks.js';
 import { type SoftError, TestRun } from './test-run.js';
+import { testEnvironment } from '../../../src/node/environment.js';
 
 const HOOKS_RAN_ONCE =
   "The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or defaults: '0.7'.";
@@ -51,7 +52,7 @@ export class TestRuns {
     };
     const changed = {
       ...(modeOf(scenario).isDiscovered && { client }),
-      ...(body && { parts: { program: (sim: Sim): unknown => this.#current?.start(sim, body) } }),
+      ...(body && { environment: testEnvironment(), parts: { program: (sim: Sim): unknown => this.#current?.start(sim, body) } }),
     };
     // Descriptors, because a simulation has getters for what its first run finds out.
     const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };

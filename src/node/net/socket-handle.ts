@@ -5,6 +5,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import type fs from 'node:fs';
 import net from 'node:net';
+import type { Call } from '../../core/ambient.js';
 import { Attached } from '../../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import type { KeepAlive, TcpAddress, TcpConnection, TcpFailure, TcpHandler, TlsHello, WriteFailure } from '../../core/tcp.js';
@@ -15,6 +16,7 @@ import { canonical, isLoopback, isWildcard, MAPPED, machineAt } from './addresse
 import { AwaitedReplies, isRead } from './awaited-replies.js';
 import { errorNumber, inside, keyOf, override, type SocketAddress, socketAddress } from './internals.js';
 import { findSocketFile } from './socket-files.js';
+import { NOT_PROVIDED } from '../../sim/guard/gate.js';
 
 const SECOND = 1_000_000;
 /** What libuv sets besides the delay. */
@@ -80,13 +82,19 @@ function written(isMany: boolean, data: unknown, encoding: BufferEncoding): Uint
 /** Replaces the method with which a socket writes to its handle, which takes only handles of Node. */
 const simulatedWrite: WriteGeneric = function (isMany, data, encoding, callback) {
   const own = inside(this);
-  const handle = handleOf(this);
-  if (own.connecting || own._handle === null || handle === undefined) return nodesWrite.call(this, isMany, data, encoding, callback);
+  const handle = own._handle;
+  if (own.connecting || !(handle instanceof SocketHandle)) return nodesWrite.call(this, isMany, data, encoding, callback);
   own._pendingData = null;
   own._pendingEncoding = '';
   own._unrefTimer();
   handle.write(written(isMany, data, encoding), callback);
 };
+
+/** Serves Node's own method, which a library that mocks HTTP calls for the requests that it lets through. */
+export function writeThrough({ receiver, args }: Call): unknown {
+  const { connecting, _handle: handle } = inside(receiver as net.Socket);
+  return connecting || !(handle instanceof SocketHandle) ? NOT_PROVIDED : Reflect.apply(simulatedWrite, receiver, args);
+}
 
 /** Node's own method accepts only its own handles. */
 function resetAndDestroy(this: net.Socket): net.Socket {
@@ -154,7 +162,8 @@ export class SocketHandle implements TcpHandler {
     this.#socket = socket;
     handles.set(socket, this);
     afterRun(this.process.names, () => closeParser(socket));
-    override(socket, '_writeGeneric', simulatedWrite);
+    // Libraries that mock HTTP take the writes of a socket in this way too.
+    if (!Object.hasOwn(socket, '_writeGeneric')) override(socket, '_writeGeneric', simulatedWrite);
     override(socket, 'resetAndDestroy', resetAndDestroy);
   }
 

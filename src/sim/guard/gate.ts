@@ -354,6 +354,8 @@ function keepingGlobal(key: PropertyKey, get: () => unknown): Callable {
   };
 }
 
+export const isStandIn = (value: unknown): boolean => isStand.has(value as Callable);
+
 /** Replaces a property under a rule. */
 export function ruled(target: object, key: PropertyKey, rule: Rule): Entry {
   return {

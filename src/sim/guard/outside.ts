@@ -243,7 +243,10 @@ export const outsideSections: readonly Section[] = [
   ...outsideModules.map(wholeModule),
   methods('net', 'Socket', ['connect'], NETWORK),
   methods('net', 'Server', ['listen'], NETWORK),
-  rules('net.Socket.prototype', () => classPrototype('net', 'Socket'), { setTimeout: provided('net.Socket.setTimeout') }),
+  rules('net.Socket.prototype', () => classPrototype('net', 'Socket'), {
+    setTimeout: provided('net.Socket.setTimeout'),
+    _writeGeneric: provided('net.Socket._writeGeneric'),
+  }),
   rules('http.OutgoingMessage.prototype', () => classPrototype('http', 'OutgoingMessage'), {
     _storeHeader: provided('http.OutgoingMessage._storeHeader'),
   }),
