@@ -25,9 +25,10 @@ import type { Shrunk } from '../campaigns/shrink/shrinking.js';
 import { versionsAlone } from '../campaigns/explain/versions-alone.js';
 import { explain } from '../../reports/explain.js';
 import { currentOrigin } from '../files/current-origin.js';
+import type { FaultName } from '../../src/core/fault-ids.js';
 
 export interface SeedOptions {
-  /** How many seeds, counted from 0; 100 when left out. */
+  /** How many seeds, counted from 0 or from KELPIE_FROM; 100 when left out. */
   readonly seeds?: number;
   /**
    * What always runs first, because it found a bug once: seeds, and paths of saved cases, relative to the test. Prefer cases: another version
@@ -35,7 +36,7 @@ export interface SeedOptions {
    */
   readonly keep?: readonly Seed[];
   /** Replaces the faults that the simulation draws. */
-  readonly faults?: 'none' | 'calm' | 'swarm' | readonly string[];
+  readonly faults?: 'none' | 'calm' | 'swarm' | readonly FaultName[];
 }
 
 export interface SeedFailure {

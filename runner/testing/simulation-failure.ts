@@ -10,10 +10,13 @@ function isShown(line: string): boolean {
   return file !== undefined && authorOfFile(file) !== PLATFORM;
 }
 
+/** The lines of a stack without those of Node and the simulator. */
+export const usersFrames = (stack = ''): readonly string[] => stack.split('\n').filter(isShown);
+
 function framesOf({ run, trace }: Simulated): readonly string[] {
   const place = run.violations[0]?.place;
   const stack = place === undefined ? run.reason : withRealPaths(stackAt(place) ?? '');
-  const frames = (stack ?? '').split('\n').filter(isShown);
+  const frames = usersFrames(stack);
   const line = trace.findLast((event) => event.source !== undefined)?.source;
   return frames.length > 0 || line === undefined ? frames : [`    at ${line}`];
 }

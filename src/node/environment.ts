@@ -16,6 +16,7 @@ import { isFunctionInCheck } from './inline-arguments.js';
 import { CURRENT_PROCESS } from './process/current-process.js';
 import { NEW_KEYS } from './crypto/new-keys.js';
 import { entryFile } from './loader/entry-file.js';
+import type { TestFiles } from './fs/test-files.js';
 import { filesOf } from './fs/files.js';
 import { Agents, HTTP_REQUEST, limitRequests, logged, RequestLog, storeHeader, withAgent } from './http/http.js';
 import { FIGURES } from './process/machine-figures.js';
@@ -47,6 +48,7 @@ import { watchAssertions } from './assertions/asserting-checks.js';
 import { assertionOf } from './assertions/failed-assertions.js';
 import { writeThrough } from './net/socket-handle.js';
 import { fetchOfThread, isHttpMocked, isMockAgent } from './http/mocked-http.js';
+import { TEST_HOST } from '../simulation-api/discovery.js';
 
 /** What Node keeps for a process, made when it is first used. */
 class NodeProcess {
@@ -61,6 +63,7 @@ class NodeProcess {
   isPinned = false;
   /** See `testEnvironment`. */
   isOfTest = false;
+  testFiles: TestFiles | undefined;
   #web: OwnWeb | undefined;
   #sockets: WebFetch | undefined;
   #files: typeof fs | undefined;
@@ -100,7 +103,10 @@ class NodeProcess {
   get files(): typeof fs {
     this.#files ??=
       ownProcessOf(this.process)?.files ??
-      filesOf(this.process, { print: (_stream, bytes) => void this.process.ambient.print?.(Buffer.from(bytes).toString()) });
+      filesOf(this.process, {
+        ...(this.testFiles && { surroundings: this.testFiles.showTo(this.process) }),
+        print: (_stream, bytes) => void this.process.ambient.print?.(Buffer.from(bytes).toString()),
+      });
     return this.#files;
   }
 
@@ -168,6 +174,13 @@ const webClass =
   (name: keyof WebFetch): Provided =>
   (own) =>
     own.sharesWeb ? NOT_PROVIDED : own.web[name];
+
+/** Lets `instanceof` with the global class accept an object of a process's own class. */
+function instanceOfGlobal(Own: WebFetch['WebSocket'], { original: Global, args }: Call): object {
+  const prototype: unknown = Global.prototype;
+  if (prototype instanceof EventTarget) Object.setPrototypeOf(Own.prototype, prototype);
+  return new Own(...args);
+}
 
 const unheardSignal = (node: string): Caveat => ({
   id: `signal/${node}`,
@@ -275,8 +288,8 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
   Response: webClass('Response'),
   Headers: webClass('Headers'),
   FormData: webClass('FormData'),
-  WebSocket: ({ sockets }, { args }) => new sockets.WebSocket(...args),
-  EventSource: ({ web }, { args }) => new web.EventSource(...args),
+  WebSocket: ({ sockets }, call) => instanceOfGlobal(sockets.WebSocket, call),
+  EventSource: ({ web }, call) => instanceOfGlobal(web.EventSource, call),
 };
 
 const FILE_FUNCTION = /^fs(\/promises)?\.(\w+)$/;
@@ -346,13 +359,14 @@ export const pinnedEnvironment: Environment = {
 };
 
 /** For the function of a test, whose modules may have made or extended a `Request` before the run. Call it outside of a run. */
-export function testEnvironment(): Environment {
+export function testEnvironment(files?: TestFiles): Environment {
   // Loads the `fetch` of the thread, so that the guard finds its dispatcher.
   void globalThis.Request.name;
   return {
     ...nodeEnvironment,
     attach(process) {
       ownOf(process).isOfTest = true;
+      if (process.node === TEST_HOST) ownOf(process).testFiles = files;
       return nodeEnvironment.attach(process);
     },
   };

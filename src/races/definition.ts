@@ -29,23 +29,31 @@ export type RaceHost =
       ProgramOptions);
 
 /** A value, or a function of what `setUp` has returned. */
+/** From this, the compiler infers the further methods of each host, such as `query` of `postgres()`. */
+type HostsWith<Methods> = {
+  readonly [Name in keyof Methods]: RaceHost | Serving<Methods[Name]> | { readonly program: Serving<Methods[Name]> };
+};
+type Serving<Methods> = { (): Promise<void>; methodsOf(handle: never): Methods };
+type HandlesWith<Methods> = { readonly [Name in keyof Methods]: HostHandle<unknown> & Methods[Name] } & Readonly<
+  Record<string, HostHandle<unknown>>
+>;
+
+type TrialName = 'start' | 'burst' | 'abort' | 'sigterm' | 'job' | 'webhook' | 'stall' | 'drop' | 'token' | (string & {});
+
 type FromSetup<Setup, T> = T | ((setup: Setup) => T);
 
 /** Paths are relative to the file. The options of a program, such as `env` and `ports`, are those of the app. */
-export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
+export interface RacesDefinition<Setup = unknown, Methods = Record<string, unknown>> extends ProgramOptions {
   /** The entry module of the service. */
   readonly app: string;
   /** Where requests go, such as `http://app:3000/api`. It names the host of the app. By default, the first port on which the app listens, even on `localhost`. */
   readonly url?: string;
   /** The other hosts, by name. They start before the app. An entry module that nothing connects to is a worker, and is killed too, unless it has `outside: true`. */
-  readonly hosts?: Readonly<Record<string, RaceHost>>;
+  readonly hosts?: HostsWith<Methods>;
   /** Prepares the data that the requests need: a list of requests, or a function that sends them. */
   readonly setUp?:
     | readonly RaceRequest[]
-    | ((
-        send: (request: RaceRequest) => Promise<RaceResponse>,
-        hosts: Readonly<Record<string, HostHandle<unknown>>>,
-      ) => Setup | Promise<Setup>);
+    | ((send: (request: RaceRequest) => Promise<RaceResponse>, hosts: HandlesWith<Methods>) => Setup | Promise<Setup>);
   /**
    * The requests that race, by name. Each must succeed alone, but a GET may return 404 at first. Responses to read-only GETs count as
    * state. A function is called again before each attempt if a request has a signature or an expired JWT.
@@ -107,7 +115,7 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
   /** The size of the disk of each instance of the app, and of each worker. Files take whole pages of 4,096 bytes. 256 MiB by default. */
   readonly diskBytes?: number;
   /** Kinds of trial to leave out: `start`, `burst`, `abort`, `sigterm`, `job`, `webhook`, `stall`, `drop` or `token`. */
-  readonly skip?: readonly string[];
+  readonly skip?: readonly TrialName[];
   /** 1 if the app never runs twice at the same time; 2 by default. 1 also holds for each worker without `instances` of its own. */
   readonly instances?: 1 | 2;
   /** The work of a request has ended when the service sends nothing for so many simulated milliseconds. By default 1,500, or more if it polls. */
@@ -259,11 +267,13 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
  *   requests: { order: ['POST', '/orders', { sku: 'mug' }] },
  * });
  */
-export function defineRaces<Setup = undefined>(definition: RacesDefinition<Setup>): RacesDefinition<Setup> {
+export function defineRaces<Setup = undefined, Methods = Record<string, unknown>>(
+  definition: RacesDefinition<Setup, Methods>,
+): RacesDefinition<Setup> {
   checkDefinition(definition as RacesDefinition);
   const file = fileOfCaller(defineRaces);
   if (file !== undefined) declared.set(definition, file);
-  return definition;
+  return definition as RacesDefinition<Setup>;
 }
 
 /** The file that has called `defineRaces`. */

@@ -36,7 +36,7 @@ export interface Discovery {
   readonly serverAnswers?: ServerAnswers | undefined;
 }
 
-const TEST_HOST: NodeId = 'test';
+export const TEST_HOST: NodeId = 'test';
 const ALWAYS_OFFERED: readonly Capability[] = ['schedule', 'clock', 'simulation'];
 /** Which events show that a simulation uses something that faults can act on. */
 const SHOWN_BY: Readonly<Record<string, Capability>> = { send: 'network', disk: 'disk', database: 'database', service: 'service' };

@@ -11,6 +11,7 @@ import type { ProgramOptions } from '../core/environment.js';
 import type { HostGroup, HostHandle, HostOptions, RestartPolicy } from '../core/hosts.js';
 import type { Defaults } from '../core/defaults.js';
 import type { RolloutKind } from '../core/rollout.js';
+import type { FaultName, FaultPattern } from '../core/fault-ids.js';
 
 /** A function that runs on a host of its own. It runs again when the host restarts. A host that handles requests stays up after it returns. */
 export type HostProgram<T> = (host: HostContext) => Promise<T> | T;
@@ -165,9 +166,9 @@ export interface OperationHistory {
 
 export interface SimulationOptions {
   /** Which faults to inject: `none` (default), `calm`, `swarm`, or the ids of faults ('kelpie-dst list faults'). */
-  readonly faults?: 'none' | 'calm' | 'swarm' | readonly string[];
+  readonly faults?: 'none' | 'calm' | 'swarm' | readonly FaultName[];
   /** Faults that the system does not claim to survive, by id or as a family such as `clock/*`. Seeds get them only if `faults` or a flag names them. */
-  readonly withoutFaults?: readonly string[];
+  readonly withoutFaults?: readonly FaultPattern[];
   /**
    * The only effects that faults may have, such as `['delay', 'partition']`, or such lists by host. A host without a list gets all.
    * With it, `faults` is `swarm` by default.

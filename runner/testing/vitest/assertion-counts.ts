@@ -11,13 +11,15 @@ const asAssertion = (error: Error | null | undefined): Error =>
 export class AssertionCounts {
   readonly #context: TestContext;
   /** Hooks that ran outside of the runs may have changed them. */
-  readonly #initial: Counts;
+  readonly #initial = new Map<ExpectStatic, Counts>();
   #hasAsserted = false;
 
   constructor(context: TestContext) {
     this.#context = context;
     const { assertionCalls, expectedAssertionsNumber = null } = this.#expect.getState();
-    this.#initial = { assertionCalls, expectedAssertionsNumber };
+    // Concurrent tests share the global `expect`.
+    if (context.task.concurrent !== true || hasOwnExpect(context))
+      this.#initial.set(this.#expect, { assertionCalls, expectedAssertionsNumber });
   }
 
   get #expect(): ExpectStatic {
@@ -25,7 +27,7 @@ export class AssertionCounts {
   }
 
   beginRun(): void {
-    this.#expect.setState(this.#initial);
+    this.#expect.setState(this.#initial.get(this.#expect) ?? { assertionCalls: 0, expectedAssertionsNumber: null });
   }
 
   /** Throws as Vitest does. @param needsOwn whether an assertion of another run does not satisfy `expect.hasAssertions` */

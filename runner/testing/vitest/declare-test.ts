@@ -19,6 +19,7 @@ import { withSourceOf } from './run-fixtures.js';
 import type { SimTestOptions } from './sim-test-types.js';
 import { takeHooks } from './suite-hooks.js';
 import { TestRuns } from './test-runs.js';
+import { withNodeBytes } from './node-bytes.js';
 
 /** `test` with its modifiers, or a table of it. */
 export interface Declarer {
@@ -82,7 +83,7 @@ function timeoutOf(options: SimTestOptions, last: unknown): number {
 function takeHooksIfWanted(task: RunnerTestCase, own: Switches): void {
   beforeAll(async () => {
     if (task.mode === 'skip' || task.mode === 'todo') return;
-    const config = await configOfTest(task.file.filepath);
+    const config = await withNodeBytes(() => configOfTest(task.file.filepath));
     const switches = { defaults: own.defaults ?? config?.defaults, hooksInRuns: own.hooksInRuns ?? config?.hooksInRuns };
     if (isOn(optionOf(switches, 'hooksInRuns'))) takeHooks(task);
   }, TIMEOUT_MS);
@@ -114,7 +115,7 @@ export function declareTest(declarer: Declarer, first: unknown, second: unknown 
       throw new UsageError(`this Vitest has not listed the test '${name}' in its suite; use check(), or update kelpie-dst`);
     const runSeeds = (): Promise<void> =>
       check({ file, signal, runs, printsDiffs: true, again: (seed) => vitestCommand(file, namesOf(task), seed) });
-    await withProgramsKnown(file, () => runs.test(runSeeds));
+    await withNodeBytes(() => withProgramsKnown(file, () => runs.test(runSeeds)));
   }
 
   const { tasks } = collecting.getCurrentSuite();

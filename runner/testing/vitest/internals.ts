@@ -1,10 +1,11 @@
 /** All that `simTest` uses of Vitest beyond its test API. ARCHITECTURE.md lists the parts that are not public. */
+import { existsSync, readFileSync } from 'node:fs';
 import * as vitest from 'vitest';
 import type { RunnerTestCase, RunnerTestSuite, TestContext } from 'vitest';
 import type { Callable } from '../../../src/core/ambient.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { isCancellingTimeout, withoutFirstTimeout } from '../../../src/sim/guard/escapes.js';
-import { asObject, globalObject, isSimulating, memberOf } from '../../../src/sim/guard/gate.js';
+import { asObject, globalObject, isSimulating, loading, memberOf } from '../../../src/sim/guard/gate.js';
 
 export type Hook = (context: TestContext, suite: RunnerTestSuite) => unknown;
 export type AroundHook = (runTest: () => Promise<void>, context: TestContext, suite: RunnerTestSuite) => unknown;
@@ -62,6 +63,18 @@ export function simulateWaiting(guarded: object): void {
 /** A hook that times out would cancel all seeds. In a run, `timeoutMs` limits it instead. */
 export function callWithoutTimeout<Args extends unknown[]>(hook: (...args: Args) => unknown, ...args: Args): unknown {
   return hook.name === 'runWithTimeout' && isSimulating() ? withoutFirstTimeout(() => hook(...args)) : hook(...args);
+}
+
+const snapshotReaders = new WeakSet<object>();
+
+/** `toMatchFileSnapshot` would miss its file on the simulated disk, and accept any value as the first. */
+export function readRealSnapshots(): void {
+  const { environment } = vitest.expect.getState().snapshotState;
+  if (snapshotReaders.has(environment)) return;
+  snapshotReaders.add(environment);
+  const read = environment.readSnapshotFile.bind(environment);
+  environment.readSnapshotFile = async (path) =>
+    isSimulating() ? loading(() => (existsSync(path) ? readFileSync(path, 'utf8') : null)) : read(path);
 }
 
 function keepsCallbacks(task: RunnerTestCase): boolean {

@@ -29,6 +29,10 @@ export class RunHooks {
     return this.#suites.length > 0 || !this.#fixtures.isEmpty;
   }
 
+  get hasCleanups(): boolean {
+    return this.hasSetup || (this.#task.onFinished ?? []).length > 0;
+  }
+
   inScope<T>(call: () => T): T {
     return this.#scope === undefined ? call() : this.#scope.runInAsyncScope(call);
   }

@@ -1,5 +1,6 @@
 /** One run of a simulation as one test of Vitest: it calls the hooks, and takes over what Vitest collects for the whole test. */
 import type { RunnerTestCase, TestContext } from 'vitest';
+import type { Clock } from '../../../src/core/ports.js';
 import { assertionOf } from '../../../src/node/assertions/failed-assertions.js';
 import { NotReadyError, type Sim } from '../../../src/simulation-api/sim.js';
 import type { AssertionCounts } from './assertion-counts.js';
@@ -21,8 +22,9 @@ export class TestRun {
   readonly #task: RunnerTestCase;
   readonly #counts: AssertionCounts;
   readonly #hooks: RunHooks | undefined;
-  /** Of earlier retries. */
+  /** Of earlier retries, and of hooks outside the run. */
   readonly #errorsBefore: number;
+  readonly #hadFailed: boolean;
   #isOver = false;
 
   /** @param hooks those that run inside the simulation */
@@ -31,6 +33,7 @@ export class TestRun {
     this.#counts = counts;
     this.#hooks = hooks;
     this.#errorsBefore = task.result?.errors?.length ?? 0;
+    this.#hadFailed = task.result?.state === 'fail';
   }
 
   /** Calls the function of the test, at once if nothing comes before it. */
@@ -41,12 +44,12 @@ export class TestRun {
   }
 
   /** Waits for the function of the simulation, cleans up, and throws the first error. */
-  async finish(client: Promise<void>): Promise<void> {
+  async finish(client: Promise<void>, clock: Clock): Promise<void> {
     const errors: unknown[] = [];
     const note = (error: unknown): void => {
       // A cleanup may change the values.
       assertionOf(error);
-      if (!this.takesSkip(error)) errors.push(error);
+      if (!this.#takesSkip(error)) errors.push(error);
     };
     try {
       await client;
@@ -56,6 +59,8 @@ export class TestRun {
       note(error);
     }
     this.#isOver = true;
+    // If a check has failed, the run ends in this step, and would cut a cleanup off.
+    if (this.#hooks?.hasCleanups === true) await clock.sleep(0);
     for (const cleanup of this.#hooks?.cleanups() ?? []) await cleanup().catch(note);
     this.takeSoftErrors();
     if (errors.length > 0) throw errors[0];
@@ -64,7 +69,7 @@ export class TestRun {
   }
 
   /** Whether the error comes from `skip`, which then concerns only this run. */
-  takesSkip(error: unknown): boolean {
+  #takesSkip(error: unknown): boolean {
     const { result } = this.#task;
     if (result?.pending !== true) return false;
     result.pending = false;
@@ -76,7 +81,7 @@ export class TestRun {
     const { result } = this.#task;
     if (result?.errors === undefined) return;
     this.softErrors.push(...result.errors.splice(this.#errorsBefore));
-    result.state = 'run';
+    if (!this.#hadFailed) result.state = 'run';
   }
 
   /** `sim`, through which the context of the test shows. */

@@ -1,4 +1,5 @@
 /** The runs of one test. It resets Vitest's state between them, and gives Vitest what the reported run has left. */
+import { dirname } from 'node:path';
 import { expect, type RunnerTestCase, type TestContext } from 'vitest';
 import type { Run } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
@@ -16,9 +17,14 @@ import { watchMocks } from './run-mocks.js';
 import { hasOwnHooks, hooksOf, type SuiteHooks } from './suite-hooks.js';
 import { type SoftError, TestRun } from './test-run.js';
 import { testEnvironment } from '../../../src/node/environment.js';
+import { TestFiles } from '../../../src/node/fs/test-files.js';
+import { listeningServers, serveInRun } from './real-servers.js';
+import { usersFrames } from '../simulation-failure.js';
+import { readRealSnapshots } from './internals.js';
 
 const HOOKS_RAN_ONCE =
   "The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or defaults: '0.7'.";
+const OWN_DISK = 'Each run has its own disk, without the files that an earlier simTest has written. Write such files in a hook.';
 
 /** For a run that has ended before its cleanup. Outside of a simulation, that would reach the real disk and wait in real time. */
 async function cleanUpApart(cleanup: () => Promise<unknown>): Promise<void> {
@@ -31,6 +37,7 @@ export class TestRuns {
   readonly #body: ((sim: Sim) => unknown) | undefined;
   readonly #suites: readonly SuiteHooks[];
   readonly #counts: AssertionCounts;
+  readonly #files: TestFiles | undefined;
   readonly #failed = new WeakMap<Run, TestRun>();
   /** The latest run, and in the end the reported one. */
   #current: TestRun | undefined;
@@ -42,17 +49,23 @@ export class TestRuns {
     this.#body = body;
     this.#suites = hooksOf(task);
     this.#counts = new AssertionCounts(task.context);
+    this.#files = hasOwnHooks(task) ? new TestFiles(dirname(task.file.filepath)) : undefined;
   }
 
   adapt(scenario: Scenario): Scenario {
     const body = this.#body;
-    const client: Scenario['client'] = (...args) => {
-      const running = scenario.client(...args);
-      return this.#current?.finish(running) ?? running;
+    const client: Scenario['client'] = (platform, ...others) => {
+      const running = scenario.client(platform, ...others);
+      return this.#current?.finish(running, platform.clock) ?? running;
+    };
+    const servers = hasOwnHooks(this.#task) ? listeningServers() : [];
+    const program = (sim: Sim): unknown => {
+      serveInRun(servers);
+      return body && this.#current?.start(sim, body);
     };
     const changed = {
       ...(modeOf(scenario).isDiscovered && { client }),
-      ...(body && { environment: testEnvironment(), parts: { program: (sim: Sim): unknown => this.#current?.start(sim, body) } }),
+      ...(body && { environment: testEnvironment(this.#files), parts: { program } }),
     };
     // Descriptors, because a simulation has getters for what its first run finds out.
     const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };
@@ -63,6 +76,7 @@ export class TestRuns {
 
   reported(run: Run): readonly string[] {
     this.#current = this.#failed.get(run) ?? this.#current;
+    if (this.#files?.isUsed === true) return ['', OWN_DISK];
     return hasOwnHooks(this.#task) || this.#suites.length === 0 ? [] : ['', HOOKS_RAN_ONCE];
   }
 
@@ -77,10 +91,11 @@ export class TestRuns {
       return { message: args[0], type: typeof args[1] === 'string' ? args[1] : 'notice' };
     };
     Object.assign(context, { annotate: keep });
+    readRealSnapshots();
     try {
       await runSeeds();
     } catch (error) {
-      const others = this.#current?.softErrors ?? [];
+      const others = (this.#current?.softErrors ?? []).map((soft) => ({ ...soft, stack: usersFrames(soft.stack).join('\n') }));
       if (task.result !== undefined) task.result.errors = [...(task.result.errors ?? []), ...(frozenValue(others) as SoftError[])];
       task.onFailed = [...(task.onFailed ?? []), ...(this.#current?.onFailed ?? [])];
       throw error;
@@ -101,11 +116,12 @@ export class TestRuns {
     this.#current = run;
     this.#counts.beginRun();
     if (hooks !== undefined) expect.getState().snapshotState.clearTest(task.id);
+    let isDiscarded = false;
     try {
       if (!areHooksInside) await hooks?.setUp();
       const result = await work();
       if (result?.run.verdict !== 'pass') {
-        run.takeSoftErrors();
+        isDiscarded = true;
         // Assertions that the run has left unfinished would never settle.
         task.promises = [];
         if (result !== undefined) this.#failed.set(result.run, run);
@@ -115,6 +131,7 @@ export class TestRuns {
       try {
         for (const cleanup of hooks?.cleanups() ?? []) await (areHooksInside ? cleanUpApart(cleanup) : cleanup());
       } finally {
+        if (isDiscarded) run.takeSoftErrors();
         run.onFailed = task.onFailed?.splice(callbacksBefore);
         this.#counts.endRun();
         undoMocks?.();

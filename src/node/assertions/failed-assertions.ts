@@ -42,8 +42,9 @@ const isLibraryError = (error: unknown): error is LibraryError =>
 
 const linesOf = (text: string): readonly string[] => stripVTControlCharacters(text).trimEnd().split('\n');
 
-function comparisonIn({ actual, expected, showDiff, diffOptions, diff, operator }: LibraryError): Comparison | undefined {
-  if (typeof diff === 'string') return { diff: withoutSecrets(diff) };
+function comparisonIn({ actual, expected, showDiff, diffOptions, diff, operator, generatedMessage }: LibraryError): Comparison | undefined {
+  // In `node:assert`, `diff` is an option.
+  if (typeof diff === 'string' && generatedMessage === undefined) return { diff: withoutSecrets(diff) };
   // `assert.ok` compares with true.
   const hasValues = showDiff ?? (actual !== undefined && expected !== undefined && !(operator === '==' && expected === true));
   return hasValues ? { actual: frozenValue(actual), expected: frozenValue(expected), showDiff: true, diffOptions } : undefined;

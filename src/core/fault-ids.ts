@@ -1,0 +1,2 @@
+export type FaultName = string;
+export type FaultPattern = string;
