@@ -441,6 +441,8 @@ const REAL_SERVERS = ['mysql', 'mongodb'];
 const WORKLOAD = 'workload';
 /** Only commands read these options. `runner/cases/defaults.command.test.ts` has their cases. */
 const OF_COMMANDS = ['needsPassingRun', 'ignoresNames'];
+/** `runner/testing/vitest/habits.command.test.ts` has the cases of `hooksInRuns`, and of the options that Vitest reads. */
+const OF_VITEST = ['hooksInRuns', 'retry', 'repeats', 'concurrent', 'sequential', 'skip', 'only', 'todo', 'fails', 'tags', 'meta'];
 
 test('every exported function is covered here', () => {
   const exported = Object.entries({ ...library, ...actorSimulation, ...kelpie, ...real, ...vitest });
@@ -457,7 +459,7 @@ test.each(Object.entries(SUBJECTS))(
       observe({ ...base, ...(known.includes('strict') && { strict: true }), [`${known[0]}x`]: 1 } as never),
     );
     expect(message).toContain(`has no option '${known[0]}x'; did you mean '${known[0]}'`);
-    expect(namesIn(message).filter((option) => !OF_COMMANDS.includes(option))).toEqual(known);
+    expect(namesIn(message).filter((option) => ![...OF_COMMANDS, 'hooksInRuns'].includes(option))).toEqual(known);
   },
 );
 
@@ -518,7 +520,9 @@ describe.each(['name', 'scenario'])('simTest with a %s', (form) => {
     expect(mapped).toBeGreaterThan(0);
     const message = await settled(() => declare('wrong', { seed: 1, strict: true }, pings()));
     expect(message).toContain("has no option 'seed'; did you mean 'seeds'");
-    expect(namesIn(message)).toEqual([...Object.keys({ ...changes, ...EFFECTS['check'] }), 'invariants', 'specs', 'timeoutMs'].sort());
+    expect(namesIn(message)).toEqual(
+      [...Object.keys({ ...changes, ...EFFECTS['check'] }), ...OF_VITEST, 'invariants', 'specs', 'timeoutMs'].sort(),
+    );
   });
 });
 

@@ -45,9 +45,21 @@ describe.each([
       'locked.sim.js': DEPOSITS.replace('LOCK', "'for update'"),
     });
     const ofVitest = ['vitest', '@vitest/coverage-v8', '@vitest/coverage-istanbul'].map((name) => `${name}@${vitest}`);
-    project.install([...ofVitest, ...others, `${PGLITE}@${pglite}`, `pg@${devDependencies.pg}`]);
+    project.install([...ofVitest, ...others, `${PGLITE}@${pglite}`, `pg@${devDependencies.pg}`, `undici@${devDependencies.undici}`]);
   }, 600_000);
   afterAll(() => project.remove());
+
+  test("simTest has Vitest's API", () => {
+    onTestFinished(() => void project.shell('rm -r habits'));
+    project.write({
+      'habits/package.json': '{ "type": "module" }',
+      'habits/vitest.config.js': 'export default {};',
+      'habits/kelpie-dst.config.js': "export default { defaults: '0.7' };",
+      'habits/habits.test.js': readFileSync('runner/testing/vitest/fixtures/habits.js', 'utf8'),
+    });
+    const { code, output } = project.shell('cd habits && KELPIE_SEEDS=3 vitest run');
+    expect(code, output).toBe(0);
+  });
 
   test.each(['v8', ...fullOnly('istanbul')])('cover programs with %s', (provider) => expectEqualCoverage(project, provider));
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { simulation } from '../../src/node/simulation.js';
-import { checkSeeds } from './check-seeds.js';
+import { checkSeeds, seedsOf } from './check-seeds.js';
 
 test('no seed begins after the test runner has given up', async () => {
   const controller = new AbortController();
@@ -11,4 +11,10 @@ test('no seed begins after the test runner has given up', async () => {
   const scenario = simulation('passes', () => undefined);
   await expect(checkSeeds(scenario, { seeds: 5 }, {}, { signal: controller.signal, onRun })).rejects.toThrow('timed out');
   expect(runs).toBe(2);
+});
+
+test('KELPIE_FROM sets the first seed', () => {
+  expect(seedsOf({ seeds: 2, keep: [7] }, { KELPIE_FROM: '500' })).toEqual([7, 500, 501]);
+  expect(seedsOf({}, { KELPIE_FROM: '500', KELPIE_SEED: '3' })).toEqual([3]);
+  expect(() => seedsOf({}, { KELPIE_FROM: 'head' })).toThrow("KELPIE_FROM takes 'git' or a seed");
 });

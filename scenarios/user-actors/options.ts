@@ -9,6 +9,7 @@ import type { HostContext } from '../../src/simulation-api/sim.js';
 import type { ActorModel } from './model.js';
 import type { Defaults } from '../../src/core/defaults.js';
 import type { RolloutKind } from '../../src/core/rollout.js';
+import type { FaultName } from '../../src/core/fault-ids.js';
 
 /** What an operation of a client works with. */
 export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
@@ -67,7 +68,7 @@ export interface ActorSimulationOptions<Notes = undefined> {
   /** Coverage goals by name. A storm lists those that no run reached. */
   readonly sometimes?: Readonly<Record<string, CoverageGoal>>;
   /** Which faults to inject: `swarm` (default), `calm`, `none`, or ids of faults ('kelpie-dst list faults'). */
-  readonly faults?: Profile | readonly string[];
+  readonly faults?: Profile | readonly FaultName[];
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */
   readonly timeInCallbacks?: boolean;
   /** Makes a storm undecided if no run of the simulation has passed, even if all failures are accepted. */

@@ -44,6 +44,8 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
 export function workload<Name extends GuaranteeName>(name: string, options: WorkloadOptions<Name>, setUp: WorkloadSetUp<Name>): Simulation;
 /** The same for nodes with the option `callable`, whose modules export the operations. */
 export function workload<Name extends GuaranteeName>(name: string, options: WorkloadOptions<Name>, setUp: CallableSetUp<Name>): Simulation;
+// From four overloads on, the compiler explains a mistake only by the last one.
+export function workload(name: string, options: never, setUp: never): Simulation;
 /** The first form again, since `Parameters<typeof workload>` takes the last overload. */
 export function workload<Name extends GuaranteeName>(name: string, options: WorkloadOptions<Name>, setUp: WorkloadSetUp<Name>): Simulation;
 export function workload<Name extends GuaranteeName>(name: string, options: WorkloadOptions<Name>, setUp: CallableSetUp<Name>): Simulation {

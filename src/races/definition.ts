@@ -28,11 +28,13 @@ export type RaceHost =
     } & HostOptions &
       ProgramOptions);
 
-/** A value, or a function of what `setUp` has returned. */
 /** From this, the compiler infers the further methods of each host, such as `query` of `postgres()`. */
 type HostsWith<Methods> = {
-  readonly [Name in keyof Methods]: RaceHost | Serving<Methods[Name]> | { readonly program: Serving<Methods[Name]> };
+  readonly [Name in keyof Methods]: RaceHost | Serving<Methods[Name]> | HostWith<Methods[Name]>;
 };
+interface HostWith<Methods> extends Omit<Extract<RaceHost, { program: unknown }>, 'program'> {
+  readonly program: string | HostProgram<unknown> | Serving<Methods>;
+}
 type Serving<Methods> = { (): Promise<void>; methodsOf(handle: never): Methods };
 type HandlesWith<Methods> = { readonly [Name in keyof Methods]: HostHandle<unknown> & Methods[Name] } & Readonly<
   Record<string, HostHandle<unknown>>
@@ -40,6 +42,7 @@ type HandlesWith<Methods> = { readonly [Name in keyof Methods]: HostHandle<unkno
 
 type TrialName = 'start' | 'burst' | 'abort' | 'sigterm' | 'job' | 'webhook' | 'stall' | 'drop' | 'token' | (string & {});
 
+/** A value, or a function of what `setUp` has returned. */
 type FromSetup<Setup, T> = T | ((setup: Setup) => T);
 
 /** Paths are relative to the file. The options of a program, such as `env` and `ports`, are those of the app. */
@@ -49,7 +52,7 @@ export interface RacesDefinition<Setup = unknown, Methods = Record<string, unkno
   /** Where requests go, such as `http://app:3000/api`. It names the host of the app. By default, the first port on which the app listens, even on `localhost`. */
   readonly url?: string;
   /** The other hosts, by name. They start before the app. An entry module that nothing connects to is a worker, and is killed too, unless it has `outside: true`. */
-  readonly hosts?: HostsWith<Methods>;
+  readonly hosts?: Readonly<Record<string, RaceHost>> | HostsWith<Methods>;
   /** Prepares the data that the requests need: a list of requests, or a function that sends them. */
   readonly setUp?:
     | readonly RaceRequest[]
@@ -267,7 +270,7 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
  *   requests: { order: ['POST', '/orders', { sku: 'mug' }] },
  * });
  */
-export function defineRaces<Setup = undefined, Methods = Record<string, unknown>>(
+export function defineRaces<Setup = undefined, Methods extends Record<string, unknown> = Record<string, unknown>>(
   definition: RacesDefinition<Setup, Methods>,
 ): RacesDefinition<Setup> {
   checkDefinition(definition as RacesDefinition);

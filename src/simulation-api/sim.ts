@@ -72,6 +72,18 @@ export interface SimHost<T> extends Omit<HostHandle<T>, 'restart'> {
   restart(): void;
 }
 
+type OptionsFor<Program> = Program extends string
+  ? HostOptions & ProgramOptions & UpgradeOptions
+  : Program extends ServerProgram<object>
+    ? HostOptions
+    : HostOptions & UpgradeOptions;
+
+// The compiler tries the overload of an earlier declaration last, and explains a mistake only by it. `Parameters` still takes the last one below.
+export interface Sim {
+  /** Starts a program that may be of any of these kinds. */
+  host<Program extends string | HostProgram<unknown>>(name: string, program: Program, options?: OptionsFor<Program>): HostHandle<unknown>;
+}
+
 export interface Sim {
   /** Starts a server such as `postgres()` on a machine of its own. */
   host<Methods extends object>(name: string, server: ServerProgram<Methods>, options?: HostOptions): HostHandle<void> & Methods;

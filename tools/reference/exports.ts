@@ -36,6 +36,8 @@ interface DeclarationFile {
   readonly path: string;
   readonly source: string;
   readonly comments: readonly Comment[];
+  /** The names that it imports from other packages, which document them. */
+  readonly ofPackages: Set<string>;
   /** Finds a name that the file declares or imports. */
   lookUp(name: string): Export;
 }
@@ -92,7 +94,12 @@ function exportOf(name: string, declaration: Node, statement: Node, file: Declar
       .replace(/^(?:export )?(?:declare )?/, '')
       .replace(/^ +#private;\n/m, ''),
     members: isInterface ? membersOf(declaration.body.body, file) : undefined,
-    parents: () => (isInterface ? declaration.extends.map((parent) => parentOf(parent, file)) : []),
+    parents: () =>
+      isInterface
+        ? declaration.extends
+            .filter(({ start, end }) => !file.ofPackages.has(file.source.slice(start, end)))
+            .map((parent) => parentOf(parent, file))
+        : [],
   };
 }
 
@@ -115,6 +122,7 @@ export function exportsOf(path: string): ReadonlyMap<string, Export> {
     path,
     source,
     comments,
+    ofPackages: new Set(),
     lookUp(name) {
       const one = declared.get(name) ?? imported.get(name)?.();
       if (one === undefined) throw new Error(`${path} uses ${name}, whose declaration was not found`);
@@ -131,6 +139,7 @@ export function exportsOf(path: string): ReadonlyMap<string, Export> {
       if (isExport) found.set(name, file.lookUp(name));
     }
     if (statement.type === 'ImportDeclaration') {
+      if (!statement.source.value.startsWith('.')) for (const { local } of statement.specifiers) file.ofPackages.add(local.name);
       for (const one of statement.specifiers)
         if (one.type === 'ImportSpecifier') imported.set(one.local.name, () => from(statement.source.value).get(nameOf(one.imported)));
     } else if (statement.type === 'ExportAllDeclaration') for (const [name, one] of from(statement.source.value)) found.set(name, one);

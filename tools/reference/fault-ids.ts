@@ -6,7 +6,7 @@ export const FAULT_IDS_PATH = 'src/core/fault-ids.ts';
 
 const union = (names: readonly string[]): string => names.map((name) => `\n  | '${name}'`).join('');
 
-export const f$$$ = (): string =>
+export const faultIdsSource = (): string =>
   [
     '/** Written by `npm run reference`. */',
     '',

@@ -17,6 +17,16 @@ export interface Hooks {
   readonly aroundEach?: AroundHook[];
 }
 
+type TestCallback = (context: TestContext) => unknown;
+
+/** With the fields that Vitest's types hide. */
+export type Task = RunnerTestCase & {
+  onFinished?: TestCallback[];
+  onFailed?: TestCallback[];
+  /** `pending` is set by `skip` of the context. */
+  readonly result?: { pending?: boolean };
+};
+
 interface Collecting {
   readonly getCurrentSuite: () => { readonly tasks: readonly RunnerTestCase[] };
   readonly getSuiteHooks: (suite: RunnerTestSuite) => Hooks;
@@ -77,15 +87,28 @@ export function readRealSnapshots(): void {
     isSimulating() ? loading(() => (existsSync(path) ? readFileSync(path, 'utf8') : null)) : read(path);
 }
 
-function keepsCallbacks(task: RunnerTestCase): boolean {
+function keepsCallbacks(task: Task): boolean {
   task.context.onTestFinished(() => undefined, 1);
-  return task.onFinished?.pop()?.name === 'runWithTimeout';
+  task.context.onTestFailed(() => undefined, 1);
+  return [task.onFinished?.pop(), task.onFailed?.pop()].every((callback) => callback?.name === 'runWithTimeout');
+}
+
+function marksSkips({ context, result }: Task): boolean {
+  try {
+    context.skip();
+  } catch {
+    // It always throws.
+  }
+  return result?.pending === true && Reflect.deleteProperty(result, 'pending');
 }
 
 const PROBES: Readonly<Record<string, (task: RunnerTestCase) => boolean>> = {
   'its saved timers': () => safeTimers().length > 0,
   'the config of its worker': () => memberOf(memberOf(runtimeConfig(), 'sequence'), 'hooks') !== undefined,
   'the callbacks of a test': keepsCallbacks,
+  'the mark of a skipped test': marksSkips,
+  'the requests of its worker': () => memberOf(globalObject('__vitest_worker__'), 'rpc') !== undefined,
+  'the files of snapshots': () => typeof vitest.expect.getState().snapshotState.environment?.readSnapshotFile === 'function',
   'the expect of a test': ({ context }) => '_local' in context,
   'the state of snapshots': () => typeof memberOf(vitest.expect.getState().snapshotState, 'clearTest') === 'function',
 };

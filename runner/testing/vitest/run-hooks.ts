@@ -1,12 +1,11 @@
 /** The hooks, fixtures and cleanups of one run, in Vitest's order. */
 import { AsyncResource } from 'node:async_hooks';
-import type { RunnerTestCase } from 'vitest';
-import { callWithoutTimeout } from './internals.js';
+import { callWithoutTimeout, type Task } from './internals.js';
 import { type Cleanup, RunFixtures, suspend } from './run-fixtures.js';
 import { inClosingOrder, type SuiteHooks } from './suite-hooks.js';
 
 export class RunHooks {
-  readonly #task: RunnerTestCase;
+  readonly #task: Task;
   readonly #suites: readonly SuiteHooks[];
   readonly #fixtures: RunFixtures;
   #afterEach: Cleanup[] = [];
@@ -19,7 +18,7 @@ export class RunHooks {
   /** Where the innermost `aroundEach` has called `runTest`, which is often inside an `AsyncLocalStorage`. */
   #scope: AsyncResource | undefined;
 
-  constructor(task: RunnerTestCase, suites: readonly SuiteHooks[]) {
+  constructor(task: Task, suites: readonly SuiteHooks[]) {
     this.#task = task;
     this.#suites = suites;
     this.#fixtures = new RunFixtures(task.context, (cleanup) => this.#fixtureEnds.unshift(cleanup));

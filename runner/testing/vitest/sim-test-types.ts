@@ -16,11 +16,15 @@ export interface SimTestOptions extends CheckOptions, TestOptions {
 export type SimTestContext<Fixtures = object> = Omit<Sim, keyof Fixtures> & FixtureContext<Fixtures>;
 
 type FixtureContext<Fixtures> = TestContext & Fixtures & { readonly sim: Sim };
-type Name = string | ((...args: never) => unknown) | (abstract new (...args: never) => unknown);
+/** A function or class, whose name the test gets. */
+type Named = ((...args: never) => unknown) | (abstract new (...args: never) => unknown);
 
+/** From four overloads on, the compiler explains a mistake only by the last one. */
 interface RowTest<Args extends readonly unknown[]> {
-  (name: Name, body: (...args: Args) => unknown, timeout?: number): void;
-  (name: Name, options: SimTestOptions, body: (...args: Args) => unknown): void;
+  (name: Named, body: (...args: Args) => unknown, timeout?: number): void;
+  (name: Named, options: SimTestOptions, body: (...args: Args) => unknown): void;
+  (name: string, body: (...args: Args) => unknown, timeout?: number): void;
+  (name: string, options: SimTestOptions, body: (...args: Args) => unknown): void;
 }
 
 // oxlint-disable-next-line typescript/no-explicit-any -- The compiler cannot know the columns of a template.
@@ -46,8 +50,9 @@ type SuiteMembers<Fixtures> = Pick<TestAPI<Fixtures & { readonly sim: Sim }>, Su
 /** The members are those of Vitest's `test`. */
 export interface SimTest<Fixtures = object> extends SuiteMembers<Fixtures> {
   (scenario: Scenario, options?: SimTestOptions): void;
-  (name: Name, body?: (sim: SimTestContext<Fixtures>) => unknown, timeout?: number): void;
-  (name: Name, options: SimTestOptions, body?: (sim: SimTestContext<Fixtures>) => unknown): void;
+  (name: string | Named, body?: (sim: SimTestContext<Fixtures>) => unknown, timeout?: number): void;
+  (name: Named, options: SimTestOptions, body: (sim: SimTestContext<Fixtures>) => unknown): void;
+  (name: string, options: SimTestOptions, body?: (sim: SimTestContext<Fixtures>) => unknown): void;
   (name: string, options: SimTestOptions, program: SimulationProgram): void;
   readonly skip: SimTest<Fixtures>;
   readonly only: SimTest<Fixtures>;

@@ -1,12 +1,13 @@
 /** One run of a simulation as one test of Vitest: it calls the hooks, and takes over what Vitest collects for the whole test. */
-import type { RunnerTestCase, TestContext } from 'vitest';
+import type { TestContext } from 'vitest';
 import type { Clock } from '../../../src/core/ports.js';
 import { assertionOf } from '../../../src/node/assertions/failed-assertions.js';
 import { NotReadyError, type Sim } from '../../../src/simulation-api/sim.js';
 import type { AssertionCounts } from './assertion-counts.js';
+import type { Task } from './internals.js';
 import type { RunHooks } from './run-hooks.js';
 
-export type SoftError = NonNullable<NonNullable<RunnerTestCase['result']>['errors']>[number];
+export type SoftError = NonNullable<NonNullable<Task['result']>['errors']>[number];
 
 /** Vitest has turned the error into data already. */
 const thrownAgain = ({ message, stack, diff }: SoftError): Error =>
@@ -16,10 +17,10 @@ export class TestRun {
   readonly annotations: Parameters<TestContext['annotate']>[] = [];
   /** Failed soft assertions, except one that the run has failed with. */
   readonly softErrors: SoftError[] = [];
-  onFailed: RunnerTestCase['onFailed'];
+  onFailed: Task['onFailed'];
   /** What `skip` of the context has thrown. */
   skip: Error | undefined;
-  readonly #task: RunnerTestCase;
+  readonly #task: Task;
   readonly #counts: AssertionCounts;
   readonly #hooks: RunHooks | undefined;
   /** Of earlier retries, and of hooks outside the run. */
@@ -28,7 +29,7 @@ export class TestRun {
   #isOver = false;
 
   /** @param hooks those that run inside the simulation */
-  constructor(task: RunnerTestCase, counts: AssertionCounts, hooks: RunHooks | undefined) {
+  constructor(task: Task, counts: AssertionCounts, hooks: RunHooks | undefined) {
     this.#task = task;
     this.#counts = counts;
     this.#hooks = hooks;

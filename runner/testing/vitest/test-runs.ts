@@ -1,6 +1,6 @@
 /** The runs of one test. It resets Vitest's state between them, and gives Vitest what the reported run has left. */
 import { dirname } from 'node:path';
-import { expect, type RunnerTestCase, type TestContext } from 'vitest';
+import { expect, type TestContext } from 'vitest';
 import type { Run } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { modeOf } from '../../../src/core/scenario-mode.js';
@@ -20,7 +20,7 @@ import { testEnvironment } from '../../../src/node/environment.js';
 import { TestFiles } from '../../../src/node/fs/test-files.js';
 import { listeningServers, serveInRun } from './real-servers.js';
 import { usersFrames } from '../simulation-failure.js';
-import { readRealSnapshots } from './internals.js';
+import { readRealSnapshots, type Task } from './internals.js';
 
 const HOOKS_RAN_ONCE =
   "The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or defaults: '0.7'.";
@@ -33,7 +33,7 @@ async function cleanUpApart(cleanup: () => Promise<unknown>): Promise<void> {
 }
 
 export class TestRuns {
-  readonly #task: RunnerTestCase;
+  readonly #task: Task;
   readonly #body: ((sim: Sim) => unknown) | undefined;
   readonly #suites: readonly SuiteHooks[];
   readonly #counts: AssertionCounts;
@@ -44,7 +44,7 @@ export class TestRuns {
   #hasRunToItsEnd = false;
 
   /** @param body undefined for a simulation from a file. Its hooks run around each run, so that a command can replay its cases. */
-  constructor(task: RunnerTestCase, body: ((sim: Sim) => unknown) | undefined) {
+  constructor(task: Task, body: ((sim: Sim) => unknown) | undefined) {
     this.#task = task;
     this.#body = body;
     this.#suites = hooksOf(task);
