@@ -2,11 +2,19 @@
 import { asObject, globalObject, memberOf, REFUSED_IMPORT, type Rule, standIn } from '../../src/sim/guard/gate.js';
 import type { Callable } from '../../src/core/ambient.js';
 
+const REFUSED_ARTIFACT: Rule = { kind: 'refused', api: 'recordArtifact', remedy: "use annotate of the test's context" };
+
 const REFUSED = new Map<PropertyKey, Rule>([
   ['fetch', REFUSED_IMPORT],
   ['resolve', REFUSED_IMPORT],
-  ['onTaskArtifactRecord', { kind: 'refused', api: 'recordArtifact', remedy: "use annotate of the test's context" }],
+  ['onTaskUpdate', REFUSED_ARTIFACT],
+  ['onTaskArtifactRecord', REFUSED_ARTIFACT],
 ]);
+
+let updates: Promise<unknown> | undefined;
+
+/** Await it before a run. `recordArtifact` waits for Vitest's reports of progress, and would then go on outside of the simulation. */
+export const progressReported = (): Promise<unknown> | undefined => updates;
 
 /** Makes the guard refuse these requests. Does nothing outside of Vitest. */
 export function guardVitestImports(): void {
@@ -18,7 +26,11 @@ export function guardVitestImports(): void {
       const call: unknown = Reflect.get(target, key);
       const rule = REFUSED.get(key);
       if (rule === undefined) return call;
-      return standIn((...args) => Reflect.apply(call as Callable, target, args), rule);
+      return standIn((...args) => {
+        const response = Reflect.apply(call as Callable, target, args);
+        if (key === 'onTaskUpdate') updates = Promise.allSettled([updates, response]).then(() => undefined);
+        return response;
+      }, rule);
     },
   });
   Reflect.set(worker, 'rpc', guarded);

@@ -93,5 +93,5 @@ export const LAYOUTS: Readonly<Record<string, readonly Section[]>> = {
       ],
     },
   ],
-  'kelpie-dst/vitest': [{ title: 'Run a simulation as a test', topics: [['simTest', 'SimTestOptions', 'SimTestContext', 'SimTest']] }],
+  'kelpie-dst/vitest': [{ title: 'Run a simulation as a test', topics: [['simTest', 'SimTestOptions']] }],
 };

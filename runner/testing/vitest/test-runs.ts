@@ -21,6 +21,7 @@ import { TestFiles } from '../../../src/node/fs/test-files.js';
 import { listeningServers, serveInRun } from './real-servers.js';
 import { usersFrames } from '../simulation-failure.js';
 import { readRealSnapshots, type Task } from './internals.js';
+import { progressReported } from '../vitest-imports.js';
 
 const HOOKS_RAN_ONCE =
   "The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or defaults: '0.7'.";
@@ -107,6 +108,7 @@ export class TestRuns {
   }
 
   async #around<T extends Simulated | void>(work: () => Promise<T>): Promise<T> {
+    await progressReported();
     const task = this.#task;
     const hooks = hasOwnHooks(task) ? new RunHooks(task, this.#suites) : undefined;
     const areHooksInside = this.#body !== undefined;
