@@ -16,6 +16,9 @@ export const SAMPLE: readonly string[] = [
 /** The scenarios for which `.ci/run` tries the commands of the manual. `--all` tries every one. */
 export const SAMPLED_SCENARIOS: readonly string[] = ['kelpie-node', 'without-lease-check', 'wal-model'];
 
+const COMPLETES = 'It still takes every string, and an editor completes the known ones.';
+const INFERS_HANDLES = 'An optional type parameter adds the methods of servers to the handles of `setUp`.';
+
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
 export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   CheckOptions: 'It leaves out a new option that only storms read.',
@@ -25,6 +28,20 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   'Sim.host': 'It takes the option `previous`, and its result has a further overload of `restart`.',
   'kelpie-simulation:KelpieEvent': 'It has further types of events, and all released ones.',
   'RacesDefinition.date': 'It also takes earlier dates, which were refused.',
+  'Scenario.faults': COMPLETES,
+  'Scenario.withoutFaults': COMPLETES,
+  'SimulationOptions.faults': COMPLETES,
+  'SimulationOptions.withoutFaults': COMPLETES,
+  'kelpie-simulation:ActorSimulationOptions.faults': COMPLETES,
+  'RacesDefinition.skip': COMPLETES,
+  defineRaces: INFERS_HANDLES,
+  RacesDefinition: INFERS_HANDLES,
+  'RacesDefinition.hosts': INFERS_HANDLES,
+  'RacesDefinition.setUp': INFERS_HANDLES,
+  Sim: 'A second declaration adds an overload of `host`, which is tried last.',
+  'Sim.eventually': 'A check may return nothing, which has a new meaning only with `retriesAssertions`.',
+  'vitest:SimTestOptions': 'It also takes the options of Vitest, which were reported as unknown.',
+  'vitest:simTest': "It has the members of Vitest's `test`. Every call compiles, and its last overload is the same.",
   workload: 'Every call compiles. Its last overload, which `Parameters` takes, is again that of 0.5.0.',
 };
 
