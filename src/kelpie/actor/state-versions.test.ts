@@ -116,3 +116,33 @@ test.each([10_000_000, 500_000])(
     expect(eventsOf(eventLog, 'node.leave')).toMatchObject([{ unreleased: 0 }]);
   },
 );
+
+test('a node that stops while an idle actor is deactivated runs its onEnd once', async () => {
+  const pass = async (turns: number): Promise<void> => {
+    for (let turn = 0; turn < turns; turn++) await Promise.resolve();
+  };
+  for (let turns = 0; turns < 20; turns++) {
+    let ends = 0;
+    await simulateCluster({
+      nodes: 1,
+      serve: (platform) => {
+        let proceed = (): void => {};
+        const services = [{ name: 'gate', stop: () => new Promise<void>((resolve) => (proceed = resolve)).then(() => pass(turns)) }];
+        const onDeactivate = async (): Promise<void> => {
+          void node.stop();
+          await platform.clock.sleep(100_000);
+          proceed();
+        };
+        const cart = defineActor({ name: 'cart', state: () => 0, operations: {}, onDeactivate, onEnd: () => void ends++ });
+        const node = new KelpieNode(platform, { parts: correctParts, actors: [cart], services, config: { idleMicros: 500_000 } });
+        return node.run();
+      },
+      script: async ({ platform }) => {
+        await platform.clock.sleep(1_000_000);
+        await new KelpieClient(platform, { nodes: ['n1'] }).invoke(actorRef('cart', 'c'), 'get', null);
+        await platform.clock.sleep(2_000_000);
+      },
+    });
+    expect(ends, `after ${turns} turns`).toBe(1);
+  }
+});
