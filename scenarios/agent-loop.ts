@@ -62,4 +62,5 @@ const looping = agentScenario({
   },
 });
 
-export const agentLoop: Scenario<KelpieParts> = { ...looping, aimsAt: ['service'] };
+/** Without aimed faults, which seldom let a message get past its model to a tool. */
+export const agentLoop: Scenario<KelpieParts> = { ...looping, mainFaults: { 'service/tool-fail': 5 } };
