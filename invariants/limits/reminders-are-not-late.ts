@@ -18,9 +18,11 @@ class RemindersAreNotLateChecker implements Checker {
   /** The delay with which each reminder was last set. */
   readonly #delays = new Map<string, Micros>();
   /** By reminder and the commit that has planned it. */
-  readonly #waiting = new Map<string, { readonly event: number; readonly dueMicros: Micros }>();
+  readonly #waiting = new Map<string, { readonly event: number; dueMicros: Micros }>();
   /** The node that keeps the clock of reminders, and whether it has died since. */
   #keeper = { node: '', hasDied: false };
+  readonly #serving = new Set<string>();
+  #lastStopMicros = Infinity;
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -48,6 +50,16 @@ class RemindersAreNotLateChecker implements Checker {
         const seen = `it is ${at - set.dueMicros} us late, without a fault since it was set`;
         return violationAt(event, expected, seen, undefined, [set.event]);
       }
+      case 'stop':
+        if (this.#serving.delete(event.node)) this.#lastStopMicros = at;
+        return undefined;
+      case 'node.register':
+        // Time in which all nodes were stopped does not count.
+        for (const set of this.#serving.size === 0 ? this.#waiting.values() : []) {
+          set.dueMicros += Math.max(0, at - Math.max(set.dueMicros, this.#lastStopMicros));
+        }
+        this.#serving.add(event.node);
+        return undefined;
       case 'reminder.clock':
         this.#keeper = { node: event.node, hasDied: false };
         return undefined;
@@ -75,6 +87,8 @@ export const remindersAreNotLate: Invariant<EventBody> = {
     'crash',
     'pause',
     'boot',
+    'stop',
+    'node.register',
     'reminder.clock',
     'reminder.set',
     'reminder.write',
