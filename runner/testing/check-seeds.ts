@@ -149,14 +149,15 @@ export async function checkSeeds(
   const drawing = drawOptions(options.faults);
   const named = options.faults ?? scenario.faults;
   const asleep = new Set(modeOf(scenario).isDiscovered && typeof named === 'object' ? named : []);
+  // Reading it for each seed would slow small ones down.
+  const begunMs = cpuMs();
   for (const [index, entry] of seeds.entries()) {
     signal?.throwIfAborted();
     const file = isCaseFile(entry) ? entry : undefined;
     const run = file === undefined ? draw(entry, scenario, drawing) : await (await keptCases()).readKeptCase(file, directory, scenario);
-    const begunMs = cpuMs();
     const first = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1 })).run;
     onRun?.(first);
-    if (first.verdict !== 'pass' && first.verdict !== 'hang' && cpuMs() - begunMs >= SLOW_RUN_MS)
+    if (first.verdict !== 'pass' && first.verdict !== 'hang' && (cpuMs() - begunMs) / (index + 1) >= SLOW_RUN_MS)
       onSlowFailure?.(first, file !== undefined);
     // The case of the result lacks a fault that has chosen steps.
     for (const { id } of [...first.case.faults, ...run.faults.filter(({ dormant }) => dormant === undefined)]) asleep.delete(id);

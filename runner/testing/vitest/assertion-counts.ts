@@ -37,7 +37,8 @@ export class AssertionCounts {
     if (assertionCalls !== (expectedAssertionsNumber ?? assertionCalls)) throw asAssertion(state.expectedAssertionsNumberErrorGen?.());
     const needsAny = state.isExpectingAssertions === true || runtimeConfig().expect.requireAssertions === true;
     if (needsOwn && needsAny && assertionCalls === 0) throw asAssertion(state.isExpectingAssertionsError);
-    this.#expect.setState({ expectedAssertionsNumber: null, ...(needsOwn && { isExpectingAssertions: false }) });
+    if (expectedAssertionsNumber !== null) this.#expect.setState({ expectedAssertionsNumber: null });
+    if (needsOwn && needsAny) this.#expect.setState({ isExpectingAssertions: false });
   }
 
   /** Leaves Vitest a state in which it only asks whether any run has asserted. */

@@ -13,6 +13,20 @@ export type SoftError = NonNullable<NonNullable<Task['result']>['errors']>[numbe
 const thrownAgain = ({ message, stack, diff }: SoftError): Error =>
   Object.assign(new Error(message), { name: 'AssertionError', stack, diff });
 
+const SIM = Symbol('the sim of the current run');
+
+const SIM_PROPERTIES: PropertyDescriptorMap = {
+  [SIM]: { writable: true },
+  sim: {
+    get(this: object): unknown {
+      return Reflect.get(this, SIM);
+    },
+    // Vitest assigns the fixture of this name when a hook first needs it.
+    set: () => undefined,
+    configurable: true,
+  },
+};
+
 export class TestRun {
   readonly annotations: Parameters<TestContext['annotate']>[] = [];
   /** Failed soft assertions, except one that the run has failed with. */
@@ -96,8 +110,8 @@ export class TestRun {
       });
     const hasHooks = this.#hooks !== undefined;
     const sim = hasHooks ? { ...given, always } : given;
-    // Vitest assigns the fixture of this name when a hook first needs it.
-    Object.defineProperty(context, 'sim', { get: () => sim, set: () => undefined, configurable: true });
+    if (!Object.hasOwn(context, SIM)) Object.defineProperties(context, SIM_PROPERTIES);
+    Reflect.set(context, SIM, sim);
     // A fixture may have a name such as `host`.
     const ownerOf = (key: PropertyKey): object => (key in sim && !(hasHooks && Object.hasOwn(context, key)) ? sim : context);
     return new Proxy(sim, {

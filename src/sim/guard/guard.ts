@@ -71,6 +71,8 @@ export function keepStandIns(): void {
   kept = true;
 }
 
+export const areStandInsKept = (): boolean => kept;
+
 export interface GuardOptions {
   readonly mode: GuardMode;
   /** The simulated process whose code runs now. Undefined while the host's own code runs, which is never guarded. */

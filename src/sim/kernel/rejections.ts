@@ -16,6 +16,7 @@
 import { globalObject, isSimulating, syncImports } from '../guard/gate.js';
 import { type Entry, Swap } from '../guard/swap.js';
 import type { Callable } from '../../core/ambient.js';
+import { areStandInsKept } from '../guard/guard.js';
 
 /**
  * Called with each uncaught error. Must not throw. Returning `false` means that the error does not belong to the simulation, and it then
@@ -88,7 +89,8 @@ export class RejectionCatcher {
     try {
       this.#swap.putBack();
     } finally {
-      syncImports();
+      // It takes a tenth of a small run. Until the next one, an imported `nextTick` only passes its calls on.
+      if (!areStandInsKept()) syncImports();
     }
   }
 
