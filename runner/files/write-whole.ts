@@ -5,6 +5,7 @@ import { open, realpath, rename, stat, unlink, writeFile } from 'node:fs/promise
 import { dirname, join } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
+import { PLUG_AND_PLAY_TEXT } from '../../src/core/optional-package.js';
 
 export type FileContent = string | Uint8Array | Iterable<string | Uint8Array>;
 
@@ -117,11 +118,12 @@ export const unwritten = (path: string, what: string, error: unknown): UsageErro
 const FULL = 'free some space, or name a file on another disk';
 const TOO_LARGE = "raise the limit on file sizes with 'ulimit -f', or name a file on another disk";
 const TOO_MANY = "close other programs, or raise the limit on open files with 'ulimit -n'";
+/** The file handles of Yarn lack methods. */
+const OTHER = process.versions['pnp'] === undefined ? 'name a file in a writable directory' : PLUG_AND_PLAY_TEXT;
 const REMEDIES: Readonly<Record<string, string>> = { ENOSPC: FULL, EDQUOT: FULL, EFBIG: TOO_LARGE, EMFILE: TOO_MANY, ENFILE: TOO_MANY };
 
 /** What to do about an error of the system. */
-export const remedyOf = (error: unknown): string =>
-  REMEDIES[(error as NodeJS.ErrnoException).code ?? ''] ?? 'name a file in a writable directory';
+export const remedyOf = (error: unknown): string => REMEDIES[(error as NodeJS.ErrnoException).code ?? ''] ?? OTHER;
 
 /** Whether `unwritten` has made this error for a lack of space. */
 export const isOutOfSpace = (error: Error): boolean => [FULL, TOO_LARGE].includes(remedyOf(error.cause ?? {}));

@@ -4,6 +4,9 @@ import { UsageError } from './usage-error.js';
 export const missingPackageText = (purpose: string, name: string): string =>
   `${purpose} needs the package '${name}', which is not installed; run 'npm install' without --omit=optional`;
 
+export const PLUG_AND_PLAY_TEXT =
+  "Yarn Plug'n'Play is not supported; put 'nodeLinker: node-modules' into .yarnrc.yml, and run 'yarn install'";
+
 /** Loads a module that imports such packages. Throws UsageError, which says what to install, if one is missing. */
 export async function withOptionalPackages<T>(purpose: string, load: () => Promise<T>): Promise<T> {
   try {

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { missingPackageText } from '../core/optional-package.js';
+import { missingPackageText, PLUG_AND_PLAY_TEXT } from '../core/optional-package.js';
 import { serverError } from '../core/real-servers.js';
 import { abortRun } from '../sim/guard/gate.js';
 import { findRoot } from './call-sites.js';
@@ -37,5 +37,5 @@ export function checkInstalled(purpose: string, packages: readonly string[]): vo
 /** Yarn's Plug'n'Play keeps packages in archives, which the disk of a simulated host cannot show. */
 export function refusePlugAndPlay(): void {
   if (process.versions['pnp'] === undefined) return;
-  refuseInstallation("Yarn Plug'n'Play is not supported; put 'nodeLinker: node-modules' into .yarnrc.yml, and run 'yarn install'");
+  refuseInstallation(PLUG_AND_PLAY_TEXT);
 }
