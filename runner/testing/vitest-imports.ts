@@ -1,13 +1,20 @@
 /** Vitest serves `import()` and `recordArtifact` from another process, which the guard cannot see. */
-import { asObject, globalObject, memberOf, REFUSED_IMPORT, type Rule, standIn } from '../../src/sim/guard/gate.js';
+import { asObject, framesBelow, globalObject, memberOf, REFUSED_IMPORT, type Rule, standIn } from '../../src/sim/guard/gate.js';
 import type { Callable } from '../../src/core/ambient.js';
 
 const REFUSED_ARTIFACT: Rule = { kind: 'refused', api: 'recordArtifact', remedy: "use annotate of the test's context" };
 
+const FRAMES_MAX = 20;
+
+/** Vitest also reports its progress just after a hang, while the terminated process still counts as running. */
+function isRecordingArtifact(): boolean {
+  return framesBelow(isRecordingArtifact, FRAMES_MAX).some((frame) => frame.getFunctionName() === 'recordArtifact');
+}
+
 const REFUSED = new Map<PropertyKey, Rule>([
   ['fetch', REFUSED_IMPORT],
   ['resolve', REFUSED_IMPORT],
-  ['onTaskUpdate', REFUSED_ARTIFACT],
+  ['onTaskUpdate', { ...REFUSED_ARTIFACT, passes: () => !isRecordingArtifact() }],
   ['onTaskArtifactRecord', REFUSED_ARTIFACT],
 ]);
 
