@@ -1,5 +1,5 @@
 /** Vitest serves `import()` and `recordArtifact` from another process, which the guard cannot see. */
-import { asObject, framesBelow, globalObject, memberOf, REFUSED_IMPORT, type Rule, standIn } from '../../src/sim/guard/gate.js';
+import { asObject, framesBelow, globalObject, memberOf, REFUSED_IMPORT, type Rule, standIn, unguarded } from '../../src/sim/guard/gate.js';
 import type { Callable } from '../../src/core/ambient.js';
 
 const REFUSED_ARTIFACT: Rule = { kind: 'refused', api: 'recordArtifact', remedy: "use annotate of the test's context" };
@@ -14,7 +14,6 @@ function isRecordingArtifact(): boolean {
 const REFUSED = new Map<PropertyKey, Rule>([
   ['fetch', REFUSED_IMPORT],
   ['resolve', REFUSED_IMPORT],
-  ['onTaskUpdate', { ...REFUSED_ARTIFACT, passes: () => !isRecordingArtifact() }],
   ['onTaskArtifactRecord', REFUSED_ARTIFACT],
 ]);
 
@@ -22,6 +21,16 @@ let updates: Promise<unknown> | undefined;
 
 /** Await it before a run. `recordArtifact` waits for Vitest's reports of progress, and would then go on outside of the simulation. */
 export const progressReported = (): Promise<unknown> | undefined => updates;
+
+const refuseArtifact = standIn(() => undefined, REFUSED_ARTIFACT);
+
+/** The report is always sent, since it may have the results of earlier tests. */
+function reportProgress(send: () => unknown): unknown {
+  const response = unguarded(send);
+  updates = Promise.allSettled([updates, response]).then(() => undefined);
+  if (isRecordingArtifact()) refuseArtifact();
+  return response;
+}
 
 /** Makes the guard refuse these requests. Does nothing outside of Vitest. */
 export function guardVitestImports(): void {
@@ -31,13 +40,10 @@ export function guardVitestImports(): void {
   const guarded = new Proxy(rpc, {
     get(target, key) {
       const call: unknown = Reflect.get(target, key);
+      if (key === 'onTaskUpdate') return (...args: unknown[]) => reportProgress(() => Reflect.apply(call as Callable, target, args));
       const rule = REFUSED.get(key);
       if (rule === undefined) return call;
-      return standIn((...args) => {
-        const response = Reflect.apply(call as Callable, target, args);
-        if (key === 'onTaskUpdate') updates = Promise.allSettled([updates, response]).then(() => undefined);
-        return response;
-      }, rule);
+      return standIn((...args) => Reflect.apply(call as Callable, target, args), rule);
     },
   });
   Reflect.set(worker, 'rpc', guarded);
