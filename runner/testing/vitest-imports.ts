@@ -28,7 +28,11 @@ const refuseArtifact = standIn(() => undefined, REFUSED_ARTIFACT);
 function reportProgress(send: () => unknown): unknown {
   const response = unguarded(send);
   updates = Promise.allSettled([updates, response]).then(() => undefined);
-  if (isRecordingArtifact()) refuseArtifact();
+  try {
+    if (isRecordingArtifact()) refuseArtifact();
+  } catch {
+    // The run has failed already. Vitest would keep the error, and fail the whole file with it.
+  }
   return response;
 }
 
