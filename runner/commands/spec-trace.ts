@@ -284,7 +284,7 @@ async function instancesOf(
 function rerunText({ verdict, traceHash, before }: Rerun): string {
   const same = traceHash === before.traceHash || before.traceHash === '';
   const how = verdict === before.verdict ? `verdict ${verdict}, as before` : `verdict ${verdict}, and ${before.verdict} before`;
-  return `the case was run again: ${how}${same ? '' : '; its events differ, so the code or Node.js has changed since it was saved'}`;
+  return `the case was run again: ${how}${same ? '' : "; its events differ, and 'kelpie-dst replay' says what has changed since it was saved"}`;
 }
 
 /** Reports errors of the model checkers, and steps that a spec does not have, like wrong usage: only the message, and exit code 2. */

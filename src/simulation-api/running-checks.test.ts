@@ -72,15 +72,15 @@ test.each<[string, (sim: Sim) => unknown, RegExp | undefined]>([
     (sim) => sim.eventually('slow', () => sim.sleep(60).then(() => sim.now() > 200), WITHIN),
     /did not happen/,
   ],
-  ['eventually fails for undefined', (sim) => sim.eventually('never', (() => undefined) as never, WITHIN), /the check returned undefined/],
+  ['eventually fails for undefined', (sim) => sim.eventually('never', () => undefined, WITHIN), /the check returned undefined/],
   [
     'eventually accepts the end of complaints',
-    (sim) => sim.eventually('done', (() => (sim.now() < 50 ? 'early' : undefined)) as never, WITHIN),
+    (sim) => sim.eventually('done', () => (sim.now() < 50 ? 'early' : undefined), WITHIN),
     undefined,
   ],
   [
     'eventually takes a locked database for no complaint',
-    (sim) => sim.eventually('done', (() => unready(sim)) as never, WITHIN),
+    (sim) => sim.eventually('done', () => unready(sim), WITHIN),
     /returned undefined/,
   ],
   ['eventually accepts a function from elsewhere', (sim) => sim.eventually('locked', (() => tryLock()) as never, WITHIN), undefined],

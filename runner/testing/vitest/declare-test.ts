@@ -118,14 +118,17 @@ export function declareTest(declarer: Declarer, first: unknown, second: unknown 
     await withNodeBytes(() => withProgramsKnown(file, () => runs.test(runSeeds)));
   }
 
+  const checkNamed = (own: string): ReturnType<typeof checkOf> =>
+    checkOf('simTest', scenario ?? simulationNamed(own, body), ofRuns, scenario !== undefined);
+  // First, so that a wrong option or seed declares no test, and is an error even if a filter would skip it.
+  const early = (scenario ?? body) === undefined ? undefined : checkNamed(name);
   const { tasks } = collecting.getCurrentSuite();
   const declaredBefore = tasks.length;
   const source = declarer.readsFixtures && body !== undefined ? body : () => undefined;
   declarer.declare(name, { ...knownOptions(options, OF_VITEST), timeout: timeoutOf(options, third) }, withSourceOf(source, test));
   for (const task of tasks.slice(declaredBefore)) {
     if ((scenario ?? body) === undefined && (task.mode === 'todo' || task.mode === 'skip')) continue;
-    // Here, so that a wrong option or seed is an error even if a filter skips the test.
-    checks.set(task, checkOf('simTest', scenario ?? simulationNamed(task.name, body), ofRuns, scenario !== undefined));
+    checks.set(task, task.name === name && early !== undefined ? early : checkNamed(task.name));
     takeHooksIfWanted(task, { defaults: options.defaults ?? scenario?.defaults, hooksInRuns: declarer.hasFixtures || options.hooksInRuns });
   }
 }

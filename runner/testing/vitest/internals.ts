@@ -109,6 +109,7 @@ const PROBES: Readonly<Record<string, (task: RunnerTestCase) => boolean>> = {
   'the mark of a skipped test': marksSkips,
   'the requests of its worker': () => memberOf(globalObject('__vitest_worker__'), 'rpc') !== undefined,
   'the files of snapshots': () => typeof vitest.expect.getState().snapshotState.environment?.readSnapshotFile === 'function',
+  "Node's list of open servers": () => typeof memberOf(process, '_getActiveHandles') === 'function',
   'the expect of a test': ({ context }) => '_local' in context,
   'the state of snapshots': () => typeof memberOf(vitest.expect.getState().snapshotState, 'clearTest') === 'function',
 };
