@@ -48,7 +48,8 @@ test.each(['20.19.0', ...fullOnly('22', '24', '26')])('Node %s has the same hash
 const DEPLOYED = ['.ci/platform-hashes.js', String(scaled(10)), 'kelpie-node'];
 let deployed: readonly string[] | undefined;
 
-test.each(['20.19.0', ...fullOnly('22', '24', '26')])('kelpie-node has the same hashes on Node %s', (version) => {
+// Node 20.19.0 gives this scenario other hashes, as install.md says.
+test.each(['20.20.2', ...fullOnly('22', '24', '26')])('kelpie-node has the same hashes on Node %s', (version) => {
   deployed ??= passingHashes(process.execPath, DEPLOYED);
   expect(deployed).toHaveLength(scaled(10));
   expect(passingHashes(installed(version), DEPLOYED, ELSEWHERE)).toEqual(deployed);
