@@ -14,8 +14,10 @@ test('a trace is judged by the specs of its own scenario, and may end in blank l
   appendFileSync(join(cwd, 'run.jsonl'), '\r\n \n\n');
   const { status, stdout } = cli('spec trace run.jsonl');
   expect([status, stdout.includes('KelpieActorState'), stdout.includes('KelpieLease')]).toEqual([0, true, false]);
-  expect(cli('spec trace run.jsonl --module lease')).toMatchObject({
-    status: 2,
-    stderr: expect.stringContaining("does not describe 'without-lease-check'"),
-  });
+
+  // A spec that the scenario leaves out may allow a run, but never fails one.
+  const stderr = expect.stringContaining("does not describe 'without-lease-check'");
+  expect(cli('spec trace run.jsonl --module lease')).toMatchObject({ status: 0, stderr });
+  expect(cli('run --scenario without-lease-check --seed 44 --trace longer.jsonl').status).toBe(0);
+  expect(cli('spec trace longer.jsonl --module lease')).toMatchObject({ status: 2, stderr });
 });

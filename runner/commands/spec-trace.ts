@@ -92,7 +92,11 @@ async function trace(args: Arguments, signal: AbortSignal): Promise<number> {
   let code: number | undefined;
   try {
     code = await check(source, engine, args, signal);
-    return code;
+    if (specsOf(source, args.module).every((spec) => describes(spec, source.scenario))) return code;
+    printError(
+      `--module '${args.module}' does not describe '${source.scenario.id}', the scenario of this run, so a rejected step is no bug. Without --module, the specs that describe it are checked.`,
+    );
+    return code === EXIT.bug ? EXIT.usage : code;
   } finally {
     const caveat = source.secrets.caveat();
     if (code !== EXIT.clean && caveat !== undefined) printError(caveat);
@@ -203,16 +207,13 @@ async function sourceOf(file: string, args: Arguments, signal: AbortSignal): Pro
   };
 }
 
+const describes = ({ module }: Spec, { withoutSpecs = [] }: Scenario): boolean => !withoutSpecs.includes(module);
+
 /** The specs that have a mapping, or the one with this name. Throws UsageError for an unknown name. */
 function specsOf({ mappings, scenario }: Source, name: string | undefined): readonly Spec[] {
   const mapped = specsOfMappings(mappings, [scenario.id]);
-  const applies = ({ module }: Spec): boolean => scenario.withoutSpecs?.includes(module) !== true;
-  if (name === undefined) return mapped.filter(applies);
+  if (name === undefined) return mapped.filter((spec) => describes(spec, scenario));
   const { specs } = specsNamed([name], mapped);
-  if (!specs.every(applies))
-    throw new UsageError(
-      `--module '${name}' does not describe '${scenario.id}', the scenario of this run; without --module, the specs that do are checked`,
-    );
   if (specs.length > 0) return specs;
   const near = nearest(
     name,
