@@ -11,6 +11,7 @@ const project = new UserProject({
   'kelpie-dst.config.js': "export default { defaults: '0.7' };",
   'habits.test.js': fixture('habits.js'),
   'failures.test.js': fixture('failures.js'),
+  'parallel-hooks.test.js': fixture('parallel-hooks.js'),
   'order.sim.js': `import assert from 'node:assert/strict';
     import { expect } from 'chai';
     import { simulation } from 'kelpie-dst';
@@ -27,6 +28,12 @@ test.each(['KELPIE_SEEDS=3', ...fullOnly('PLAIN=1')])("Vitest's API works with %
   expect(output).toContain('27 passed | 5 expected fail | 5 skipped | 1 todo');
   expect(code).toBe(0);
   expect(project.read('__snapshots__/habits.test.js.snap').match(/^exports/gm)).toHaveLength(1);
+});
+
+test('hooks run in parallel if the config says so', () => {
+  const { code, output } = project.shell('KELPIE_SEEDS=3 vitest run parallel-hooks --sequence.hooks=parallel');
+  expect(code, output).toBe(0);
+  expect(output).toContain('3 passed');
 });
 
 describe('a failure', () => {

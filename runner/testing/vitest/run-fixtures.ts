@@ -101,6 +101,8 @@ export function suspend(name: string, start: (wait: () => Promise<void>) => unkn
 export class RunFixtures {
   readonly #all: () => readonly Fixture[];
   readonly #onCleanup: (cleanup: Cleanup) => void;
+  /** Hooks that run in parallel may need the same fixture. */
+  readonly #pending = new Map<Fixture, Promise<void>>();
 
   constructor(context: TestContext, onCleanup: (cleanup: Cleanup) => void) {
     this.#all = () => [...(needed.get(context) ?? [])];
@@ -125,11 +127,18 @@ export class RunFixtures {
 
   async setUp(which: 'auto' | 'all'): Promise<void> {
     for (const fixture of this.#all()) {
-      if (fixture.current === undefined && (which === 'all' || fixture.isAuto)) await this.#setUp(fixture);
+      if (which === 'all' || fixture.isAuto) await this.#setUp(fixture);
     }
   }
 
-  async #setUp(fixture: Fixture): Promise<void> {
+  #setUp(fixture: Fixture): Promise<void> {
+    if (fixture.current !== undefined) return Promise.resolve();
+    const pending = this.#pending.get(fixture) ?? this.#start(fixture).finally(() => this.#pending.delete(fixture));
+    this.#pending.set(fixture, pending);
+    return pending;
+  }
+
+  async #start(fixture: Fixture): Promise<void> {
     const start = (wait: () => Promise<void>): unknown =>
       fixture.setUp((value) => {
         fixture.current = { value };

@@ -2,7 +2,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { callWithoutTimeout, type Task } from './internals.js';
 import { type Cleanup, RunFixtures, suspend } from './run-fixtures.js';
-import { inClosingOrder, type SuiteHooks } from './suite-hooks.js';
+import { inClosingOrder, inGroups, type SuiteHooks } from './suite-hooks.js';
 
 export class RunHooks {
   readonly #task: Task;
@@ -44,14 +44,15 @@ export class RunHooks {
     }
     this.#afterEach = this.#suites
       .toReversed()
-      .flatMap(({ suite, after }) => after.map((hook) => () => callWithoutTimeout(hook, context, suite)));
+      .flatMap(({ suite, after }) => this.#grouped(after.map((hook) => () => callWithoutTimeout(hook, context, suite))));
     const returned: Cleanup[] = [];
     for (const { suite, before } of this.#suites) {
-      for (const hook of before) {
-        const cleanup = await this.#call(() => callWithoutTimeout(hook, context, suite));
+      const hooks = before.map((hook) => async () => {
+        const cleanup = await callWithoutTimeout(hook, context, suite);
         if (typeof cleanup === 'function') returned.push(cleanup as Cleanup);
-        this.#returned = [...inClosingOrder(returned)];
-      }
+        this.#returned = this.#grouped(inClosingOrder(returned));
+      });
+      for (const group of this.#grouped(hooks)) await group();
     }
     await this.inScope(() => this.#fixtures.setUp('all'));
   }
@@ -69,6 +70,10 @@ export class RunHooks {
   #onFinished(): Cleanup | undefined {
     const callback = this.#task.onFinished?.pop();
     return callback && (() => callWithoutTimeout(callback, this.#task.context));
+  }
+
+  #grouped(hooks: readonly Cleanup[]): Cleanup[] {
+    return inGroups(hooks).map((group) => () => Promise.all(group.map((hook) => this.#call(hook))));
   }
 
   #call<T>(hook: () => T): Promise<Awaited<T>> {

@@ -56,6 +56,10 @@ const originalOf = <T extends object>(hook: T): T => (originals.get(hook) as T |
 export const inClosingOrder = <T>(hooks: readonly T[]): readonly T[] =>
   runtimeConfig().sequence.hooks === 'stack' ? hooks.toReversed() : hooks;
 
+/** The hooks of a group start together, after those of the group before have ended. */
+export const inGroups = <T>(hooks: readonly T[]): readonly (readonly T[])[] =>
+  runtimeConfig().sequence.hooks === 'parallel' ? [hooks] : hooks.map((hook) => [hook]);
+
 /** The outermost suite first, without the suites that have no hooks. */
 export function hooksOf(task: RunnerTestCase): readonly SuiteHooks[] {
   return suitesOf(task).flatMap((suite) => {
