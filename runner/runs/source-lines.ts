@@ -1,5 +1,5 @@
 /** Finds the line of the user's code that emitted an event, so that a failure can point at it. */
-import { relative } from 'node:path';
+import { relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { unguarded } from '../../src/sim/guard/gate.js';
 import { keptBeside } from '../../src/sim/trace/event-sources.js';
@@ -26,7 +26,7 @@ function lineIn(stack: string, withBuiltIn: boolean): string | undefined {
     // Only the code that the loader has put around a module keeps the loader's file name.
     if (address === undefined || row === undefined || SINGLE_MODULE.test(address)) continue;
     const path = address.startsWith('file:') ? fileURLToPath(address) : address;
-    const own = path.startsWith(OWN) ? path.slice(OWN.length) : undefined;
+    const own = path.startsWith(OWN + sep) ? path.slice(OWN.length) : undefined;
     if (own === undefined || EXAMPLES.test(own)) {
       if (!/[\\/]node_modules[\\/]/.test(path)) return `${relative(process.cwd(), path)}:${row}`;
       continue;
