@@ -6,8 +6,8 @@ import { COMMANDS } from '../commands.js';
 const OPENING = `$0 <command>
 
 Deterministic simulation testing. Runs the Kelpie actor runtime, or your own
-system, under simulated faults. Each run is checked against invariants and TLA+
-specs, and TLC can confirm it. A seed makes a failure replayable.`;
+system, under simulated faults. A run is checked against the invariants and TLA+
+specs that it has, and TLC can confirm it. A seed makes a failure replayable.`;
 
 const EXAMPLES = `Examples:
   $0 run --seed 42        one run of Kelpie under faults
