@@ -137,7 +137,7 @@ describe('run', () => {
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(kelpie(...QUICK, '--seed', '42').stdout).not.toMatch(/^ {2}knobs /m);
     const lines = stdout.split('\n');
-    expect(lines[0]).toMatch(/^seed 42 {2}scenario kelpie-cluster {2}profile none {2}\(kelpie-dst \d+\.\d+\.\d+\)$/);
+    expect(lines[0]).toMatch(/^seed 42 {2}scenario kelpie-cluster {2}profile none {2}\(kelpie-dst \d+\.\d+\.\d+, Node [\d.]+, \w+ \w+\)$/);
     for (const label of ['world', 'chaos', 'schedule', 'network', 'faults', 'knobs', 'limits'])
       expect(stdout).toMatch(new RegExp(`^  ${label} +\\S`, 'm'));
     expect(stdout).toContain('chaos      1 s of simulated time');
@@ -301,7 +301,7 @@ describe('list', () => {
       readonly id: string;
       readonly offers: readonly string[];
     }[];
-    for (const { offers } of scenarios) expect(offers.length).toBeGreaterThan(0);
+    expect(scenarios.filter(({ offers }) => offers.length === 0).map(({ id }) => id)).toEqual(['ordinary-days']);
     expect(scenarios.filter(({ offers }) => offers.includes('disk')).map(({ id }) => id)).toContain('kelpie-cluster');
   });
 

@@ -73,7 +73,7 @@ test('spec trace reads what the program printed, and evaluates the invariants of
   expect(status).toBe(1);
   expect(stdout).toMatch(/^ ✗ GateTrace1 +embedded +1 +2 violated /m);
   expect(stdout).toContain("instance 'gate' violates the invariant Movable at Jam");
-  expect(kelpie('spec', 'trace', 'run.jsonl')).toMatchObject({ status: 2, stderr: expect.stringContaining('takes one scenario') });
+  expect(kelpie('spec', 'trace', 'run.jsonl')).toMatchObject({ status: 1, stdout: expect.stringContaining('invariant Movable') });
 });
 
 test('spec coverage shows what the runs never do', () => {

@@ -70,4 +70,28 @@ export const DIFFERENCES: readonly Difference[] = [
     today: 'version}, Node `',
     unpromised: 'The wording of a report.',
   },
+  {
+    file: 'runner/commands/cli.command.test.ts',
+    released: '\\d+\\.\\d+\\.\\d+\\)$/',
+    today: '\\d+\\.\\d+\\.\\d+, Node [\\d.]+, \\w+ \\w+\\)$/',
+    unpromised: 'The wording of a report.',
+  },
+  {
+    file: 'runner/commands/cli.command.test.ts',
+    released: 'for (const { offers } of scenarios) expect(offers.length).toBeGreaterThan(0);',
+    today: "expect(scenarios.filter(({ offers }) => offers.length === 0).map(({ id }) => id)).toEqual(['ordinary-days']);",
+    unpromised: 'No new scenario is without faults.',
+  },
+  {
+    file: 'runner/commands/spec-simulation.command.test.ts',
+    released: "{ status: 2, stderr: expect.stringContaining('takes one scenario') }",
+    today: "{ status: 1, stdout: expect.stringContaining('invariant Movable') }",
+    unpromised: 'A trace is refused without --scenario. It now names its scenario.',
+  },
+  {
+    file: 'runner/real-node/kelpie-node-scenario.command.test.ts',
+    released: "'--seed', '1'",
+    today: "'--seed', '5'",
+    unpromised: 'A seed has the same faults in another version.',
+  },
 ];

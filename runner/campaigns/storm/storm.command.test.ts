@@ -203,7 +203,8 @@ describe('the command', () => {
     const { bug: _, ...correct } = saved.case;
     expect(outcomeOf(saved)).toEqual({ code: 1, outcome: 'reproduced' });
     expect(outcomeOf({ ...saved, expected: { ...saved.expected, traceHash: '0'.repeat(16) } })).toEqual({ code: 1, outcome: 'drifted' });
-    expect(outcomeOf({ ...saved, expected: { ...saved.expected, invariant: 'conservation' } })).toEqual({ code: 1, outcome: 'changed' });
+    const other = { ...saved.expected, invariant: 'conservation', identity: '0'.repeat(8) };
+    expect(outcomeOf({ ...saved, expected: other })).toEqual({ code: 1, outcome: 'changed' });
     expect(outcomeOf({ ...saved, case: correct })).toEqual({ code: 0, outcome: 'gone' });
     expect(small.log?.length).toBeGreaterThan(10);
     const { bug: __, ...withoutBug } = small.case;
