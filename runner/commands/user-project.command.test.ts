@@ -105,7 +105,7 @@ test('printed commands work when pasted into a shell', { tags: 'full' }, () => {
   write(`-it's "$HOME" #1/a.sim.ts`, failing('one'));
   const out = `-my 'results' $PWD`;
   const commands = commandsIn(storm(`--out=${out}`, '--profile', 'swarm').stdout);
-  expect(commands).toEqual([expect.stringMatching(/ run .* --profile swarm$/), expect.stringContaining(' replay ')]);
+  expect(commands).toEqual([expect.stringMatching(/ run .* --profile swarm --hash \S+$/), expect.stringContaining(' replay ')]);
   const next = commands.flatMap((command) => {
     const { code, stdout } = paste(command);
     expect({ command, code }).toEqual({ command, code: 1 });
