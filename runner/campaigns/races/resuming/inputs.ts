@@ -8,7 +8,9 @@ import { bundledFiles } from '../../../cases/bundle.js';
 import { firstDifference, type Identity } from '../sharing/identity.js';
 
 /** The lock file stands for the packages. */
-const NO_INPUT = /^(?:node_modules|\.git|\.idea|\.vscode|coverage|\.gitignore)$|\.(?:log|out|md|swp|accepted\.json)$/;
+const NO_INPUT = /^(?:node_modules|\.git|\.idea|\.vscode|coverage|\.DS_Store|\.gitignore)$|\.(?:log|out|md|swp|accepted\.json)$/;
+/** The stamp of a file that may take the command's output. */
+const EMPTY = 'empty';
 const FILES_MAX = 200_000;
 
 export interface Inputs {
@@ -19,8 +21,8 @@ export interface Inputs {
 
 function stampOf(path: string): string | undefined {
   const stats = statSync(path, { throwIfNoEntry: false });
-  // The file that takes the command's output is still empty.
-  return stats?.isFile() === true && stats.size > 0 ? `${stats.size} ${stats.mtimeMs}` : undefined;
+  if (stats?.isFile() !== true) return undefined;
+  return stats.size === 0 && !isEnvFile(basename(path)) ? EMPTY : `${stats.size} ${stats.mtimeMs}`;
 }
 
 function entriesOf(directory: string): readonly { readonly name: string; isDirectory(): boolean }[] {
@@ -29,6 +31,14 @@ function entriesOf(directory: string): readonly { readonly name: string; isDirec
   } catch {
     // No run can read it either, as with the volume of a container.
     return [];
+  }
+}
+
+function hasResults(directory: string): boolean {
+  try {
+    return 'acceptedFile' in (JSON.parse(readFileSync(join(directory, 'report.json'), 'utf8')) as object);
+  } catch {
+    return false;
   }
 }
 
@@ -41,7 +51,8 @@ export function filesIn(root: string, out: string): Inputs['files'] {
       const path = join(directory, entry.name);
       const isResult = path === resolve(out) || (basename(directory) === '.kelpie-dst' && entry.name !== 'recording');
       if (isResult || NO_INPUT.test(entry.name)) continue;
-      if (entry.isDirectory()) directories.push(path);
+      // Another shard or search may have its results there.
+      if (entry.isDirectory() && !hasResults(path)) directories.push(path);
       const stamp = stampOf(path);
       if (stamp !== undefined) files.set(path, stamp);
     }
@@ -50,11 +61,15 @@ export function filesIn(root: string, out: string): Inputs['files'] {
   return Object.fromEntries(files);
 }
 
-/** Names the first thing that differs. The identity covers new sources. */
-export function changeSince(before: Inputs, identity: Identity): string | undefined {
-  const [file] = Object.entries(before.files).find(([path, stamp]) => stampOf(path) !== stamp) ?? [];
+/** Names the first thing that differs. A new file counts too, since a service may look for one such as `.env`. */
+export function changeSince(before: Inputs, { files, identity }: Inputs): string | undefined {
+  const differs = (path: string): boolean => (before.files[path] ?? files[path]) !== EMPTY && before.files[path] !== files[path];
+  const file = Object.keys({ ...before.files, ...files }).find(differs);
   return file === undefined ? firstDifference(before.identity, identity) : `'${relative('.', file)}'`;
 }
+
+/** The inputs with the files that take the output of a later command. */
+export const withOutputs = (before: Inputs, now: Inputs): Inputs => ({ ...before, files: { ...now.files, ...before.files } });
 
 /** Made of all that can bring credentials into a run: the description, the variables that it names, and the files of variables. Call it after loading. */
 export function keyOf({ files }: Inputs): Buffer {

@@ -4,8 +4,9 @@ import { join, resolve } from 'node:path';
 import { UsageError } from '../../../../src/core/usage-error.js';
 import { messageOf } from '../../../../src/core/values.js';
 import { ignoreInGit } from '../../../files/git-ignore.js';
+import { writeWholeSync } from '../../../files/write-whole.js';
 import { digestOfData, type Identity } from '../sharing/identity.js';
-import { changeSince, filesIn, type Inputs, keyOf } from './inputs.js';
+import { changeSince, filesIn, type Inputs, keyOf, withOutputs } from './inputs.js';
 import { JournalFile } from './journal-file.js';
 import { Journal } from './journal.js';
 
@@ -64,14 +65,16 @@ export class Resumable {
     return file;
   }
 
-  #reopen({ file: description, identity }: SearchPlace): JournalFile {
+  #reopen({ file: description, root, out, identity }: SearchPlace): JournalFile {
     const path = join(this.#directory, INPUTS);
     if (!existsSync(path)) throw new Error(`no search of '${description}' with --budget and the same --out has stopped here`);
     const inputs = JSON.parse(readFileSync(path, 'utf8')) as Inputs;
-    const change = changeSince(inputs, identity);
+    const now = { identity, files: filesIn(root, out) };
+    const change = changeSince(inputs, now);
     if (change !== undefined) throw new Error(`${change} has changed since the search began`);
     const file = new JournalFile(join(this.#directory, RUNS), keyOf(inputs));
     if (file.get(MARK) === undefined) throw new Error('a variable that the description reads has changed since the search began');
+    writeWholeSync(path, JSON.stringify(withOutputs(inputs, now)));
     return file;
   }
 }
