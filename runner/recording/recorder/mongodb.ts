@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import type * as Bson from 'bson';
 import { DATA_BYTES_MAX, type Database, ROWS_MAX, type State } from '../journal.js';
-import { hashOf, type Recorder } from './recorder.js';
+import { hashOf, type Progress, type Recorder } from './recorder.js';
 import type { Address, Send, Session, Statement } from './session.js';
 
 const OP_QUERY = 2_004;
@@ -26,6 +26,18 @@ const commandIn = (bytes: Buffer): string =>
     ? bytes.toString('latin1', BODY_AT + 5, bytes.indexOf(0, BODY_AT + 5))
     : '';
 
+/** The simulator counts no such write either. Its `changesIn` would load the guard into every process of the tests. */
+function changesNothing(message: Buffer): boolean {
+  try {
+    const reply = bodyOf(message);
+    const counts = (reply['lastErrorObject'] ?? reply) as Readonly<Record<string, unknown>>;
+    return counts['upserted'] === undefined && Number(counts['nModified'] ?? counts['n'] ?? 0) === 0;
+  } catch {
+    // It is compressed.
+    return false;
+  }
+}
+
 export class MongodbSession implements Session {
   database: Database;
   /** From the reply to the handshake on, since a driver takes a connection from its pool for one command at a time. */
@@ -34,6 +46,8 @@ export class MongodbSession implements Session {
   readonly isInTransaction = false;
   readonly hidesRows = false;
   readonly #recorder: Recorder;
+  /** The requests for which the unanswered command counts as a write. */
+  #writers: readonly Progress[] = [];
 
   constructor(address: Address, recorder: Recorder) {
     this.database = { maker: 'mongodb', ...address, name: '' };
@@ -66,10 +80,14 @@ export class MongodbSession implements Session {
   }
 
   onSent(bytes: Buffer): void {
-    if (WRITES.test(commandIn(bytes))) this.#recorder.noteWrite();
+    const isWrite = WRITES.test(commandIn(bytes));
+    this.#writers = isWrite ? [...this.#recorder.open] : [];
+    if (isWrite) this.#recorder.noteWrite();
   }
 
-  onReceived(): void {
+  onReceived(message: Buffer): void {
+    if (this.#writers.length > 0 && changesNothing(message)) for (const progress of this.#writers) progress.writes--;
+    this.#writers = [];
     this.isIdle = true;
   }
 
