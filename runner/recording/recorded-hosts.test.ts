@@ -18,3 +18,8 @@ test('servers that share a machine are forwarded from localhost', () => {
   const values = ['box', 'postgres://box:box@box:5433/box', 'boxes'];
   expect(values.map((value) => withForwarded(value, hosts))).toEqual(['localhost', 'postgres://box:box@localhost:5433/box', 'boxes']);
 });
+
+test.each(['postgres://10.0.0.5:5433?ssl=false', 'host=10.0.0.5 port=5433'])('the address in %s is forwarded', (value) => {
+  const hosts = recordedHosts({ ...database, host: '10.0.0.5' }, [], {}, []);
+  expect(withForwarded(value, hosts)).toBe(value.replace('10.0.0.5', 'localhost'));
+});

@@ -62,7 +62,7 @@ export function recordedHosts(
 
 /** The value of a variable, with localhost for each address that is forwarded. */
 export function withForwarded(value: string, hosts: readonly RecordedHost[]): string {
-  return value.replace(/(?<=^|\/\/|@)[\w.-]+(?=(?::\d+)?(?:$|\/))/g, (word) =>
+  return value.replace(/(?<=^|\/\/|@|\bhost=)[\w.-]+(?=(?::\d+)?(?:$|[/?&; ]))/g, (word) =>
     hosts.some(({ replaces }) => replaces === word) ? 'localhost' : word,
   );
 }
