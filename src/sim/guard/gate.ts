@@ -159,6 +159,8 @@ export function actingFor<T>(ambient: Ambient, action: () => T): T {
 /** Ends the guarded run, if there is one. It then throws this error. */
 export const abortRun = (error: Error): void => guarding?.guard.abort?.(error);
 
+export const isAdopting = (): boolean => guarding?.guard.mode === 'adopt';
+
 /** Whether code of a simulated process runs now. */
 export const isSimulating = (): boolean => running() !== undefined;
 

@@ -12,6 +12,7 @@
 import { chanceSections } from './chance.js';
 import { channelSections } from './channel.js';
 import { clockSections } from './clocks.js';
+import { hideForcedColors } from './colors.js';
 import { consoleSection } from './console.js';
 import { dateSections } from './dates.js';
 import { dispatcherSection } from './dispatchers.js';
@@ -89,6 +90,7 @@ export interface GuardOptions {
 export class Guard {
   readonly #options: GuardOptions;
   #installed = false;
+  #restoreColors: (() => void) | undefined;
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -109,6 +111,7 @@ export class Guard {
       throw error;
     }
     this.#installed = true;
+    this.#restoreColors = hideForcedColors();
     watchEscapes(refused);
     if (!kept) syncImports();
   }
@@ -122,6 +125,7 @@ export class Guard {
   uninstall(): void {
     if (!this.#installed) return;
     this.#installed = false;
+    this.#restoreColors?.();
     stopWatchingEscapes();
     stopGuarding();
     dispatchers.putBack();

@@ -4,7 +4,7 @@
  * machine. Strict mode refuses such a default. It allows a call that names its locale and, for dates, its zone. The output for a named
  * locale still depends on the ICU data of the Node version.
  */
-import { type Rule, rules, running, type Serve, standIn } from './gate.js';
+import { isAdopting, type Rule, rules, type Serve, standIn } from './gate.js';
 import { wallMillis } from './dates.js';
 import type { Section } from './swap.js';
 import { localeOf, zoneOf } from './zones.js';
@@ -28,13 +28,29 @@ function withZone(options: unknown, zone: string): unknown {
   return Object.create(base, { timeZone: { value: zone, enumerable: true } });
 }
 
-/** An empty list and the common `'default'`, which is no locale, also select the default. */
-const isNamed = (locales: unknown): boolean =>
-  locales !== undefined && locales !== 'default' && !(Array.isArray(locales) && locales.length === 0);
+const KNOWN_TAGS_MAX = 1_000;
+/** A sort asks for each comparison. */
+const knownTags = new Map<string, boolean>();
 
-/** Strict mode, where no process has a locale of its own, refuses only a missing argument. */
-const passesAsLocale = (locales: unknown): boolean =>
-  isNamed(locales) || (locales !== undefined && running()?.settings?.locale === undefined);
+function hasData(locales: unknown): boolean {
+  try {
+    return Intl.NumberFormat.supportedLocalesOf(locales as string).length > 0;
+  } catch {
+    // The original throws its own error.
+    return true;
+  }
+}
+
+/** An empty list also selects the default, and so does a name without data, such as the common `'default'`. */
+function isNamed(locales: unknown): boolean {
+  if (typeof locales !== 'string') return locales !== undefined && hasData(locales);
+  const known = knownTags.get(locales) ?? hasData(locales);
+  if (knownTags.size < KNOWN_TAGS_MAX) knownTags.set(locales, known);
+  return known;
+}
+
+/** Strict mode refuses only a missing argument. */
+const passesAsLocale = (locales: unknown): boolean => (isAdopting() ? isNamed(locales) : locales !== undefined);
 
 function invoke({ original, receiver, newTarget }: Call, args: readonly unknown[]): unknown {
   return newTarget === undefined ? Reflect.apply(original, receiver, args) : Reflect.construct(original, args, newTarget);
@@ -76,6 +92,7 @@ const FORMATTERS = ['Collator', 'DurationFormat', 'ListFormat', 'NumberFormat', 
 const intl: Record<string, Rule> = {
   ...Object.fromEntries(FORMATTERS.map((name) => [name, localeAt(0, `Intl.${name}`)])),
   DateTimeFormat: zoned('Intl.DateTimeFormat'),
+  DisplayNames: { ...localeAt(0, 'Intl.DisplayNames'), passes: ([locales]) => !isAdopting() || isNamed(locales) },
 };
 
 /** Formats the current time if it gets no date. */
