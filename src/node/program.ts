@@ -91,7 +91,17 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
     aliases,
     searched: (process.env['NODE_PATH'] ?? '').split(':').flatMap((one) => (one === '' ? [] : posix.resolve(process.cwd(), one))),
     provides: (name) => STAND_INS.includes(name),
-    provided: builtinModules({ process: own, files, agents, running, patches, children, facts, load: (file) => loader.import(file) }),
+    provided: builtinModules({
+      process: own,
+      files,
+      agents,
+      running,
+      patches,
+      places: project.places,
+      children,
+      facts,
+      load: (file) => loader.import(file),
+    }),
     addon: (addon) => addonOf(entry, addon, options.addons ?? [], own),
     usesPackage: ({ folder }) => {
       // The root of a workspace is no package of the project.

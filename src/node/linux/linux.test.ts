@@ -2,7 +2,7 @@
 import dns from 'node:dns';
 import fs from 'node:fs';
 import os from 'node:os';
-import { getSystemErrorMap } from 'node:util';
+import util, { getSystemErrorMap } from 'node:util';
 import zlib from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { withRealPaths, withSeenPaths } from '../../sim/hosts/stack-paths.js';
@@ -80,4 +80,22 @@ test('gzip of Windows gets the header of Linux', () => {
   const bytes = withUnixHeader(zlib.gzipSync('text').fill(10, 9, 10)) as Buffer;
   expect(bytes.toString('hex', 0, 10)).toBe('1f8b0800000000000003');
   expect(zlib.gunzipSync(bytes).toString()).toBe('text');
+});
+
+test.runIf('getCallSites' in util)('util.getCallSites has only frames of the program, on the simulated disk', async () => {
+  const lines = await printed({
+    'main.mjs': `import { getCallSites } from 'node:util';
+      const where = () => getCallSites().map((site) => site.scriptName + ':' + site.lineNumber);
+      console.log(...where());`,
+  });
+  expect(lines).toEqual(['/app/main.mjs:2 /app/main.mjs:3']);
+});
+
+test('evaluated code and paths of Windows name no real directory', async () => {
+  const lines = await printed({
+    'main.js': `Error.prepareStackTrace = (error, [site]) => site.getEvalOrigin();
+      console.log(eval('new Error().stack'));
+      console.log(require('path').win32.toNamespacedPath('a'));`,
+  });
+  expect(lines).toEqual([expect.stringContaining('(/app/main.js'), '\\app\\a']);
 });

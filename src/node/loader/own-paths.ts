@@ -18,7 +18,12 @@ const ownPlatform = (original: path.PlatformPath, directory: () => string): path
 export function pathsFrom(directory: () => string): path.PlatformPath {
   const posix = ownPlatform(path.posix, directory);
   const win32 = ownPlatform(path.win32, directory);
-  Object.assign(win32, { posix, win32 });
+  const toNamespacedPath = (name: string): string => {
+    if (typeof name !== 'string' || name === '') return name;
+    const resolved = win32.resolve(name);
+    return DRIVE.test(resolved) || resolved.startsWith('\\\\') ? path.win32.toNamespacedPath(resolved) : resolved;
+  };
+  Object.assign(win32, { posix, win32, toNamespacedPath });
   return Object.assign(posix, { posix, win32 });
 }
 
