@@ -6,6 +6,7 @@ import { parseEnv } from 'node:util';
 import type { ProgramOptions, RunningProcess } from '../core/environment.js';
 import type { HostOptions } from '../core/hosts.js';
 import { noteSecrets } from '../core/secrets/known-secrets.js';
+import { refuseIfUninstalled } from './broken-installation.js';
 import { childProcessModule } from './children/child-process.js';
 import { clusterModule } from './children/cluster.js';
 import { preloadsIn } from './children/command-line.js';
@@ -143,7 +144,10 @@ async function run(
     else await loader.main(main.path === program.entry.path ? main.path : loader.find(main.path, directory));
     if (isCallable) serveExports(own.running, loader.provided('node:http') as typeof http, await loader.import(program.entry.path));
   } catch (error) {
-    if (!own.takes(error)) throw error;
+    if (!own.takes(error)) {
+      refuseIfUninstalled(error, program.entry.project.places);
+      throw error;
+    }
   }
   isSettled = true;
   return loader;
