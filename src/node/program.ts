@@ -144,10 +144,7 @@ async function run(
     else await loader.main(main.path === program.entry.path ? main.path : loader.find(main.path, directory));
     if (isCallable) serveExports(own.running, loader.provided('node:http') as typeof http, await loader.import(program.entry.path));
   } catch (error) {
-    if (!own.takes(error)) {
-      refuseIfUninstalled(error, program.entry.project.places);
-      throw error;
-    }
+    if (!own.takes(error)) throw error;
   }
   isSettled = true;
   return loader;
@@ -168,8 +165,14 @@ export async function runProgram(program: Program, running: RunningProcess): Pro
     stderr: logOf(running, 'stderr'),
     files,
   });
-  // A process can end while its top-level code still waits.
-  const loader = await Promise.race([run(program, own, { main: { path }, preloads: [] }, () => ({}), callable), own.finished]);
+  let loader: Loader | number;
+  try {
+    // A process can end while its top-level code still waits.
+    loader = await Promise.race([run(program, own, { main: { path }, preloads: [] }, () => ({}), callable), own.finished]);
+  } catch (error) {
+    refuseIfUninstalled(error, program.entry.project.places);
+    throw error;
+  }
   for (const name of typeof loader === 'number' ? [] : loader.unknownReplacements()) {
     running.caveat({
       id: `modules/${name}`,
