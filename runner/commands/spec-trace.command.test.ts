@@ -1,6 +1,6 @@
 // @module-tag slow
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -14,6 +14,9 @@ test('a trace is judged by the specs of its own scenario, and may end in blank l
   appendFileSync(join(cwd, 'run.jsonl'), '\r\n \n\n');
   const { status, stdout } = cli('spec trace run.jsonl');
   expect([status, stdout.includes('KelpieActorState'), stdout.includes('KelpieLease')]).toEqual([0, true, false]);
+
+  writeFileSync(join(cwd, 'other.jsonl'), readFileSync(join(cwd, 'run.jsonl'), 'utf8').replace('without-lease-check', 'renamed'));
+  expect(cli('spec trace other.jsonl --module lease').stderr).toContain("'renamed', which is unknown here");
 
   // A spec that the scenario leaves out may allow a run, but never fails one.
   const stderr = expect.stringContaining("does not describe 'without-lease-check'");

@@ -187,6 +187,10 @@ async function sourceOf(file: string, args: Arguments, signal: AbortSignal): Pro
   const project = saved?.project ?? (await projectOfTrace(traced, args));
   const { catalogue } = project;
   const scenario = (saved === undefined ? project : catalogue).scenarios.find(({ id }) => id === traced) ?? onlyScenario(project);
+  if (traced !== undefined && traced !== scenario.id && args.scenario === undefined)
+    printError(
+      `'${file}' is a run of '${traced}', which is unknown here, so it is judged as '${scenario.id}'. Name its simulation with --scenario.`,
+    );
   const mappings = mappingsOf(catalogue, scenario.id);
   const isOwn = ({ spec }: Invariant): boolean =>
     mappings.some(({ module: name, model }) => model !== undefined && spec?.startsWith(`${name}!`));
