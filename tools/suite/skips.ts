@@ -10,6 +10,8 @@ const MAY_SKIP: readonly string[] = [
   // It has a workflow of its own.
   'FDB_CLUSTER_FILE is not set',
   'needs a Node with Temporal',
+  // Node 20 lacks it.
+  'util.getCallSites',
   // Root may write anywhere, and only root may mount.
   isRoot ? 'refuses a folder without write permission' : 'on a small disk',
 ];
