@@ -33,7 +33,7 @@ test.each<[Config, SimulationOptions, boolean | undefined]>([
   expect(optionOf(scenario, 'failsOnCrash')).toBe(expected);
 });
 
-test.each(['0.8', '0.7.0', 0.7])('the defaults %j are refused', (defaults) => {
+test.each(['0.9', '0.7.0', 0.7])('the defaults %j are refused', (defaults) => {
   for (const define of [diesOnce, defineConfig]) expect(() => define({ defaults } as never)).toThrow("must be the string '0.6' or '0.7'");
 });
 

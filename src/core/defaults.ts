@@ -6,10 +6,10 @@ import { type Ignored, ignoredField } from './ignored-input.js';
 import { UsageError } from './usage-error.js';
 
 /** A release whose defaults apply. Without the option `defaults`, it is `0.6`. */
-export type Defaults = '0.6' | '0.7';
+export type Defaults = '0.6' | '0.7' | '0.8';
 
 /** The oldest first. */
-export const RELEASES: readonly Defaults[] = ['0.6', '0.7'];
+export const RELEASES: readonly Defaults[] = ['0.6', '0.7', '0.8'];
 
 /** Each option with the release from which it is on. `docs/reference/defaults.md` has the same rows. */
 export const ON_SINCE = {
@@ -31,10 +31,14 @@ export type Switches = { readonly defaults?: Defaults | undefined } & { readonly
 
 export const SWITCHES = Object.keys(ON_SINCE) as readonly Switch[];
 
+/** Whether the defaults are those of this release or a later one. It decides what has no option of its own. */
+export function hasDefaultsOf({ defaults = '0.6' }: Pick<Switches, 'defaults'>, release: Defaults): boolean {
+  return RELEASES.indexOf(defaults) >= RELEASES.indexOf(release);
+}
+
 /** The option itself, or else true if the defaults turn it on. */
 export function optionOf(options: Switches, name: Switch): boolean | undefined {
-  const isTurnedOn = RELEASES.indexOf(options.defaults ?? '0.6') >= RELEASES.indexOf(ON_SINCE[name]);
-  return options[name] ?? (isTurnedOn ? true : undefined);
+  return options[name] ?? (hasDefaultsOf(options, ON_SINCE[name]) ? true : undefined);
 }
 
 /** The field `defaults` for a case or a scenario, if it names a release. Throws UsageError for a release that this one does not know. */
