@@ -1,24 +1,17 @@
 #!/usr/bin/env node
-/** The program `kelpie-dst`. */
-import { stopCountingCalls } from '../src/servers/postgres/engine/compiler-flags.js';
-import { runsOnlyKelpie } from './cases/only-kelpie.js';
-import { writeOutputWhole } from './output/whole-output.js';
-import { EXIT } from '../src/core/run.js';
+/** The program `kelpie-dst`. It loads nothing else until the build is current, since the old code may not even load. */
+import { fileURLToPath } from 'node:url';
+import { ensureCurrentBuild } from './files/current-build.js';
 
-// After any change of its flags, V8 compiles Node's own modules again in each thread, which is a twelfth of a run of Kelpie.
-if (!runsOnlyKelpie(process.argv.slice(2))) stopCountingCalls();
-writeOutputWhole();
-// A pipe that closes early, such as `| head`, is no error. The command goes on, because its files and its exit code still matter.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code !== 'EPIPE') throw error;
-});
-// Nothing could report an error of stderr.
-process.stderr.on('error', () => {});
+/** `EXIT.usage`. Node's own exit code would be that of a failing seed. */
+const CANNOT_RUN = 2;
 
 try {
-  await import('./commands/command-line.js');
+  // Unlike the name of a chunk, this path is the same in the next build.
+  const start = new URL('./commands/start.js', import.meta.url);
+  if (ensureCurrentBuild(fileURLToPath(new URL('../..', import.meta.url)))) await import(start.href);
+  else process.exitCode = CANNOT_RUN;
 } catch (error) {
-  // Node's own exit code would be that of a failing seed.
   process.stderr.write(`kelpie-dst: the installation is broken (${String(error)}); remove node_modules, and install again\n`);
-  process.exitCode = EXIT.usage;
+  process.exitCode = CANNOT_RUN;
 }

@@ -4,6 +4,9 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { join } from 'node:path';
 
 const STAMP = 'build-stamp.txt';
+/** Each command compares these files: see `runner/files/current-build.ts`. */
+const SOURCE_LIST = 'build-sources.json';
+const NOT_IN_COMMANDS = /^bench\b|^runner.compatibility\b|[/\\]fixtures[/\\]|\.md$/;
 const SOURCES = ['src', 'faults', 'scenarios', 'invariants', 'specs', 'runner', 'reports', 'tools', 'bench'];
 const SETTINGS = /^(?:package(?:-lock)?|tsconfig.*)\.json$/;
 const NOT_BUILT = /\.test(?:-d)?\.ts$/;
@@ -14,25 +17,29 @@ const filesIn = (root, directory) =>
     .filter((path) => statSync(join(root, path), { throwIfNoEntry: false })?.isFile())
     .sort((a, b) => (a < b ? -1 : 1));
 
-/** A digest of everything that a build with this tsconfig reads. */
-export function sourceDigest(root, config) {
+/** Everything that a build may read, each with its `ctime` and digest. The time is taken first, so that a later edit changes it. */
+export function readSources(root) {
   const sources = SOURCES.filter((directory) => existsSync(join(root, directory))).flatMap((directory) => filesIn(root, directory));
-  const hash = createHash('sha256').update(config);
-  for (const path of [...readdirSync(root).filter((name) => SETTINGS.test(name)), ...sources.filter((one) => !NOT_BUILT.test(one))]) {
-    const content = readFileSync(join(root, path));
-    hash.update(`\0${path}\0${content.length}\0`).update(content);
-  }
-  return hash.digest('hex');
+  const paths = [...readdirSync(root).filter((name) => SETTINGS.test(name)), ...sources.filter((one) => !NOT_BUILT.test(one))];
+  return paths.map((path) => [path, statSync(join(root, path)).ctimeMs, digestOf(readFileSync(join(root, path)))]);
 }
+
+const digestOf = (content) => createHash('sha256').update(content).digest('hex');
 
 /** Covers the output too, so that a build with a deleted or edited file is replaced. */
-function stampOf(built, digest) {
-  const hash = createHash('sha256').update(digest);
-  for (const path of filesIn(built, '.')) if (path !== STAMP) hash.update(`\0${path}\0`).update(readFileSync(join(built, path)));
+function stampOf(built, sources, config) {
+  const hash = createHash('sha256').update(config);
+  for (const [path, , digest] of sources) hash.update(`\0${path}\0${digest}`);
+  for (const path of filesIn(built, '.'))
+    if (path !== STAMP && !path.startsWith(SOURCE_LIST)) hash.update(`\0${path}\0`).update(readFileSync(join(built, path)));
   return hash.digest('hex');
 }
 
-export const writeStamp = (built, digest) => writeFileSync(join(built, STAMP), stampOf(built, digest));
+export function writeStamp(built, sources, config) {
+  writeFileSync(join(built, STAMP), stampOf(built, sources, config));
+  writeFileSync(join(built, SOURCE_LIST), JSON.stringify(sources.filter(([path]) => !NOT_IN_COMMANDS.test(path))));
+}
 
-export const isCurrent = (built, digest) =>
-  existsSync(join(built, STAMP)) && readFileSync(join(built, STAMP), 'utf8') === stampOf(built, digest);
+export const isCurrent = (built, sources, config) =>
+  [STAMP, SOURCE_LIST].every((name) => existsSync(join(built, name))) &&
+  readFileSync(join(built, STAMP), 'utf8') === stampOf(built, sources, config);

@@ -11,7 +11,7 @@ import { buildFetch } from './build-fetch.js';
 import { buildFoundationdb } from './build-foundationdb.js';
 import { buildPage } from './build-page.js';
 import { bundlePackage } from './bundle-package.js';
-import { isCurrent, sourceDigest, writeStamp } from './build-stamp.js';
+import { isCurrent, readSources, writeStamp } from './build-stamp.js';
 import { pruneDeclarations } from './prune-declarations.js';
 
 const require = createRequire(import.meta.url);
@@ -24,8 +24,8 @@ const fresh = join(root, `dist.${process.pid}`);
 const old = join(root, `dist.${process.pid}.old`);
 
 async function build() {
-  const digest = sourceDigest(root, config);
-  if (isCurrent(join(root, 'dist'), digest)) return 0;
+  const sources = readSources(root);
+  if (isCurrent(join(root, 'dist'), sources, config)) return 0;
   // `npm run types` checks the types, which would be most of the build's time.
   const args = [compiler, '-p', config, '--outDir', fresh, '--emitDeclarationOnly', '--noCheck'];
   const declared = once(spawn(process.execPath, args, { cwd: root, stdio: 'inherit' }), 'close');
@@ -43,7 +43,7 @@ async function build() {
   const typed = Object.values(manifest.exports).flatMap(({ types }) => (types === undefined ? [] : relative('dist', types)));
   pruneDeclarations(fresh, typed);
   for (const program of Object.values(manifest.bin)) chmodSync(join(fresh, relative('dist', program)), 0o755);
-  writeStamp(fresh, digest);
+  writeStamp(fresh, sources, config);
   try {
     renameSync(join(root, 'dist'), old);
   } catch (error) {

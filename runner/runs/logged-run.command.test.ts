@@ -42,3 +42,10 @@ test.each([
 ])('%s is exit code 2', (command, remedy) => {
   expect(project.shell(command)).toMatchObject(ended(2, remedy));
 });
+
+test('a pass with the events of a logged failure is no success', () => {
+  const [, hash] = /hash (\w{8})/.exec(project.shell('DELAY=1 kelpie-dst run --seed 0').output) ?? [];
+  for (const command of ['run --seed 0', 'replay 0'])
+    expect(project.shell(`DELAY=1 kelpie-dst ${command} --hash ${hash}@${node}`)).toMatchObject(ended(3, 'but not the logged failure'));
+  expect(project.shell(`DELAY=1 kelpie-dst run --seed 0 --hash ${hash}`)).toMatchObject(ended(0, 'This is the logged run'));
+});

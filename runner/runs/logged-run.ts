@@ -12,6 +12,8 @@ export interface LoggedRun {
 
 export interface LoggedComparison extends LoggedRun {
   readonly isSame: boolean;
+  /** The events are those of a logged failure, but the run passes. */
+  readonly lacksFailure?: true;
   /** The command that runs the logged Node, if the run differs and this is another. */
   readonly onLoggedNode?: string;
 }
@@ -33,7 +35,8 @@ function parseLoggedRun(given: unknown): LoggedRun {
 
 export const HASH_FLAG = {
   type: 'string',
-  describe: 'The logged trace hash and Node, as in 3166d10c@24.12.0; says whether this is that run, and exits with 3 if another one passes',
+  describe:
+    'The logged trace hash and Node, as in 3166d10c@24.12.0; says whether this is that run, and exits with 3 if the failure is absent',
   coerce: parseLoggedRun,
 } as const;
 
@@ -45,13 +48,24 @@ export function commandOnNode(node: string | undefined, command: string): string
 }
 
 /** @param reproduce the command of the run, without `--hash` */
-export function compareWithLogged(logged: LoggedRun, { traceHash }: Pick<Run, 'traceHash'>, reproduce: string): LoggedComparison {
+export function compareWithLogged(
+  logged: LoggedRun,
+  { traceHash, verdict }: Pick<Run, 'traceHash' | 'verdict'>,
+  reproduce: string,
+): LoggedComparison {
   const isSame = traceHash.startsWith(logged.hash);
   const onLoggedNode = isSame ? undefined : commandOnNode(logged.node, `${reproduce} ${hashFlag(logged)}`);
-  return { ...logged, isSame, ...(onLoggedNode !== undefined && { onLoggedNode }) };
+  // Only the command of a failure names Node. Digits alone may come from the report of a pass.
+  const lacksFailure = isSame && verdict === 'pass' && logged.node !== undefined;
+  return { ...logged, isSame, ...(lacksFailure && { lacksFailure }), ...(onLoggedNode !== undefined && { onLoggedNode }) };
 }
 
-export function comparisonText({ hash, node, isSame, onLoggedNode }: LoggedComparison): string {
+export function comparisonText({ hash, node, isSame, lacksFailure, onLoggedNode }: LoggedComparison): string {
+  if (lacksFailure)
+    return (
+      `This run has the logged events (trace hash ${hash}), but not the logged failure. ` +
+      "A check, or a value that the trace does not record, has changed. Compare the first line above with 'version' in the log.\n"
+    );
   if (isSame) return `This is the logged run: its trace hash begins with ${hash}.\n`;
   const differs = `This is not the logged run, whose trace hash begins with ${hash}.`;
   if (onLoggedNode !== undefined)
@@ -60,6 +74,6 @@ export function comparisonText({ hash, node, isSame, onLoggedNode }: LoggedCompa
   return `${differs}${sameNode} Compare the first line above with 'version' in the log. To check a fix, replay the saved case or run the storm again.\n`;
 }
 
-/** The pass of another run says nothing about the logged failure. */
+/** A pass does not show that the logged failure is fixed: the run may miss it, or its check may be gone. */
 export const exitCodeBeside = (logged: LoggedComparison | undefined, code: number): number =>
-  code === EXIT.clean && logged?.isSame === false ? EXIT.undecided : code;
+  code === EXIT.clean && (logged?.isSame === false || logged?.lacksFailure === true) ? EXIT.undecided : code;

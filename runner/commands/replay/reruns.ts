@@ -28,6 +28,8 @@ import { originDifferences } from '../../../reports/origin.js';
 const NONDETERMINISTIC =
   'two runs of this seed differ, so the program is not deterministic; run --check-determinism looks for the first difference';
 
+const WITHOUT_LOGGED_FAILURE: Replayed = { outcome: 'unknown', explanation: 'the seed passes, after the events of the logged failure' };
+
 interface Again {
   /** The run of the given case. Of two that differ, it is one that fails. */
   readonly own: CaseOutcome;
@@ -100,10 +102,11 @@ export async function checkAndExplain(judged: Judged, request: Request, recordin
   const tlcDisagrees = outcome !== simulated;
   const commands = withTlc(isNearby ? await savedCommands(simulated, request) : before.commands, checker, tlcDisagrees);
   const isNondeterministic = isWrittenAsSeed(args.what) && judgement.outcome !== 'reproduced';
-  const logged = args.hash && compareWithLogged(args.hash, own.run, before.commands.reproduce);
+  const logged = args.hash && compareWithLogged(args.hash, { ...own.run, verdict: outcome.run.verdict }, before.commands.reproduce);
   const onLoggedNode = judgement.outcome === 'reproduced' ? undefined : commandOnNode(before.file?.origin?.node, before.commands.reproduce);
   const replayed: Replayed = {
     ...(logged?.isSame === false && !isNondeterministic ? judgeOtherRun(own.run) : judgement),
+    ...(logged?.lacksFailure && !isNondeterministic && WITHOUT_LOGGED_FAILURE),
     ...(logged && { logged }),
     ...(onLoggedNode !== undefined && { onLoggedNode }),
     ...otherOriginOf(before.file),

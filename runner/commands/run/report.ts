@@ -26,7 +26,7 @@ export async function report(result: Result, { args, traceFile, page, reporter, 
   const { first, reproduce, simulated, equalIn, outcome, tlc, explanation, unwritten } = result;
   const { overview, wallMs } = first.outcome;
   const isFailure = simulated.run.verdict !== 'pass';
-  const logged = args.hash && compareWithLogged(args.hash, first.outcome.run, reproduce);
+  const logged = args.hash && compareWithLogged(args.hash, { ...first.outcome.run, verdict: outcome.run.verdict }, reproduce);
   const shown = {
     ...(overview && { overview }),
     ...(tlc && { tlc }),
