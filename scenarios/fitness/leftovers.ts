@@ -3,11 +3,12 @@ import { Probe, type ProbeDesign } from '../../src/checkers/fitness/probe.js';
 import { Attached } from '../../src/core/attached.js';
 import type { Hosts } from '../../src/core/hosts.js';
 import type { Figures } from '../../src/core/measurement.js';
-import { type Platform, transact } from '../../src/core/ports.js';
+import { type KeyValue, type Platform, transact } from '../../src/core/ports.js';
 import type { Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import type { Actor, ActorType } from '../../src/kelpie/actor/actor.js';
 import { AgentService } from '../../src/kelpie/agents/agent-service.js';
+import { ANY_ACTOR, keyText, patternOf } from '../../src/kelpie/storage/key-patterns.js';
 import { span } from '../../src/kelpie/storage/keys.js';
 import { readRange } from '../../src/kelpie/storage/store.js';
 import { actorRef } from '../../src/kelpie/values/ids.js';
@@ -16,15 +17,16 @@ import type { ClientContext } from '../builders/kelpie-system.js';
 
 /** The id of a session and of an agent, by which their keys are found anywhere in the store. */
 const ID = 'short-lived';
-/** Any copy of this exceeds the remainder. */
 const CONTENTS = 'x'.repeat(2_000);
-/** Each of the two keeps its lease and its head, so that its tokens and versions never decrease. These four keys have about 660 bytes. */
-const REMAINDER_BYTES = 720;
+/** Each of the two keeps these records, so that its tokens and versions never decrease. */
+const REMAINDERS = [ANY_ACTOR.lease, ANY_ACTOR.head].map(patternOf);
+/** Neither has room for the contents. */
+const REMAINDER_BYTES_MAX = CONTENTS.length / 2;
 const KEYS_MAX = 10_000;
 const LEFTOVERS: ProbeDesign = {
-  name: 'a deleted actor and agent',
+  name: 'a deleted actor and agent, besides two small records each',
   roundsBefore: 1,
-  margins: { storedBytes: REMAINDER_BYTES },
+  margins: {},
   recoveryMicros: 60 * SECOND,
 };
 
@@ -42,17 +44,23 @@ export const sessionType: ActorType = {
 
 const probes = new Attached<Hosts, Probe>();
 
-async function storedFigures({ database }: Platform): Promise<Figures> {
+/** All that the two have in the store, except for their two small records. */
+async function readLeftovers({ database }: Platform): Promise<readonly KeyValue[]> {
   const { begin, end } = span(utf8('kelpie/'));
   const items = await transact(database, (transaction) => readRange(transaction, begin, end, KEYS_MAX));
-  const own = items.filter(({ key }) => new TextDecoder().decode(key).includes(ID));
-  return { storedBytes: own.reduce((sum, { key, value }) => sum + key.length + value.length, 0) };
+  return items
+    .filter(({ key }) => keyText(key).includes(ID))
+    .filter(({ key, value }) => value.length > REMAINDER_BYTES_MAX || !REMAINDERS.some((pattern) => pattern.test(keyText(key))));
 }
+
+const figuresOf = (items: readonly KeyValue[]): Figures => ({
+  storedBytes: items.reduce((sum, { key, value }) => sum + key.length + value.length, 0),
+});
 
 export async function createAndDelete({ platform, client }: ClientContext, stage: Stage<unknown>): Promise<void> {
   const probe = new Probe(LEFTOVERS, stage);
   probes.set(stage.hosts, probe);
-  await probe.measureBefore(() => storedFigures(platform));
+  await probe.measureBefore(async () => figuresOf(await readLeftovers(platform)));
   const restore = stage.evenOutNetwork?.();
   const session = actorRef(sessionType.namespace, ID);
   const agents = new AgentService(client, platform.clock);
@@ -68,5 +76,8 @@ export async function createAndDelete({ platform, client }: ClientContext, stage
 }
 
 export async function measureLeftovers({ platform }: ClientContext, { hosts }: Stage<unknown>): Promise<void> {
-  await probes.get(hosts)?.measureAgain(platform, () => storedFigures(platform), 'after their kept times');
+  let left: readonly KeyValue[] = [];
+  const round = async (): Promise<Figures> => figuresOf((left = await readLeftovers(platform)));
+  const when = (): string => ['after their kept times', ...left.map(({ key }) => `in ${JSON.stringify(keyText(key))}`)].join(', ');
+  await probes.get(hosts)?.measureAgain(platform, round, when);
 }

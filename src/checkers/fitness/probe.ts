@@ -61,8 +61,12 @@ export class Probe {
     else this.#before = worst;
   }
 
-  /** Reports the last round that made a call, which `as-good-as-before` judges. */
-  async measureAgain({ clock, tracer }: Pick<Platform, 'clock' | 'tracer'>, round: Round, when = 'after healing'): Promise<void> {
+  /** Reports the last round that made a call, which `as-good-as-before` judges. `occasion` gives `Measurement.when`. */
+  async measureAgain(
+    { clock, tracer }: Pick<Platform, 'clock' | 'tracer'>,
+    round: Round,
+    occasion: string | (() => string) = 'after healing',
+  ): Promise<void> {
     const before = this.#before;
     if (before === undefined) return;
     const { name, margins, recoveryMicros } = this.#design;
@@ -77,6 +81,7 @@ export class Probe {
       if (isLast || (after !== undefined && exceededFigure(after, limits) === undefined)) {
         restore?.();
         if (after === undefined) return this.#stage.caveat(NO_CALLS);
+        const when = typeof occasion === 'string' ? occasion : occasion();
         return tracer.emit({ type: 'fitness.measured', probe: name, when, before, after, limits } satisfies MeasurementEvent);
       }
       await clock.sleep(pause);

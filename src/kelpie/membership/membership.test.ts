@@ -18,8 +18,9 @@ import { correctParts, type KelpieParts } from '../parts.js';
 import { encodeRecord } from '../storage/sealed.js';
 import { inTransaction } from '../storage/store.js';
 import { countVotes, type ElectPrimary } from './changes.js';
-import { changeView, currentView, MEMBER_CHANGES, MEMBER_STATES, memberKeys } from './view.js';
+import { changeView, currentView, MEMBER_CHANGES, MEMBER_STATES } from './view.js';
 import { SECOND } from '../../core/time.js';
+import { memberKeys } from '../storage/keys.js';
 
 /** A slow machine needs more than the default for tens of cluster runs. */
 vi.setConfig({ testTimeout: 20_000 });

@@ -12,7 +12,7 @@ import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError } from '../values/errors.js';
 import { type ActorKey, type ActorRef, parseActorKey, type RequestId, requestId } from '../values/ids.js';
 import { fromUtf8, utf8 } from '../values/json.js';
-import { join, type KeySpan, span } from '../storage/keys.js';
+import { join, type KeySpan, reminderIndexKeys } from '../storage/keys.js';
 import { REMINDERS_PER_ACTOR_MAX } from '../settings/limits.js';
 import { decodeRecord, encodeRecord } from '../storage/sealed.js';
 import { readRange } from '../storage/store.js';
@@ -53,17 +53,17 @@ const CLOCK = {
   leaseMicros: 'number',
 } as const;
 
-const INDEX = 'kelpie/reminders/due/';
+const INDEX = reminderIndexKeys.duePrefix;
 /** Digits of the largest safe integer, so that times are in the order of their texts. */
 const DIGITS = 16;
 
 const timeText = (micros: Micros): string => String(micros).padStart(DIGITS, '0');
 
 export const reminderKeys = {
-  clock: utf8('kelpie/reminders/clock'),
+  clock: reminderIndexKeys.clock,
   /** Reminders of an actor. */
-  of: ({ keys }: HeldClaim): KeySpan => span(join(keys.all.begin, utf8('reminders/'))),
-  record: ({ keys }: HeldClaim, name: string): Bytes => join(keys.all.begin, utf8(`reminders/${name}`)),
+  of: ({ keys }: HeldClaim): KeySpan => keys.reminders,
+  record: ({ keys }: HeldClaim, name: string): Bytes => join(keys.reminders.begin, utf8(name)),
   due: (attemptMicros: Micros, actor: ActorKey, name: string): Bytes => utf8(`${INDEX}${timeText(attemptMicros)}/${actor}/${name}`),
   /** Before every entry of this time or later. */
   dueFrom: (micros: Micros): Bytes => utf8(INDEX + timeText(micros)),

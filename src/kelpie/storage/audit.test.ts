@@ -72,12 +72,22 @@ describe('an audit', () => {
       change: (transaction) => {
         transaction.set(utf8('kelpie/registry/actors/nobody'), utf8(''));
         transaction.set(utf8('kelpie/actor/lab:x/other'), utf8(''));
+        transaction.set(utf8('kelpie/registry/undeclared/n1'), utf8(''));
+        transaction.set(registryKeys.termStamp('n9'), utf8('declared, and not audited'));
         transaction.set(registryKeys.node('n9'), utf8('no record'));
       },
     });
     expect(nodes.map(({ member }) => member)).toEqual(['n1']);
     expect(last).toEqual([
-      { ...complete, misplaced: ['kelpie/actor/lab:x/other', 'kelpie/registry/actors/nobody', 'kelpie/registry/nodes/n9'] },
+      {
+        ...complete,
+        misplaced: [
+          'kelpie/actor/lab:x/other',
+          'kelpie/registry/actors/nobody',
+          'kelpie/registry/nodes/n9',
+          'kelpie/registry/undeclared/n1',
+        ],
+      },
     ]);
   });
 

@@ -8,7 +8,8 @@ import { Emitter } from '../emitter.js';
 import { KelpieError } from '../values/errors.js';
 import { parseActorKey } from '../values/ids.js';
 import { utf8 } from '../values/json.js';
-import { ActorKeys, join, span } from './keys.js';
+import { ANY_ACTOR, isDeclared, keyText, patternOf } from './key-patterns.js';
+import { ActorKeys, join, registryKeys, reminderIndexKeys, span } from './keys.js';
 import { EMPTY_HEAD, headRecord, leaseRecord, nodeRecord, placementRecord } from './records.js';
 import { decodeReminder, reminderKeys } from '../reminders/reminder-records.js';
 import { chunkCount, chunkKey, storedChecksum, unseal } from './sealed.js';
@@ -22,17 +23,19 @@ const AUDIT_MICROS: Micros = 20_000_000;
 const MISPLACED_MAX = 20;
 
 const ALL = span(utf8('kelpie/'));
-/** Not audited: the membership view, which its primary emits, signs of life, removed nodes, the indexes of agents and expiry, and clocks. */
-const PASSED_OVER =
-  /^kelpie\/(registry\/(members\/|failovers\/|presence\/|terms\/|cluster$|removed$)|agents\/|expiry\/|(reminders\/)?clock$)/;
-const NODE_KEY = /^kelpie\/registry\/nodes\/([^/]+)$/;
-const REGISTRY_KEY = /^kelpie\/registry\/(actors|leases)\/([^/]+)$/;
-const HELD_KEY = /^kelpie\/registry\/held\/([^/]+)\/([^/]+)$/;
-const ACTOR_KEY = /^kelpie\/actor\/([^/]+)\/(head$|state$|kv\/|chunks\/|done\/|reminders\/)/;
-/** An entry of the index of due times. */
-const DUE_KEY = /^kelpie\/reminders\/due\/\d+\/([^/]+)\/[^/]+$/;
-/** Chunks of an outcome follow its key and a zero byte. */
-const OUTCOME_KEY = /^kelpie\/actor\/[^/]+\/done\/(\d+)\/([^\0]+)(\0[^]*)?$/;
+const NODE_KEY = patternOf(registryKeys.nodes);
+const PLACEMENT_KEY = patternOf(registryKeys.placements);
+const LEASE_KEY = patternOf(registryKeys.leases);
+const HELD_KEY = patternOf(registryKeys.heldBy);
+const DUE_KEY = patternOf(reminderIndexKeys.duePrefix);
+const ACTOR_KEYS = (['head', 'state', 'kv', 'stateChunks', 'kvChunks', 'allOutcomes', 'reminders'] as const).map((family) => ({
+  family,
+  pattern: patternOf(ANY_ACTOR[family]),
+}));
+/** What follows the prefix of due times. */
+const DUE_ENTRY = /^\d+\/([^/]+)\/[^/]+$/;
+/** What follows the prefix of outcomes. Chunks of an outcome follow its key and a zero byte. */
+const OUTCOME_ENTRY = /^(\d+)\/([^\0]+)(\0[^]*)?$/;
 
 /** A value of an actor, and the prefix of its chunks. */
 interface Value {
@@ -90,20 +93,12 @@ export async function auditDatabase({ database, tracer }: Pick<Platform, 'databa
   emitter.emit({ type: 'audit.end', complete: false, misplaced: [] });
 }
 
-/** The key with one character for each byte. Keys may hold any bytes, but the names in them are ASCII. */
-function textOf(bytes: Bytes): string {
-  let text = '';
-  for (const byte of bytes) text += String.fromCharCode(byte);
-  return text;
-}
-
 async function eventsOf(items: readonly KeyValue[], readVersion: number): Promise<readonly AuditEvent[]> {
   const nodes: AuditEvent[] = [];
   const actors = new Map<string, ActorFacts>();
   const misplaced: string[] = [];
   for (const item of items) {
-    const text = textOf(item.key);
-    if (PASSED_OVER.test(text)) continue;
+    const text = keyText(item.key);
     try {
       const node = nodeOf(text, item);
       if (node !== undefined) nodes.push(node);
@@ -127,50 +122,46 @@ function nodeOf(text: string, { value }: KeyValue): AuditEvent | undefined {
   return { type: 'audit.node', member: record.node, nodeLife: record.life, status: record.status, count: record.count };
 }
 
-/** Adds a record to its actor. Returns false if no actor can have this key. Errors: `invalid-argument`, `too-large` for an illegal name. */
+/**
+ * Adds a record to its actor, if its family is audited. Returns false if the runtime has no such key. Errors: `invalid-argument`,
+ * `too-large` for an illegal name.
+ */
 function takeIn(actors: Map<string, ActorFacts>, text: string, { key, value }: KeyValue): boolean {
   const of = (actor: string): ActorFacts => {
     const facts = actors.get(actor) ?? new ActorFacts(actor);
     actors.set(actor, facts);
     return facts;
   };
-  const [, record, placed] = REGISTRY_KEY.exec(text) ?? [];
-  if (placed !== undefined) {
-    if (record === 'actors') of(placed).placement = value;
-    else of(placed).lease = value;
-    return true;
-  }
+  const [, placed] = PLACEMENT_KEY.exec(text) ?? [];
+  if (placed !== undefined) of(placed).placement = value;
+  const [, leased] = LEASE_KEY.exec(text) ?? [];
+  if (leased !== undefined) of(leased).lease = value;
   const [, holder, held] = HELD_KEY.exec(text) ?? [];
-  if (holder !== undefined && held !== undefined) {
-    of(held).heldBy.push(holder);
-    return true;
-  }
-  const [, reminded] = DUE_KEY.exec(text) ?? [];
-  if (reminded !== undefined) {
-    of(reminded).dueKeys.add(text);
-    return true;
-  }
-  const [, actor, place] = ACTOR_KEY.exec(text) ?? [];
-  if (actor === undefined) return false;
+  if (holder !== undefined && held !== undefined) of(held).heldBy.push(holder);
+  const [, due] = DUE_KEY.exec(text) ?? [];
+  if (due !== undefined) of(DUE_ENTRY.exec(due)?.[1] ?? '').dueKeys.add(text);
+  const own = ACTOR_KEYS.find(({ pattern }) => pattern.test(text));
+  if (own === undefined) return isDeclared(text);
+  const [, actor = '', entry = ''] = own.pattern.exec(text) ?? [];
   const facts = of(actor);
   const { keys } = facts;
-  switch (place) {
+  switch (own.family) {
     case 'head':
       facts.head = value;
       return true;
     case 'state':
       facts.values.push({ what: 'state', name: '', stored: value, chunks: keys.stateChunks });
       return true;
-    case 'kv/': {
+    case 'kv': {
       const name = keys.kvName(key);
       facts.values.push({ what: 'key', name, stored: value, chunks: keys.kvChunksOf(name) });
       return true;
     }
-    case 'reminders/':
-      facts.reminders.set(text.slice(text.lastIndexOf('/') + 1), value);
+    case 'reminders':
+      facts.reminders.set(entry, value);
       return true;
-    case 'done/': {
-      const [, epoch, request, chunk] = OUTCOME_KEY.exec(text) ?? [];
+    case 'allOutcomes': {
+      const [, epoch, request, chunk] = OUTCOME_ENTRY.exec(entry) ?? [];
       if (request === undefined) return false;
       facts.epochs.add(Number(epoch));
       if (chunk !== undefined) facts.chunks.set(text, value);
@@ -208,7 +199,7 @@ async function actorOf(facts: ActorFacts, readVersion: number): Promise<AuditEve
     const title = what === 'state' ? what : `${what} ${name}`;
     const count = whole(title, () => chunkCount(stored, title));
     if (count === undefined) continue;
-    const own = Array.from({ length: count }, (_, index) => textOf(chunkKey(chunks, index)));
+    const own = Array.from({ length: count }, (_, index) => keyText(chunkKey(chunks, index)));
     await unseal(stored, title, async (index) => facts.chunks.get(own[index] ?? '')).catch((error: unknown) => note(title, error));
     for (const chunk of own) left.delete(chunk);
     if (what === 'state') state = storedChecksum(stored, title);
@@ -218,7 +209,7 @@ async function actorOf(facts: ActorFacts, readVersion: number): Promise<AuditEve
   for (const [name, stored] of facts.reminders) {
     const reminder = whole(`reminder ${name}`, () => decodeReminder(stored, name, keys.actor));
     if (reminder === undefined) continue;
-    const due = textOf(reminderKeys.due(reminder.attemptMicros, keys.actor, name));
+    const due = keyText(reminderKeys.due(reminder.attemptMicros, keys.actor, name));
     if (!unplanned.delete(due)) damaged.push(`reminder ${name}, which has no due time`);
   }
   for (const due of unplanned) damaged.push(`${due}, which has no reminder`);
