@@ -116,7 +116,6 @@ import { workSucceeds } from './liveness/work-succeeds.js';
 import { requestsFollowTheModel } from './requests/requests-follow-the-model.js';
 import { settingsAreKept } from './settings/settings-are-kept.js';
 import { alarmsMatchTroubles } from './alarms/alarms-match-troubles.js';
-import { withExercise } from './exercise.js';
 import { withMerged } from './merged.js';
 
 const all: readonly Invariant[] = [
@@ -231,4 +230,4 @@ const all: readonly Invariant[] = [
 ];
 
 /** A scenario uses only some subsystems, so the invariants of the others get no events. */
-export const invariants: readonly Invariant[] = all.map((invariant) => ({ ...withMerged(withExercise(invariant)), allowsNoEvents: true }));
+export const invariants: readonly Invariant[] = all.map((invariant) => ({ ...withMerged(invariant), allowsNoEvents: true }));

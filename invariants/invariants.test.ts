@@ -1,7 +1,6 @@
 /** Every invariant accepts its good examples, explains its bad ones, and keeps no state between runs. */
 import { describe, expect, it } from 'vitest';
 import type { TraceEvent } from '../src/core/trace.js';
-import { LISTED } from './exercise.js';
 import { actorLifecycle } from './fixtures/actor-lifecycle.js';
 import { actorState } from './fixtures/actor-state.js';
 import { agentService } from './fixtures/agent-service.js';
@@ -132,6 +131,15 @@ function judge({ id, eventTypes, start }: Invariant, lines: readonly Line[]): Vi
   return checker.finish?.();
 }
 
+/** Whether a report would say that the invariant holds after these events. */
+function hasCompared(invariant: Invariant, lines: readonly Line[]): boolean {
+  const [knobs = {}, messageMicros] = EXAMPLES[invariant.id]?.start ?? [];
+  const checker = new InvariantChecker([invariant], knobs, 1, messageMicros);
+  for (const event of traceOf(lines)) checker.observe(event);
+  checker.finish(true);
+  return !checker.unexercised().includes(invariant.id);
+}
+
 it('every invariant has examples', () => {
   expect(Object.keys(EXAMPLES).sort()).toEqual(invariants.map(({ id }) => id).sort());
 });
@@ -175,16 +183,17 @@ it('no invariant has something to check while only the world acts', () => {
   expect(catalogue.flatMap(idsOf).filter((id) => !checker.unexercised().includes(id))).toEqual([]);
 });
 
-it('says only of invariants that exist what exercises them', () => {
-  expect(invariants.map(({ id }) => id)).toEqual(expect.arrayContaining([...LISTED]));
-});
-
 it.each([
   ['reminders-fire-once', [emitted('commit.start', { commit: 'a' }), emitted('commit.done', { commit: 'a' })]],
+  ['state-consistency', [emitted('op.ok', { result: 'written' })]],
   ['durability', [emitted('wal.recover', { entries: 0 }), emitted('wal.append', { id: 1 })]],
 ])('%s has nothing to check in events that it only follows', (id, lines) => {
-  const checker = invariants.find((one) => one.id === id)?.start();
-  expect(traceOf(lines).map((event) => checker?.isExercisedBy?.(event))).toEqual([false, false]);
+  expect(
+    hasCompared(
+      invariants.find((one) => one.id === id),
+      lines,
+    ),
+  ).toBe(false);
 });
 
 describe.each(invariants.map((invariant) => [invariant.id, invariant] as const))('%s', (id, invariant) => {
@@ -209,12 +218,9 @@ describe.each(invariants.map((invariant) => [invariant.id, invariant] as const))
     expect((violation as ViolationDetails).nodes.length).toBeGreaterThan(0);
   });
 
-  it.each(badExamples)('has something to check in %s', (_, [, lines]) => {
-    const read = traceOf(lines).filter(({ body }) => invariant.eventTypes?.includes(body.type) ?? true);
-    const checker = invariant.start(...(EXAMPLES[id]?.start ?? []));
-    const exercised = read.map((event) => [checker.isExercisedBy?.(event) ?? true, checker.observe(event)][0]);
-    expect(exercised).toContain(true);
-    if (invariant.rows?.statements[id] !== undefined) expect(checker.exercisedRows).toContain(id);
+  it('counts its comparisons', () => {
+    expect(invariant.start().comparisons).toBe(0);
+    expect(goodExamples.some(([, lines]) => hasCompared(invariant, lines))).toBe(true);
   });
 
   it('names the events that contradict the one that shows the violation', () => {

@@ -7,7 +7,7 @@
  */
 import { actorOf, getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 /** Calls whose forward timed out. */
 interface ReturnedCalls {
@@ -31,7 +31,7 @@ const leaveQueue = ({ open, answered }: ReturnedCalls, request: string): void =>
   answered.delete(request);
 };
 
-export const gracefulDeactivation: Invariant<EventBody> = {
+export const gracefulDeactivation: CountingInvariant<EventBody> = {
   id: 'graceful-deactivation',
   statement: 'The deactivation of an actor ends only after every accepted call was served or rejected, and no call is still running.',
   kind: 'always',
@@ -53,6 +53,7 @@ export const gracefulDeactivation: Invariant<EventBody> = {
     const running = new Map<string, { readonly request: string; readonly event: number }>();
     const returned = new Map<string, ReturnedCalls>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         const actor = actorOf(body);
@@ -105,6 +106,7 @@ export const gracefulDeactivation: Invariant<EventBody> = {
             return undefined;
           case 'deactivate.done': {
             calls.answered.clear();
+            this.comparisons++;
             const call = running.get(key);
             if (call !== undefined) {
               return violationAt(

@@ -3,7 +3,7 @@
  */
 import { actorOf, localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface ActorState {
   /** Identifies the activation. */
@@ -20,7 +20,7 @@ const CLOCK_DRIFT_ONE_IN = 100;
 /** Some timers fire early by up to this much. */
 const TIMER_EARLY_MICROS_MAX = 1_000;
 
-export const idleTimeoutRespected: Invariant<EventBody> = {
+export const idleTimeoutRespected: CountingInvariant<EventBody> = {
   id: 'idle-timeout-respected',
   statement: 'An actor is deactivated for idleness only after its idle time without calls, and never while a call waits or runs.',
   kind: 'always',
@@ -29,6 +29,7 @@ export const idleTimeoutRespected: Invariant<EventBody> = {
   start() {
     const actors = new Map<string, ActorState>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         const actor = actorOf(body);
@@ -49,6 +50,7 @@ export const idleTimeoutRespected: Invariant<EventBody> = {
           case 'deactivate.start': {
             const { idleMicros = null } = body;
             if (body.reason !== 'idle' || idleMicros === null || state === undefined) return undefined;
+            this.comparisons++;
             const { idleSinceMicros, running } = state;
             const least = idleMicros - Math.ceil(idleMicros / CLOCK_DRIFT_ONE_IN) - TIMER_EARLY_MICROS_MAX;
             const expected = `${body.actor} is deactivated for idleness after ${idleMicros} us without calls`;

@@ -1,7 +1,7 @@
 /** An actor runs one invocation at a time, and only while it is active. */
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Activation {
   phase: 'loading' | 'active' | 'inactive';
@@ -10,7 +10,7 @@ interface Activation {
   event: number;
 }
 
-export const lifecycleOrdering: Invariant<EventBody> = {
+export const lifecycleOrdering: CountingInvariant<EventBody> = {
   id: 'lifecycle-ordering',
   statement: 'An actor serves one call at a time, and only between the end of its activation and the end of its deactivation.',
   kind: 'always',
@@ -21,6 +21,7 @@ export const lifecycleOrdering: Invariant<EventBody> = {
     /** The activation that each running request is in. */
     const running = new Map<string, Activation>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         switch (body.type) {
@@ -33,6 +34,7 @@ export const lifecycleOrdering: Invariant<EventBody> = {
             return undefined;
           case 'activate.done': {
             const activation = activations.get(localKey(event, body.actor, body.token));
+            this.comparisons++;
             if (activation?.phase === 'loading') {
               activation.phase = 'active';
               return undefined;
@@ -53,6 +55,7 @@ export const lifecycleOrdering: Invariant<EventBody> = {
               (): Activation => ({ phase: 'inactive', running: undefined, event: -1 }),
             );
             const other = activation.running !== undefined && activation.running !== request ? activation.running : undefined;
+            this.comparisons++;
             if (activation.phase === 'active' && other === undefined) {
               activation.running = request;
               activation.event = event.index;

@@ -1,7 +1,7 @@
 /** A deleted actor stays deleted until a commit writes it again. */
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Deletion {
   /** Pending commits that delete the state. */
@@ -11,7 +11,7 @@ interface Deletion {
   token: number;
 }
 
-export const noResurrection: Invariant<EventBody> = {
+export const noResurrection: CountingInvariant<EventBody> = {
   id: 'no-resurrection',
   statement: 'A deleted actor stays deleted until a commit writes it again: neither a late deactivation nor an old copy restores it.',
   kind: 'always',
@@ -20,6 +20,7 @@ export const noResurrection: Invariant<EventBody> = {
   start() {
     const actors = new Map<string, Deletion>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (
@@ -44,6 +45,7 @@ export const noResurrection: Invariant<EventBody> = {
             actor.token = body.token;
             return undefined;
           case 'activate.load':
+            if (actor.deletedBy !== undefined && body.token > actor.token) this.comparisons++;
             if (actor.deletedBy === undefined || body.state === null || body.token <= actor.token) return undefined;
             return violationAt(
               event,

@@ -5,7 +5,7 @@
 import { actorOf, getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { listed } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 /** Written keys that are named as witnesses. */
 const KEYS_SHOWN = 2;
@@ -19,7 +19,7 @@ interface Activation {
   readonly written: Map<string, number>;
 }
 
-export const bufferEmptyWhenIdle: Invariant<EventBody> = {
+export const bufferEmptyWhenIdle: CountingInvariant<EventBody> = {
   id: 'buffer-empty-when-idle',
   statement:
     'The write buffer of an actor is empty between its invocations: each commit contains exactly the writes of its own invocation.',
@@ -42,6 +42,7 @@ export const bufferEmptyWhenIdle: Invariant<EventBody> = {
     /** Token of the current activation, by incarnation and actor. */
     const tokens = new Map<string, number>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         const actor = actorOf(body);
@@ -76,6 +77,7 @@ export const bufferEmptyWhenIdle: Invariant<EventBody> = {
             return undefined;
           case 'kv.clear':
           case 'kv.write':
+            this.comparisons++;
             if (activation.runs === 'nothing') {
               return violationAt(event, `${body.actor} writes nothing while none of its code runs`, `${event.node} buffers a write`);
             }
@@ -87,6 +89,7 @@ export const bufferEmptyWhenIdle: Invariant<EventBody> = {
             const writes = new Set(body.writes);
             const extra = body.writes.filter((key) => !written.has(key));
             const missing = [...written.keys()].filter((key) => !writes.has(key));
+            this.comparisons++;
             if (extra.length + missing.length === 0) return undefined;
             return violationAt(
               event,

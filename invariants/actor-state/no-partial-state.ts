@@ -6,9 +6,9 @@ import { inRange } from '../bookkeeping/key-range.js';
 import { listed } from '../bookkeeping/message-text.js';
 import { CONTENT_TYPES, overlaid, StoreContents } from '../bookkeeping/store-contents.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const noPartialState: Invariant<EventBody> = {
+export const noPartialState: CountingInvariant<EventBody> = {
   id: 'no-partial-state',
   statement:
     'A loaded state and a list of keys show everything that is committed, and of uncommitted writes only those of their own invocation.',
@@ -18,10 +18,12 @@ export const noPartialState: Invariant<EventBody> = {
   start() {
     const store = new StoreContents();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         const reading = store.observe(event);
         const fits = reading === undefined || store.narrow(reading.actor, (content) => reading.valueOf(content) === reading.seen);
+        if (reading?.key === null) this.comparisons++;
         // `transaction-atomicity` reports reads of single keys. Here they only narrow the possible contents.
         if (!fits && reading.key === null) {
           const seen = reading.seen === null ? 'nothing is stored' : `it has checksum ${reading.seen}`;
@@ -34,6 +36,7 @@ export const noPartialState: Invariant<EventBody> = {
         const buffer = store.buffer(actor, token);
         const inList = (stored: ReadonlyMap<string, unknown>): string[] => [...stored.keys()].filter((key) => inRange(key, begin, end));
         const shown = new Set(keys);
+        this.comparisons++;
         const agrees = store.narrow(actor, (content) => {
           const expected = inList(overlaid(content.keys, buffer));
           return limited

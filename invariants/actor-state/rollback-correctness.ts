@@ -1,7 +1,7 @@
 /** After a rollback the state in memory is the last committed one. Nothing of the failed invocation remains. */
 import { localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Memory {
   committed: number | null;
@@ -14,7 +14,7 @@ interface Memory {
 const shown = (state: number | null): string =>
   state === null ? 'no state' : state < 0 ? 'a state that cannot be stored' : `a state with checksum ${state}`;
 
-export const rollbackCorrectness: Invariant<EventBody> = {
+export const rollbackCorrectness: CountingInvariant<EventBody> = {
   id: 'rollback-correctness',
   statement: 'After a failed invocation the state in memory is the last committed one.',
   kind: 'always',
@@ -23,6 +23,7 @@ export const rollbackCorrectness: Invariant<EventBody> = {
   start() {
     const memories = new Map<string, Memory>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         switch (body.type) {
@@ -47,6 +48,7 @@ export const rollbackCorrectness: Invariant<EventBody> = {
           }
           case 'rollback': {
             const memory = memories.get(localKey(event, body.actor, body.token));
+            if (memory !== undefined && body.state !== undefined) this.comparisons++;
             if (memory === undefined || body.state === undefined || memory.committed === body.state) return undefined;
             return violationAt(
               event,

@@ -13,19 +13,22 @@ export type Sequences = { readonly stateSequence: number; readonly keysSequence:
 const showsSequences = (result: TraceValue): result is TraceValue & Sequences =>
   typeof result === 'object' && result !== null && 'stateSequence' in result && 'keysSequence' in result;
 
-const checker: Checker = {
+class StateConsistencyChecker implements Checker {
+  comparisons = 0;
+
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
     if (body.type !== 'op.ok' || !showsSequences(body.result)) return undefined;
     const { stateSequence, keysSequence } = body.result;
+    this.comparisons++;
     if (stateSequence === keysSequence) return undefined;
     return violationAt(
       event,
       `${body.op} returns the same number of changes for state and keys`,
       `it returns ${stateSequence} for the state and ${keysSequence} for the keys`,
     );
-  },
-};
+  }
+}
 
 export const stateConsistency: Invariant<EventBody> = {
   id: 'state-consistency',
@@ -33,5 +36,5 @@ export const stateConsistency: Invariant<EventBody> = {
   kind: 'always',
   spec: 'KelpieActorState!StateConsistency',
   eventTypes: ['op.ok'],
-  start: () => checker,
+  start: () => new StateConsistencyChecker(),
 };

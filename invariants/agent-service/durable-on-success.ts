@@ -18,6 +18,7 @@ interface Pending {
 }
 
 class DurableOnSuccessChecker implements Checker {
+  comparisons = 0;
   readonly #pending = new Map<string, Pending>();
   /** Successful operations on each target, in the order of their responses. */
   readonly #succeeded = new Map<string, string[]>();
@@ -62,6 +63,7 @@ class DurableOnSuccessChecker implements Checker {
     this.#covered.set(target, Math.max(before, this.#covered.get(target) ?? 0));
     const marks = new Set(shows.marks);
     const lost = (this.#succeeded.get(target) ?? []).slice(0, before).filter((write) => !marks.has(write));
+    if (before > 0) this.comparisons++;
     if (lost.length === 0) return undefined;
     return violationAt(
       event,

@@ -5,7 +5,7 @@
 import type { TraceValue } from '../../src/core/ports.js';
 import { AGENT_EFFECT_TYPES, AgentEffectTracker } from '../bookkeeping/agent-effects.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 /** The agent and the idempotency key in the arguments of an operation. Undefined unless it has both. */
 function keyOf(args: TraceValue): { readonly actor: string; readonly key: string } | undefined {
@@ -14,7 +14,7 @@ function keyOf(args: TraceValue): { readonly actor: string; readonly key: string
   return typeof agent === 'string' && typeof key === 'string' ? { actor: `agents:${agent}`, key } : undefined;
 }
 
-export const exactlyOnceExecution: Invariant<EventBody> = {
+export const exactlyOnceExecution: CountingInvariant<EventBody> = {
   id: 'exactly-once-execution',
   statement: 'A change to an agent that succeeded for its client was committed exactly once.',
   kind: 'always',
@@ -26,6 +26,7 @@ export const exactlyOnceExecution: Invariant<EventBody> = {
     /** Keys that agents have looked up. */
     const lookedUp = new Set<string>();
     return {
+      comparisons: 0,
       observe(event) {
         effects.observe(event);
         const body = bodyOf(event);
@@ -41,6 +42,7 @@ export const exactlyOnceExecution: Invariant<EventBody> = {
         const commits = [...effects.all()].filter(([, { actor, key }]) => actor === use.actor && key === use.key).map(([commit]) => commit);
         const applied = commits.filter(({ fate }) => fate === 'applied');
         const open = commits.some(({ fate }) => fate === 'open');
+        this.comparisons++;
         if (applied.length === 1 || (applied.length === 0 && open)) return undefined;
         const seen = applied.length === 0 ? 'no commit' : `commits ${applied.map(({ commit }) => commit).join(' and ')}`;
         return violationAt(

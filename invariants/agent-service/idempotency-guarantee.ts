@@ -4,9 +4,9 @@
 import { AGENT_EFFECT_TYPES, AgentEffectTracker } from '../bookkeeping/agent-effects.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const idempotencyGuarantee: Invariant<EventBody> = {
+export const idempotencyGuarantee: CountingInvariant<EventBody> = {
   id: 'idempotency-guarantee',
   statement: 'A request to an agent takes effect at most once under its idempotency key, and each repetition finds that key.',
   kind: 'always',
@@ -29,6 +29,7 @@ export const idempotencyGuarantee: Invariant<EventBody> = {
     /** Token of each activation, by incarnation and agent. */
     const tokens = new Map<string, number>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type === 'activate.load') {
@@ -55,6 +56,7 @@ export const idempotencyGuarantee: Invariant<EventBody> = {
         const use = keyed(body.actor, body.key);
         // An older activation may read old data, but cannot commit.
         if (tokens.get(localKey(event, body.actor)) !== newest.get(body.actor)) return undefined;
+        this.comparisons++;
         if (body.how === 'miss' && use.applied !== undefined) {
           return violationAt(
             event,

@@ -2,7 +2,7 @@
 import { AGENT_EFFECT_TYPES, AgentEffectTracker, stampOf } from '../bookkeeping/agent-effects.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Agent {
   /** The possible states of the agent: more than one while the outcome of a commit is unknown. */
@@ -15,7 +15,7 @@ interface Agent {
 
 const shown = (stamp: string | null): string => stamp ?? 'no agent';
 
-export const readAfterWrite: Invariant<EventBody> = {
+export const readAfterWrite: CountingInvariant<EventBody> = {
   id: 'read-after-write',
   statement: 'A read of an agent returns its last committed change, whichever node responds and whatever crashed in between.',
   kind: 'always',
@@ -26,6 +26,7 @@ export const readAfterWrite: Invariant<EventBody> = {
     const agents = new Map<string, Agent>();
     const tokens = new Map<string, number>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         const { commit, effect } = effects.observe(event) ?? {};
@@ -48,6 +49,7 @@ export const readAfterWrite: Invariant<EventBody> = {
         const agent = agents.get(body.actor);
         if (agent === undefined || tokens.get(localKey(event, body.actor)) !== agent.token) return undefined;
         const stamp = body.incarnation === null || body.version === null ? null : stampOf(body.incarnation, body.version);
+        this.comparisons++;
         if (agent.possible.has(stamp)) {
           agent.possible = new Set([stamp]);
           return undefined;

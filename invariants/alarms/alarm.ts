@@ -55,6 +55,7 @@ export function alarm(statement: string, at: (facts: Facts) => On<Causes | undef
       const alarms = at(facts);
       const on = forTypesOf([alarms], (event) => {
         const causes = applied(alarms, event);
+        if (causes !== undefined) facts.comparisons++;
         if (causes === undefined || hasCause(facts, event, causes)) return undefined;
         const witnesses = (causes.absent ?? []).map((node) => facts.truth.lastChangeOf(node)?.index);
         return violationAt(event, expectedOf(causes, event), `it ${causes.does}, although there was no such trouble`, undefined, witnesses);

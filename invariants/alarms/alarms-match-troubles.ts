@@ -6,7 +6,7 @@ import { table } from '../tables/table.js';
 import { MEMBERSHIP_ALARMS } from './membership-alarms.js';
 import { REACTION_ROWS } from './reactions.js';
 import { oldCheckpointsGo, stopsReturnAll } from './returns.js';
-import { ALARM_EXERCISES, RUNTIME_ALARMS } from './runtime-alarms.js';
+import { RUNTIME_ALARMS } from './runtime-alarms.js';
 
 export const ALARM_ROWS: readonly Row[] = [...MEMBERSHIP_ALARMS, ...RUNTIME_ALARMS, ...REACTION_ROWS, stopsReturnAll, oldCheckpointsGo];
 
@@ -14,6 +14,5 @@ export const alarmsMatchTroubles: Invariant<EventBody> = table({
   id: 'alarms-match-troubles',
   statement: 'A node raises an alarm only for a real trouble, and reacts to a lasting one within the time that its settings give.',
   rows: ALARM_ROWS,
-  exercises: ALARM_EXERCISES,
   names: Object.fromEntries(ALARM_ROWS.flatMap(({ id, statement }) => (id === undefined ? [] : [[id, statement]]))),
 });

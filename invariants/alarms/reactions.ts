@@ -64,6 +64,7 @@ function judge({ micros, missing }: Reaction, cluster: Cluster): Verdict {
   const allowed = micros(setting, cluster) + ROUNDS_TO_LEARN * setting('heartbeatMicros');
   if (running.length === 0 || !(calmMicros > allowed + allowed / DRIFT_ONE_IN + MESSAGES_TO_ACT * (facts.messageMicros ?? 0)))
     return undefined;
+  facts.comparisons++;
   const wrong = missing(cluster);
   if (wrong === undefined) return undefined;
   const witnesses = wrong.nodes.flatMap((node) => [facts.truth.lastChangeOf(node)?.index, facts.members.all.get(node)?.event.index]);

@@ -22,7 +22,8 @@ const ofStore = ({ settings }: Facts, event: TraceEvent, does: string, moreMicro
 const losses: Row = {
   id: LOSSES,
   statement: 'A node loses a lease only to a newer claim, or when the members of its cluster may have declared it failed.',
-  start({ truth }) {
+  start(facts) {
+    const { truth } = facts;
     let hasMembers = false;
     /** A node that takes the cluster over has suspected nobody, and may die before it says so. */
     let mayTakeOver = false;
@@ -37,6 +38,7 @@ const losses: Row = {
         'claim.commit': ({ actor, token }, { index }) => void claims.set(`${actor} ${token}`, index),
         'lease.lost'({ actor, token, newestToken }, event) {
           const mayBeFailed = suspected.has(event.node) || mayTakeOver || truth.isSlow || truth.untilMicros(STORE_DELAYS) >= 0;
+          facts.comparisons++;
           if (newestToken !== token || (hasMembers && mayBeFailed)) return undefined;
           const expected = `${event.node} keeps ${actor}, since its claim is the newest`;
           return violationAt(event, expected, 'it drops the actor as lost', undefined, [claims.get(`${actor} ${token}`)]);
@@ -152,7 +154,7 @@ const droppedMessages = alarm('A node drops a message as damaged or misdelivered
 const blame: Row = {
   id: BLAME,
   statement: 'No call is rejected for the loss of a node if only the database has failed.',
-  start() {
+  start(facts) {
     let outageEvent: number | undefined;
     let mayHaveLostNode = false;
     const mayLose = (): undefined => void (mayHaveLostNode = true);
@@ -163,6 +165,7 @@ const blame: Row = {
         pause: mayLose,
         // Any other fault may cut one node off, which the others cannot tell from its loss.
         fault: ({ fault }, { index }) => (fault === 'database/outage' ? void (outageEvent = index) : mayLose()),
+        'activate.done': () => void (outageEvent !== undefined && !mayHaveLostNode && facts.comparisons++),
         'invoke.suspected'({ request, actor }, event) {
           if (outageEvent === undefined || mayHaveLostNode) return undefined;
           const seen = 'it is blamed for a lost node, although all nodes are up';
@@ -304,8 +307,3 @@ export const RUNTIME_ALARMS: readonly Row[] = [
   failedSandboxes,
   lostSandboxes,
 ];
-
-export const ALARM_EXERCISES: Readonly<Record<string, On<boolean>>> = {
-  [LOSSES]: { 'claim.commit': () => true, 'lease.lost': () => true },
-  [BLAME]: { fault: ({ fault }) => fault.startsWith('database/') },
-};

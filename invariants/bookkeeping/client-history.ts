@@ -2,7 +2,7 @@
 import type { TraceValue } from '../../src/core/ports.js';
 import { bodyOf, type OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { type Checker } from '../../src/core/invariant.js';
+import { type Checker, type Count, type CountingChecker } from '../../src/core/invariant.js';
 
 export const HISTORY_TYPES = ['op.invoke', 'op.ok', 'op.fail', 'op.info'] as const;
 
@@ -50,14 +50,19 @@ export class ClientHistory {
 }
 
 /** A checker that judges the whole history at the end of the run. */
-export function historyChecker(judge: (history: ClientHistory) => ReturnType<NonNullable<Checker['finish']>>): Checker {
+export function historyChecker(
+  judge: (history: ClientHistory, count: Count) => ReturnType<NonNullable<Checker['finish']>>,
+): CountingChecker {
   const history = new ClientHistory();
   return {
+    comparisons: 0,
     observe(event) {
       history.observe(event);
       return undefined;
     },
-    finish: () => judge(history),
+    finish() {
+      return judge(history, this);
+    },
   };
 }
 

@@ -5,21 +5,20 @@
 import type { Checker, Invariant } from '../../src/core/invariant.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type AnyBody, anyBodyOf } from '../programs/program-events.js';
+import { JoinedChecker } from './joined-checker.js';
 
 /** The same invariant, which no longer follows an id once a node has used it. */
 export const withoutIdsOfNodes = (invariant: Invariant<EventBody>): Invariant<AnyBody> => ({
   ...invariant,
   eventTypes: [...(invariant.eventTypes ?? []), 'program.send'],
   start(...settings) {
-    const checker = invariant.start(...settings) as Checker<AnyBody>;
+    const checker = invariant.start(...settings) as Checker;
     const ids = new Set<unknown>();
-    return {
-      observe(event) {
-        const body = anyBodyOf(event);
-        if (body.type !== 'program.send') return 'request' in body && ids.has(body.request) ? undefined : checker.observe(event);
-        if (body.by === 'node' && body.call.requestId !== undefined) ids.add(body.call.requestId);
-        return undefined;
-      },
-    };
+    return new JoinedChecker([checker], (event) => {
+      const body = anyBodyOf(event);
+      if (body.type !== 'program.send') return 'request' in body && ids.has(body.request) ? undefined : checker.observe(event);
+      if (body.by === 'node' && body.call.requestId !== undefined) ids.add(body.call.requestId);
+      return undefined;
+    });
   },
 });

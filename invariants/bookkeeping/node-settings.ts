@@ -21,6 +21,8 @@ export interface Bound {
 }
 
 export class NodeSettings {
+  /** How often a time was compared with a setting. */
+  comparisons = 0;
   readonly #settings = new Map<NodeId, Readonly<Record<string, number>>>();
   readonly #begun = new Map<NodeId, Map<string, TraceEvent>>();
 
@@ -51,6 +53,7 @@ export class NodeSettings {
   /** @param what completes "n1 ... for at most". */
   atMost(from: TraceEvent | undefined, to: TraceEvent, what: string, bound: Bound): ViolationDetails | undefined {
     const micros = this.#micros(to, bound);
+    if (from !== undefined && !Number.isNaN(micros)) this.comparisons++;
     const isLate = from !== undefined && to.at - from.at > micros + micros / DRIFT_ONE_IN + GRAIN_MICROS;
     return isLate ? broken(from, to, `${what} for at most ${micros} us`, bound) : undefined;
   }
@@ -58,6 +61,7 @@ export class NodeSettings {
   /** @param what completes "n1 ... for at least". */
   atLeast(from: TraceEvent | undefined, to: TraceEvent, what: string, bound: Bound): ViolationDetails | undefined {
     const micros = this.#micros(to, bound);
+    if (from !== undefined && !Number.isNaN(micros)) this.comparisons++;
     const isEarly = from !== undefined && to.at - from.at < micros - micros / DRIFT_ONE_IN - GRAIN_MICROS;
     return isEarly ? broken(from, to, `${what} for at least ${micros} us`, bound) : undefined;
   }

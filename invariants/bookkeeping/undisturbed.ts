@@ -2,6 +2,7 @@
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { Checker } from '../../src/core/invariant.js';
+import { JoinedChecker } from './joined-checker.js';
 
 export const DISTURBANCES = [
   'fault',
@@ -28,10 +29,8 @@ export function disturbs(body: EventBody): boolean {
 /** A checker that sees the events up to the first disturbance, and none where the time of a message has no useful bound. */
 export function whileUndisturbed(messageMicros: Micros | undefined, start: (messageMicros: Micros) => Checker): Checker {
   let checker = messageMicros === undefined || messageMicros > MESSAGE_MICROS_MAX ? undefined : start(messageMicros);
-  return {
-    observe(event) {
-      if (checker !== undefined && disturbs(bodyOf(event))) checker = undefined;
-      return checker?.observe(event);
-    },
-  };
+  return new JoinedChecker(checker === undefined ? [] : [checker], (event) => {
+    if (checker !== undefined && disturbs(bodyOf(event))) checker = undefined;
+    return checker?.observe(event);
+  });
 }

@@ -4,7 +4,7 @@
  */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, type Checker } from '../../src/core/invariant.js';
+import { type ViolationDetails, type Count, type CountingChecker } from '../../src/core/invariant.js';
 import { DISK_TYPES, DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 import { getOrInsert } from './event-keys.js';
 
@@ -104,12 +104,13 @@ export class WalTracker {
 }
 
 /** A checker that judges each log event against the log before it. Skips logs on unreliable disks. */
-export function walChecker(judge: (event: TraceEvent, log: WalLog) => ViolationDetails | undefined): Checker {
+export function walChecker(judge: (event: TraceEvent, log: WalLog, count: Count) => ViolationDetails | undefined): CountingChecker {
   const logs = new WalTracker();
   return {
+    comparisons: 0,
     observe(event) {
       const log = logs.before(event);
-      const violation = log === undefined ? undefined : judge(event, log);
+      const violation = log === undefined ? undefined : judge(event, log, this);
       logs.apply(event);
       return violation;
     },

@@ -1,9 +1,9 @@
 /** After a crash a node restores the newest checkpoint that it saved. On a reliable disk no checkpoint is damaged. */
 import { DISK_TYPES, DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const checkpointAtomicity: Invariant<EventBody> = {
+export const checkpointAtomicity: CountingInvariant<EventBody> = {
   id: 'checkpoint-atomicity',
   statement: 'After a crash a node restores the newest saved checkpoint, complete, unless its disk lied.',
   kind: 'always',
@@ -14,6 +14,7 @@ export const checkpointAtomicity: Invariant<EventBody> = {
     /** The newest checkpoint of each node, and its event. */
     const saved = new Map<string, { readonly sequence: number; readonly event: number }>();
     return {
+      comparisons: 0,
       observe(event) {
         trust.observe(event);
         const body = bodyOf(event);
@@ -32,6 +33,7 @@ export const checkpointAtomicity: Invariant<EventBody> = {
         }
         if (body.type !== 'checkpoint.restore' || !trust.trusts(event.node)) return undefined;
         const newest = saved.get(event.node);
+        if (newest !== undefined) this.comparisons++;
         if (newest === undefined || body.sequence >= newest.sequence) return undefined;
         return violationAt(
           event,

@@ -3,9 +3,9 @@
  */
 import { DISK_TYPES, DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const checkpointStateConsistency: Invariant<EventBody> = {
+export const checkpointStateConsistency: CountingInvariant<EventBody> = {
   id: 'checkpoint-state-consistency',
   statement: 'A node never saves a checkpoint of an older state, even after a crash, unless its disk lied.',
   kind: 'always',
@@ -16,12 +16,14 @@ export const checkpointStateConsistency: Invariant<EventBody> = {
     /** The newest checkpoint of each node, and its event. */
     const saved = new Map<string, { readonly sequence: number; readonly event: number }>();
     return {
+      comparisons: 0,
       observe(event) {
         trust.observe(event);
         const body = bodyOf(event);
         if (body.type !== 'checkpoint.save') return undefined;
         const newest = saved.get(event.node) ?? { sequence: 0, event: -1 };
         if (body.sequence > newest.sequence) saved.set(event.node, { sequence: body.sequence, event: event.index });
+        if (trust.trusts(event.node)) this.comparisons++;
         if (body.sequence > newest.sequence || !trust.trusts(event.node)) return undefined;
         return violationAt(
           event,

@@ -5,10 +5,10 @@
  */
 import { incarnationOf } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 import { DISK_TYPES, DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 
-export const sequenceGapFree: Invariant<EventBody> = {
+export const sequenceGapFree: CountingInvariant<EventBody> = {
   id: 'sequence-gap-free',
   statement: 'Checkpoints beside a log have consecutive numbers. A failed save uses up its number, but leaves no file under it.',
   kind: 'always',
@@ -24,6 +24,7 @@ export const sequenceGapFree: Invariant<EventBody> = {
     /** The checkpoints that were made, by node and number. */
     const made = new Set<string>();
     return {
+      comparisons: 0,
       observe(event) {
         trust.observe(event);
         const body = bodyOf(event);
@@ -53,6 +54,7 @@ export const sequenceGapFree: Invariant<EventBody> = {
             return undefined;
           case 'checkpoint.save':
             last.set(incarnation, body.sequence);
+            if (logged.has(incarnation)) this.comparisons++;
             if (body.sequence === before + 1 || !logged.has(incarnation)) return undefined;
             return violationAt(
               event,

@@ -5,7 +5,7 @@
  */
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 type State = 'left' | 'joining' | 'active' | 'leaving' | 'failed';
 
@@ -32,7 +32,7 @@ interface Registration {
   wasActive: boolean;
 }
 
-export const joinAtomicity: Invariant<EventBody> = {
+export const joinAtomicity: CountingInvariant<EventBody> = {
   id: 'join-atomicity',
   statement: 'A node takes part in the cluster only after it was admitted, and no node founds a second cluster.',
   kind: 'always',
@@ -55,6 +55,7 @@ export const joinAtomicity: Invariant<EventBody> = {
           changes.some((change) => change.to !== 'active' && change.to !== 'joining' && change.version > version),
       );
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         switch (body.type) {
@@ -67,6 +68,7 @@ export const joinAtomicity: Invariant<EventBody> = {
               record.wasActive = true;
               unproven.delete(`${member} ${nodeLife}`);
             }
+            this.comparisons++;
             if (!CHANGES[from].includes(to))
               return violationAt(event, `${member} changes from ${from} to ${CHANGES[from].join(' or ')}`, `it changes to ${to}`);
             if (to === 'joining' && by === member && from === 'left') foundings.push({ node: member, version });
@@ -85,6 +87,7 @@ export const joinAtomicity: Invariant<EventBody> = {
           }
           case 'member.join': {
             const record = recordOf(event.node, body.nodeLife);
+            this.comparisons++;
             if (record.wasActive) return undefined;
             const expected = `registration ${body.nodeLife} of ${event.node} takes part only after it was admitted`;
             unproven.set(`${event.node} ${body.nodeLife}`, violationAt(event, expected, 'no event shows its admission'));

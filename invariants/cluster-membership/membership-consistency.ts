@@ -1,7 +1,7 @@
 /** Only an active member is elected or acts as primary. */
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Registration {
   /** The first version at which it was no active member any more, and its state then. */
@@ -10,7 +10,7 @@ interface Registration {
   elected: { readonly version: number; readonly term: number; readonly event: number } | undefined;
 }
 
-export const membershipConsistency: Invariant<EventBody> = {
+export const membershipConsistency: CountingInvariant<EventBody> = {
   id: 'membership-consistency',
   statement: 'The primary of the cluster is an active member: a node that is leaving, has left or was marked failed is not primary.',
   kind: 'always',
@@ -19,10 +19,12 @@ export const membershipConsistency: Invariant<EventBody> = {
   start() {
     const records = new Map<string, Registration>();
     return {
+      comparisons: 0,
       observe(event): ViolationDetails | undefined {
         const body = bodyOf(event);
         if (body.type === 'primary.view') {
           const own = body.members.find(({ node }) => node === event.node);
+          this.comparisons++;
           if (own?.state === 'active') return undefined;
           return violationAt(
             event,
@@ -42,6 +44,7 @@ export const membershipConsistency: Invariant<EventBody> = {
         ) {
           record.inactive = { version: body.version, state: body.to, event: event.index };
         }
+        if (record.elected !== undefined) this.comparisons++;
         if (record.inactive === undefined || record.elected === undefined || record.elected.version <= record.inactive.version)
           return undefined;
         return violationAt(

@@ -5,7 +5,7 @@
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Election {
   readonly term: number;
@@ -34,7 +34,7 @@ interface Takeover {
   readonly event: number;
 }
 
-export const noSplitBrain: Invariant<EventBody> = {
+export const noSplitBrain: CountingInvariant<EventBody> = {
   id: 'no-split-brain',
   statement:
     'The smaller side of a partition never elects a primary or replaces living members, and only the current primary marks members failed.',
@@ -64,6 +64,7 @@ export const noSplitBrain: Invariant<EventBody> = {
       return undefined;
     };
     return {
+      comparisons: 0,
       observe(event): ViolationDetails | undefined {
         const body = bodyOf(event);
         const judge = (decision: Decision): ViolationDetails | undefined => {
@@ -84,11 +85,13 @@ export const noSplitBrain: Invariant<EventBody> = {
           if (version < 0) return undefined;
           const decision = { term, node: event.node, version, what, event: event.index };
           decisions.push(decision);
+          this.comparisons++;
           return judge(decision);
         };
         switch (body.type) {
           case 'primary.elect': {
             elections.push({ term: body.term, node: event.node, version: body.version, event: event.index });
+            this.comparisons++;
             if (2 * body.reached <= body.voters) {
               return violationAt(
                 event,
@@ -108,6 +111,7 @@ export const noSplitBrain: Invariant<EventBody> = {
             const members = body.members.map(({ node }) => node);
             const takeover = { ...body, node: event.node, members, event: event.index };
             takeovers.push(takeover);
+            this.comparisons++;
             return judgeTakeover(event, takeover);
           }
           case 'lease.renew':

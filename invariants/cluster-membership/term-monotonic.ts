@@ -1,8 +1,8 @@
 /** Every election has its own term, and a decision at a later database version belongs to the same term or a newer one. */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const termMonotonic: Invariant<EventBody> = {
+export const termMonotonic: CountingInvariant<EventBody> = {
   id: 'term-monotonic',
   statement: 'Every election has its own term, newer than all earlier ones: the term of the cluster never decreases.',
   kind: 'always',
@@ -13,6 +13,7 @@ export const termMonotonic: Invariant<EventBody> = {
     /** The database versions at which each term was current. */
     const spans = new Map<number, { first: number; last: number; event: number }>();
     return {
+      comparisons: 0,
       observe(event): ViolationDetails | undefined {
         const body = bodyOf(event);
         if (!('term' in body) || !('version' in body) || typeof body.term !== 'number' || typeof body.version !== 'number')
@@ -30,6 +31,7 @@ export const termMonotonic: Invariant<EventBody> = {
         }
         if (version < 0) return undefined;
         for (const [other, { first, last, event: shown }] of spans) {
+          this.comparisons++;
           if (other > term ? first >= version : other === term || last <= version) continue;
           return violationAt(
             event,

@@ -23,6 +23,7 @@ interface Attempt {
 }
 
 class ClaimsKnowTheirPastChecker implements Checker {
+  comparisons = 0;
   /** By actor and token. */
   readonly #claims = new Map<string, Claim>();
   readonly #attempts = new Map<string, Attempt>();
@@ -72,6 +73,7 @@ class ClaimsKnowTheirPastChecker implements Checker {
 
   #claimed(event: TraceEvent, { actor, token, trials }: Of<'probe.claimed'>): ViolationDetails | undefined {
     const before = this.#claims.get(`${actor} ${token - 1}`);
+    this.comparisons++;
     const violation = (expected: string) =>
       violationAt(event, `${event.node} knows that ${actor} ${expected}`, `its trials are '${trials}'`, undefined, [before?.event]);
     const wasLost = before?.end === 'open' || (before?.end === 'moved' && before.hadTrials);

@@ -21,6 +21,7 @@ interface Progress {
 }
 
 class DoubtHasACauseChecker implements Checker {
+  comparisons = 0;
   readonly #calls = new Map<string, Call>();
   /** By incarnation and actor. */
   readonly #running = new Map<string, Call | undefined>();
@@ -45,6 +46,7 @@ class DoubtHasACauseChecker implements Checker {
 
     const violation = (expected: string, seen: string) =>
       violationAt(event, `${body.request} ${expected}`, seen, undefined, [call.invoked]);
+    if (body.outcome !== 'ok') this.comparisons++;
     if (body.outcome === 'error' && call.mustDoubt) {
       return violation('is indeterminate, since it was interrupted after a call to another actor', `'${body.code}' is reported as certain`);
     }

@@ -19,6 +19,7 @@ interface Run {
 }
 
 class ErrorsTellTheTruthChecker implements Checker {
+  comparisons = 0;
   readonly #nodes = new NodeSettings();
   /** By incarnation, actor and token. */
   readonly #runs = new Map<string, Run>();
@@ -59,6 +60,7 @@ class ErrorsTellTheTruthChecker implements Checker {
         const run = body.outcome === 'ok' ? undefined : this.#runs.get(localKey(event, body.actor, body.token));
         if (run === undefined) return undefined;
         this.#explained.add(`${body.outcome} ${body.request}`);
+        this.comparisons++;
         return untrue(event, body.request, body.outcome, this.#objectionToEnd(event, body.outcome, run), run.start);
       }
       case 'request.refuse':
@@ -87,6 +89,7 @@ class ErrorsTellTheTruthChecker implements Checker {
       'not-owner': (this.#hops.get(request) ?? 0) < this.#nodes.of(event, 'hops') && 'the call has hops left',
       'actor-deactivated': (this.#activations.get(actor) ?? 0) < ACTIVATIONS_MAX && 'the actor can be activated again',
     };
+    if (code in objections) this.comparisons++;
     return untrue(event, request, code, objections[code] ?? false);
   }
 }

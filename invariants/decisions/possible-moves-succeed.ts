@@ -21,6 +21,7 @@ interface Actor {
 const typeOn = (actor: string, node: NodeId): string => `${actor.slice(0, actor.indexOf(':'))} ${node}`;
 
 class PossibleMovesSucceedChecker implements Checker {
+  comparisons = 0;
   readonly #cooldownMicros: Micros;
   readonly #actors = new Map<string, Actor>();
   /** Types with the nodes that have served them and have much capacity. */
@@ -84,6 +85,7 @@ class PossibleMovesSucceedChecker implements Checker {
     order.actor.openOrders--;
     order.actor.movableAt = event.at + this.#cooldownMicros;
     const isExcused = !order.isPossible || order.actor.obstacle > order.event || this.#hasLostNode;
+    if (!isExcused) this.comparisons++;
     if (code === undefined || code === 'timeout' || isExcused) return undefined;
     return violationAt(event, `${op} moves its actor, since nothing stands in its way`, `it fails with ${code}`, undefined, [order.event]);
   }

@@ -15,6 +15,7 @@ interface Lease {
 }
 
 class RenewalsAreOnTimeChecker implements Checker {
+  comparisons = 0;
   readonly #nodes = new NodeSettings();
   readonly #delays = new ProcessDelays();
   readonly #leases = new Map<string, Lease>();
@@ -34,6 +35,7 @@ class RenewalsAreOnTimeChecker implements Checker {
       if (body.type === 'probe.renewed') this.#busyUntil.set(localKey(event), event.at);
       const state = lease?.state === 'over' || outcome === 'lost' ? 'over' : 'held';
       this.#leases.set(key, { since: event, waitMicros: this.#waitMicros(event, outcome, body.leftMicros), state });
+      if (outcome === 'renewed') this.comparisons++;
       if (outcome !== 'renewed' || body.stamped) return undefined;
       return violationAt(
         event,
@@ -43,6 +45,7 @@ class RenewalsAreOnTimeChecker implements Checker {
     }
     if (lease === undefined) return undefined;
     const before = lease.state;
+    this.comparisons++;
     const late = before === 'held' && body.type !== 'claim.release' ? this.#judgeWait(event, body.actor, lease) : undefined;
     lease.state = body.type === 'probe.renewing' ? 'being renewed' : 'over';
     if (body.type !== 'probe.renewing') return late;

@@ -8,6 +8,7 @@ import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 const FORWARDS_MAX = 3;
 
 class RoutesHaveACauseChecker implements Checker {
+  comparisons = 0;
   /** What each incarnation has learned about each actor that it has tried to claim. */
   readonly #routes = new Map<string, Set<string>>();
   /** The copies of a request that an incarnation has accepted, their failed forwards, and the last such event. */
@@ -41,6 +42,7 @@ class RoutesHaveACauseChecker implements Checker {
         return this.#learn(event, body.actor, `owner ${body.to}`);
       case 'forward': {
         const known = this.#routes.get(localKey(event, body.actor));
+        if (known !== undefined) this.comparisons++;
         if (body.to !== event.node && known?.has(body.place ? 'free' : `owner ${body.to}`) !== false) return undefined;
         const seen = body.place ? `it tells ${body.to} to claim it` : `it takes ${body.to} for its owner`;
         return violationAt(event, `${event.node} routes ${body.actor} by what the registry has said`, seen);
@@ -70,6 +72,7 @@ class RoutesHaveACauseChecker implements Checker {
     if (call === undefined) return undefined;
     call.failed = event.index;
     call.failures++;
+    this.comparisons++;
     if (call.failures <= FORWARDS_MAX * call.copies) return undefined;
     return violationAt(event, triesOf(event, request), `${call.failures} have failed`);
   }

@@ -6,14 +6,14 @@ import { COMMIT_TYPES, CommitTracker } from '../bookkeeping/commits.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 /** How many commits without a change of the state are searched for the previous state. */
 const LOOK_BACK_MAX = 1_000;
 
 const stateText = (state: number | null): string => (state === null ? 'no state' : `a state with checksum ${state}`);
 
-export const atomicCommit: Invariant<EventBody> = {
+export const atomicCommit: CountingInvariant<EventBody> = {
   id: 'atomic-commit',
   statement: 'Commits are atomic: the stored state and the stored number of commits always come from the same commit.',
   kind: 'always',
@@ -41,6 +41,7 @@ export const atomicCommit: Invariant<EventBody> = {
       return undefined;
     };
     return {
+      comparisons: 0,
       observe(event): ViolationDetails | undefined {
         const body = bodyOf(event);
         if (body.type === 'activate.load') {
@@ -48,6 +49,7 @@ export const atomicCommit: Invariant<EventBody> = {
           next.set(`${actor} ${token}`, stateVersion + 1);
           const states = possible(actor, stateVersion);
           getOrInsert(known, actor, () => new Map<number, number | null>()).set(stateVersion, state);
+          if (states !== undefined) this.comparisons++;
           if (states === undefined || states.has(state)) return undefined;
           return violationAt(
             event,
@@ -62,6 +64,7 @@ export const atomicCommit: Invariant<EventBody> = {
         const claim = `${actor} ${commit.token}`;
         if (commit.fate === 'applied') next.set(claim, commit.stateVersion + 1);
         const expected = next.get(claim);
+        if (commit.fate === 'open' && expected !== undefined) this.comparisons++;
         if (commit.fate !== 'open' || expected === undefined || expected === commit.stateVersion) return undefined;
         return violationAt(
           event,

@@ -5,9 +5,9 @@
 import { COMMIT_TYPES, type Commit, CommitTracker } from '../bookkeeping/commits.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const conflictDetection: Invariant<EventBody> = {
+export const conflictDetection: CountingInvariant<EventBody> = {
   id: 'conflict-detection',
   statement: 'A commit is refused if another commit changed what it had read: commits that build on each other take effect in this order.',
   kind: 'always',
@@ -18,6 +18,7 @@ export const conflictDetection: Invariant<EventBody> = {
     /** Applied commits with known versions, in the order in which they build on each other. */
     const chains = new Map<string, Commit[]>();
     return {
+      comparisons: 0,
       observe(event) {
         const { actor, commit } = commits.observe(event) ?? {};
         if (actor === undefined || commit === undefined || commit.fate !== 'applied' || commit.version < 0) return undefined;
@@ -28,6 +29,7 @@ export const conflictDetection: Invariant<EventBody> = {
         while (at > 0 && (chain[at - 1] as Commit).stateVersion > commit.stateVersion) at -= 1; // within bounds
         chain.splice(at, 0, commit);
         const [before, after] = [chain[at - 1], chain[at + 1]];
+        if (chain.length > 1) this.comparisons++;
         const wrong =
           before !== undefined && before.version >= commit.version
             ? [before, commit]

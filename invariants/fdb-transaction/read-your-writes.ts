@@ -2,9 +2,9 @@
 import { inRange } from '../bookkeeping/key-range.js';
 import { TRANSACTION_TYPES, TransactionTracker } from '../bookkeeping/transactions.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const readYourWrites: Invariant<EventBody> = {
+export const readYourWrites: CountingInvariant<EventBody> = {
   id: 'read-your-writes',
   statement: 'An invocation sees its own writes and deletions, both in reads and in lists of keys.',
   kind: 'always',
@@ -13,11 +13,13 @@ export const readYourWrites: Invariant<EventBody> = {
   start() {
     const transactions = new TransactionTracker();
     return {
+      comparisons: 0,
       observe(event) {
         transactions.observe(event);
         const body = bodyOf(event);
         if (body.type === 'kv.read') {
           const { writes, events, cleared } = transactions.of(event, body.actor, body.token);
+          if (writes.size > 0 || cleared) this.comparisons++;
           if (!writes.has(body.key) && !cleared) return undefined;
           return violationAt(
             event,
@@ -32,6 +34,7 @@ export const readYourWrites: Invariant<EventBody> = {
         const { writes, events } = transactions.of(event, actor, token);
         for (const [key, value] of writes) {
           if (!inRange(key, begin, end)) continue;
+          this.comparisons++;
           const listed = keys.includes(key);
           if (value === null && listed)
             return violationAt(

@@ -7,11 +7,11 @@ import { COMMIT_TYPES, type Commit, CommitTracker } from '../bookkeeping/commits
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 import { LostWrites } from '../bookkeeping/lost-writes.js';
 import { CONTENT_TYPES } from '../bookkeeping/store-contents.js';
 
-export const serializableIsolation: Invariant<EventBody> = {
+export const serializableIsolation: CountingInvariant<EventBody> = {
   id: 'serializable-isolation',
   statement: 'The commits of an actor take effect one after the other, each on the result of the previous one: no update is lost.',
   kind: 'always',
@@ -25,6 +25,7 @@ export const serializableIsolation: Invariant<EventBody> = {
     const loads = new Map<string, { readonly token: number; readonly stateVersion: number; readonly event: number }>();
     const lostWrites = new LostWrites();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         const lost = lostWrites.observe(event);
@@ -46,6 +47,7 @@ export const serializableIsolation: Invariant<EventBody> = {
         if (actor === undefined || commit === undefined || commit.fate !== 'applied') return undefined;
         const order = getOrInsert(orders, actor, () => new Map<number, Commit>());
         const other = getOrInsert(order, commit.stateVersion, () => commit);
+        this.comparisons++;
         if (other.commit !== commit.commit) {
           return violationAt(
             event,

@@ -2,11 +2,11 @@
 import { inRange } from '../bookkeeping/key-range.js';
 import { TRANSACTION_TYPES, TransactionTracker } from '../bookkeeping/transactions.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 const shown = (value: number | null): string => (value === null ? 'nothing' : `checksum ${value}`);
 
-export const snapshotReads: Invariant<EventBody> = {
+export const snapshotReads: CountingInvariant<EventBody> = {
   id: 'snapshot-reads',
   statement: 'All reads of an invocation show the store at one moment: reading a key again, or listing it, gives the same result.',
   kind: 'always',
@@ -15,6 +15,7 @@ export const snapshotReads: Invariant<EventBody> = {
   start() {
     const transactions = new TransactionTracker();
     return {
+      comparisons: 0,
       observe(event) {
         transactions.observe(event);
         const body = bodyOf(event);
@@ -24,6 +25,7 @@ export const snapshotReads: Invariant<EventBody> = {
           const earlier = events.get(body.key);
           reads.set(body.key, body.value);
           events.set(body.key, event.index);
+          if (before !== undefined) this.comparisons++;
           if (before === undefined || before === body.value) return undefined;
           return violationAt(
             event,
@@ -37,7 +39,9 @@ export const snapshotReads: Invariant<EventBody> = {
         const { actor, token, begin, end, keys } = body;
         const { reads, writes, events, cleared } = transactions.of(event, actor, token);
         for (const [key, value] of reads) {
-          if (cleared || writes.has(key) || !inRange(key, begin, end) || keys.includes(key) === (value !== null)) continue;
+          if (cleared || writes.has(key) || !inRange(key, begin, end)) continue;
+          this.comparisons++;
+          if (keys.includes(key) === (value !== null)) continue;
           return violationAt(
             event,
             `a list of ${actor} agrees with the earlier read of key ${key} in this invocation, which returned ${shown(value)}`,

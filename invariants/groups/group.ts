@@ -5,6 +5,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { invariants } from '../index.js';
 import { DEFAULTS, type EventOf, type EventType, INTEGERS, REQUIRED } from './event-fields.js';
+import { JoinedChecker } from '../bookkeeping/joined-checker.js';
 
 /** The invariants of one spec. Pass it as `invariants` to `simulation()` or `defineScenario()`. */
 export interface InvariantGroup<Type extends EventType> extends ReadonlyArray<Invariant> {
@@ -123,21 +124,18 @@ function memberOf(invariant: Invariant, groupTypes: readonly string[]): Invarian
     start(...settings) {
       const checker = invariant.start(...settings);
       let hasSeen = false;
-      return {
-        observe(event) {
-          if (event.body.type !== 'log' && !own.includes(event.body.type)) return checker.observe(event);
-          for (const read of eventsIn(event, own)) {
-            // `eventsArrive` reports an incomplete event.
-            if (wrongField(read.body) !== undefined) continue;
-            hasSeen = true;
-            const violation = checker.observe(read);
-            if (violation !== undefined) return violation;
-          }
-          return undefined;
-        },
-        isExercisedBy: (event) => eventsIn(event, own).some((read) => checker.isExercisedBy?.(read) ?? true),
-        finish: () => (hasSeen ? checker.finish?.() : 'unknown'),
-      };
+      const member = new JoinedChecker([checker], (event) => {
+        if (event.body.type !== 'log' && !own.includes(event.body.type)) return checker.observe(event);
+        for (const read of eventsIn(event, own)) {
+          // `eventsArrive` reports an incomplete event.
+          if (wrongField(read.body) !== undefined) continue;
+          hasSeen = true;
+          const violation = checker.observe(read);
+          if (violation !== undefined) return violation;
+        }
+        return undefined;
+      });
+      return Object.assign(member, { finish: () => (hasSeen ? checker.finish?.() : 'unknown') });
     },
   };
 }

@@ -5,7 +5,7 @@
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingChecker, type Invariant } from '../../src/core/invariant.js';
 
 /** The database versions at which reads or grants showed a token as the newest. */
 interface VersionRange {
@@ -28,6 +28,7 @@ export const fencingTokenMonotonic: Invariant<EventBody> = {
       if (version < 0) return undefined;
       const known = getOrInsert(ranges, actor, () => new Map<number, VersionRange>());
       for (const [other, { first, last, event: shown }] of known) {
+        checker.comparisons++;
         const decreases = other > token ? first < version : other < token && last > version;
         if (!decreases) continue;
         const [lower, higher] = other < token ? [other, token] : [token, other];
@@ -45,7 +46,8 @@ export const fencingTokenMonotonic: Invariant<EventBody> = {
       own.last = Math.max(own.last, version);
       return undefined;
     };
-    return {
+    const checker: CountingChecker = {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         switch (body.type) {
@@ -60,5 +62,6 @@ export const fencingTokenMonotonic: Invariant<EventBody> = {
         }
       },
     };
+    return checker;
   },
 };

@@ -4,9 +4,9 @@
  */
 import { localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const leaseUniqueness: Invariant<EventBody> = {
+export const leaseUniqueness: CountingInvariant<EventBody> = {
   id: 'lease-uniqueness',
   statement: 'At most one node serves under the lease of an actor: a former holder does not respond from memory.',
   kind: 'always',
@@ -17,6 +17,7 @@ export const leaseUniqueness: Invariant<EventBody> = {
     const newest = new Map<string, { readonly token: number; readonly node: string; readonly event: number }>();
     const running = new Map<string, { readonly token: number; stored: boolean }>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         switch (body.type) {
@@ -39,6 +40,7 @@ export const leaseUniqueness: Invariant<EventBody> = {
             const holder = newest.get(actor);
             if (invocation === undefined || holder === undefined || invocation.stored || outcome !== 'ok' || commit !== null)
               return undefined;
+            this.comparisons++;
             if (holder.token <= invocation.token) return undefined;
             return violationAt(
               event,

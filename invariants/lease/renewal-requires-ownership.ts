@@ -2,7 +2,7 @@
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker } from '../bookkeeping/placements.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Renewal {
   readonly token: number;
@@ -12,7 +12,7 @@ interface Renewal {
   readonly event: number;
 }
 
-export const renewalRequiresOwnership: Invariant<EventBody> = {
+export const renewalRequiresOwnership: CountingInvariant<EventBody> = {
   id: 'renewal-requires-ownership',
   statement: 'Only the holder of a lease renews it: no renewal takes effect after the actor was granted to another claim or released.',
   kind: 'always',
@@ -23,8 +23,10 @@ export const renewalRequiresOwnership: Invariant<EventBody> = {
     /** The latest renewal under each token of an actor. */
     const renewals = new Map<string, Map<number, Renewal>>();
     return {
+      comparisons: 0,
       observe(event): ViolationDetails | undefined {
         const judge = (actor: string, { token, node, version, event: renewed }: Renewal): ViolationDetails | undefined => {
+          this.comparisons++;
           const { grants, removals } = placements.of(actor);
           const known = grants.filter((grant) => grant.token === token);
           if (known.length > 0 && !known.some((grant) => grant.node === node)) {

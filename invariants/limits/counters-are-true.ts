@@ -34,6 +34,7 @@ interface Attempts {
 }
 
 class CountersAreTrueChecker implements Checker {
+  comparisons = 0;
   /** By receiver and request. Lost ones stay. */
   readonly #sent = new Map<string, Copies>();
   /** By incarnation and request. */
@@ -66,14 +67,14 @@ class CountersAreTrueChecker implements Checker {
         const isFollowed = this.#depths.has(body.request) && !this.#origins.has(localKey(event, body.request));
         const hops = 1 + (isFollowed ? (this.#open.get(localKey(event, body.request))?.hops ?? 0) : 0);
         add(this.#sent, `${body.to} ${body.request}`, hops);
-        return tooLow(event, `hops of ${body.request}`, body.hops, hops);
+        return this.#tooLow(event, `hops of ${body.request}`, body.hops, hops);
       }
       case 'invoke.start': {
         const { request, token } = body;
         const before = this.#running.get(localKey(event, body.actor));
         const runs = before?.request === request && before.token === token ? before.runs + 1 : 1;
         this.#running.set(localKey(event, body.actor), { request, token, runs });
-        return tooLow(event, `runs of ${request}`, body.tries, runs);
+        return this.#tooLow(event, `runs of ${request}`, body.tries, runs);
       }
       case 'activate.load':
       case 'invoke.end':
@@ -82,7 +83,7 @@ class CountersAreTrueChecker implements Checker {
         const depth = 1 + (this.#depths.get(this.#running.get(localKey(event, body.actor))?.request ?? '') ?? 0);
         this.#depths.set(body.request, depth);
         this.#origins.add(localKey(event, body.request));
-        return tooLow(event, `calls in the chain of ${body.request}`, body.depth, depth);
+        return this.#tooLow(event, `calls in the chain of ${body.request}`, body.depth, depth);
       }
       case 'message.step':
         return this.#begin(`${body.actor.slice(body.actor.indexOf(':') + 1)}/${body.incarnation}/${body.message}/${body.step}`);
@@ -103,12 +104,16 @@ class CountersAreTrueChecker implements Checker {
     attempts.count += 1;
     attempts.highest = Math.max(attempts.highest, number);
     const rounds = (this.#rounds.get(name) ?? 1) + roundsWithoutEvent;
-    return tooLow(event, `attempts at ${name}`, attempts.highest, Math.ceil(attempts.count / rounds));
+    return this.#tooLow(event, `attempts at ${name}`, attempts.highest, Math.ceil(attempts.count / rounds));
+  }
+
+  #tooLow(event: TraceEvent, what: string, reported: number, counted: number): ViolationDetails | undefined {
+    this.comparisons++;
+    return reported >= counted
+      ? undefined
+      : violationAt(event, `${event.node} counts at least ${counted} ${what}`, `its counter is ${reported}`);
   }
 }
-
-const tooLow = (event: TraceEvent, what: string, reported: number, counted: number): ViolationDetails | undefined =>
-  reported >= counted ? undefined : violationAt(event, `${event.node} counts at least ${counted} ${what}`, `its counter is ${reported}`);
 
 export const countersAreTrue: Invariant<AnyBody> = withoutIdsOfNodes({
   id: 'counters-are-true',

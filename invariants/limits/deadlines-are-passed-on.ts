@@ -10,7 +10,8 @@ import { withoutIdsOfNodes } from '../bookkeeping/ids-of-nodes.js';
 import type { AnyBody } from '../programs/program-events.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { DISTURBANCES, whileUndisturbed } from '../bookkeeping/undisturbed.js';
-import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import { type CountingChecker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import { JoinedChecker } from '../bookkeeping/joined-checker.js';
 
 /** A sender that does not know the incarnation of the receiver learns it and sends again. */
 const MESSAGES_PER_DELIVERY = 3;
@@ -36,9 +37,10 @@ const late = (event: TraceEvent, request: string, timedOut: TraceEvent, boundMic
         [timedOut.index],
       );
 
-function withinTravel(boundMicros: Micros): Checker {
+function withinTravel(boundMicros: Micros): CountingChecker {
   const requests = new Map<string, Request>();
   return {
+    comparisons: 0,
     observe(event) {
       const body = bodyOf(event);
       if (!('request' in body) || typeof body.request !== 'string') return undefined;
@@ -47,6 +49,7 @@ function withinTravel(boundMicros: Micros): Checker {
       if (body.type === 'client.answer' && body.code === 'timeout') request.timedOut = event;
       const { calls, timedOut } = request;
       const isWork = body.type === 'invoke.start' || body.type === 'commit.start';
+      if (isWork && calls === 1) this.comparisons++;
       return isWork && calls === 1 && timedOut !== undefined ? late(event, body.request, timedOut, boundMicros) : undefined;
     },
   };
@@ -61,9 +64,10 @@ interface Journey extends Request {
 }
 
 /** A node looks at its clock before it starts a call, so not even a pause excuses a late start. */
-function withinMeasuredTravel(): Checker {
+function withinMeasuredTravel(): CountingChecker {
   const journeys = new Map<string, Journey>();
   return {
+    comparisons: 0,
     observe(event) {
       const body = bodyOf(event);
       if (!('request' in body) || typeof body.request !== 'string') return undefined;
@@ -76,6 +80,7 @@ function withinMeasuredTravel(): Checker {
       if (body.type === 'request.accept') journey.travelMicros += event.at - (journey.sent.get(event.node) ?? journey.begunMicros);
       if (body.type === 'client.answer' && body.code === 'timeout') journey.timedOut = event;
       const { calls, timedOut, travelMicros, begunMicros } = journey;
+      if (body.type === 'invoke.start' && calls === 1) this.comparisons++;
       if (body.type !== 'invoke.start' || calls !== 1 || timedOut === undefined) return undefined;
       return late(event, body.request, timedOut, travelMicros + Math.ceil((timedOut.at - begunMicros) / DRIFT_ONE_IN) + GRAIN_MICROS);
     },
@@ -100,6 +105,6 @@ export const deadlinesArePassedOn: Invariant<AnyBody> = withoutIdsOfNodes({
   start({ hops = KNOB_MAXIMA.hops } = {}, messageMicros) {
     const undisturbed = whileUndisturbed(messageMicros, (micros) => withinTravel((hops + 1) * MESSAGES_PER_DELIVERY * micros));
     const always = withinMeasuredTravel();
-    return { observe: (event) => undisturbed.observe(event) ?? always.observe(event) };
+    return new JoinedChecker([undisturbed, always], (event) => undisturbed.observe(event) ?? always.observe(event));
   },
 });

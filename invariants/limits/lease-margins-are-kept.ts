@@ -4,11 +4,12 @@
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { NodeSettings, SETTINGS_TYPES } from '../bookkeeping/node-settings.js';
-import { type Checker, type Invariant, violationAt } from '../../src/core/invariant.js';
+import { type CountingChecker, type Invariant, violationAt } from '../../src/core/invariant.js';
 
-function checker(): Checker {
+function checker(): CountingChecker {
   const nodes = new NodeSettings();
   return {
+    comparisons: 0,
     observe(event) {
       const body = bodyOf(event);
       if (body.type === 'activate.load' || body.type === 'lease.renew') return nodes.begin(event, `${body.actor} ${body.token}`);
@@ -16,6 +17,7 @@ function checker(): Checker {
       if (body.leftMicros === undefined) return undefined;
       const termMicros = nodes.of(event, 'leaseMicros') - nodes.of(event, 'leaseGraceMicros') - nodes.of(event, 'leaseSkewMicros');
       const { leftMicros } = body;
+      this.comparisons++;
       const servesTooLong = leftMicros > termMicros;
       const renewed = nodes.begun(event, `${body.actor} ${body.token}`);
       const bound = { setting: 'leaseMicros', value: termMicros };

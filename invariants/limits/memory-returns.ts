@@ -6,7 +6,7 @@ import { bodyOf, type CollectionSize, type EventBody } from '../../src/kelpie/ev
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { incarnationOf } from '../bookkeeping/event-keys.js';
-import { type Invariant, violationAt } from '../../src/core/invariant.js';
+import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 
 const REASONS = {
   work: 'no work is in progress',
@@ -28,7 +28,7 @@ interface Excess {
   readonly collections: readonly CollectionSize[];
 }
 
-export const memoryReturns: Invariant<EventBody> = {
+export const memoryReturns: CountingInvariant<EventBody> = {
   id: 'memory-returns',
   statement: 'After healing, the collections in the memory of a node return to their baseline: none grows with the number of calls.',
   kind: 'eventually',
@@ -41,6 +41,7 @@ export const memoryReturns: Invariant<EventBody> = {
     const answeredAt = new Map<NodeId, Micros>();
     const baseLine = ({ per }: CollectionSize): number => ({ work: 0, actor: actors.size, peer: processes })[per];
     return {
+      comparisons: 0,
       observe(event): undefined {
         const body = bodyOf(event);
         if (body.type === 'boot') processes += 1;
@@ -57,6 +58,7 @@ export const memoryReturns: Invariant<EventBody> = {
       },
       finish() {
         for (const { event, isCutOff, collections } of excesses.values()) {
+          this.comparisons++;
           const first = collections.find(({ per }) => per !== 'work' || (event.at >= workUntil && !isCutOff));
           if (first === undefined) continue;
           const expected = `${event.node} has at most ${baseLine(first)} ${first.name} in memory, since ${REASONS[first.per]}`;

@@ -7,7 +7,7 @@ import type { Micros } from '../../src/core/ports.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Setting {
   /** On the calendar. */
@@ -23,7 +23,7 @@ interface Setting {
 const hasPlanned = ({ dueMicros, everyMicros }: Setting, due: Micros): boolean =>
   everyMicros === null ? due === dueMicros : due >= dueMicros && (due - dueMicros) % everyMicros === 0;
 
-export const remindersAreNotEarly: Invariant<EventBody> = {
+export const remindersAreNotEarly: CountingInvariant<EventBody> = {
   id: 'reminders-are-not-early',
   statement: 'A reminder fires no earlier than clock skew allows, unless the whole cluster was down.',
   kind: 'always',
@@ -33,6 +33,7 @@ export const remindersAreNotEarly: Invariant<EventBody> = {
     const settings = new Map<string, Setting[]>();
     const calendar = new CalendarTime();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         const at = calendar.of(event);
@@ -57,6 +58,7 @@ export const remindersAreNotEarly: Invariant<EventBody> = {
             // All clocks agree about skipped time.
             const countedMicros = Math.max(0, expectedMicros - (calendar.skippedMicros - setting.skippedMicros));
             const skewMicros = Math.ceil((countedMicros / leaseMicros + 1) * leaseSkewMicros);
+            this.comparisons++;
             if (waitedMicros + skewMicros >= expectedMicros) return undefined;
             return violationAt(
               event,

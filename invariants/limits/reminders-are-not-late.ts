@@ -13,6 +13,7 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 const LATE_MICROS_MAX: Micros = 15 * SECOND;
 
 class RemindersAreNotLateChecker implements Checker {
+  comparisons = 0;
   readonly #calendar = new CalendarTime();
   readonly #activeFaults = new Set<string>();
   /** The delay with which each reminder was last set. */
@@ -45,6 +46,7 @@ class RemindersAreNotLateChecker implements Checker {
         const key = `${body.actor} ${body.name} ${body.plannedBy}`;
         const set = this.#waiting.get(key);
         this.#waiting.delete(key);
+        if (set !== undefined) this.comparisons++;
         if (set === undefined || at - set.dueMicros <= LATE_MICROS_MAX) return undefined;
         const expected = `reminder ${body.name} of ${body.actor} is found within ${LATE_MICROS_MAX} us of its time`;
         const seen = `it is ${at - set.dueMicros} us late, without a fault since it was set`;

@@ -3,7 +3,7 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
-import { type Invariant, violationAt } from '../../src/core/invariant.js';
+import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 
 /** Attempts of a client while its pauses are still growing. */
 const QUICK_ATTEMPTS = 8;
@@ -12,7 +12,7 @@ const PAUSE_MICROS_MIN: Micros = 400_000;
 /** Runs of an actor's code for one delivery of a call. */
 const TRIES_MAX = 5;
 
-export const retriesAreBounded: Invariant<EventBody> = {
+export const retriesAreBounded: CountingInvariant<EventBody> = {
   id: 'retries-are-bounded',
   statement: 'A client repeats a call with growing pauses, and a node runs the code of a call only a few times after conflicts.',
   kind: 'always',
@@ -20,8 +20,10 @@ export const retriesAreBounded: Invariant<EventBody> = {
   start() {
     const firstAttempts = new Map<string, TraceEvent>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
+        if (body.type === 'invoke.start' && body.tries > 1) this.comparisons++;
         if (body.type === 'invoke.start' && body.tries > TRIES_MAX) {
           return violationAt(event, `${body.actor} runs a call at most ${TRIES_MAX} times`, `it begins run ${body.tries}`);
         }
@@ -29,6 +31,7 @@ export const retriesAreBounded: Invariant<EventBody> = {
         const first = getOrInsert(firstAttempts, body.request, () => event);
         const micros = event.at - first.at;
         const allowed = QUICK_ATTEMPTS + Math.floor(micros / PAUSE_MICROS_MIN);
+        if (body.attempt > 1) this.comparisons++;
         if (body.attempt <= allowed) return undefined;
         const expected = `${event.node} sends a call at most ${allowed} times in ${micros} us`;
         return violationAt(event, expected, `it makes attempt ${body.attempt}`, undefined, [first.index]);

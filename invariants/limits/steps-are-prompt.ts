@@ -44,6 +44,7 @@ const SLACK_MICROS: Micros = 2_000;
 const TRANSACTION_MESSAGES = 10;
 
 class StepsArePromptChecker implements Checker {
+  comparisons = 0;
   readonly #messageMicros: Micros;
   /** A step that begins again counts from then, so repeated requests and lost races only make it look shorter. */
   readonly #begun = new Map<string, TraceEvent>();
@@ -161,6 +162,7 @@ class StepsArePromptChecker implements Checker {
     this.#begun.delete(what);
     const transactions = Math.max(1, MESSAGES[step] / TRANSACTION_MESSAGES);
     const boundMicros = MESSAGES[step] * this.#messageMicros + transactions * SLACK_MICROS;
+    if (begun !== undefined) this.comparisons++;
     if (begun === undefined || event.at - begun.at <= boundMicros) return undefined;
     const handshakeMicros = HANDSHAKE_MESSAGES * this.#messageMicros;
     const isConnecting =

@@ -29,6 +29,10 @@ class WaitsEndUnderFaultsChecker implements Checker {
   /** Requests with the nodes that have accepted them. Such a node says that it works on the call, which extends the wait. */
   readonly #accepted = new Set<string>();
 
+  get comparisons(): number {
+    return this.#nodes.comparisons;
+  }
+
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
     const nodes = this.#nodes;

@@ -16,6 +16,7 @@ interface Claim {
 }
 
 class FailoverIsExecutedChecker implements Checker {
+  comparisons = 0;
   /** Number of the current registration of each node. */
   readonly #registrations = new Map<string, number>();
   /** Claims that certainly exist. */
@@ -50,6 +51,7 @@ class FailoverIsExecutedChecker implements Checker {
         return undefined;
       case 'failover.done': {
         const { member, nodeLife } = body;
+        this.comparisons++;
         const remaining = [...this.#claims].find(([, claim]) => claim.node === member && claim.nodeLife === nodeLife);
         if (remaining === undefined) return undefined;
         const [actor, { token, event: claimed }] = remaining;

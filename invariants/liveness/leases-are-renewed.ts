@@ -39,6 +39,7 @@ interface Holder {
 }
 
 class LeasesAreRenewedChecker implements Checker {
+  comparisons = 0;
   readonly #renewableMicros: Micros;
   #healed = false;
   #violation: ViolationDetails | undefined;
@@ -56,6 +57,7 @@ class LeasesAreRenewedChecker implements Checker {
         return undefined;
       case 'boot':
       case 'lease.renew':
+        if (this.#healed && body.type === 'lease.renew') this.comparisons++;
         this.#holders.delete(event.node);
         return undefined;
       case 'activate.start': {
@@ -74,6 +76,7 @@ class LeasesAreRenewedChecker implements Checker {
         const granted = holder?.granted.get(body.actor);
         if (holder === undefined || granted?.token !== body.token) return undefined;
         if (event.at - granted.at < this.#renewableMicros) return undefined;
+        this.comparisons++;
         holder.lost = Math.max(holder.lost, granted.lostBefore + 1);
         if (holder.lost > LEASES_LOST_MAX) {
           this.#violation ??= violationAt(

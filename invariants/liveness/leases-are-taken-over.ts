@@ -24,6 +24,7 @@ interface Observed {
 }
 
 class LeasesAreTakenOverChecker implements Checker {
+  comparisons = 0;
   /** How much clocks may differ over the length of a lease. */
   readonly #differenceMicros: Micros;
   /** By node and actor. */
@@ -78,6 +79,7 @@ class LeasesAreTakenOverChecker implements Checker {
     // A node sees the lease at some time between the start of a claim and its event. Slow reads can put seconds between these.
     const unchangedMicros = (this.#wanted.get(localKey(event, actor)) ?? event.at) - first.at;
     const limitMicros = leaseMicros + this.#differenceMicros;
+    this.comparisons++;
     if (unchangedMicros < limitMicros) return undefined;
     return violationAt(
       event,

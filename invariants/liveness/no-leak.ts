@@ -8,7 +8,7 @@ import { incarnationOf, localKey } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker } from '../bookkeeping/placements.js';
 import { endsIncarnation, TimeSinceHeal, TIME_SINCE_HEAL_TYPES } from '../bookkeeping/time-since-heal.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Claim {
   readonly actor: string;
@@ -28,7 +28,7 @@ interface Claim {
 /** Enough time to release a claim with many retries, to sweep, and to repeat a step of an agent. */
 const CLEAN_UP_MICROS_MAX: Micros = 120_000_000;
 
-export const noLeak: Invariant<EventBody> = {
+export const noLeak: CountingInvariant<EventBody> = {
   id: 'no-leak',
   statement:
     'Nothing is left behind: some time after healing no claim belongs to an ended actor or a dead node, and no logged step is pending.',
@@ -73,6 +73,7 @@ export const noLeak: Invariant<EventBody> = {
       );
     const isOverdue = (at: Micros): boolean => sinceHeal.untilEnd(at) >= CLEAN_UP_MICROS_MAX;
     return {
+      comparisons: 0,
       observe(event): ViolationDetails | undefined {
         sinceHeal.observe(event);
         const body = bodyOf(event);
@@ -80,6 +81,7 @@ export const noLeak: Invariant<EventBody> = {
         const released = body.type === 'claim.release' ? claims.get(body.actor) : undefined;
         const ended = body.type === 'claim.release' && released?.token === body.token ? released.ended : undefined;
         const skipped = ended === undefined ? undefined : skippedBefore(event, ended.at);
+        if (ended !== undefined) this.comparisons++;
         const change = placements.observe(event);
         if (change?.grant !== undefined) {
           const { actor, grant } = change;
@@ -148,6 +150,7 @@ export const noLeak: Invariant<EventBody> = {
       },
       finish(): ViolationDetails | 'unknown' | undefined {
         if (!sinceHeal.ended) return 'unknown';
+        this.comparisons += claims.size + steps.size;
         for (const { actor, token, event, ended } of claims.values()) {
           if (ended === undefined || !isOverdue(ended.at)) continue;
           return violationAt(

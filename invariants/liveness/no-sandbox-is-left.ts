@@ -2,13 +2,13 @@
 import type { Micros } from '../../src/core/ports.js';
 import { TimeSinceHeal, TIME_SINCE_HEAL_TYPES, endsIncarnation } from '../bookkeeping/time-since-heal.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 
 /** With the settings of scenarios: a start that hangs (2 s) on the latest timer of a fault (5 s), the next sweep (1 s), and a margin. */
 const CLEAN_UP_MICROS_MAX: Micros = 9_000_000;
 
-export const noSandboxIsLeft: Invariant<EventBody> = {
+export const noSandboxIsLeft: CountingInvariant<EventBody> = {
   id: 'no-sandbox-is-left',
   statement: 'Some time after healing, a host has no sandbox that its node does not hold.',
   kind: 'eventually',
@@ -19,6 +19,7 @@ export const noSandboxIsLeft: Invariant<EventBody> = {
     const sinceHeal = new TimeSinceHeal();
     let last: TraceEvent | undefined;
     return {
+      comparisons: 0,
       observe(event) {
         sinceHeal.observe(event);
         last = event;
@@ -35,6 +36,7 @@ export const noSandboxIsLeft: Invariant<EventBody> = {
       },
       finish() {
         if (last === undefined || !sinceHeal.ended) return 'unknown';
+        this.comparisons += sandboxes.size;
         for (const [id, { node, since }] of sandboxes) {
           if (since === undefined || sinceHeal.untilEnd(since.at) < CLEAN_UP_MICROS_MAX) continue;
           return violationAt(last, `${node} has ended sandbox ${id}, which nobody holds`, 'it is still there', [node], [since.index]);

@@ -7,6 +7,7 @@ import { type ViolationDetails, violationAt, type Checker, type Invariant } from
 const UNANSWERED_MAX = 3;
 
 class SilentOwnersAreLeftChecker implements Checker {
+  comparisons = 0;
   /** For the running incarnation of each node: how often it accepted each call, and how often each other node left the call unanswered. */
   readonly #calls = new Map<string, Map<string, { accepted: number; readonly unanswered: Map<string, number> }>>();
 
@@ -32,6 +33,7 @@ class SilentOwnersAreLeftChecker implements Checker {
         const times = (call.unanswered.get(body.to) ?? 0) + 1;
         call.unanswered.set(body.to, times);
         const most = UNANSWERED_MAX * call.accepted;
+        this.comparisons++;
         if (times <= most) return undefined;
         return violationAt(
           event,

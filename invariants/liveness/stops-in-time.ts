@@ -11,6 +11,7 @@ import { type ViolationDetails, violationAt, type Checker, type Invariant } from
 const OVERDUE = 'did not stop within its bound';
 
 class StopsInTimeChecker implements Checker {
+  comparisons = 0;
   /** Nodes that were asked to stop, and whether they were paused since. */
   readonly #stopping = new Map<NodeId, { wasPaused: boolean; readonly event: number }>();
   readonly #paused = new Set<NodeId>();
@@ -21,6 +22,7 @@ class StopsInTimeChecker implements Checker {
     switch (body.type) {
       case 'boot':
       case 'exit':
+        if (this.#stopping.get(node)?.wasPaused === false) this.comparisons++;
         this.#stopping.delete(node);
         this.#paused.delete(node);
         return undefined;

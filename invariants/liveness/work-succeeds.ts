@@ -41,6 +41,7 @@ interface Served {
 }
 
 class WorkSucceedsChecker implements Checker {
+  comparisons = 0;
   readonly #knobs: Knobs;
   readonly #faultFree = new FaultFreeTime();
   /** A buggify point was taken. That is legal but may cost time, for example if it gives up a lease. Buggify ends with healing. */
@@ -113,6 +114,7 @@ class WorkSucceedsChecker implements Checker {
       case 'op.ok': {
         const { writes } = this.#open.get(body.op)?.invocation ?? { writes: [] };
         this.#open.delete(body.op);
+        if (this.#faultFree.startFor(event.at) !== undefined) this.comparisons++;
         this.#lastServedAt = event.at;
         for (const target of [...writes, ...(body.shows === undefined ? [] : [body.shows.target])]) this.#serve(target, body.op, event.at);
         return undefined;
@@ -141,6 +143,7 @@ class WorkSucceedsChecker implements Checker {
     const refusal = REFUSALS.get(code);
     const faultFreeSince = this.#faultFree.startFor(invokedAt);
     if (refusal === undefined || faultFreeSince === undefined || refusals.includes(code)) return undefined;
+    this.comparisons++;
     const operation = `${kind} ${op} of ${client}`;
     const seen = `it fails with ${code}, which is justified only if ${refusal.cause}`;
     if (refusal.kind === 'final') {

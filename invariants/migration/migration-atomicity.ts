@@ -1,6 +1,6 @@
 /** One transaction moves placement and lease. From its version on both belong to the target, and the source has neither. */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Move {
   readonly token: number;
@@ -22,7 +22,7 @@ interface Observed {
   readonly owner?: string | null;
 }
 
-export const migrationAtomicity: Invariant<EventBody> = {
+export const migrationAtomicity: CountingInvariant<EventBody> = {
   id: 'migration-atomicity',
   statement: 'The registry and the lease name the same node at every moment of a migration: both move together or not at all.',
   kind: 'always',
@@ -39,6 +39,7 @@ export const migrationAtomicity: Invariant<EventBody> = {
       return seen.token === token;
     };
     return {
+      comparisons: 0,
       observe(event): ViolationDetails | undefined {
         const body = bodyOf(event);
         const violation = (actor: string, move: Move, seen: Observed): ViolationDetails =>
@@ -54,6 +55,7 @@ export const migrationAtomicity: Invariant<EventBody> = {
           observations.set(actor, own);
           const name = `${kind} ${seen.token} ${seen.owner ?? ''}`;
           if ((own.get(name)?.version ?? -1) < seen.version) own.set(name, seen);
+          if (moves.has(actor)) this.comparisons++;
           const move = moves.get(actor)?.find((one) => contradicts(one, seen));
           return move === undefined ? undefined : violation(actor, move, seen);
         };
@@ -70,6 +72,7 @@ export const migrationAtomicity: Invariant<EventBody> = {
               event: event.index,
             });
           case 'migrate.redirect':
+            this.comparisons++;
             if (moved.has(body.migration)) return undefined;
             return violationAt(event, `${body.actor} belongs to ${body.to} when its migration ends`, 'its placement has not moved');
           case 'migrate.move': {

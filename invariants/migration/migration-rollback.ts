@@ -7,7 +7,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { endsIncarnation, TimeSinceHeal, TIME_SINCE_HEAL_TYPES } from '../bookkeeping/time-since-heal.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Stopped {
   readonly actor: string;
@@ -18,7 +18,7 @@ interface Stopped {
 /** Longer than any time-out of a step of a migration, and of an activation. */
 const STOPPED_MICROS_MAX: Micros = 60_000_000;
 
-export const migrationRollback: Invariant<EventBody> = {
+export const migrationRollback: CountingInvariant<EventBody> = {
   id: 'migration-rollback',
   statement: 'A migration that fails before the move leaves the actor on its source, and after the move it is not reverted.',
   kind: 'always',
@@ -55,6 +55,7 @@ export const migrationRollback: Invariant<EventBody> = {
       return undefined;
     };
     return {
+      comparisons: 0,
       observe(event) {
         sinceHeal.observe(event);
         const body = bodyOf(event);
@@ -70,6 +71,7 @@ export const migrationRollback: Invariant<EventBody> = {
             const key = localKey(event, body.actor);
             const earlier = stopped.get(key);
             stopped.set(key, { actor: body.actor, event, migration: 'running' });
+            this.comparisons++;
             if (earlier?.migration !== 'running') return undefined;
             return violationAt(
               event,
@@ -86,6 +88,7 @@ export const migrationRollback: Invariant<EventBody> = {
             const one = stopped.get(localKey(event, body.actor));
             if (one !== undefined) Object.assign(one, { migration: 'aborted', event });
             const move = moved.get(body.migration);
+            this.comparisons++;
             if (move === undefined) return undefined;
             return violationAt(
               event,

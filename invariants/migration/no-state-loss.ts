@@ -4,7 +4,7 @@
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Numbered {
   readonly commits: number;
@@ -19,7 +19,7 @@ interface CommitNumbers {
   readonly transferred: Map<number, Numbered>;
 }
 
-export const noStateLoss: Invariant<EventBody> = {
+export const noStateLoss: CountingInvariant<EventBody> = {
   id: 'no-state-loss',
   statement:
     'A migrated actor has the state of its last commit: the source tells the target which one it is, and no node loads an older one.',
@@ -29,6 +29,7 @@ export const noStateLoss: Invariant<EventBody> = {
   start() {
     const actors = new Map<string, CommitNumbers>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type !== 'commit.done' && body.type !== 'migrate.transfer' && body.type !== 'activate.load') return undefined;
@@ -41,6 +42,7 @@ export const noStateLoss: Invariant<EventBody> = {
           case 'migrate.transfer': {
             transferred.set(token, { commits: stateVersion, event: event.index });
             const last = committed.get(token);
+            if (last !== undefined) this.comparisons++;
             if (last === undefined || stateVersion >= last.commits) return undefined;
             return violationAt(
               event,
@@ -52,6 +54,7 @@ export const noStateLoss: Invariant<EventBody> = {
           }
           case 'activate.load':
             for (const [source, sent] of transferred) {
+              if (source < token) this.comparisons++;
               if (source >= token || stateVersion >= sent.commits) continue;
               return violationAt(
                 event,

@@ -1,8 +1,8 @@
 /** The source stops the actor before the target starts it, and the target uses a newer token. */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const singleActivationDuringMigration: Invariant<EventBody> = {
+export const singleActivationDuringMigration: CountingInvariant<EventBody> = {
   id: 'single-activation-during-migration',
   statement: 'During a migration an actor is active on at most one node: the source stops it before the target starts it.',
   kind: 'always',
@@ -16,6 +16,7 @@ export const singleActivationDuringMigration: Invariant<EventBody> = {
     /** The latest migration target of each actor, with the token of the source. */
     const targets = new Map<string, { readonly token: number; readonly node: string; readonly event: number }>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         switch (body.type) {
@@ -25,6 +26,7 @@ export const singleActivationDuringMigration: Invariant<EventBody> = {
             return undefined;
           case 'migrate.start': {
             const token = stopped.get(body.migration);
+            this.comparisons++;
             if (token === undefined) {
               return violationAt(
                 event,
@@ -48,6 +50,7 @@ export const singleActivationDuringMigration: Invariant<EventBody> = {
           }
           case 'invoke.start': {
             const stop = endedTokens.get(body.actor)?.get(body.token);
+            if (endedTokens.has(body.actor)) this.comparisons++;
             if (stop === undefined) return undefined;
             const expected = `no node serves ${body.actor} under token ${body.token} after it was stopped for a migration`;
             return violationAt(event, expected, `${event.node} starts ${body.operation} under it`, undefined, [stop]);

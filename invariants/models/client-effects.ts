@@ -1,5 +1,5 @@
 /** Checks histories of clients for linearizability and puts a violation into words. */
-import { type ViolationDetails, violationAt } from '../../src/core/invariant.js';
+import { type Count, type ViolationDetails, violationAt } from '../../src/core/invariant.js';
 import { type ClientOperation, endOf } from '../bookkeeping/client-history.js';
 import { historyEvidence } from '../../src/checkers/histories/history-evidence.js';
 import { checkLinearizability, type Linearizability } from '../../src/checkers/linearizability/checker.js';
@@ -33,6 +33,8 @@ interface Entry<Input, Output> extends HistoryOperation<Input, Output> {
 export class SearchBudget {
   #left = STEPS_MAX;
 
+  constructor(private readonly count: Count) {}
+
   /**
    * Reports the first object whose effects are not linearizable, or 'unknown' if the bound is reached first.
    *
@@ -54,6 +56,7 @@ export class SearchBudget {
         effect,
       };
     });
+    this.count.comparisons += effects.filter(({ output }) => output !== undefined).length;
     const result = checkLinearizability(history, model, { stepsMax: this.#left });
     this.#left = Math.max(0, this.#left - result.steps);
     if (result.verdict === 'yes') return undefined;

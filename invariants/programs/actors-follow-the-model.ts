@@ -47,6 +47,7 @@ interface Activation {
 const USES_CONTEXT = /^(?:kv\.|reminders\.|call$|flood$|state\.(?:read|delete|assign)$)/;
 
 class ModelChecker implements Checker {
+  comparisons = 0;
   readonly #requests: Requests;
   readonly #reminderTimes: ReminderTimes;
   /** By incarnation and actor: the newest. */
@@ -67,10 +68,6 @@ class ModelChecker implements Checker {
   constructor(knobs: Knobs, messageMicros: Micros | undefined) {
     this.#requests = new Requests(knobs['callDepth'] ?? KNOB_MAXIMA.callDepth);
     this.#reminderTimes = new ReminderTimes(knobs, messageMicros);
-  }
-
-  isExercisedBy(event: TraceEvent): boolean {
-    return event.body.type === 'program.send';
   }
 
   observe(event: TraceEvent): ViolationDetails | undefined {
@@ -282,6 +279,7 @@ class ModelChecker implements Checker {
 
   /** The runtime says that the run has succeeded. */
   #success(event: TraceEvent, run: Run): { readonly result: string; readonly after: ActorData } | ViolationDetails {
+    this.comparisons++;
     const judgement = run.judge();
     if ('mismatch' in judgement) return run.violation(event, judgement.mismatch);
     const { success, errors } = judgement.expectation;
@@ -313,6 +311,7 @@ class ModelChecker implements Checker {
       });
     }
     if (outcome === 'ended' || isRetriable(outcome)) return this.#wrongRequestId(event, run);
+    this.comparisons++;
     const judgement = run.judge();
     if ('mismatch' in judgement) return run.violation(event, judgement.mismatch);
     const { errors } = judgement.expectation;

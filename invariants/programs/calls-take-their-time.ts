@@ -35,6 +35,7 @@ interface ActorTime {
 }
 
 class CallsTakeTheirTimeChecker implements Checker {
+  comparisons = 0;
   readonly #settings: Readonly<Record<keyof typeof DEFAULTS, Micros>>;
   readonly #stepMicros: Micros;
   readonly #recoveryMicros: Micros;
@@ -51,10 +52,6 @@ class CallsTakeTheirTimeChecker implements Checker {
     this.#settings = { ...DEFAULTS, ...knobs };
     this.#stepMicros = MESSAGES * messageMicros + SLACK_MICROS;
     this.#recoveryMicros = recoveryMicros(knobs);
-  }
-
-  isExercisedBy(event: TraceEvent): boolean {
-    return event.body.type === 'program.receive' && event.at > this.#quietSince;
   }
 
   observe(event: TraceEvent): ViolationDetails | undefined {
@@ -129,6 +126,7 @@ class CallsTakeTheirTimeChecker implements Checker {
     const busyUntil = Math.max(time.until, ...[...time.runs.values()].map(({ until }) => until));
     for (const [name, { event: sent, deadlineAt }] of time.calls) {
       const explainedUntil = Math.max(shared, sent.at + this.#stepMicros, Math.min(busyUntil, deadlineAt + this.#stepMicros));
+      this.comparisons++;
       if (event.at <= explainedUntil) continue;
       const cause = event.at > busyUntil ? `in which ${actor} did no work` : 'after its deadline';
       const expected = `call ${name} to ${actor} takes no longer than its own work and its queue explain`;
@@ -151,7 +149,5 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
   ],
   start: (knobs = {}, messageMicros = Number.POSITIVE_INFINITY) =>
     // Where messages are slower, transactions run out of time without a fault.
-    messageMicros > MESSAGE_MICROS_MAX
-      ? { observe: () => undefined, isExercisedBy: () => false }
-      : new CallsTakeTheirTimeChecker(knobs, messageMicros),
+    messageMicros > MESSAGE_MICROS_MAX ? { observe: () => undefined, comparisons: 0 } : new CallsTakeTheirTimeChecker(knobs, messageMicros),
 };

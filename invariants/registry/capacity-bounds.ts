@@ -5,14 +5,14 @@
 import type { TraceEvent } from '../../src/core/trace.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Renewed {
   version: number;
   readonly actors: Set<string>;
 }
 
-export const capacityBounds: Invariant<EventBody> = {
+export const capacityBounds: CountingInvariant<EventBody> = {
   id: 'capacity-bounds',
   statement: 'A node never holds more actors than its capacity, even if it makes many claims at once.',
   kind: 'always',
@@ -30,6 +30,7 @@ export const capacityBounds: Invariant<EventBody> = {
       return violationAt(event, `${event.node} holds at most ${counted(capacity, 'actor')}`, `it holds ${held}`, undefined, [before]);
     };
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         const { node } = event;
@@ -39,6 +40,7 @@ export const capacityBounds: Invariant<EventBody> = {
             renewed.delete(node);
             return undefined;
           case 'claim.commit':
+            this.comparisons++;
             return judge(event, body.count, body.capacity);
           case 'lease.renew': {
             const capacity = capacities.get(node);
@@ -48,6 +50,7 @@ export const capacityBounds: Invariant<EventBody> = {
               renewed.set(node, batch);
             }
             batch.actors.add(body.actor);
+            if (capacity !== undefined) this.comparisons++;
             return capacity === undefined ? undefined : judge(event, batch.actors.size, capacity);
           }
           default:

@@ -7,7 +7,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { PLACED_TYPES, PlacedActors } from '../../src/kelpie/events/placed-actors.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface NodeCounts {
   /** Counts that are not compared with a later renewal yet. */
@@ -42,7 +42,7 @@ function judgeCounts(event: TraceEvent, node: NodeCounts): ViolationDetails | un
   return undefined;
 }
 
-export const capacityConsistency: Invariant<EventBody> = {
+export const capacityConsistency: CountingInvariant<EventBody> = {
   id: 'capacity-consistency',
   statement: 'The record of a node counts exactly the actors that are placed on it.',
   kind: 'always',
@@ -55,6 +55,7 @@ export const capacityConsistency: Invariant<EventBody> = {
     /** The event of each node's latest registration, at which its count begins at 0. */
     const registered = new Map<string, number>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         const node = getOrInsert(nodes, event.node, empty);
@@ -72,6 +73,7 @@ export const capacityConsistency: Invariant<EventBody> = {
           case 'claim.release': {
             node.held.delete(body.actor);
             node.counts.push({ version: body.version, count: body.count, event: event.index });
+            if (countMax !== undefined) this.comparisons++;
             if (countMax === undefined || body.count <= countMax) return undefined;
             return violationAt(
               event,
@@ -82,6 +84,7 @@ export const capacityConsistency: Invariant<EventBody> = {
             );
           }
           case 'lease.renew': {
+            if (node.renewal !== undefined && node.counts.length > 0) this.comparisons++;
             const violation = node.renewal?.version === body.version ? undefined : judgeCounts(event, node);
             if (node.renewal?.version !== body.version) node.renewal = { version: body.version, actors: new Map() };
             node.renewal.actors.set(body.actor, body.token);

@@ -5,7 +5,7 @@
  */
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Registration {
   /** The version at which it was marked failed. */
@@ -18,7 +18,7 @@ interface Registration {
   renewals: readonly [number, number];
 }
 
-export const heartbeatStatusSync: Invariant<EventBody> = {
+export const heartbeatStatusSync: CountingInvariant<EventBody> = {
   id: 'heartbeat-status-sync',
   statement:
     'A node that was marked failed stays failed until it registers again: late heartbeats do not revive it, it claims no actors, and it renews at most once.',
@@ -29,6 +29,7 @@ export const heartbeatStatusSync: Invariant<EventBody> = {
     const current = new Map<string, number>();
     const records = new Map<string, Registration>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type === 'node.register') current.set(event.node, body.nodeLife);
@@ -53,6 +54,7 @@ export const heartbeatStatusSync: Invariant<EventBody> = {
         }
         const { failed, failedBy, last, renewals } = record;
         if (failed === undefined) return undefined;
+        this.comparisons++;
         const expected = `registration ${nodeLife} of ${node} does nothing after it was marked failed at version ${failed}`;
         if (last.version > failed)
           return violationAt(event, expected, `at version ${last.version} it ${last.what}`, [node], [failedBy, last.event]);

@@ -2,9 +2,9 @@
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker } from '../bookkeeping/placements.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const leaseExclusivity: Invariant<EventBody> = {
+export const leaseExclusivity: CountingInvariant<EventBody> = {
   id: 'lease-exclusivity',
   statement: 'At most one node serves an actor: a claim is not used after it was released, failed over or moved.',
   kind: 'always',
@@ -15,10 +15,12 @@ export const leaseExclusivity: Invariant<EventBody> = {
     /** The latest commit under each token of each actor. */
     const commits = new Map<string, { version: number; readonly node: string; event: number }>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type === 'invoke.start') {
           const removal = placements.of(body.actor).removals.get(body.token);
+          if (placements.of(body.actor).removals.size > 0) this.comparisons++;
           if (removal === undefined) return undefined;
           const expected = `no node serves ${body.actor} under token ${body.token}, which was ${removal.how}`;
           return violationAt(event, expected, `${event.node} starts ${body.operation} under it`, undefined, [removal.event]);
@@ -35,6 +37,7 @@ export const leaseExclusivity: Invariant<EventBody> = {
           removal = placements.of(body.actor).removals.get(body.token);
         }
         const commit = removal === undefined ? undefined : commits.get(`${actor} ${removal.token}`);
+        if (commit !== undefined) this.comparisons++;
         if (removal === undefined || commit === undefined || removal.version < 0 || commit.version <= removal.version) return undefined;
         return violationAt(
           event,

@@ -1,9 +1,9 @@
 /** A node uses an actor only under a claim that was granted to its current incarnation. */
 import { getOrInsert, incarnationOf, localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const registryPlacementConsistency: Invariant<EventBody> = {
+export const registryPlacementConsistency: CountingInvariant<EventBody> = {
   id: 'registry-placement-consistency',
   statement: 'A node loads, runs and commits an actor only under a token that was granted to its current incarnation.',
   kind: 'always',
@@ -12,6 +12,7 @@ export const registryPlacementConsistency: Invariant<EventBody> = {
   start() {
     const granted = new Map<string, Set<number>>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         switch (body.type) {
@@ -22,6 +23,7 @@ export const registryPlacementConsistency: Invariant<EventBody> = {
           case 'invoke.start':
           case 'commit.done': {
             const tokens = granted.get(localKey(event, body.actor));
+            this.comparisons++;
             if (tokens?.has(body.token) === true) return undefined;
             const known = tokens === undefined ? 'none' : [...tokens].join(', ');
             const what = body.type === 'activate.load' ? 'loads' : body.type === 'invoke.start' ? `starts ${body.operation} of` : 'commits';

@@ -2,7 +2,7 @@
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { COMMIT_TYPES, type Commit, CommitTracker } from '../bookkeeping/commits.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 /** A commit that removes or replaces a reminder. */
 interface Removal {
@@ -11,7 +11,7 @@ interface Removal {
   readonly commit: string;
 }
 
-export const cancelledRemindersStaySilent: Invariant<EventBody> = {
+export const cancelledRemindersStaySilent: CountingInvariant<EventBody> = {
   id: 'cancelled-reminders-stay-silent',
   statement: 'A reminder that was cancelled or replaced does not fire any more, wherever a call for it is in flight.',
   kind: 'always',
@@ -23,6 +23,7 @@ export const cancelledRemindersStaySilent: Invariant<EventBody> = {
     /** By actor and request. */
     const removed = new Map<string, Commit>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type === 'reminder.write') {
@@ -36,6 +37,7 @@ export const cancelledRemindersStaySilent: Invariant<EventBody> = {
         for (const removal of removals.get(actor) ?? []) {
           if (removal.commit === commit.commit) removed.set(`${actor} ${removal.request}`, commit);
         }
+        if (removals.has(actor)) this.comparisons++;
         const by = removed.get(`${actor} ${commit.request}`);
         // A reminder may cancel itself while it fires. A later event may belong to an earlier commit.
         if (by === undefined || by.stateVersion >= commit.stateVersion) return undefined;

@@ -18,6 +18,7 @@ const LATE_MICROS_MAX: Micros = 60_000_000;
 const PAUSE_MICROS: Micros = 1_000_000;
 
 class RemindersAreNotLostChecker implements Checker {
+  comparisons = 0;
   readonly #time = new TimeSinceHeal();
   readonly #calendar = new CalendarTime();
   readonly #commits = new CommitTracker();
@@ -54,6 +55,7 @@ class RemindersAreNotLostChecker implements Checker {
   }
 
   finish(): ViolationDetails | undefined {
+    this.comparisons += this.#stored.size;
     // The time of healing is that of its event, without what was skipped before it.
     const before = this.#skippedBeforeHealMicros;
     for (const [reminder, { write, event, version }] of this.#stored) {

@@ -2,7 +2,7 @@
 import type { Micros } from '../../src/core/ports.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { COMMIT_TYPES, CommitTracker } from '../bookkeeping/commits.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Served {
   readonly dueMicros: Micros;
@@ -10,7 +10,7 @@ interface Served {
   readonly event: number;
 }
 
-export const remindersFireOnce: Invariant<EventBody> = {
+export const remindersFireOnce: CountingInvariant<EventBody> = {
   id: 'reminders-fire-once',
   statement: 'Each due time of a reminder takes effect at most once, and due times take effect in their order.',
   kind: 'always',
@@ -22,6 +22,7 @@ export const remindersFireOnce: Invariant<EventBody> = {
     const fired = new Map<string, { readonly reminder: string; readonly dueMicros: Micros }>();
     const lastServed = new Map<string, Served>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type === 'reminder.fire') {
@@ -38,6 +39,7 @@ export const remindersFireOnce: Invariant<EventBody> = {
         const last = lastServed.get(reminder);
         if (last?.commit === commit.commit) return undefined;
         lastServed.set(reminder, { dueMicros, commit: commit.commit, event: event.index });
+        this.comparisons++;
         if (last === undefined || last.dueMicros < dueMicros) return undefined;
         return violationAt(
           event,

@@ -1,5 +1,5 @@
 /** Checks all that enters and leaves the runtime against `reference-model.ts`. It reads no event of the runtime itself. */
-import { type Checker, type Invariant, violationAt } from '../../src/core/invariant.js';
+import { type CountingChecker, type Invariant, violationAt } from '../../src/core/invariant.js';
 import type { Mismatch } from './difference.js';
 import { ReferenceModel } from './reference-model.js';
 import type { RequestEventBody } from './request-events.js';
@@ -20,13 +20,15 @@ function mismatchIn(model: ReferenceModel, body: RequestEventBody): Mismatch | u
 }
 
 /** @param isOverHttp see `ReferenceModel`. */
-export function requestChecker(isOverHttp: boolean): Checker {
+export function requestChecker(isOverHttp: boolean): CountingChecker {
   const model = new ReferenceModel(isOverHttp);
   const lastRequests = new Map<string, number>();
   return {
+    comparisons: 0,
     observe(event) {
       const body = event.body as RequestEventBody; // see `eventTypes`
       if (body.type === 'user.request') lastRequests.set(body.actor, event.index);
+      if (body.type === 'user.answer' || body.type === 'outside.request') this.comparisons++;
       const mismatch = mismatchIn(model, body);
       return mismatch && violationAt(event, mismatch.expected, mismatch.seen, undefined, [lastRequests.get(body.actor)]);
     },

@@ -128,7 +128,7 @@ export const actorLinearizability: Invariant<EventBody> = {
   kind: 'always',
   eventTypes: HISTORY_TYPES,
   start: () =>
-    historyChecker((history) => {
+    historyChecker((history, count) => {
       // `agent-linearizability` judges agents, because they can be deleted.
       const operations = history.all().filter(({ invocation }) => !invocation.kind.startsWith('agent '));
       const onLedgers = ledgerEffects(operations);
@@ -139,7 +139,7 @@ export const actorLinearizability: Invariant<EventBody> = {
         ),
       );
       const isOther = (target: string): boolean => !ledgers.has(target) && !notebooks.has(target);
-      const budget = new SearchBudget();
+      const budget = new SearchBudget(count);
       const judgements = [
         budget.judge(onLedgers, receiptLedgerModel, 'ledger'),
         budget.judge(noteEffects(operations, notebooks), listAppendModel, 'actor'),

@@ -135,8 +135,8 @@ export const agentLinearizability: Invariant<EventBody> = {
   kind: 'always',
   eventTypes: HISTORY_TYPES,
   start: () =>
-    historyChecker((history) =>
-      new SearchBudget().judge(
+    historyChecker((history, count) =>
+      new SearchBudget(count).judge(
         agentEffects(history.all(), (label) => history.has(label)),
         agentRecordModel,
         'agent',

@@ -28,6 +28,7 @@ const textOf = ({ op, ledger, account, toLedger, toAccount, amount }: Transfer):
   `${op}: ${amount} from ${account} of ${ledger} to ${toAccount} of ${toLedger}`;
 
 class AuditsMatchRequests implements Checker {
+  comparisons = 0;
   /** What each operation changes in a ledger, by ledger and operation. */
   readonly #receipts = new Map<string, Receipts>();
   readonly #transfers = new Map<string, { readonly transfer: Transfer; readonly event: number }>();
@@ -54,6 +55,7 @@ class AuditsMatchRequests implements Checker {
   }
 
   #judge(event: TraceEvent, { ledger, marks, receipts, inFlight, transfers }: Audit): ViolationDetails | undefined {
+    this.comparisons++;
     const asked = [...marks].sort().flatMap((op) => this.#receipts.get(`${ledger} ${op}`) ?? []);
     const wrong = receipts.findIndex(({ account, amount }, i) => account !== asked[i]?.account || amount !== asked[i].amount);
     if (wrong !== -1 || receipts.length !== asked.length) {

@@ -30,6 +30,7 @@ function isAudit(result: TraceValue): result is TraceValue & Audit {
 }
 
 class ConservationChecker implements Checker {
+  comparisons = 0;
   readonly #kinds = new Map<string, string>();
   /** The latest audit of each ledger in the verify phase. */
   readonly #final = new Map<string, { readonly audit: Audit; readonly event: TraceEvent }>();
@@ -44,6 +45,7 @@ class ConservationChecker implements Checker {
     const audit = body.result;
     this.#ledgers.add(audit.ledger);
     if (this.#verifying) this.#final.set(audit.ledger, { audit, event });
+    this.comparisons++;
     return judgeAudit(event, audit);
   }
 

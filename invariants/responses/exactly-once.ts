@@ -1,9 +1,9 @@
 import { COMMIT_TYPES, CommitTracker } from '../bookkeeping/commits.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const exactlyOnce: Invariant<EventBody> = {
+export const exactlyOnce: CountingInvariant<EventBody> = {
   id: 'exactly-once',
   statement: 'A request to an actor takes effect at most once, however often it is sent, retried or forwarded.',
   kind: 'always',
@@ -13,10 +13,12 @@ export const exactlyOnce: Invariant<EventBody> = {
     /** The commit with the effect of each request. */
     const commitOf = new Map<string, { readonly commit: string; readonly event: number }>();
     return {
+      comparisons: 0,
       observe(event) {
         const { actor, commit } = commits.observe(event) ?? {};
         if (actor === undefined || commit === undefined || commit.fate !== 'applied' || commit.request === null) return undefined;
         const first = getOrInsert(commitOf, `${actor} ${commit.request}`, () => ({ commit: commit.commit, event: event.index }));
+        this.comparisons++;
         if (first.commit === commit.commit) return undefined;
         return violationAt(
           event,

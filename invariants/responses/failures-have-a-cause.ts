@@ -6,7 +6,8 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 import { databaseErrorCode } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { DISTURBANCES, whileUndisturbed } from '../bookkeeping/undisturbed.js';
-import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import { type Checker, type CountingChecker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import { JoinedChecker } from '../bookkeeping/joined-checker.js';
 
 type Abort = Extract<EventBody, { readonly type: 'migrate.abort' }>;
 
@@ -30,6 +31,7 @@ const CERTAIN_CODES: ReadonlySet<string | null> = new Set([
 ]);
 
 class FailuresHaveACauseChecker implements Checker {
+  comparisons = 0;
   /** Open calls of clients, none of whose attempts has gone unanswered. */
   readonly #certain = new Map<string, { readonly actor: string; readonly index: number }>();
   /** Actors that have called others, which may have taken effect. */
@@ -51,6 +53,7 @@ class FailuresHaveACauseChecker implements Checker {
       case 'client.answer': {
         const call = this.#certain.get(body.request);
         this.#certain.delete(body.request);
+        if (call !== undefined && CERTAIN_CODES.has(body.code)) this.comparisons++;
         if (call === undefined || body.outcome !== 'unknown' || !CERTAIN_CODES.has(body.code) || this.#callers.has(call.actor))
           return undefined;
         const expected = `${event.node} learns that its only attempt at ${call.actor} had no effect`;
@@ -63,6 +66,7 @@ class FailuresHaveACauseChecker implements Checker {
         return undefined;
       case 'migrate.abort': {
         if (body.code === 'not-found' && this.#targets.get(body.actor)?.hasRestarted === true) return undefined;
+        this.comparisons++;
         if (ABORT_CODES[body.step].includes(body.code)) return undefined;
         return violationAt(event, `the migration of ${body.actor} gets past the step ${body.step}`, `it fails with ${body.code}`);
       }
@@ -73,11 +77,12 @@ class FailuresHaveACauseChecker implements Checker {
 }
 
 /** Under any fault, only the database or a buggify point can make the result of a commit unknown. */
-function unknownCommits(): Checker {
+function unknownCommits(): CountingChecker {
   /** Indices of events: the start of each commit, and the latest cause on each node. */
   const started = new Map<string, number>();
   const causes = new Map<string, number>();
   return {
+    comparisons: 0,
     observe(event) {
       const body = bodyOf(event);
       if (body.type === 'commit.start') started.set(`${body.actor} ${body.commit}`, event.index);
@@ -86,6 +91,7 @@ function unknownCommits(): Checker {
       // A transaction may also run out of time during its commit, which has another code.
       if (body.type !== 'commit.unknown' || body.code !== databaseErrorCode.commitUnknownResult) return undefined;
       const start = started.get(`${body.actor} ${body.commit}`);
+      this.comparisons++;
       if ((causes.get(event.node) ?? -1) > (start ?? -1)) return undefined;
       const expected = `${event.node} trusts the response of the database to its commit of ${body.actor}`;
       return violationAt(event, expected, 'it takes the result for unknown', undefined, [start]);
@@ -114,6 +120,6 @@ export const failuresHaveACause: Invariant<EventBody> = {
   ],
   start(_, messageMicros) {
     const [always, undisturbed] = [unknownCommits(), whileUndisturbed(messageMicros, () => new FailuresHaveACauseChecker())];
-    return { observe: (event) => always.observe(event) ?? undisturbed.observe(event) };
+    return new JoinedChecker([undisturbed, always], (event) => always.observe(event) ?? undisturbed.observe(event));
   },
 };

@@ -11,6 +11,7 @@ import { type Checker, type Invariant, type ViolationDetails, violationAt } from
 const MESSAGES_KEPT = 500;
 
 class MessagesAreFound implements Checker {
+  comparisons = 0;
   /** Clients with the agents that they send messages to. Other clients may ask for messages that never were. */
   readonly #senders = new Set<string>();
   readonly #reads = new Map<string, { readonly actor: string; readonly at: number }>();
@@ -35,8 +36,10 @@ class MessagesAreFound implements Checker {
         if (body.message > MESSAGES_KEPT) this.#excused.add(body.actor);
         return undefined;
       case 'client.answer': {
-        const read = body.code === 'not-found' ? this.#reads.get(localKey(event, body.request)) : undefined;
+        const read = this.#reads.get(localKey(event, body.request));
         if (read === undefined || this.#excused.has(read.actor)) return undefined;
+        this.comparisons++;
+        if (body.code !== 'not-found') return undefined;
         const expected = `${event.node} finds the message that ${read.actor} has accepted, because nobody has deleted the agent`;
         return violationAt(event, expected, 'it gets not-found', undefined, [read.at]);
       }

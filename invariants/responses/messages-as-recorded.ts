@@ -27,6 +27,7 @@ interface Asked {
 }
 
 class MessagesAsRecorded implements Checker {
+  comparisons = 0;
   readonly #messages = new AgentMessages();
   readonly #asked = new Map<string, Asked>();
 
@@ -61,6 +62,7 @@ class MessagesAsRecorded implements Checker {
     const waiting = [...accepted];
     const most = waiting.filter(([message]) => ended.get(message) !== true).length;
     const least = waiting.filter(([message, isCertain]) => isCertain && !ended.has(message)).length;
+    this.comparisons++;
     if (pending >= least && pending <= most) return undefined;
     const expected = least === most ? `${most}` : `${least} to ${most}`;
     return violationAt(event, `agent ${agent} says that ${expected} of its messages wait`, `it says ${pending}`, undefined, [at]);
@@ -78,6 +80,7 @@ class MessagesAsRecorded implements Checker {
       body.type === 'message.end' ? textOf(body.message, body.status, body.code, body.iterations) : '',
     );
     const seen = textOf(message, status, error?.code ?? null, iterations);
+    this.comparisons++;
     if (texts.includes(seen)) return undefined;
     const expected =
       texts.length === 0

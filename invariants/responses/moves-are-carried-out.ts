@@ -4,14 +4,14 @@
  * towards the target counts.
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type Invariant, violationAt } from '../../src/core/invariant.js';
+import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 
 const ORDERS: ReadonlySet<string> = new Set(['migrate', 'teleport']);
 
 /** Operations name their actor with or without its namespace. */
 const placeOf = (actor: string, node: string): string => `${actor.slice(actor.indexOf(':') + 1)} to ${node}`;
 
-export const movesAreCarriedOut: Invariant<EventBody> = {
+export const movesAreCarriedOut: CountingInvariant<EventBody> = {
   id: 'moves-are-carried-out',
   statement: 'A migration request succeeds only if a move to its target, or a claim there, has begun.',
   kind: 'always',
@@ -20,6 +20,7 @@ export const movesAreCarriedOut: Invariant<EventBody> = {
     const orders = new Map<string, { readonly place: string; readonly event: number }>();
     const begun = new Set<string>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         switch (body.type) {
@@ -38,6 +39,7 @@ export const movesAreCarriedOut: Invariant<EventBody> = {
           }
           case 'op.ok': {
             const order = orders.get(body.op);
+            if (order !== undefined) this.comparisons++;
             if (order === undefined || begun.has(order.place)) return undefined;
             return violationAt(event, `${body.op} moves ${order.place}`, 'it succeeds, and no node has begun that', undefined, [
               order.event,

@@ -7,6 +7,7 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 import { type ViolationDetails, violationAt, type Checker, type Invariant } from '../../src/core/invariant.js';
 
 class NoEffectOnFailureChecker implements Checker {
+  comparisons = 0;
   readonly #failed = new Map<string, { readonly code: string; readonly event: number }>();
   /** The target on which the mark of each operation was read first. */
   readonly #seen = new Map<string, { readonly target: string; readonly event: number }>();
@@ -16,10 +17,12 @@ class NoEffectOnFailureChecker implements Checker {
     if (body.type === 'op.fail') {
       this.#failed.set(body.op, { code: body.code, event: event.index });
       const seen = this.#seen.get(body.op);
+      if (this.#seen.size > 0) this.comparisons++;
       return seen === undefined ? undefined : this.#violation(event, body.op, body.code, seen.target, seen.event);
     }
     if (body.type !== 'op.ok' || body.shows === undefined) return undefined;
     const { target, marks } = body.shows;
+    if (this.#failed.size > 0) this.comparisons++;
     for (const op of marks) {
       if (!this.#seen.has(op)) this.#seen.set(op, { target, event: event.index });
       const failed = this.#failed.get(op);

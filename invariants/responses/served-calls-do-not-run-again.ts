@@ -15,6 +15,7 @@ interface Request {
 }
 
 class ServedCallsDoNotRunAgainChecker implements Checker {
+  comparisons = 0;
   /** By id and actor. Requests to different actors may have the same id. */
   readonly #requests = new Map<string, Map<string, Request>>();
   /** Half of the shortest time for which a node keeps outcomes, which leaves room for wrong clocks. */
@@ -45,6 +46,7 @@ class ServedCallsDoNotRunAgainChecker implements Checker {
         const request = this.#requests.get(body.request)?.get(body.actor);
         if (request?.first === 'sent') request.first = 'started';
         const committed = request?.first === 'started' && body.tries === 1 ? request.committed : undefined;
+        if (request?.first === 'started') this.comparisons++;
         if (committed === undefined || event.at - committed.at >= this.#keptMicros) return undefined;
         return violationAt(
           event,

@@ -5,6 +5,7 @@ import { listed } from '../bookkeeping/message-text.js';
 import { type ViolationDetails, violationAt, type Checker, type Invariant } from '../../src/core/invariant.js';
 
 class ShutdownAnswersCallsChecker implements Checker {
+  comparisons = 0;
   /** Open requests of the running incarnation of each node, with how many responses each needs. */
   readonly #open = new Map<string, Map<string, number>>();
   /** The event that accepted each of them. */
@@ -22,6 +23,7 @@ class ShutdownAnswersCallsChecker implements Checker {
         const open = this.#open.get(node) ?? new Map<string, number>();
         this.#open.set(node, open);
         const times = (open.get(body.request) ?? 0) + (body.type === 'request.accept' ? 1 : -1);
+        if (body.type === 'request.answer') this.comparisons++;
         if (times < 0) return violationAt(event, `${node} responds to ${body.request} as often as it accepted it`, 'it responds again');
         if (times === 0) {
           open.delete(body.request);

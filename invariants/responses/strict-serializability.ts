@@ -23,6 +23,8 @@ interface Step {
 }
 
 class Steps {
+  /** Those that reads have added. */
+  constraints = 0;
   readonly graph = new OrderGraph();
   /** By node of the graph. Nodes without a step are moments in time. */
   readonly #steps = new Map<number, Step>();
@@ -37,6 +39,7 @@ class Steps {
   /** Adds a constraint that a read has shown. */
   link(from: number, to: number, why: string, read: ClientOperation): void {
     this.graph.link(from, to, why);
+    this.constraints++;
     this.#evidence.set(why, read);
   }
 
@@ -172,8 +175,9 @@ export const strictSerializability: Invariant<EventBody> = {
   kind: 'always',
   eventTypes: HISTORY_TYPES,
   start: () =>
-    historyChecker((history) => {
+    historyChecker((history, count) => {
       const steps = stepsOf(history.all());
+      count.comparisons = steps.constraints;
       const cycle = steps.graph.cycle();
       return cycle === undefined ? undefined : violationOf(cycle, steps);
     }),

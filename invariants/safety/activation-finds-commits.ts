@@ -5,9 +5,9 @@
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const activationFindsCommits: Invariant<EventBody> = {
+export const activationFindsCommits: CountingInvariant<EventBody> = {
   id: 'activation-finds-commits',
   statement: 'An activation finds everything that was committed before. An actor that cannot be read does not start with an empty state.',
   kind: 'always',
@@ -16,6 +16,7 @@ export const activationFindsCommits: Invariant<EventBody> = {
     /** The highest commit number under each token of each actor, and its event. */
     const actors = new Map<string, Map<number, { readonly commits: number; readonly event: number }>>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type !== 'commit.done' && body.type !== 'activate.load') return undefined;
@@ -25,6 +26,7 @@ export const activationFindsCommits: Invariant<EventBody> = {
           if (stateVersion > (claims.get(token)?.commits ?? 0)) claims.set(token, { commits: stateVersion, event: event.index });
           return undefined;
         }
+        if (claims.size > 0) this.comparisons++;
         const missed = [...claims].find(([claim, { commits }]) => claim < token && commits > stateVersion)?.[1];
         if (missed === undefined) return undefined;
         return violationAt(

@@ -5,7 +5,7 @@
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { actorOf, localKey } from '../bookkeeping/event-keys.js';
-import { type Invariant, violationAt } from '../../src/core/invariant.js';
+import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 
 interface Mailbox {
   /** Index of the event that accepted each waiting call. */
@@ -14,7 +14,7 @@ interface Mailbox {
   last?: { readonly request: string; readonly accepted: number; readonly started: TraceEvent };
 }
 
-export const callsAreNotOvertaken: Invariant<EventBody> = {
+export const callsAreNotOvertaken: CountingInvariant<EventBody> = {
   id: 'calls-are-not-overtaken',
   statement: 'An active actor starts its calls in the order in which its node accepted them.',
   kind: 'always',
@@ -22,6 +22,7 @@ export const callsAreNotOvertaken: Invariant<EventBody> = {
   start() {
     const mailboxes = new Map<string, Mailbox>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         const key = localKey(event, actorOf(body) ?? '');
@@ -36,6 +37,7 @@ export const callsAreNotOvertaken: Invariant<EventBody> = {
         if (accepted === undefined) return undefined;
         waiting.delete(body.request);
         mailbox.last = { request: body.request, accepted, started: event };
+        if (last !== undefined) this.comparisons++;
         if (last === undefined || last.accepted < accepted) return undefined;
         return violationAt(
           event,

@@ -4,9 +4,9 @@
  */
 import { localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const claimsEndOnce: Invariant<EventBody> = {
+export const claimsEndOnce: CountingInvariant<EventBody> = {
   id: 'claims-end-once',
   statement: 'A claim ends only once: a node does nothing more with a claim that it has lost or that has expired.',
   kind: 'always',
@@ -15,6 +15,7 @@ export const claimsEndOnce: Invariant<EventBody> = {
     /** How each claim ended, by the incarnation that held it. */
     const ended = new Map<string, { readonly how: string; readonly event: number }>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type !== 'lease.expire-local' && body.type !== 'lease.lost') return undefined;
@@ -22,6 +23,7 @@ export const claimsEndOnce: Invariant<EventBody> = {
         const claim = localKey(event, body.actor, body.token);
         const before = ended.get(claim);
         ended.set(claim, { how, event: event.index });
+        this.comparisons++;
         if (before === undefined) return undefined;
         return violationAt(
           event,

@@ -1,9 +1,9 @@
 /** A node refuses new calls from the moment when it announces its shutdown. */
 import { incarnationOf } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const closedIntake: Invariant<EventBody> = {
+export const closedIntake: CountingInvariant<EventBody> = {
   id: 'closed-intake',
   statement: 'A node that is shutting down accepts no new calls. It refuses them at once, so that callers can try another node.',
   kind: 'always',
@@ -12,10 +12,12 @@ export const closedIntake: Invariant<EventBody> = {
     /** Incarnations that are shutting down, with the event that announced it. */
     const stopping = new Map<string, number>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type === 'node.stop') stopping.set(incarnationOf(event), event.index);
         const stop = stopping.get(incarnationOf(event));
+        if (stop !== undefined) this.comparisons++;
         if (body.type !== 'request.accept' || stop === undefined) return undefined;
         return violationAt(
           event,

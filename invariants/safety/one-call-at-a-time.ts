@@ -4,9 +4,9 @@
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { incarnationOf } from '../bookkeeping/event-keys.js';
-import { type Invariant, violationAt } from '../../src/core/invariant.js';
+import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 
-export const oneCallAtATime: Invariant<EventBody> = {
+export const oneCallAtATime: CountingInvariant<EventBody> = {
   id: 'one-call-at-a-time',
   statement:
     'An actor begins a call only when the code of the call before has ended, or was given up as hanging. A stopped call starts no code.',
@@ -16,6 +16,7 @@ export const oneCallAtATime: Invariant<EventBody> = {
     /** Stopped calls whose code runs, by incarnation and actor, with the event that ended them. */
     const running = new Map<string, number>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         switch (body.type) {
@@ -28,6 +29,7 @@ export const oneCallAtATime: Invariant<EventBody> = {
             return undefined;
           case 'invoke.start': {
             const stopped = running.get(`${incarnationOf(event)} ${body.actor}`);
+            this.comparisons++;
             if (stopped === undefined) return undefined;
             return violationAt(
               event,

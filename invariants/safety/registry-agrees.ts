@@ -16,6 +16,7 @@ const listsOf = (nodes: readonly string[]): string =>
   nodes.length === 0 ? 'it is in no list' : `it is in the list of ${nodes.join(' and ')}`;
 
 class RegistryAgreesChecker implements Checker {
+  comparisons = 0;
   #audited = false;
   readonly #nodes = new Map<string, Node>();
   /** The events of these records. */
@@ -40,6 +41,7 @@ class RegistryAgreesChecker implements Checker {
   }
 
   #actor(event: TraceEvent, { actor, placement, lease, heldBy }: Actor): ViolationDetails | undefined {
+    this.comparisons++;
     if (placement === null) {
       if (heldBy.length === 0) return undefined;
       return violationAt(event, `${actor} is not placed on any node, so it is in no node's list`, listsOf(heldBy), heldBy);
@@ -69,6 +71,7 @@ class RegistryAgreesChecker implements Checker {
     this.#audited = true;
     for (const { member, nodeLife, count } of this.#nodes.values()) {
       const placed = this.#placed.get(member) ?? [];
+      this.comparisons++;
       if (count === placed.length) continue;
       const expected = `registration ${nodeLife} of ${member} counts the actors placed on it (${placed.length}): ${listed(placed)}`;
       return violationAt(event, expected, `its record counts ${count}`, [member], [this.#events.get(member)]);
@@ -76,7 +79,7 @@ class RegistryAgreesChecker implements Checker {
     const [key] = misplaced;
     return key === undefined
       ? undefined
-      : violationAt(event, 'the registry contains only intact keys that the runtime writes', `it contains ${key}`);
+      : violationAt(event, 'the database contains only intact keys that src/kelpie/storage/keys.ts declares', `it contains ${key}`);
   }
 
   finish(): 'unknown' | undefined {

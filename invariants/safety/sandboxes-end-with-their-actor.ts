@@ -4,7 +4,7 @@
  */
 import { localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody, type SandboxState } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Held {
   readonly actor: string;
@@ -12,7 +12,7 @@ interface Held {
   readonly event: number;
 }
 
-export const sandboxesEndWithTheirActor: Invariant<EventBody> = {
+export const sandboxesEndWithTheirActor: CountingInvariant<EventBody> = {
   id: 'sandboxes-end-with-their-actor',
   statement: 'A sandbox ends before its actor is deactivated, even for a teleport, unless the deactivation hook fails.',
   kind: 'always',
@@ -20,10 +20,12 @@ export const sandboxesEndWithTheirActor: Invariant<EventBody> = {
   start() {
     const slots = new Map<string, Held>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type === 'sandbox.change') {
           const key = localKey(event, body.slot);
+          if (body.actor !== null && body.to === 'stopped') this.comparisons++;
           if (body.actor === null || body.to === 'stopped') slots.delete(key);
           else slots.set(key, { actor: body.actor, state: body.to, event: event.index });
           return undefined;

@@ -24,6 +24,7 @@ interface LatestCommits {
 }
 
 class StoreHoldsCommitsChecker implements Checker {
+  comparisons = 0;
   readonly #contents = new StoreContents();
   readonly #commits = new Map<string, LatestCommits>();
   readonly #audited = new Set<string>();
@@ -65,6 +66,7 @@ class StoreHoldsCommitsChecker implements Checker {
   #judge(event: TraceEvent, audit: Audit): ViolationDetails | undefined {
     const { actor, readVersion, stateVersion, strayChunks, damaged, epoch, outcomeEpochs } = audit;
     const { begun, done } = this.#of(actor);
+    this.comparisons++;
     if (damaged.length > 0) return violationAt(event, `all data of ${actor} can be read`, `damaged: ${listed(damaged)}`);
     if (strayChunks > 0) return violationAt(event, `every chunk of ${actor} belongs to a value`, `chunks without a value: ${strayChunks}`);
     const oldestKept = stateVersion > COMMITS_THAT_DELETE_EPOCHS ? 0 : epoch - 1;

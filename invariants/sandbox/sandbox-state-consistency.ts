@@ -4,7 +4,7 @@
  */
 import { localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody, type SandboxState } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 const NEXT: Readonly<Record<SandboxState, readonly SandboxState[]>> = {
   stopped: ['creating'],
@@ -15,7 +15,7 @@ const NEXT: Readonly<Record<SandboxState, readonly SandboxState[]>> = {
   destroying: ['stopped'],
 };
 
-export const sandboxStateConsistency: Invariant<EventBody> = {
+export const sandboxStateConsistency: CountingInvariant<EventBody> = {
   id: 'sandbox-state-consistency',
   statement: 'A sandbox changes its state only as its lifecycle allows, so one that was ended never runs again.',
   kind: 'always',
@@ -24,6 +24,7 @@ export const sandboxStateConsistency: Invariant<EventBody> = {
   start() {
     const states = new Map<string, { readonly state: SandboxState; readonly event: number }>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type !== 'sandbox.change') return undefined;
@@ -32,6 +33,7 @@ export const sandboxStateConsistency: Invariant<EventBody> = {
         const before = states.get(key);
         const state = before?.state ?? 'stopped';
         states.set(key, { state: to, event: event.index });
+        this.comparisons++;
         if (NEXT[state].includes(to)) return undefined;
         return violationAt(
           event,

@@ -49,9 +49,10 @@ const answersUnderLease: Rule = {
   id: UNDER_LEASE,
   what: 'responds from the memory of an actor only until its lease ends',
   unit: 'other',
-  start: () => ({
+  start: (facts) => ({
     on: {
       'invoke.end'({ outcome, leftMicros, request, actor, token }, event) {
+        if (outcome === 'ok' && leftMicros !== undefined) facts.comparisons++;
         if (outcome !== 'ok' || leftMicros === undefined || leftMicros > 0) return undefined;
         const expected = `${event.node} responds to ${request} from the memory of ${actor} only while its lease (token ${token}) is valid`;
         return violationAt(event, expected, `it responds ${Math.abs(leftMicros)} us after the lease expired`);
@@ -152,6 +153,7 @@ const movesCoolDown: Rule = {
           if (arrival?.token !== token) return undefined;
           const micros = event.at - arrival.event.at;
           const cooldownMicros = settings.of(event, setting);
+          settings.comparisons++;
           if (!(100 * micros < COUNTED_PERCENT * cooldownMicros)) return undefined;
           const expected = `${actor} stays on ${event.node} for ${cooldownMicros} us after a move`;
           return violationAt(event, expected, `its next move begins after ${micros} us`, undefined, [arrival.event.index]);

@@ -95,6 +95,7 @@ const spreadsActors: Rule = {
         forward: ({ place, actor, to }) => void (place && placed.add(`${actor} ${to}`)),
         'claim.read'({ decision, actor }, event) {
           if (!facts.isUndisturbed) return undefined;
+          if (strategy === AFFINITY || (strategy === ROUND_ROBIN && !isNarrowed)) facts.comparisons++;
           if (decision === 'elsewhere') return passedOn(event, actor);
           return decision === 'new' && !placed.has(`${actor} ${event.node}`) ? kept(event, actor) : undefined;
         },

@@ -46,11 +46,6 @@ export const settingsAreKept: Invariant<EventBody> = table({
   id: 'settings-are-kept',
   statement: 'Every setting of a node holds in both directions: no sooner and no later, no less and no more.',
   rows: SETTING_ROWS,
-  exercises: {
-    [COOL_DOWN]: { 'migrate.start': () => true },
-    [PERIODS]: { 'lease.renew': () => true, 'claim.lost': () => true, 'reminder.find': () => true },
-    [PLACEMENT]: { 'claim.read': () => true },
-  },
   names: {
     [UNDER_LEASE]: 'A node responds from memory only while its lease on the actor is valid.',
     [TIMEOUTS]: 'A node obeys its timeouts: for calls, forwards, transactions, moves, services and idle actors.',

@@ -6,9 +6,9 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker } from '../bookkeeping/placements.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const consistentHolder: Invariant<EventBody> = {
+export const consistentHolder: CountingInvariant<EventBody> = {
   id: 'consistent-holder',
   statement: 'The registry names the node with the newest fencing token of an actor as its holder.',
   kind: 'always',
@@ -43,18 +43,21 @@ export const consistentHolder: Invariant<EventBody> = {
       );
     };
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         if (body.type === 'claim.release') {
           const { actor, token } = body;
           if (!placements.of(actor).grants.some((grant) => grant.node === event.node && grant.token < token)) return undefined;
           releases.set(`${actor} ${token}`, { node: event.node, event: event.index });
+          this.comparisons++;
           return judgeRelease(event, actor, token);
         }
         if (body.type === 'claim.read') {
           const { actor, token, owner } = body;
           if (owner === null) return undefined;
           const before = getOrInsert(reads, `${actor} ${token}`, () => ({ owner, event: event.index }));
+          this.comparisons++;
           if (before.owner !== owner) return differs(event, actor, token, before.owner, owner, before.event);
           const other = placements.of(actor).grants.find((grant) => grant.token === token && grant.node !== owner);
           return other === undefined ? undefined : differs(event, actor, token, other.node, owner, other.event);

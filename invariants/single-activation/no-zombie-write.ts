@@ -15,6 +15,7 @@ interface Step {
 }
 
 class NoZombieWriteChecker implements Checker {
+  comparisons = 0;
   readonly #grants = new Map<string, Step[]>();
   /** The latest commit of each actor under each token. */
   readonly #commits = new Map<string, Map<number, Step>>();
@@ -27,12 +28,14 @@ class NoZombieWriteChecker implements Checker {
     const step: Step = { token, version, node: event.node, event: event.index };
     if (body.type === 'claim.commit') {
       this.#grants.set(actor, [...(this.#grants.get(actor) ?? []), step]);
+      if (this.#commits.has(actor)) this.comparisons++;
       const late = [...(this.#commits.get(actor)?.values() ?? [])].find((commit) => commit.token < token && commit.version > version);
       return late === undefined ? undefined : this.#zombie(event, actor, late, step);
     }
     const commits = this.#commits.get(actor) ?? new Map<number, Step>();
     this.#commits.set(actor, commits);
     if ((commits.get(token)?.version ?? -1) < version) commits.set(token, step);
+    if ((this.#grants.get(actor)?.length ?? 0) > 1) this.comparisons++;
     const newer = this.#grants.get(actor)?.find((grant) => grant.token > token && grant.version < version);
     return newer === undefined ? undefined : this.#zombie(event, actor, step, newer);
   }

@@ -7,12 +7,12 @@ import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker, type Removal } from '../bookkeeping/placements.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 /** Renewals that may have been sent before the activation failed. */
 const RENEWALS_IN_FLIGHT_MAX = 1;
 
-export const singleActivationPlacementConsistency: Invariant<EventBody> = {
+export const singleActivationPlacementConsistency: CountingInvariant<EventBody> = {
   id: 'single-activation-placement-consistency',
   statement:
     'The registry and the lease of an actor agree: a claim that was released or taken away has no placement any more, and a node that cannot activate an actor releases it.',
@@ -66,9 +66,11 @@ export const singleActivationPlacementConsistency: Invariant<EventBody> = {
       }
     };
     return {
+      comparisons: 0,
       observe(event): ViolationDetails | undefined {
         const judgeRemoval = (actor: string, { token, how, version, event: removed }: Removal): ViolationDetails | undefined => {
           const read = placed.get(`${actor} ${token}`);
+          if (version >= 0 && read !== undefined) this.comparisons++;
           if (version < 0 || read === undefined || read.version < version) return undefined;
           const expected = `${actor} is not placed under token ${token} after the token was ${how} at version ${version}`;
           return violationAt(

@@ -20,6 +20,7 @@ interface Grant {
 }
 
 class SingleActivationChecker implements Checker {
+  comparisons = 0;
   /** The newest grant of each actor. */
   readonly #newest = new Map<string, Grant>();
 
@@ -31,6 +32,7 @@ class SingleActivationChecker implements Checker {
     }
     if (body.type !== 'invoke.start') return undefined;
     const newest = this.#newest.get(body.actor);
+    if (newest !== undefined) this.comparisons++;
     if (newest === undefined || newest.token === body.token) {
       if (newest === undefined || (newest.node === event.node && newest.incarnation === event.incarnation)) return undefined;
     } else if (newest.token < body.token) return undefined;
@@ -49,6 +51,7 @@ class SingleActivationChecker implements Checker {
     if (before?.claim === grant.claim && before.node === grant.node && before.token === grant.token) return undefined;
     if (before === undefined || grant.token > before.token) this.#newest.set(actor, grant);
     if (before === undefined) return undefined;
+    this.comparisons++;
     const inOrder = grant.version < 0 || before.version < 0 || grant.version > before.version === grant.token > before.token;
     if (grant.token !== before.token && inOrder) return undefined;
     return violationAt(

@@ -94,6 +94,7 @@ export function count(id: string | undefined, what: string, at: (facts: Facts) =
         const counted = applied(counts, event);
         if (counted === undefined) return undefined;
         const limit = facts.settings.of(event, setting);
+        if (!Number.isNaN(limit)) facts.comparisons++;
         if (!(direction === 'atMost' ? counted > limit : counted < limit)) return undefined;
         const expected = `${event.node} has ${direction === 'atMost' ? 'at most' : 'at least'} ${limit} ${what}`;
         return violationAt(event, expected, `it ignores ${setting}: it has ${counted}`);

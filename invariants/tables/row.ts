@@ -1,5 +1,5 @@
 /** The contract of a row: one small rule of an invariant that is a table. The rows of a run share what is known about it. */
-import type { Knobs, ViolationDetails } from '../../src/core/invariant.js';
+import type { Count, Knobs, ViolationDetails } from '../../src/core/invariant.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
@@ -19,7 +19,7 @@ export type On<Result> = { readonly [Type in EventType]?: (body: BodyOf<Type>, e
 export type Verdict = ViolationDetails | undefined;
 
 /** They have seen an event before any row gets it. */
-export interface Facts {
+export interface Facts extends Count {
   readonly truth: Truth;
   readonly members: Members;
   readonly settings: NodeSettings;

@@ -8,11 +8,9 @@ import { NodeSettings, SETTINGS_TYPES } from '../bookkeeping/node-settings.js';
 import { DELAY_TYPES, ProcessDelays } from '../bookkeeping/process-delays.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 import { DISTURBANCES, disturbs } from '../bookkeeping/undisturbed.js';
-import { applied, type EventType, type Facts, type On, type Row, type RowChecker, type Verdict } from './row.js';
+import { applied, type EventType, type Facts, type Row, type RowChecker, type Verdict } from './row.js';
 
 const FACT_TYPES: ReadonlySet<EventType> = new Set([...TRUTH_TYPES, ...MEMBER_TYPES, ...SETTINGS_TYPES, ...DELAY_TYPES, ...DISTURBANCES]);
-/** Rows follow these, but they come in every run or from the world, so they do not show that a row had something to judge. */
-const BACKGROUND: ReadonlySet<string> = new Set([...TRUTH_TYPES.filter((type) => type !== 'stop'), ...SETTINGS_TYPES]);
 /** A cluster that does nothing else still renews its leases and reads its list of members. */
 const SIGNS_OF_TIME: readonly EventType[] = ['database', 'lease.renew'];
 const TICK_MICROS: Micros = 200_000;
@@ -21,39 +19,32 @@ export interface TableDesign extends Pick<Invariant, 'id' | 'statement'> {
   readonly rows: readonly Row[];
   /** What the rows with each id state together. */
   readonly names: Readonly<Record<string, string>>;
-  /** Which events give the rows with an id something to check. By default, any that they read. */
-  readonly exercises: Readonly<Record<string, On<boolean>>>;
 }
 
 function factsOf(knobs: Knobs, messageMicros: Micros | undefined): Facts {
   const truth = new Truth(messageMicros);
   const bookkeeping = { truth, members: new Members(truth), settings: new NodeSettings(), delays: new ProcessDelays() };
-  return { ...bookkeeping, knobs, messageMicros, isUndisturbed: !truth.isSlow };
+  return { ...bookkeeping, knobs, messageMicros, comparisons: 0, isUndisturbed: !truth.isSlow };
 }
 
 class TableChecker implements Checker {
   readonly exercisedRows = new Set<string>();
-  readonly #exercises: TableDesign['exercises'];
   readonly #rows: readonly Row[];
   /** The places of the rows that read each type. */
   readonly #readers: ReadonlyMap<string, readonly number[]>;
   readonly #facts: Facts;
   readonly #checkers: readonly RowChecker[];
-  readonly #watchesTime: boolean;
   #nextTickMicros: Micros = 0;
 
-  constructor({ rows, exercises }: TableDesign, readers: ReadonlyMap<string, readonly number[]>, facts: Facts) {
+  constructor({ rows }: TableDesign, readers: ReadonlyMap<string, readonly number[]>, facts: Facts) {
     this.#rows = rows;
-    this.#exercises = exercises;
     this.#readers = readers;
     this.#facts = facts;
     this.#checkers = rows.map((row) => row.start(facts));
-    this.#watchesTime = this.#checkers.some(({ tick }) => tick !== undefined);
   }
 
-  isExercisedBy({ body }: TraceEvent): boolean {
-    if (BACKGROUND.has(body.type)) return false;
-    return this.#readers.has(body.type) || (this.#watchesTime && SIGNS_OF_TIME.includes(body.type as EventType));
+  get comparisons(): number {
+    return this.#facts.comparisons + this.#facts.settings.comparisons;
   }
 
   observe(event: TraceEvent): Verdict {
@@ -61,17 +52,13 @@ class TableChecker implements Checker {
     if (late !== undefined) return late;
     if (FACT_TYPES.has(event.body.type as EventType)) this.#learn(event, bodyOf(event));
     for (const at of this.#readers.get(event.body.type) ?? []) {
-      this.#noteExercise(this.#rows[at]?.id, event);
+      const before = this.comparisons;
       const violation = applied(this.#checkers[at]?.on ?? {}, event);
+      const id = this.#rows[at]?.id;
+      if (id !== undefined && this.comparisons > before) this.exercisedRows.add(id);
       if (violation !== undefined) return this.#named(at, violation);
     }
     return undefined;
-  }
-
-  #noteExercise(id: string | undefined, event: TraceEvent): void {
-    if (id === undefined || this.exercisedRows.has(id)) return;
-    const exercise = this.#exercises[id];
-    if (exercise === undefined ? !BACKGROUND.has(event.body.type) : applied(exercise, event) === true) this.exercisedRows.add(id);
   }
 
   #tick(event: TraceEvent): Verdict {

@@ -5,9 +5,9 @@
 import { WAL_TYPES, WalTracker } from '../bookkeeping/wal-log.js';
 import { incarnationOf } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
-export const atomicVisibility: Invariant<EventBody> = {
+export const atomicVisibility: CountingInvariant<EventBody> = {
   id: 'atomic-visibility',
   statement: 'While its log is usable, a node makes a step of an agent durable there before it calls a peer for it.',
   kind: 'always',
@@ -18,6 +18,7 @@ export const atomicVisibility: Invariant<EventBody> = {
     /** Incarnations with an open, usable log. */
     const journaled = new Set<string>();
     return {
+      comparisons: 0,
       observe(event) {
         logs.before(event);
         logs.apply(event);
@@ -26,6 +27,7 @@ export const atomicVisibility: Invariant<EventBody> = {
         if (body.type === 'journal.unusable' && body.what === 'journal') journaled.delete(incarnationOf(event));
         if (body.type !== 'peer.call' || !journaled.has(incarnationOf(event))) return undefined;
         const { entries, hasUnknownEntries } = logs.of(event.node);
+        if (!hasUnknownEntries) this.comparisons++;
         if (hasUnknownEntries || [...entries.values()].some(({ key }) => key === body.key)) return undefined;
         return violationAt(
           event,

@@ -3,7 +3,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { endedCount, heldCount, walChecker, WAL_TYPES, type WalLog } from '../bookkeeping/wal-log.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type Count, type Invariant } from '../../src/core/invariant.js';
 
 export const durability: Invariant<EventBody> = {
   id: 'durability',
@@ -14,9 +14,10 @@ export const durability: Invariant<EventBody> = {
   start: () => walChecker(judge),
 };
 
-function judge(event: TraceEvent, log: WalLog): ViolationDetails | undefined {
+function judge(event: TraceEvent, log: WalLog, count: Count): ViolationDetails | undefined {
   const body = bodyOf(event);
   const held = heldCount(log);
+  if (body.type === 'wal.recover' && held > 0) count.comparisons++;
   if (body.type !== 'wal.recover' || body.entries >= held) return undefined;
   // A process may die after a clean-up and before its event. A clean-up removes only ended entries, and never the newest one.
   if (held - body.entries <= endedCount(log) && body.nextId > log.newest) return undefined;

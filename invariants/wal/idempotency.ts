@@ -2,7 +2,7 @@
 import type { TraceEvent } from '../../src/core/trace.js';
 import { walChecker, WAL_TYPES, type WalEntry, type WalLog } from '../bookkeeping/wal-log.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type Count, type Invariant } from '../../src/core/invariant.js';
 
 export const idempotency: Invariant<EventBody> = {
   id: 'idempotency',
@@ -13,9 +13,10 @@ export const idempotency: Invariant<EventBody> = {
   start: () => walChecker(judge),
 };
 
-function judge(event: TraceEvent, log: WalLog): ViolationDetails | undefined {
+function judge(event: TraceEvent, log: WalLog, count: Count): ViolationDetails | undefined {
   const body = bodyOf(event);
   const known = body.type === 'wal.append' ? entryOfKey(log, body.key) : undefined;
+  if (body.type === 'wal.append' && log.entries.size > 0) count.comparisons++;
   if (body.type !== 'wal.append' || known === undefined || mayBeRemoved(log, known)) return undefined;
   return violationAt(
     event,

@@ -2,7 +2,7 @@
 import type { TraceEvent } from '../../src/core/trace.js';
 import { walChecker, WAL_TYPES, type WalLog } from '../bookkeeping/wal-log.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type Count, type Invariant } from '../../src/core/invariant.js';
 
 export const monotonicity: Invariant<EventBody> = {
   id: 'monotonicity',
@@ -13,8 +13,9 @@ export const monotonicity: Invariant<EventBody> = {
   start: () => walChecker(judge),
 };
 
-function judge(event: TraceEvent, { newest, event: latest }: WalLog): ViolationDetails | undefined {
+function judge(event: TraceEvent, { newest, event: latest }: WalLog, count: Count): ViolationDetails | undefined {
   const body = bodyOf(event);
+  if ((body.type === 'wal.recover' || body.type === 'wal.append') && newest > 0) count.comparisons++;
   if (body.type === 'wal.recover' && body.nextId <= newest) {
     return violationAt(
       event,

@@ -3,7 +3,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { endedCount, heldCount, walChecker, endedEntries, WAL_TYPES, type WalLog } from '../bookkeeping/wal-log.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type Count, type Invariant } from '../../src/core/invariant.js';
 
 export const noZombieComplete: Invariant<EventBody> = {
   id: 'no-zombie-complete',
@@ -14,9 +14,10 @@ export const noZombieComplete: Invariant<EventBody> = {
   start: () => walChecker(judge),
 };
 
-function judge(event: TraceEvent, log: WalLog): ViolationDetails | undefined {
+function judge(event: TraceEvent, log: WalLog, count: Count): ViolationDetails | undefined {
   const body = bodyOf(event);
   if (body.type !== 'wal.recover' && body.type !== 'wal.replay') return undefined;
+  if (endedCount(log) > 0) count.comparisons++;
   if (body.type === 'wal.replay') {
     const entry = endedEntries(log).find(({ id }) => id === body.id);
     if (entry === undefined) return undefined;

@@ -2,9 +2,9 @@
 import { REPLAY_TYPES, ReplayProgress } from '../../src/kelpie/events/replay-progress.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { incarnationOf } from '../bookkeeping/event-keys.js';
-import { type Invariant, violationAt } from '../../src/core/invariant.js';
+import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 
-export const recoveryCompleteness: Invariant<EventBody> = {
+export const recoveryCompleteness: CountingInvariant<EventBody> = {
   id: 'recovery-completeness',
   statement: 'After a restart every operation that was pending in the log is continued: replay omits none.',
   kind: 'always',
@@ -13,11 +13,13 @@ export const recoveryCompleteness: Invariant<EventBody> = {
   start() {
     const progress = new ReplayProgress();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         // A process that never replays may emit nothing else either.
         const unfinished = body.type === 'exit' ? progress.late(event.at, event) : undefined;
         const late = body.type === 'phase' && body.phase === 'end' ? progress.late(event.at) : (unfinished ?? progress.observe(event));
+        if (body.type === 'wal.replay') this.comparisons++;
         if (late === undefined) return undefined;
         const expected = `replay on ${incarnationOf(late)} takes up every pending entry (${late.pending}), one after the other`;
         return violationAt(event, expected, `it took up ${late.taken.size}, and none since ${late.dueSince} us`, [late.node], [late.event]);

@@ -4,7 +4,7 @@
  */
 import { localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type Invariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Step {
   readonly actor: string;
@@ -16,7 +16,7 @@ interface Step {
   hasOtherDriver: boolean;
 }
 
-export const statusConsistency: Invariant<EventBody> = {
+export const statusConsistency: CountingInvariant<EventBody> = {
   id: 'status-consistency',
   statement: 'The log marks an operation complete only after it was carried out, and never changes that status.',
   kind: 'always',
@@ -26,6 +26,7 @@ export const statusConsistency: Invariant<EventBody> = {
     /** Steps that an incarnation has appended, by incarnation and key. */
     const steps = new Map<string, Step>();
     return {
+      comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
         switch (body.type) {
@@ -53,6 +54,7 @@ export const statusConsistency: Invariant<EventBody> = {
             const { markedBy } = step;
             step.marked = body.status;
             step.markedBy = event.index;
+            this.comparisons++;
             if (before === undefined || before === body.status) return undefined;
             return violationAt(
               event,
@@ -66,6 +68,7 @@ export const statusConsistency: Invariant<EventBody> = {
             const step = steps.get(localKey(event, body.key));
             if (step === undefined || step.called) return undefined;
             step.called = true;
+            this.comparisons++;
             if (step.marked !== 'complete' || step.hasOtherDriver) return undefined;
             return violationAt(
               event,

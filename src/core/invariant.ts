@@ -21,6 +21,11 @@ export interface Checker<Body extends ProgramEvent = ProgramEvent | WorldEvent> 
    * Reports count the invariant as holding only in runs with such an event. By default, every event that it reads is one.
    */
   isExercisedBy?(event: TraceEvent<Body>): boolean;
+  /**
+   * How many times the checker has compared what happened with what must hold. Without `isExercisedBy`, reports count the invariant as holding
+   * only in runs that end with a count above 0.
+   */
+  comparisons?: number;
   /** For an invariant with `rows`: the ids of those that have had something to check. By default, all have if the invariant has. */
   readonly exercisedRows?: ReadonlySet<string>;
   /** Called at the end, unless an invariant was violated before. May report a late violation, or `unknown`. */
@@ -54,6 +59,18 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
    * @param messageMicros the longest time of a message without faults. Undefined on a network that has no such bound.
    */
   start(knobs?: Knobs, messageMicros?: Micros): Checker<Body>;
+}
+
+/** See `Checker.comparisons`. */
+export interface Count {
+  comparisons: number;
+}
+
+export type CountingChecker<Body extends ProgramEvent = ProgramEvent | WorldEvent> = Checker<Body> & Count;
+
+/** Lets a checker that is an object literal write `this.comparisons++`. */
+export interface CountingInvariant<Body extends ProgramEvent> extends Invariant<Body> {
+  start(knobs?: Knobs, messageMicros?: Micros): CountingChecker<Body>;
 }
 
 /** Rows of an invariant that report their violations under ids of their own. */

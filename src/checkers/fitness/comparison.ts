@@ -1,6 +1,6 @@
 /** Compares a system with itself. That needs no model of its timing, and so notices any lasting slowness or waste that faults leave behind. */
 import type { EventDescription, EventDescriptions } from '../../core/event-descriptions.js';
-import { type Invariant, violationAt, type ViolationDetails } from '../../core/invariant.js';
+import { type CountingChecker, type Invariant, violationAt, type ViolationDetails } from '../../core/invariant.js';
 import { type Figures, figuresText, type MeasurementEvent, measurementText } from '../../core/measurement.js';
 
 /** How much of each figure a system may have, in percent of what it had before. */
@@ -33,12 +33,14 @@ export const fitnessInvariant: Invariant<MeasurementEvent> = {
   kind: 'eventually',
   eventTypes: ['fitness.measured'],
   allowsNoEvents: true,
-  start() {
+  start(): CountingChecker<MeasurementEvent> {
     let violation: ViolationDetails | undefined;
     return {
+      comparisons: 0,
       observe(event) {
         const { probe, when, after, limits } = event.body;
         const name = event.body.type === 'fitness.measured' ? exceededFigure(after, limits) : undefined;
+        this.comparisons++;
         if (name === undefined) return undefined;
         const limit = `${name === 'successPercent' ? 'at least' : 'at most'} ${figuresText({ [name]: limits[name] })}`;
         violation ??= violationAt(event, `${probe}: ${limit} ${when}`, measurementText(event.body));

@@ -158,8 +158,9 @@ export class InvariantChecker {
 
   /** Ids of the invariants that had nothing to check. */
   unexercised(): string[] {
-    return this.#checkers.flatMap(({ invariant, checker, isExercised, judgement }) => {
+    return this.#checkers.flatMap(({ invariant, checker, isExercised: hadEvent, judgement }) => {
       if (judgement === 'violated') return [];
+      const isExercised = hadEvent && (checker.isExercisedBy !== undefined || checker.comparisons !== 0);
       return idsOf(invariant).filter((id) => !(id === invariant.id ? isExercised : (checker.exercisedRows?.has(id) ?? isExercised)));
     });
   }
