@@ -27,6 +27,10 @@ class ServedCallsDoNotRunAgainChecker implements Checker {
       case 'node.settings':
         this.#keptMicros = Math.min(this.#keptMicros, (body.settings['outcomeKeptMicros'] ?? Number.POSITIVE_INFINITY) / 2);
         return undefined;
+      case 'skip':
+        // Their outcomes may have expired.
+        this.#requests.clear();
+        return undefined;
       case 'client.invoke': {
         this.#repeated(body.request);
         const actors = getOrInsert(this.#requests, body.request, () => new Map<string, Request>());
@@ -70,6 +74,6 @@ export const servedCallsDoNotRunAgain: Invariant<EventBody> = {
   id: 'served-calls-do-not-run-again',
   statement: 'A committed request does not run again while its outcome is kept, unless its first copy was late.',
   kind: 'always',
-  eventTypes: ['node.settings', 'client.invoke', 'client.attempt', 'forward.fail', 'invoke.start', 'invoke.end'],
+  eventTypes: ['node.settings', 'skip', 'client.invoke', 'client.attempt', 'forward.fail', 'invoke.start', 'invoke.end'],
   start: () => new ServedCallsDoNotRunAgainChecker(),
 };

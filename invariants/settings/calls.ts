@@ -283,6 +283,7 @@ export const CALL_PROMISES = {
       span({
         id: WAITS,
         what: 'keeps the outcomes of requests',
+        countsSkips: true,
         across: 'cluster',
         from: { 'commit.start': ({ actor, epoch }) => (epoch === undefined ? undefined : `${actor} ${epoch}`) },
         to: { 'commit.start': ({ actor, epoch }) => (epoch === undefined ? undefined : `${actor} ${epoch - 1}`) },
@@ -290,6 +291,7 @@ export const CALL_PROMISES = {
       span({
         id: WAITS,
         what: 'keeps the outcomes of an actor without commits',
+        countsSkips: true,
         across: 'cluster',
         from: { 'commit.start': ({ actor, stateVersion }) => `${actor} ${stateVersion}` },
         to: { 'outcomes.expire': ({ actor, stateVersion }) => `${actor} ${stateVersion}` },

@@ -15,6 +15,7 @@ import { ClusterConvergence } from './cluster-convergence.js';
 import {
   type ClientContext,
   clientContext,
+  expiringBy,
   KELPIE_TIMING,
   KELPIE_VARIANTS,
   kelpieBudget,
@@ -134,7 +135,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
       return performOnSchedule(platform, operations as readonly Op[], (operation) => client.perform(operation));
     },
     async verify(platform, stage) {
-      const days = new Days(platform, stage);
+      const days = new Days(platform, stage, { expiring: expiringBy(stage.knobs, stage.parts) });
       await options.verify(openClient(platform, stage, VERIFY_SERIES), workloadOf(stage), days);
       days.close();
       await Promise.all([auditDatabase(platform), auditMemory(platform.clock, stage.hosts)]);

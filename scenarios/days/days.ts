@@ -8,6 +8,7 @@ import type { Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { Activity } from './activity.js';
+import { ageResults, type Expiring } from './ageing.js';
 import { NextReminder } from './next-reminder.js';
 
 /** Setup and verification must end within this time, so no shorter sleep needs a skip. */
@@ -37,9 +38,13 @@ export interface DaysOptions {
    * as much as ten other skips. 0 by default.
    */
   readonly rests?: number;
+  /** With it, stored results expire in skipped time. */
+  readonly expiring?: Expiring | undefined;
 }
 
 export class Days {
+  readonly #platform: Platform;
+  readonly #expiring: Expiring | undefined;
   readonly #clock: Platform['clock'];
   readonly #calendar: Calendar;
   readonly #activity = new Activity();
@@ -60,8 +65,10 @@ export class Days {
   constructor(
     platform: Platform,
     { calendar = REAL_TIME, knobs }: Pick<Stage<unknown>, 'calendar' | 'knobs'>,
-    { rests = 0 }: DaysOptions = {},
+    { rests = 0, expiring }: DaysOptions = {},
   ) {
+    this.#platform = platform;
+    this.#expiring = expiring;
     this.#clock = platform.clock;
     this.#calendar = calendar;
     this.#next = new NextReminder(platform, calendar);
@@ -129,6 +136,9 @@ export class Days {
       throw new UsageError('sleep: a run can pass at most 100 years; sleep takes milliseconds');
     this.#calendar.skip(micros);
     this.#restsLeft = Math.max(0, this.#restsLeft - 1);
+    if (this.#expiring === undefined) return;
+    await ageResults(this.#platform, this.#calendar, this.#expiring, micros);
+    this.#extendLimit();
   }
 
   #extendLimit(): void {

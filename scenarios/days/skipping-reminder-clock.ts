@@ -3,6 +3,7 @@ import type { Calendar } from '../../src/core/calendar.js';
 import type { Clock, Micros } from '../../src/core/ports.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { ReminderClock } from '../../src/kelpie/reminders/reminder-clock.js';
+import { AgeingClusterClock } from './ageing.js';
 
 class SkippingReminderClock extends ReminderClock {
   readonly #calendar: Calendar;
@@ -36,6 +37,12 @@ class SkippingReminderClock extends ReminderClock {
   }
 }
 
-/** The parts of a node whose reminders follow the calendar. A run without one keeps its parts. */
+/** The parts of a node whose reminders and stored results follow the calendar. A run without one keeps its parts. */
 export const onCalendar = (parts: KelpieParts, calendar: Calendar | undefined): KelpieParts =>
-  calendar === undefined ? parts : { ...parts, reminderClock: (clock) => new SkippingReminderClock(clock, calendar) };
+  calendar === undefined
+    ? parts
+    : {
+        ...parts,
+        reminderClock: (clock) => new SkippingReminderClock(clock, calendar),
+        clusterClock: (clock) => new AgeingClusterClock(clock, calendar),
+      };

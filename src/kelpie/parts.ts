@@ -15,6 +15,7 @@ import type { KelpieConfig } from './settings/config.js';
 import type { DispatcherParts } from './calls/dispatcher.js';
 import { type SweepEarlierIncarnations, sweepEarlierIncarnations } from './ownership/earlier-incarnations.js';
 import { type Admission, CountingAdmission, CountingIntake, type Intake } from './calls/intake.js';
+import { ClusterClock } from './storage/cluster-clock.js';
 import { makeBufferedKv } from './storage/kv.js';
 import { type ExpireOutcomes, expireOutcomes } from './storage/outcome-expiry.js';
 import { Lane, type TaskLane } from './primitives/lane.js';
@@ -54,6 +55,7 @@ export interface KelpieParts
   readonly registryLane: () => TaskLane;
   readonly intake: (config: KelpieConfig) => Intake;
   readonly admission: (config: KelpieConfig) => Admission;
+  readonly clusterClock: (clock: Clock) => ClusterClock;
   readonly reminderClock: (clock: Clock) => ReminderClock;
   readonly announceDeparture: AnnounceDeparture;
   readonly stopSignal: () => StopSignal;
@@ -94,6 +96,7 @@ export const correctParts: KelpieParts = {
   resolve: resolveCommit,
   outcomes: outcomeLog,
   expireOutcomes,
+  clusterClock: (clock) => new ClusterClock(clock),
   index: indexAgents,
   // Reminders.
   reminders: makeReminders,

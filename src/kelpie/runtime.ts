@@ -39,3 +39,6 @@ export interface Runtime<Parts = unknown> {
   /** Number of this registration under the node's name, from 1; 0 until the node is registered. Stored as `life`. */
   readonly incarnation: number;
 }
+
+/** What work on the database needs that takes no claim. */
+export type StoreRuntime = Pick<Runtime, 'platform' | 'config' | 'emitter' | 'clusterClock'>;

@@ -26,7 +26,7 @@ export interface Committed<T> {
  * applied), and those of the body.
  */
 export async function inTransaction<T>(
-  runtime: Runtime,
+  runtime: Pick<Runtime, 'platform' | 'config'>,
   what: string,
   body: (transaction: Transaction) => Promise<T>,
 ): Promise<Committed<T>> {
