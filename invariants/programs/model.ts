@@ -89,6 +89,8 @@ export interface Execution {
   readonly state: State;
   /** Nobody gets the result of a hook. */
   readonly hasResult: boolean;
+  /** True for `onDeactivate`. */
+  readonly storesOnlyChanges?: boolean;
   /** What the run has reported for each step. The model takes only the responses to calls from it. */
   readonly seen: readonly string[];
 }
@@ -166,8 +168,7 @@ class Draft {
   readonly kv: Map<string, unknown>;
   readonly reminders: Map<string, ModelReminder>;
   readonly #execution: Execution;
-  /** Fields that the run has assigned. A new state has new `items`. */
-  readonly #assigned = new Set<string>();
+  #usesState = false;
 
   constructor(before: ActorData, execution: Execution) {
     this.state = execution.state;
@@ -178,6 +179,7 @@ class Draft {
 
   /** Returns the value of the step. */
   apply(step: Action, index: number): unknown {
+    this.#usesState ||= step.do.startsWith('state.');
     switch (step.do) {
       case 'state.read':
         return this.state;
@@ -185,13 +187,12 @@ class Draft {
         this.state = undefined;
         return undefined;
       case 'state.rewrite':
-        this.#existingState();
-        return void this.#assigned.add('items');
+        return void this.#existingState();
       case 'state.append':
         return void this.#existingState().items.push(build(step.value));
       case 'state.assign':
         this.#existingState()[step.field] = build(step.value);
-        return void this.#assigned.add(step.field);
+        return undefined;
       case 'kv.get':
         return this.kv.get(keyOf(build(step.key)));
       case 'kv.has':
@@ -238,7 +239,6 @@ class Draft {
   }
 
   #existingState(): State {
-    if (this.state === undefined) this.#assigned.add('items');
     this.state ??= initialState(this.#execution.version);
     return this.state;
   }
@@ -272,9 +272,9 @@ class Draft {
     ].filter((code) => code !== undefined);
     if (errors.length > 0) return { errors };
     const found = stateOf(before, version);
-    // An assignment stores an initial or migrated state even if it changes nothing, because other code may derive another one.
+    // Any use stores an initial or migrated state even if it changes nothing, because other code may derive another one.
     const isDerived = before.state === undefined || before.version !== version;
-    const mustStore = isDerived && Object.keys(found).some((field) => this.#assigned.has(field));
+    const mustStore = isDerived && this.#usesState && this.#execution.storesOnlyChanges !== true;
     const isUnchanged = state !== undefined && !mustStore && shown(state) === shown(found);
     const stored = isUnchanged ? before : { state: state && (asJson(state) as State), version };
     const reminders = new Map([...this.reminders].filter(([, { origin }]) => state !== undefined || origin.startsWith(`${run}.`)));

@@ -83,7 +83,8 @@ export class Run implements Caller {
     const found = stateOf(before, version);
     const state = entry.is === 'onActivate' && typeOf(actor) === 'checked' ? checkedState(found) : found;
     const seen = this.#steps.map(({ body }) => body.seen);
-    const expectation = execute(before, { actor, run, version, steps: this.#program(), state, hasResult: entry.is === 'call', seen });
+    const kind = { hasResult: entry.is === 'call', storesOnlyChanges: entry.is === 'onDeactivate' };
+    const expectation = execute(before, { actor, run, version, steps: this.#program(), state, seen, ...kind });
     const at = this.#steps.findIndex(({ body }, index) => body.seen !== expectation.seen[index]);
     const step = this.#steps[at];
     if (step === undefined) return { expectation };

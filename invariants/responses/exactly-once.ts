@@ -1,23 +1,31 @@
 import { COMMIT_TYPES, CommitTracker } from '../bookkeeping/commits.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
-import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 export const exactlyOnce: CountingInvariant<EventBody> = {
   id: 'exactly-once',
   statement: 'A request to an actor takes effect at most once, however often it is sent, retried or forwarded.',
   kind: 'always',
-  eventTypes: COMMIT_TYPES,
+  eventTypes: [...COMMIT_TYPES, 'skip', 'node.settings'],
   start() {
     const commits = new CommitTracker();
     /** The commit with the effect of each request. */
-    const commitOf = new Map<string, { readonly commit: string; readonly event: number }>();
+    const commitOf = new Map<string, { readonly commit: string; readonly event: number; readonly skippedMicros: number }>();
+    let skippedMicros = 0;
+    let keptMicros = Number.POSITIVE_INFINITY;
     return {
       comparisons: 0,
       observe(event) {
+        const body = bodyOf(event);
+        if (body.type === 'skip') skippedMicros += body.micros;
+        if (body.type === 'node.settings') keptMicros = Math.min(keptMicros, body.settings['outcomeKeptMicros'] ?? keptMicros);
         const { actor, commit } = commits.observe(event) ?? {};
         if (actor === undefined || commit === undefined || commit.fate !== 'applied' || commit.request === null) return undefined;
-        const first = getOrInsert(commitOf, `${actor} ${commit.request}`, () => ({ commit: commit.commit, event: event.index }));
+        const key = `${actor} ${commit.request}`;
+        // An id is forgotten in skipped days. The owner of `renewals` judges the calls of reminders, whose effects are remembered for longer.
+        if (skippedMicros - (commitOf.get(key)?.skippedMicros ?? 0) >= keptMicros / 2) commitOf.delete(key);
+        const first = getOrInsert(commitOf, key, () => ({ commit: commit.commit, event: event.index, skippedMicros }));
         this.comparisons++;
         if (first.commit === commit.commit) return undefined;
         return violationAt(

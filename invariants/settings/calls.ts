@@ -200,6 +200,9 @@ const forwardsWait: Rule = {
   },
 };
 
+/** The id of a call that `onActivate` or `onDeactivate` has begun. A stopping node gives those a time of their own. */
+const OF_A_HOOK = /\.\d+\.[ad]\//;
+
 export const CALL_PROMISES = {
   invocationMicros: {
     atMost: [
@@ -243,7 +246,7 @@ export const CALL_PROMISES = {
       span({
         what: 'goes on committing calls after a request to stop',
         from: { 'node.stop': () => 'stop' },
-        to: { 'commit.start': ({ request }) => (request === null ? undefined : 'stop') },
+        to: { 'commit.start': ({ request }) => (request === null || OF_A_HOOK.test(request) ? undefined : 'stop') },
       }),
     ],
     atLeast: [

@@ -19,8 +19,8 @@ const assumeLost: ResolveCommit = async (runtime, { request }) => {
 
 const withoutSecondLookup = (log: OutcomeLog): OutcomeLog => ({
   ...log,
-  find: async (runtime, transaction, held, head, request) =>
-    retried.get(runtime)?.has(request) === true ? undefined : log.find(runtime, transaction, held, head, request),
+  find: async (runtime, transaction, held, head, request, ...others) =>
+    retried.get(runtime)?.has(request) === true ? undefined : log.find(runtime, transaction, held, head, request, ...others),
 });
 
 export const unknownCommitBlindRetry = kelpieBug({

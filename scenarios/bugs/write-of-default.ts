@@ -6,5 +6,5 @@ export const writeOfDefault = kelpieBug({
   summary: 'A write that equals the initial state is acknowledged and not stored',
   violates: 'actors-follow-the-model',
   scenarios: ['generated-actors'],
-  parts: () => ({ watchAssignments: () => undefined }),
+  parts: () => ({ storesDerived: () => false }),
 });

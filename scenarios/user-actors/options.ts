@@ -71,6 +71,10 @@ export interface ActorSimulationOptions<Notes = undefined> {
   readonly faults?: Profile | readonly FaultName[];
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */
   readonly timeInCallbacks?: boolean;
+  /** Fails a run in which an operation runs again and makes other calls to actors than before. Otherwise that is a caveat. */
+  readonly failsOnCallMismatch?: boolean;
+  /** Stored results expire in the time that a long `sleep` skips, so a request id is forgotten after an hour, as on a real cluster. */
+  readonly expiresResults?: boolean;
   /** Makes a storm undecided if no run of the simulation has passed, even if all failures are accepted. */
   readonly needsPassingRun?: boolean;
   /** Turns on the stricter defaults of a release, such as `strict` with `'0.7'`. A single option overrides it. By default, the project's config decides. */

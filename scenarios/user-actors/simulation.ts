@@ -5,6 +5,7 @@ import { KELPIE_CHAOS_MICROS, KELPIE_CONVERGENCE_MICROS, KELPIE_KNOBS, KELPIE_OF
 import {
   allInvariantsExcept,
   clientContext,
+  expiringBy,
   KELPIE_VARIANTS,
   kelpieBudget,
   kelpieTopicOf,
@@ -32,6 +33,7 @@ import { micros } from '../../src/simulation-api/sim.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { type CallArguments, callText, CODE_SENTENCES } from './call-events.js';
 import type { ActorSimulationOptions, ClientOperation } from './options.js';
+import { judgingMismatches } from './call-mismatches.js';
 import { recordedClient, type SharedRequest } from './recorded-client.js';
 import { UnfiredReminders } from './unfired-reminders.js';
 import { Days } from '../days/days.js';
@@ -103,6 +105,8 @@ const OPTIONS: OptionNames<Program> = {
   sometimes: true,
   faults: true,
   timeInCallbacks: true,
+  failsOnCallMismatch: true,
+  expiresResults: true,
 };
 
 /** What the clients of one run share. */
@@ -177,7 +181,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       const { kelpie } = stage.parts;
       const report = unseenErrors((caveat) => stage.caveat(caveat));
       await serveKelpie(
-        { ...platform, tracer: watchedTracer(platform.tracer, (caveat) => stage.caveat(caveat)) },
+        { ...platform, tracer: watchedTracer(judgingMismatches(platform.tracer, stage), (caveat) => stage.caveat(caveat)) },
         { ...stage, parts: { ...kelpie, callForReminder: watchedDelivery(kelpie.callForReminder, report) } },
         {
           actors: watchedActors(served, [...actors, ...previousActors], platform.tracer, report),
@@ -298,7 +302,9 @@ class Client {
 
   /** Runs a function whose calls are repeated until they are answered, and whose sleeps may last for days. */
   certainly(what: string, operation: ClientOperation<unknown>): Promise<unknown> {
-    const days = new Days(this.#platform, this.#stage, { rests: RESTS });
+    const stage = this.#stage;
+    const expiring = stage.option?.('expiresResults') === true ? expiringBy(stage.knobs, stage.parts.kelpie) : undefined;
+    const days = new Days(this.#platform, stage, { rests: RESTS, expiring });
     const close = (): void => days.close();
     const done = this.#call(operation, { random: this.#platform.random.fork(what), deadlineMicros: OUTCOME_KEPT_MICROS }, days);
     Promise.resolve(done).then(close, close);

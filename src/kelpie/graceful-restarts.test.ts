@@ -53,5 +53,6 @@ test('reads through a node that has restarted many times commit nothing', async 
     },
   });
   expect(eventsOf(eventLog, 'forward')).toHaveLength(8);
-  expect(eventsOf(eventLog, 'commit.start')).toHaveLength(0);
+  // The first read, through n1, stores the initial state.
+  expect(eventsOf(eventLog, 'commit.start')).toHaveLength(1);
 });

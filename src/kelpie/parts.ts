@@ -4,8 +4,7 @@
  */
 import type { Clock } from '../core/ports.js';
 import { releaseFailed, saveOnDeactivate } from './actor/activation.js';
-import { loadActor, rollback } from './actor/actor-memory.js';
-import { watchAssignments } from './actor/assignment-watch.js';
+import { loadActor, rollback, storesDerived } from './actor/actor-memory.js';
 import { indexAgents } from './agents/agent-index.js';
 import { type AgentParts, agentParts } from './agents/agent-parts.js';
 import { shareDelivery } from './calls/call.js';
@@ -89,7 +88,8 @@ export const correctParts: KelpieParts = {
   // Invocation and commit.
   kv: makeBufferedKv,
   rollback,
-  watchAssignments,
+  storesDerived,
+  logThrown: () => undefined,
   awaitStoppedCode: (ended) => ended,
   fence: readFence,
   commit: commitWrites,

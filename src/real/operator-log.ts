@@ -57,6 +57,11 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
     level: 'warn',
     text: `stateSchema strips the field ${String(field)} of ${String(actor)}, so ${isLost === true ? 'this' : 'the next'} activation drops it; add it to the schema, or remove it in migrate`,
   }),
+  'call.mismatch': ({ actor, target, operation, how, isRejected }) => ({
+    level: 'warn',
+    topic: `mismatch ${String(actor).split(':')[0]} ${String(target).split(':')[0]} ${String(how)}`,
+    text: `${String(actor)} ran again and has ${String(how)} its call of ${String(operation)} of ${String(target)}, so ${isRejected === true ? 'it fails' : 'an effect may be lost or doubled'}; make the same calls in every run${isRejected === true ? '' : ', and set strictCalls to enforce that'}`,
+  }),
   'invoke.overrun': ({ actor, waitedMicros }) => ({
     level: 'warn',
     text: `code of ${String(actor)} is still running ${Number(waitedMicros) / 1_000_000} s after its call was stopped; it must end when ctx.signal is aborted`,

@@ -13,23 +13,27 @@ test('a change of an initial state with shared objects is stored, rolled back, a
 
 const CONSENT = '{"mail":{"news":false},"days":[false]}';
 
-test.each([
-  ['the whole state', (memory) => memory.assign(JSON.parse(CONSENT))],
-  ['a field', ({ state }) => (state.mail.news = false)],
-  ['an item', ({ state }) => (state.days[0] = false)],
-])('assigning %s its own value stores an initial or migrated state, and reading does not', (_, write) => {
+test('a run that has seen an initial or migrated state stores it once, and its fields are plain', () => {
   const initial = () => JSON.parse(CONSENT);
   for (const memory of [new ActorMemory(undefined, initial), new ActorMemory('{}', initial, CONSENT)]) {
-    expect(structuredClone(memory.state)).toStrictEqual(initial());
-    expect(memory.changed('a')).toBe('unchanged');
-    write(memory);
-    memory.restore();
-    expect(memory.changed('a')).toBe('unchanged');
-    write(memory);
-    expect(memory.changed('a')).toEqual({ text: CONSENT });
+    expect(Object.getOwnPropertyDescriptor(memory.state, 'mail')).toMatchObject({ writable: true });
+    expect(memory.changed('a', 'compared')).toBe('unchanged');
+    expect(memory.changed('a', 'seen')).toEqual({ text: CONSENT });
     memory.committed = CONSENT;
-    write(memory);
-    expect(memory.changed('a')).toBe('unchanged');
-    expect(Object.getOwnPropertyDescriptor(memory.state, 'mail')).toMatchObject({ writable: true, enumerable: true });
+    expect(memory.changed('a', 'assigned')).toBe('unchanged');
   }
+});
+
+test('an initial null is stored only when it is assigned', () => {
+  const memory = new ActorMemory(undefined, () => null);
+  expect([memory.changed('a', 'seen'), memory.changed('a', 'assigned')]).toEqual(['unchanged', { text: 'null' }]);
+});
+
+test('a random initial state survives a rollback, and not a deletion', () => {
+  let id = 0;
+  const memory = new ActorMemory(undefined, () => ({ id: ++id }));
+  memory.restore();
+  expect(memory.state).toEqual({ id: 1 });
+  memory.committed = undefined;
+  expect(memory.state).toEqual({ id: 2 });
 });

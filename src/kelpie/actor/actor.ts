@@ -34,11 +34,16 @@ export interface ActorType<State = unknown> {
   /** An actor without calls for this long is deactivated. At most one hour; the node's `idleMicros` when absent. */
   readonly idleMicros?: Micros;
   /**
+   * An operation that runs again must repeat its calls to other actors, or fails with `idempotency-mismatch`. A failure after which it has made
+   * another call, such as a refund, is repeated too. Costs a transaction for each run and each call. Without it, a difference is only logged.
+   */
+  readonly strictCalls?: boolean;
+  /**
    * Version of the state's shape; 0 when absent. It is stored with each state. Raise it when the code can no longer read what it has stored.
    * A node whose code has a lower version leaves the actor to nodes with newer code.
    */
   readonly version?: number;
-  /** Converts a stored state of an earlier version. It is called at each activation until a call changes the state. */
+  /** Converts a stored state of an earlier version. It is called at each activation until a call uses the state. */
   migrate?(state: unknown, from: number): State;
   create(actor: ActorRef): Actor<State>;
   /** Throws if this node cannot take over the actor. The migration is then rejected, and the actor stays. */

@@ -5,6 +5,7 @@ import { checkTimeout } from '../primitives/deadlines.js';
 import { KelpieError, checkCallOptions } from '../values/errors.js';
 import { type ActorRef, actorRef } from '../values/ids.js';
 import { type Json, toJsonText } from '../values/json.js';
+import { unshared } from '../values/unshared.js';
 import { checkedBy, checkIsSchema, type Schema } from './schema.js';
 import { type SchemaContext, strippedField } from './stripped-fields.js';
 import { misspelledFields, type OptionNames, wrongShape } from '../../core/options.js';
@@ -59,6 +60,7 @@ const FIELDS: OptionNames<ActorOptions<string, unknown, unknown>> = {
   stateSchema: true,
   operations: true,
   idleMicros: true,
+  strictCalls: true,
   version: true,
   migrate: true,
   accept: true,
@@ -146,14 +148,14 @@ export function defineActor<const Name extends string, State, Operations extends
       }
       const given = payload ?? undefined;
       const schema = run[ARGUMENT];
-      const argument = schema === undefined ? given : await checkedArgument(schema, given, operationName);
+      const argument = schema === undefined ? given : unshared(await checkedArgument(schema, given, operationName));
       return (await within(ctx, (context) => run(context, argument))) as Json | undefined;
     },
     ...(stateSchema === undefined
       ? {}
       : {
           async onActivate(ctx: ActorContext<State> & Partial<SchemaContext>) {
-            const output = await fittingState(stateSchema, ctx, true);
+            const output = unshared(await fittingState(stateSchema, ctx, true));
             if (ctx.adoptState === undefined) ctx.state = output;
             else ctx.adoptState(output);
             await hooks.onActivate?.(ctx);
@@ -183,6 +185,7 @@ function removeUnusable(name: string, fields: Record<string, unknown>): readonly
   };
   const { version = 0 } = fields;
   if (version === null || Number.isNaN(Number(version))) remove('version', 'a number');
+  if (typeof (fields['strictCalls'] ?? false) !== 'boolean') remove('strictCalls', 'true or false');
   for (const hook of ['onActivate', 'onDeactivate', 'onEnd', 'onReminder']) {
     const given = fields[hook];
     if (given !== undefined && given !== null && typeof given !== 'function') remove(hook, 'a function');

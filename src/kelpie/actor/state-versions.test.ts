@@ -35,7 +35,7 @@ const second: ActorType<Second> = {
   }),
 };
 
-test('newer code migrates a state, and older code leaves it alone from its first change on', async () => {
+test('newer code migrates a state, and older code leaves it alone from its first use on', async () => {
   const nodes = new Map<string, KelpieNode>();
   const { result } = await simulateCluster({
     nodes: 2,
@@ -51,11 +51,9 @@ test('newer code migrates a state, and older code leaves it alone from its first
         ['n1', 'add'],
         ['n1', 'add'],
         ['n2', 'get'],
+        ['n1', 'get'],
         ['n2', 'put'],
-        ['n1', 'get'],
         ['n2', 'add'],
-        ['n2', 'get'],
-        ['n1', 'get'],
         ['n2', 'get'],
       ] as const) {
         const answer = nodes.get(node)?.invoke(actorRef('cart', 'c'), operation, null, { timeoutMicros: 2_000_000 });
@@ -67,7 +65,7 @@ test('newer code migrates a state, and older code leaves it alone from its first
     },
   });
   const refused = 'the state of cart:c has version 2, and the code of this node has version 0; a node with newer code can serve it';
-  expect(result).toEqual([1, 2, [0, 0], [0, 0], 2, 3, [0, 0, 2], refused, [0, 0, 2]]);
+  expect(result).toEqual([1, 2, [0, 0], refused, [0, 0], 3, [0, 0, 2]]);
 });
 
 test.each([

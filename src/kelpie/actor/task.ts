@@ -13,6 +13,8 @@ export interface Task {
   /** Prefix of the request ids of its calls to other actors. */
   readonly callPrefix: string;
   readonly deadlineMicros: Micros;
+  /** It stores the state only if it changes it. Otherwise an `onDeactivate` that reads would bring a deleted actor back. */
+  readonly storesOnlyChanges?: true;
   readonly code: (ctx: ActorContext<unknown>) => unknown;
 }
 

@@ -40,6 +40,15 @@ export interface Call {
   readonly chosenId?: true;
 }
 
+/** A call that an actor makes to another one. */
+export interface OutgoingCall extends Pick<Call, 'request' | 'operation' | 'payload' | 'chain' | 'deadlineMicros' | 'mayRepeat'> {
+  readonly target: ActorRef;
+  /** False once the run that has made it is over. */
+  readonly isAwaited: () => boolean;
+}
+
+export type CallResponse = Extract<Answer, { readonly ok: true }>;
+
 /** Digits that tell apart the actors of one cluster. */
 const DIGITS = 16;
 

@@ -399,7 +399,7 @@ describe('a call between actors', () => {
             : correctParts.commit(runtime, transaction, plan),
       },
       script: async ({ call, nodes }) => {
-        await call('a', 'get');
+        await call('a', 'read', 'key');
         const passed = nodes.get('n1')?.invoke(labActor('a'), 'pass', null) ?? Promise.reject(new Error('n1 is not up'));
         const { code, unsure } = KelpieError.from(await passed.catch((error: unknown) => error));
         refused = 100;

@@ -1,4 +1,4 @@
-/** Limits on the calls that a node accepts: in total, for one actor, and none after it has begun to stop. */
+/** Limits on the calls that a node accepts: in total, for one actor, and no new work after it has begun to stop. */
 import type { ActorKey } from '../values/ids.js';
 
 /**
@@ -9,12 +9,12 @@ import type { ActorKey } from '../values/ids.js';
 export interface Intake {
   /**
    * Accepts a call, unless the node is stopping (`closed`) or this depth is at its limit (`full`). Each `in` needs one `leave` of the same
-   * depth.
+   * depth. `continuesWork`: the node needs the call to finish what it has accepted, so it may enter after `close`.
    */
-  enter(depth: number): 'in' | 'closed' | 'full';
+  enter(depth: number, continuesWork?: boolean): 'in' | 'closed' | 'full';
   leave(depth: number): void;
   readonly open: number;
-  /** Accepts no more calls. Resolves when the last accepted one has left. */
+  /** Accepts no new work. Resolves when the last accepted one has left. */
   close(): Promise<void>;
   readonly closed: boolean;
 }
@@ -66,8 +66,8 @@ export class CountingIntake implements Intake {
     return this.#closed;
   }
 
-  enter(depth: number): 'in' | 'closed' | 'full' {
-    if (this.#closed) return 'closed';
+  enter(depth: number, continuesWork = false): 'in' | 'closed' | 'full' {
+    if (this.#closed && !continuesWork) return 'closed';
     if (this.#places.enter(depth) === undefined) return 'full';
     this.#open += 1;
     return 'in';

@@ -40,8 +40,20 @@ export function refusalOf(
 }
 
 /** Adds the digest to the transaction that writes the outcome. */
-export const writeDigest = (transaction: Transaction, outcome: Bytes, { digest }: KeyedRequest): void =>
+export const writeDigest = (transaction: Transaction, outcome: Bytes, { digest }: Pick<KeyedRequest, 'digest'>): void =>
   transaction.set(join(outcome, DIGEST), encodeRecord({ digest }));
+
+/** Undefined for an outcome without one. Errors: `corrupted`. */
+export async function readDigest(
+  transaction: Transaction,
+  read: ReadValue,
+  outcome: Bytes,
+  actor: ActorKey,
+  request: RequestId,
+): Promise<string | undefined> {
+  const stored = await read(transaction, join(outcome, DIGEST));
+  return stored && decodeRecord<{ readonly digest: string }>(stored, `digest of request ${request} of ${actor}`, DIGEST_FIELDS).digest;
+}
 
 /** Errors: `idempotency-mismatch` when the outcome belongs to another request, `corrupted`. */
 export async function checkDigest(
@@ -52,8 +64,6 @@ export async function checkDigest(
   actor: ActorKey,
   request: RequestId,
 ): Promise<void> {
-  const stored = await read(transaction, join(outcome, DIGEST));
-  if (stored === undefined) return;
-  const found = decodeRecord<{ readonly digest: string }>(stored, `digest of request ${request} of ${actor}`, DIGEST_FIELDS);
-  if (found.digest !== digest) throw mismatch(actor, request);
+  const found = await readDigest(transaction, read, outcome, actor, request);
+  if (found !== undefined && found !== digest) throw mismatch(actor, request);
 }

@@ -31,7 +31,7 @@ async function route(deliveries, { call = {}, cached, active = false, closed = f
     {
       nodes,
       owners,
-      intake: { closed },
+      isOutOfTime: () => closed,
       isActive: () => active,
       deliver: async (one) => deliveries[Math.min(delivered.push(one), deliveries.length) - 1],
       rpc: { request: (to, _, body, micros, patience) => new Promise((settle) => sent.push({ to, body, micros, patience, settle })) },

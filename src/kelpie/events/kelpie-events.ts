@@ -8,6 +8,7 @@
  * claim. It grows with every claim, so it identifies one activation of an actor. Fields named `life`, `nodeLife` and so on hold the
  * incarnation of a node: the number of its registration under its name.
  */
+import { type CallMismatch, mismatchText } from './repeat-events.js';
 import {
   AGENT_SENTENCES,
   type AgentEvent,
@@ -146,6 +147,7 @@ export type RequestEvent =
       readonly inFlight: number;
     }
   | { readonly type: 'call.end'; readonly actor: ActorName; readonly request: string; readonly target: ActorName; readonly outcome: string }
+  | CallMismatch
   /** The actor has too many calls open for another. */
   | { readonly type: 'call.refuse'; readonly actor: ActorName; readonly target: ActorName }
   | { readonly type: 'call.reject'; readonly actor: ActorName; readonly target: ActorName; readonly chain: readonly ActorName[] };
@@ -159,6 +161,7 @@ const REQUEST_SENTENCES: Sentences<RequestEvent> = {
   'forward.fail': ({ actor, to, why }) => `could not forward the call for ${actor} to ${to}: ${why}`,
   'call.start': ({ actor, target }) => `${actor} calls ${target}`,
   'call.end': ({ actor, target, outcome }) => `${actor} gets the response of ${target}: ${outcome}`,
+  'call.mismatch': mismatchText,
   'call.refuse': ({ actor, target }) => `${actor} may not call ${target}: it has too many calls open`,
   'call.reject': ({ actor, target }) => `${actor} may not call ${target}, which waits for it`,
 };

@@ -15,6 +15,7 @@ import { deferred } from '../../real/deferred.js';
 import type { StopOutcome } from '../../real/lifecycle.js';
 import type { NodeConfig } from '../../real/node-config.js';
 import type { RealPlatform } from '../../real/platform.js';
+import { thrownLog } from './thrown-log.js';
 import { homeIn } from './home.js';
 import type { OpenHttpFront } from './http-front/open-front.js';
 import type { RuntimeSettings } from './runtime-settings.js';
@@ -77,7 +78,8 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     { name: 'calls', start: (started: NodeAccess) => void (access = started) },
     ...(front === undefined ? [] : [front]),
   ];
-  const node = new KelpieNode(platform, { config: settings.kelpie, parts: correctParts, actors, services, home });
+  const parts = { ...correctParts, logThrown: thrownLog(platform) };
+  const node = new KelpieNode(platform, { config: settings.kelpie, parts, actors, services, home, stopMicrosMax: config.stopMicrosMax });
   const counters = logCounters(platform);
   try {
     await node.start();

@@ -63,7 +63,7 @@ export const reminderKeys = {
   clock: reminderIndexKeys.clock,
   /** Reminders of an actor. */
   of: ({ keys }: HeldClaim): KeySpan => keys.reminders,
-  record: ({ keys }: HeldClaim, name: string): Bytes => join(keys.reminders.begin, utf8(name)),
+  record: ({ keys }: Pick<HeldClaim, 'keys'>, name: string): Bytes => join(keys.reminders.begin, utf8(name)),
   due: (attemptMicros: Micros, actor: ActorKey, name: string): Bytes => utf8(`${INDEX}${timeText(attemptMicros)}/${actor}/${name}`),
   /** Before every entry of this time or later. */
   dueFrom: (micros: Micros): Bytes => utf8(INDEX + timeText(micros)),

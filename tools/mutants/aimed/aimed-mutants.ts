@@ -132,7 +132,7 @@ export const AIMED_MUTANTS: readonly AimedMutant[] = [
     invariant: 'served-calls-do-not-run-again',
     defect: 'only the commit of a repeated call looks for its outcome',
     file: 'actor/execution.ts',
-    original: '(await this.#findOutcome(task)) ?? ',
+    original: 'found ?? ',
     replacement: '',
     scenarios: ['failing-links', 'generated-faults'],
   },

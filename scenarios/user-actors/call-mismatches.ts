@@ -1,0 +1,29 @@
+/** What a real node logs about an operation that runs again with other calls is a failure in a simulation, or a caveat. */
+import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
+import type { Stage } from '../../src/core/scenario.js';
+import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import { MISMATCH_REMEDY, mismatchText } from '../../src/kelpie/events/repeat-events.js';
+import { parseActorKey } from '../../src/kelpie/values/ids.js';
+
+const CHECK = 'repeats-make-the-same-calls';
+
+export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'option' | 'caveat'>): Tracer => ({
+  count: (...given) => tracer.count(...given),
+  emit(event: ProgramEvent, error) {
+    tracer.emit(event, error);
+    const body = event as KelpieEvent;
+    if (body.type !== 'call.mismatch') return;
+    if (stage.option?.('failsOnCallMismatch') === true) {
+      const seen = `${mismatchText(body)}; ${MISMATCH_REMEDY}. If the difference is harmless, set failsOnCallMismatch: false`;
+      const failure = { type: 'check.failed', check: CHECK, expected: 'an operation that runs again makes the same calls', seen } as const;
+      return tracer.emit(failure);
+    }
+    // Without ids, so that a storm lists it once.
+    const actor = parseActorKey(body.actor).namespace;
+    const target = parseActorKey(body.target).namespace;
+    stage.caveat({
+      id: `call-mismatch/${actor}/${target}/${body.how}`,
+      text: `${mismatchText({ ...body, actor, target })}. Unless that is harmless, ${MISMATCH_REMEDY}.`,
+    });
+  },
+});

@@ -1,0 +1,30 @@
+/**
+ * The contract of the two rules for an operation that runs again: `watched-calls.ts` reports calls that differ from those of earlier runs, and
+ * `strict-calls.ts` rejects them. Each run has a rule of its own, and all share the journal.
+ */
+import type { Micros } from '../../core/ports.js';
+import type { CallResponse, OutgoingCall } from '../calls/call.js';
+import type { CallMismatch } from '../events/repeat-events.js';
+import type { KelpieError } from '../values/errors.js';
+import type { Json } from '../values/json.js';
+import type { JournalEntry } from './stored-journal.js';
+
+export interface CallRule {
+  /** How long the journal is kept. */
+  readonly keptMicros: Micros;
+  /** Makes the next call of the run through `send`, or responds from the journal. Errors: any `KelpieError`. */
+  make(call: OutgoingCall, send: (call: OutgoingCall) => Promise<CallResponse>): Promise<Json>;
+  /** The run is over. Returns why it must fail, whatever its code has caught. */
+  end(hasReturned: boolean): KelpieError | undefined;
+}
+
+/** Emits the mismatch of the call with this number, and returns the event. */
+export type ReportMismatch = (number: number, earlier: JournalEntry, how: CallMismatch['how']) => CallMismatch;
+
+/** Reports the first effect of earlier runs that a successful run has not repeated. One without any call rests on no stored result. */
+export function reportOmission(entries: readonly JournalEntry[], calls: number, report: ReportMismatch): CallMismatch | undefined {
+  if (calls === 0) return undefined;
+  const number = entries.findIndex(({ mayHaveEffect }, at) => at >= calls && mayHaveEffect);
+  const omitted = entries[number];
+  return omitted && report(number, omitted, 'omitted');
+}

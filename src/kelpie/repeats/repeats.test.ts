@@ -1,0 +1,122 @@
+import { describe, expect, test } from 'vitest';
+import { transact } from '../../core/ports.js';
+import { SECOND } from '../../core/time.js';
+import { eventsOf, lab, labActor } from '../fixtures/lab.js';
+import { Reminders } from '../reminders/reminders.js';
+import { readRange } from '../storage/store.js';
+import { KelpieError } from '../values/errors.js';
+import { repeatKeys } from './repeat-keys.js';
+
+const KEY = { requestId: 'key' };
+const outcomeOf = (answer) => (answer.kind === 'ok' ? 'ok' : answer.error.code);
+const hang = () => new Promise(() => {});
+const fail = () => Promise.reject(new Error('the mail was not sent'));
+
+async function storedKeys({ platform }) {
+  const read = ({ begin, end }) => transact(platform.database, (transaction) => readRange(transaction, begin, end, 100));
+  return (await read(repeatKeys.journals)).length + (await read(repeatKeys.dueTimes)).length;
+}
+
+/** Runs the code twice under one key, with a crash of the node between. In the first run, `ben` rejects every call. */
+async function twice(strictCalls, code) {
+  let runs = 0;
+  const { result, eventLog } = await lab({
+    nodes: 1,
+    strictCalls,
+    operations: {
+      pay(ctx, amount) {
+        if (ctx.actor.id === 'ben' && runs === 1) throw new KelpieError('invalid-argument', 'frozen');
+        return (ctx.state.n += amount);
+      },
+      work: (ctx) => code((id, amount) => ctx.call(labActor(id), 'pay', amount), ++runs === 1),
+    },
+    async script(stage) {
+      const first = stage.call('teller', 'work', null, { ...KEY, deadlineMicros: 2 * SECOND });
+      await stage.sleep(SECOND);
+      stage.world.kill('n1');
+      await first;
+      stage.world.restart('n1');
+      const second = await stage.call('teller', 'work', null, KEY);
+      const balances = [];
+      for (const id of ['ann', 'ben']) balances.push((await stage.call(id, 'get')).result);
+      if (second.kind === 'ok') expect(await storedKeys(stage)).toBe(0);
+      return [outcomeOf(second), ...balances];
+    },
+  });
+  return [...result, ...eventsOf(eventLog, 'call.mismatch').map(({ body }) => body.how)].join(' ');
+}
+
+const transfer = (afterRefund) => async (pay, isFirst) => {
+  await pay('ann', -30);
+  await pay('ben', 30).catch(async (error) => {
+    if (!error.unsure) await pay('ann', 30);
+    if (isFirst) await afterRefund();
+    throw error;
+  });
+};
+const paying = (first, end, second) => async (pay, isFirst) => {
+  for (const call of isFirst ? first : second) await pay(...call);
+  if (isFirst) await end();
+};
+const FIVE = ['ann', 5];
+const REJECTED = 'idempotency-mismatch';
+
+describe.each([
+  ['the same calls', paying([FIVE], fail, [FIVE]), 'ok 5 0', 'ok 5 0'],
+  ['a step that fails and is retried', paying([FIVE, ['ben', 1]], fail, [FIVE, ['ben', 2]]), 'ok 5 2', 'ok 5 2'],
+  ['no call at all', paying([FIVE], fail, []), 'ok 5 0', 'ok 5 0'],
+  ['another argument', paying([FIVE], fail, [['ann', 12]]), 'ok 5 0 changed', `${REJECTED} 5 0 changed`],
+  ['another argument after a crash', paying([FIVE], hang, [['ann', 12]]), 'ok 5 0 changed', `${REJECTED} 5 0 changed`],
+  ['another actor', paying([FIVE], fail, [['ben', 5]]), 'ok 5 5 replaced', `${REJECTED} 5 0 replaced`],
+  ['fewer calls', paying([FIVE, FIVE], fail, [FIVE]), 'ok 10 0 omitted', `${REJECTED} 10 0 omitted`],
+  ['a refund behind it', transfer(() => undefined), 'ok 0 30 omitted', 'invalid-argument 0 0'],
+])('a second run with %s', (_, code, watched, strict) => {
+  test('by default', async () => expect(await twice(false, code)).toBe(watched));
+  test('with strictCalls', async () => expect(await twice(true, code)).toBe(strict));
+});
+
+test('with strictCalls, a refund holds even if the node dies right after it', async () => {
+  expect(await twice(true, transfer(hang))).toBe('invalid-argument 0 0');
+});
+
+test('with strictCalls, code cannot catch a mismatch and go on', async () => {
+  const code = (pay, isFirst) => (isFirst ? pay('ann', 5).then(fail) : pay('ann', 6).catch(() => pay('ben', 1).catch(() => null)));
+  expect(await twice(true, code)).toBe(`${REJECTED} 5 0 changed`);
+});
+
+const SHORT = { nodes: 1, micros: 400 * SECOND, config: { outcomeKeptMicros: 2 * SECOND }, services: () => [new Reminders()] };
+
+test.each(['add', 'relay'])('the effect of %s is remembered as long as its reminder fails, and no longer', async (operation) => {
+  let isDown = true;
+  const { result } = await lab({
+    ...SHORT,
+    operations: {
+      start: (ctx) => ctx.reminders.set('renew', { afterMicros: 0 }),
+      relay: (ctx) => ctx.call(labActor('add'), 'add', null).then(() => isDown && fail()),
+    },
+    hooks: { onReminder: (ctx) => ctx.call(labActor(operation), operation, null).then(() => isDown && fail()) },
+    async script(stage) {
+      await stage.call('plan', 'start');
+      await stage.sleep(20 * SECOND);
+      isDown = false;
+      await stage.sleep(45 * SECOND);
+      return [(await stage.call('add', 'get')).result, await storedKeys(stage)];
+    },
+  });
+  expect(result).toEqual([1, 0]);
+});
+
+test('the journal of a request that nobody repeats expires', async () => {
+  const { result } = await lab({
+    ...SHORT,
+    operations: { work: (ctx) => ctx.call(labActor('ann'), 'add', null).then(fail) },
+    async script(stage) {
+      await stage.call('teller', 'work', null, KEY);
+      await stage.sleep(1.5 * SECOND);
+      const early = await storedKeys(stage);
+      await stage.sleep(5 * SECOND);
+      return [early, await storedKeys(stage)];
+    },
+  });
+  expect(result).toEqual([2, 0]);
+});

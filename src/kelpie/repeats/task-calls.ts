@@ -1,0 +1,58 @@
+/** The calls that one task makes in all its runs: which rule they follow, and when their journal is read and written. */
+import type { Execution, Task } from '../actor/task.js';
+import type { CallMismatch } from '../events/repeat-events.js';
+import type { HeldClaim } from '../ownership/claims.js';
+import { KelpieError } from '../values/errors.js';
+import type { CallRule, ReportMismatch } from './call-rule.js';
+import { type JournalRuntime, StoredJournal } from './stored-journal.js';
+import { StrictCalls } from './strict-calls.js';
+import { WatchedCalls } from './watched-calls.js';
+
+export class TaskCalls {
+  readonly journal: StoredJournal;
+  readonly #runtime: JournalRuntime;
+  readonly #held: HeldClaim;
+  readonly #task: Task;
+  readonly #isStrict: boolean;
+  #rule: CallRule | undefined;
+
+  constructor(runtime: JournalRuntime, held: HeldClaim, task: Task, isStrict: boolean) {
+    this.journal = new StoredJournal(runtime, held, task.call);
+    this.#runtime = runtime;
+    this.#held = held;
+    this.#task = task;
+    this.#isStrict = isStrict;
+  }
+
+  /** The rule for the next run. */
+  nextRule(): CallRule {
+    const { emitter, config } = this.#runtime;
+    const report: ReportMismatch = (number, { target, operation }, how) => {
+      const about = { actor: this.#held.actor.key, request: `${this.#task.callPrefix}/${number}`, target, operation };
+      const event: CallMismatch = { type: 'call.mismatch', ...about, how, isRejected: this.#isStrict };
+      emitter.count('calls.mismatched');
+      emitter.emit(event);
+      return event;
+    };
+    this.#rule = new (this.#isStrict ? StrictCalls : WatchedCalls)(this.journal, report, config.outcomeKeptMicros);
+    return this.#rule;
+  }
+
+  /** Stores the journal of a failed task that may run again. Undefined if there is nothing to store. Never rejects. */
+  keepAfter(done: Execution): Promise<void> | undefined {
+    if (done.kind !== 'failed' || this.#rule === undefined || !this.#isWorthKeeping(done.error)) return undefined;
+    return this.journal.save(this.#rule.keptMicros).catch((thrown: unknown) => {
+      const error = KelpieError.from(thrown);
+      // The actor may simply have been deactivated meanwhile.
+      if (error.code !== 'lease-lost') this.#runtime.emitter.workFailed('call-journal', error, this.#held.actor.key);
+    });
+  }
+
+  #isWorthKeeping({ retriable }: KelpieError): boolean {
+    const { call } = this.#task;
+    const { entries } = this.journal;
+    if (call === null) return false;
+    if (this.#isStrict) return entries.length > 0;
+    return (retriable || call.mayRepeat || call.chain.length > 0) && entries.some(({ mayHaveEffect }) => mayHaveEffect);
+  }
+}

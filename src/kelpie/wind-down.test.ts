@@ -1,0 +1,76 @@
+import { expect, test } from 'vitest';
+import { SECOND } from '../core/time.js';
+import { eventsOf, lab, labActor } from './fixtures/lab.js';
+
+const leaves = (eventLog) => eventsOf(eventLog, 'node.leave').map(({ body: { abandoned, unreleased } }) => ({ abandoned, unreleased }));
+const CLEAN = { abandoned: 0, unreleased: 0 };
+
+async function timeOfStop({ nodes, platform: { clock }, until }, ...names) {
+  const begun = clock.monotonicMicros();
+  for (const name of names) nodes.get(name).requestStop();
+  await until(() => names.every((name) => nodes.get(name).phase === 'stopped'));
+  return clock.monotonicMicros() - begun;
+}
+
+test.each([[['n1']], [['n1', 'n2']]])('accepted operations make their further calls while %j stop', async (stopping) => {
+  let sleep;
+  const { result, eventLog } = await lab({
+    nodes: 2,
+    operations: {
+      async work(ctx, targets) {
+        await sleep(SECOND);
+        for (const id of targets) await ctx.call(labActor(id), 'add', null);
+        return 'done';
+      },
+    },
+    async script(stage) {
+      ({ sleep } = stage);
+      const at = (node, id, ...call) => stage.nodes.get(node).invoke(labActor(id), ...call);
+      for (const node of ['n1', 'n2']) await at(node, `on-${node}`, 'add', null);
+      const work = Promise.all(['n1', 'n2'].map((node) => at(node, node, 'work', ['on-n1', 'on-n2', `new-${node}`])));
+      await sleep(SECOND / 2);
+      expect(await timeOfStop(stage, ...stopping)).toBeLessThan(3 * SECOND);
+      return work;
+    },
+  });
+  expect(result).toEqual(['done', 'done']);
+  expect(leaves(eventLog)).toEqual(stopping.map(() => CLEAN));
+});
+
+const stopWithHooks = (reportsTo, active) =>
+  lab({
+    nodes: 1,
+    hooks: { onDeactivate: (ctx) => reportsTo[ctx.actor.id] && ctx.call(labActor(reportsTo[ctx.actor.id]), 'add', null) },
+    async script(stage) {
+      for (const id of active) await stage.call(id, 'add');
+      return timeOfStop(stage, 'n1');
+    },
+  });
+
+test('onDeactivate reaches actors that are inactive, or are being deactivated', async () => {
+  const { eventLog } = await stopWithHooks({ a: 'b', c: 'd' }, ['a', 'b', 'c']);
+  expect(eventsOf(eventLog, 'call.end').map(({ body }) => body.outcome)).toEqual(['ok', 'ok']);
+  expect(leaves(eventLog)).toEqual([CLEAN]);
+});
+
+test.each([[['a']], [['a', 'b']]])('hooks that call each other leave no actor behind, with %j active', async (active) => {
+  const { result, eventLog } = await stopWithHooks({ a: 'b', b: 'a' }, active);
+  expect(result).toBeLessThan(11 * SECOND);
+  expect(leaves(eventLog)).toMatchObject([{ unreleased: 0 }]);
+});
+
+test('a node releases its actors within a limit below drainMicros, although a call and a service hang', async () => {
+  const { result, eventLog } = await lab({
+    nodes: 1,
+    stopMicrosMax: 3 * SECOND,
+    services: () => [{ name: 'stuck', drain: () => new Promise(() => {}) }],
+    operations: { wait: ({ signal }) => new Promise((resolve) => signal.addEventListener('abort', () => resolve(null))) },
+    async script(stage) {
+      void stage.call('a', 'wait', null, { deadlineMicros: 20 * SECOND });
+      await stage.sleep(SECOND);
+      return timeOfStop(stage, 'n1');
+    },
+  });
+  expect(result).toBeLessThan(3 * SECOND);
+  expect(leaves(eventLog)).toEqual([{ abandoned: 1, unreleased: 0 }]);
+});
