@@ -113,6 +113,7 @@ import { transactionAtomicity } from './actor-state/transaction-atomicity.js';
 import { waitsEndUnderFaults } from './limits/waits-end-under-faults.js';
 import { countersAreTrue } from './limits/counters-are-true.js';
 import { workSucceeds } from './liveness/work-succeeds.js';
+import { providerRulesAreKept } from './requests/provider-rules-are-kept.js';
 import { requestsFollowTheModel } from './requests/requests-follow-the-model.js';
 import { settingsAreKept } from './settings/settings-are-kept.js';
 import { alarmsMatchTroubles } from './alarms/alarms-match-troubles.js';
@@ -225,6 +226,7 @@ const all: readonly Invariant[] = [
   actorsFollowTheModel,
   callsTakeTheirTime,
   requestsFollowTheModel,
+  providerRulesAreKept,
   settingsAreKept,
   alarmsMatchTroubles,
 ];

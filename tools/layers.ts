@@ -14,6 +14,7 @@ export interface Layer {
 export const CORE = 'src/core/';
 const CHECKERS = 'src/checkers/';
 const DATABASE_CLIENT = 'src/database-client/';
+const CHAT = 'src/chat/';
 const TEXT = 'src/text/';
 const WIRE = 'src/wire/';
 const SIM = 'src/sim/';
@@ -42,11 +43,12 @@ export const LAYERS: readonly Layer[] = [
   { path: CORE, imports: [], isPure: true },
   { path: CHECKERS, imports: [], isPure: true },
   { path: DATABASE_CLIENT, imports: [], isPure: true },
+  { path: CHAT, imports: [], isPure: true },
   { path: TEXT, imports: [] },
   { path: WIRE, imports: [] },
   { path: SIM, imports: [DATABASE_CLIENT], isPure: true },
   { path: SIMULATION, imports: [SIM, CHECKERS], isPure: true },
-  { path: REAL, imports: [DATABASE_CLIENT, TEXT] },
+  { path: REAL, imports: [DATABASE_CLIENT, CHAT, TEXT] },
   { path: NODE, imports: [DATABASE_CLIENT, WIRE, SIM, SIMULATION] },
   { path: SERVERS, imports: [WIRE, SIM, SIMULATION, TEXT, NODE] },
   { path: RACES, imports: [TEXT, WIRE, SIM, SIMULATION, REAL, NODE, SERVERS] },
@@ -57,7 +59,7 @@ export const LAYERS: readonly Layer[] = [
   { path: FAULTS, imports: ['src/sim/random.ts'], isPure: true },
   { path: SPECS, imports: [KELPIE_EVENTS], isPure: true },
   { path: INVARIANTS, imports: [KELPIE_EVENTS, CHECKERS], isPure: true },
-  { path: SCENARIOS, imports: [KELPIE, INVARIANTS, CHECKERS], types: [SIM], isPure: true },
+  { path: SCENARIOS, imports: [KELPIE, INVARIANTS, CHECKERS, CHAT], types: [SIM], isPure: true },
   { path: 'scenarios/counterexamples/', imports: [KELPIE, INVARIANTS, SCENARIOS, CHECKERS, SIM], isPure: true },
   { path: 'scenarios/user-actors/', imports: [KELPIE, INVARIANTS, SPECS, SCENARIOS, CHECKERS, SIMULATION], types: [SIM] },
   { path: 'scenarios/kelpie-catalogue.ts', imports: [...ALL_OF_KELPIE, FAULTS], isPure: true },

@@ -17,6 +17,7 @@ const PURE_PACKAGES = [
   'fastest-levenshtein',
   '@cfworker/json-schema',
   '@standard-schema/spec',
+  'openai',
 ];
 /** These files wrap what the other pure files may not use. */
 const PURE_EXCEPTIONS = ['src/sim/kernel/drain.ts', 'src/sim/kernel/rejections.ts', 'src/sim/guard/'];

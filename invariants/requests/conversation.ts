@@ -3,15 +3,21 @@
  * an agent has several futures, until something that it shows rules the others out.
  */
 import type { TraceValue } from '../../src/core/ports.js';
-import type { Agent, ToolRequest, Turn, Work } from './agent-model.js';
+import type { Agent, Message, ToolRequest, Turn, Work } from './agent-model.js';
 import type { PeerRequest, PeerResponse } from './request-events.js';
 import { type Fields, isFields } from './request.js';
+import { KEPT_CHARACTERS } from './shortening.js';
 import { AN_ERROR, BUILT_IN, useOf } from './tools-model.js';
 
 const ITERATIONS_MAX = 5;
 const TURNS_SHOWN_MAX = 32;
 const TEXT_BYTES_MAX = 16_384;
+const LONG_RESULT_CHARACTERS = 10_000;
+const NO_ANSWER: Turn = { role: 'assistant', content: '(This message failed before I could answer.)' };
 const SHOWN_OF_TOOLS: readonly string[] = ['name', 'description', 'parameters'];
+
+/** The outcome of a request that has failed on its way, where the model cannot see how. */
+export const UNSEEN_FAILURE = 'unreachable';
 
 type Working = Agent & { readonly work: Work };
 
@@ -19,10 +25,12 @@ const isWorking = (agent: Agent): agent is Working => agent.work !== undefined;
 const isTooLong = (text: string): boolean => new TextEncoder().encode(text).length > TEXT_BYTES_MAX;
 
 /** A turn as it is compared. */
-export const plainTurn = <Said extends Fields>(turn: Said): Said =>
-  turn['role'] === 'tool' && typeof turn['content'] === 'string' && turn['content'].startsWith('error: ')
-    ? { ...turn, content: AN_ERROR }
-    : turn;
+export function plainTurn<Said extends Fields>(turn: Said): Said {
+  const { role, content } = turn;
+  if (role !== 'tool' || typeof content !== 'string') return turn;
+  if (content.startsWith('error: ')) return { ...turn, content: AN_ERROR };
+  return content.length > LONG_RESULT_CHARACTERS ? { ...turn, content: `${content.slice(0, KEPT_CHARACTERS)}... (long)` } : turn;
+}
 
 const saying = <Some extends Agent>(agent: Some, role: Turn['role'], content: string): Some => ({
   ...agent,
@@ -54,6 +62,10 @@ function afterModel(agent: Working, { type, text, name, arguments: given }: Fiel
   if (type === 'text' && typeof text === 'string') {
     return isTooLong(text) ? ended(agent, null, 'model-too-large') : ended(saying(agent, 'assistant', text), text, null);
   }
+  if (type === 'cut' && typeof text === 'string') {
+    return text === '' ? ended(agent, null, 'model-cut') : ended(saying(agent, 'assistant', text), text, 'model-cut');
+  }
+  if (type === 'empty') return ended(agent, null, 'model-empty');
   if (type !== 'tool-call' || typeof name !== 'string') return ended(agent, null, 'model-malformed');
   const args = given ?? {};
   if (isTooLong(JSON.stringify(args))) return ended(agent, null, 'model-too-large');
@@ -64,44 +76,71 @@ function afterModel(agent: Working, { type, text, name, arguments: given }: Fiel
   return afterResult({ ...calling, ...use.changes, work: agent.work }, use.result, use.waits === true ? 2 : 1);
 }
 
-function afterTool(agent: Working, { service }: ToolRequest, body: Fields): Agent {
-  const value = service === 'tools' ? body['content'] : body;
-  if (value === undefined) return ended(agent, null, `${service}-malformed`);
-  const content = `${body['isError'] === true ? 'error: ' : ''}${JSON.stringify(value)}`;
-  return isTooLong(content) ? ended(agent, null, `${service}-too-large`) : afterResult(agent, content, 1);
+function afterChat(agent: Working, { outcome, body }: PeerResponse): Agent {
+  if (!outcome.startsWith('status-2')) return ended(agent, null, `model-${outcome}`);
+  return isFields(body) ? afterModel(agent, body) : ended(agent, null, 'model-malformed');
 }
 
-function after(agent: Working, { outcome, body }: PeerResponse): Agent {
-  const { tool } = agent.work;
-  const service = tool?.service ?? 'model';
-  const isAnswer = outcome.startsWith('status-2') || (service === 'http' && outcome === 'status-404');
-  if (!isAnswer) return ended(agent, null, `${service}-${outcome}`);
-  if (!isFields(body)) return ended(agent, null, `${service}-malformed`);
-  return tool === undefined ? afterModel(agent, body) : afterTool(agent, tool, body);
+function resultOf(service: ToolRequest['service'], body: TraceValue): string {
+  if (!isFields(body) || body['isError'] === true) return AN_ERROR;
+  const value = service === 'tools' ? body['content'] : body;
+  return value === undefined ? AN_ERROR : JSON.stringify(value);
+}
+
+/** The model learns of every outcome that is known. */
+function afterTool(agent: Working, { service, operation, isRepeatable }: ToolRequest, { outcome, body }: PeerResponse): Agent[] {
+  const hasResponded = outcome.startsWith('status-2') || outcome === 'too-large' || (service === 'http' && outcome === 'status-404');
+  if (hasResponded) return [afterResult(agent, resultOf(service, body), 1)];
+  const learns = afterResult(agent, AN_ERROR, 1);
+  const fails = ended(agent, null, `${service}-${outcome}`);
+  if (operation === 'get') return [learns];
+  if (outcome === UNSEEN_FAILURE) return [learns, fails];
+  if (outcome !== 'refused' && !outcome.startsWith('status-4')) return [fails];
+  // Another request of a repeatable step may have taken effect.
+  return isRepeatable ? [learns, fails] : [learns];
 }
 
 /** The agent as it is, and as it may have become with these responses to its steps. */
 export function futuresOf(agent: Agent, responsesTo: (step: string) => readonly PeerResponse[]): Agent[] {
   if (!isWorking(agent)) return [agent];
-  const next = responsesTo(stepOf(agent) ?? '').map((response) => after(agent, response));
-  if (agent.work.tool?.isRepeatable === false) next.push(ended(agent, null, 'tools-interrupted'));
+  const { tool } = agent.work;
+  const responses = responsesTo(stepOf(agent) ?? '');
+  const next = responses.flatMap((response) => (tool === undefined ? [afterChat(agent, response)] : afterTool(agent, tool, response)));
+  if (tool?.isRepeatable === false) next.push(ended(agent, null, 'tools-interrupted'));
   return [agent, ...next.flatMap((one) => futuresOf(one, responsesTo))];
 }
 
+/** What the model sees of a message that has ended. One without an answer is left out, unless it has called a tool. */
+function exchangeOf({ turns }: Agent, { end }: Message): readonly Turn[] {
+  if (end === undefined) return [];
+  const said = turns.slice(end.turns[0] - 1, end.turns[1]);
+  if (end.answer !== null) return said;
+  if (said.length === 1) return [];
+  return said.at(-1)?.role === 'tool' ? [...said, NO_ANSWER] : [...said, { role: 'tool', content: AN_ERROR }, NO_ANSWER];
+}
+
+function shownTurns(agent: Agent): readonly Turn[] {
+  const current = agent.turns.slice((agent.work?.firstTurn ?? 1) - 1);
+  const newest = [...agent.messages.flatMap((message) => exchangeOf(agent, message)), ...current].slice(-TURNS_SHOWN_MAX);
+  return newest.slice(newest.findIndex(({ role }) => role === 'user'));
+}
+
 /** The request of the step at which the agent waits. */
-export function requestOf({ work, system, blocks, turns, tools }: Agent): Omit<PeerRequest, 'step'> {
+export function requestOf(agent: Agent): Omit<PeerRequest, 'step'> {
+  const { work, system, blocks, tools } = agent;
   if (work?.tool !== undefined) return { service: work.tool.service, operation: work.tool.operation, body: work.tool.body };
   const core = blocks.map(({ label, text }) => `${label}: ${text}`).join('\n');
   const own = tools.map((tool): TraceValue => Object.fromEntries(Object.entries(tool).filter(([field]) => SHOWN_OF_TOOLS.includes(field))));
-  const messages = [{ role: 'system', content: core === '' ? system : `${system}\n\n${core}` }, ...turns.slice(-TURNS_SHOWN_MAX)];
+  const messages = [{ role: 'system', content: core === '' ? system : `${system}\n\n${core}` }, ...shownTurns(agent)];
   return { service: 'model', operation: 'chat', body: { messages, tools: [...own, ...Object.keys(BUILT_IN)] } };
 }
 
-/** Leaves out of a request to the model what `requestOf` does not predict: the words of errors and of built-in tools. */
+/** Leaves out of a request to the model what `requestOf` does not predict: the words of errors, built-in tools and providers. */
 export function plainRequest(body: TraceValue): TraceValue {
   if (!isFields(body) || !Array.isArray(body['messages']) || !Array.isArray(body['tools'])) return body;
   const nameOf = (tool: TraceValue): TraceValue =>
     isFields(tool) && typeof tool['name'] === 'string' && Object.hasOwn(BUILT_IN, tool['name']) ? tool['name'] : tool;
-  const messages = (body['messages'] as readonly TraceValue[]).map((turn) => (isFields(turn) ? plainTurn(turn) : turn));
+  const said = ({ providerMessage: _, ...turn }: Fields): Fields => plainTurn(turn);
+  const messages = (body['messages'] as readonly TraceValue[]).map((turn) => (isFields(turn) ? said(turn) : turn));
   return { ...body, messages, tools: (body['tools'] as readonly TraceValue[]).map(nameOf) };
 }

@@ -6,17 +6,15 @@ import type { TraceValue } from '../../src/core/ports.js';
 import { canonical } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { type Agent, changed, newAgent } from './agent-model.js';
-import { futuresOf, plainTurn, requestOf, started, stepOf } from './conversation.js';
+import { futuresOf, plainTurn, requestOf, started, stepOf, UNSEEN_FAILURE } from './conversation.js';
 import { type Mismatch, mismatchOf } from './difference.js';
-import type { PeerRequest, PeerResponse } from './request-events.js';
+import { type PeerRequest, type PeerResponse, stepNameOf } from './request-events.js';
 import { type Answer, COMMANDS, type Fields, isFields, LONG_TEXT, named, PROFILES, type Request } from './request.js';
 import { type Files, run } from './sandbox-model.js';
+import { hasEarlierExchanges, mismatchOfShortened, REJECTIONS } from './shortening.js';
 
 type Asking<Action extends Request['action']> = Request & { readonly action: Action };
 type Change = Asking<'create' | 'update' | 'delete' | 'send'>;
-
-/** The outcome of a request that has failed on its way, where the model cannot see how. */
-export const UNSEEN_FAILURE = 'unreachable';
 
 /** After these, even a tool that is not repeatable is called again. */
 const WITHOUT_EFFECT: readonly string[] = ['refused', 'status-429'];
@@ -59,7 +57,11 @@ export class ReferenceModel {
   /** By target. A message has its answer at once, since the agent may begin before its sender hears of it. */
   readonly #open = new Map<string, { readonly request: Request; readonly expected: Answer | undefined }>();
   /** By step. */
-  readonly #requests = new Map<string, Omit<PeerRequest, 'step'>>();
+  readonly #requests = new Map<string, PeerRequest>();
+  /** Steps whose conversation the model has rejected. */
+  readonly #rejected = new Set<string>();
+  /** Idempotency keys of requests with earlier exchanges. Their rejection must not end the message. */
+  readonly #shortenable = new Set<string>();
   /** The first request of a step may be so late that the step has been given up. These are the agents that may have been at it. */
   readonly #passed = new Map<string, Set<Agent>>();
   readonly #responses = new Map<string, PeerResponse[]>();
@@ -94,7 +96,10 @@ export class ReferenceModel {
   }
 
   /** An agent asks a service. `body` has gone through `plainRequest`. */
-  asks({ step, ...request }: PeerRequest): Mismatch | undefined {
+  asks(keyed: PeerRequest): Mismatch | undefined {
+    const { step: key, ...request } = keyed;
+    const step = stepNameOf(key);
+    if (request.service === 'model' && hasEarlierExchanges(request.body)) this.#shortenable.add(key);
     const [id = ''] = step.split('/');
     const what = `the request of ${id} to the service ${request.service}`;
     // A node may repeat a step long after another has finished it.
@@ -105,8 +110,9 @@ export class ReferenceModel {
     const futures = first === undefined ? this.#futuresOf(id) : [];
     const tools = [...(this.#passed.get(step) ?? [])].map(({ work }) => work?.tool);
     if (tools.length > 0 && tools.every((tool) => tool?.isRepeatable === false)) this.#spent.add(step);
-    if (first !== undefined) return mismatchOf(`${what}, like the first one of its step,`, first, request);
-    this.#requests.set(step, request);
+    if (first !== undefined && first.step !== key && this.#rejected.has(step)) return mismatchOfShortened(what, first.body, request.body);
+    if (first !== undefined) return mismatchOf(`${what}, like the first one of its step,`, first, keyed);
+    this.#requests.set(step, keyed);
     const waiting = futures.filter((agent) => stepOf(agent) === step);
     if (waiting.length > 0) return this.#narrow(id, waiting, (agent) => mismatchOf(what, requestOf(agent), request));
     const late = [...(this.#passed.get(step) ?? [])].map((agent) => mismatchOf(what, requestOf(agent), request));
@@ -118,7 +124,12 @@ export class ReferenceModel {
     };
   }
 
-  responds(response: PeerResponse): void {
+  responds(keyed: PeerResponse): void {
+    const response = { ...keyed, step: stepNameOf(keyed.step) };
+    if (REJECTIONS.includes(response.outcome) && this.#requests.get(response.step)?.service === 'model') {
+      this.#rejected.add(response.step);
+      if (this.#shortenable.has(keyed.step)) return;
+    }
     if (WITHOUT_EFFECT.includes(response.outcome)) this.#spent.delete(response.step);
     const known = getOrInsert(this.#responses, response.step, () => []);
     if (!known.some((one) => canonical(one) === canonical(response))) known.push(response);

@@ -4,7 +4,7 @@ import type { TraceValue } from '../../src/core/ports.js';
 import type { Sentences } from '../../src/core/trace.js';
 import type { Answer, Request } from './request.js';
 
-/** `step` is the idempotency key of the request, which names agent, incarnation, message and step. */
+/** `step` is the idempotency key of the request, which begins with agent, incarnation, message and step. */
 export type PeerRequest = { readonly step: string; readonly service: string; readonly operation: string; readonly body: TraceValue };
 /** `outcome` is `status-200` or the like, or the code of a failure. `body` is null unless it is JSON. */
 export type PeerResponse = { readonly step: string; readonly outcome: string; readonly body: TraceValue };
@@ -15,7 +15,20 @@ export type RequestEventBody =
   | ({ readonly type: 'outside.request'; readonly actor: string } & PeerRequest)
   | ({ readonly type: 'outside.response'; readonly actor: string } & PeerResponse);
 
-const SENTENCES: Sentences<RequestEventBody> = {
+/** `unmet` is a demand of the provider. `earlyMicros` is what remains of its `Retry-After`. */
+export type ProviderEvent = {
+  readonly type: 'provider.verdict';
+  readonly actor: string;
+  readonly step: string;
+  readonly unmet: string | null;
+  readonly earlyMicros: number;
+};
+
+/** An idempotency key without its random part. */
+export const stepNameOf = (key: string): string => key.split('/', 4).join('/');
+
+const SENTENCES: Sentences<RequestEventBody | ProviderEvent> = {
+  'provider.verdict': ({ step, unmet }) => `the provider checks step ${step}: ${unmet === null ? 'well-formed' : `expected that ${unmet}`}`,
   'user.request': ({ request: { target, action, key, ...rest } }) =>
     `asks ${target}: ${action}${Object.keys(rest).length === 0 ? '' : ` ${JSON.stringify(rest)}`}${key === '' ? '' : ` under the key ${key}`}`,
   'user.answer': ({ target, answer }) => `gets from ${target}: ${'refused' in answer ? answer.refused : JSON.stringify(answer.result)}`,

@@ -59,6 +59,7 @@ const OF_OWN_WORKLOADS = [
   'alarms-match-troubles',
   'settings-are-kept',
   'requests-follow-the-model',
+  'provider-rules-are-kept',
   'claims-know-their-past',
   'doubt-has-a-cause',
   'errors-tell-the-truth',

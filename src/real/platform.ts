@@ -16,7 +16,7 @@ import {
   SandboxError,
   type Services,
 } from '../core/ports.js';
-import { ChatCompletions } from './chat-completions.js';
+import { ChatCompletions } from '../chat/chat-completions.js';
 import { RealClock } from './clock.js';
 import { watchCluster } from './cluster-watch.js';
 import { openFoundationDatabase } from './fdb-database.js';

@@ -1,0 +1,19 @@
+/** The bodies with which providers reject a request. */
+import type { ErrorObject } from 'openai/resources/shared';
+import type { ProviderTraits } from './traits.js';
+
+export const errorOf = (code: string, message: string): { readonly error: ErrorObject } => ({
+  error: { code, message, param: null, type: 'invalid_request_error' },
+});
+
+const TOO_LONG = 'the messages do not fit into the context';
+
+/** All have status 400, and no field is common to them. */
+export const OVERFLOWS: Readonly<Record<ProviderTraits['overflow'], object>> = {
+  // https://github.com/crmne/ruby_llm/pull/642
+  openai: errorOf('context_length_exceeded', TOO_LONG),
+  // As llama-server responds in `model-contract.test.ts`.
+  'llama.cpp': { error: { code: 400, message: TOO_LONG, type: 'exceed_context_size_error' } },
+  // It has no code for this: https://github.com/anomalyco/opencode/pull/17763
+  vllm: { object: 'error', message: TOO_LONG, type: 'BadRequestError', param: null, code: 400 },
+};

@@ -1,0 +1,81 @@
+/**
+ * A server of chat completions in front of the simulator's scripted model. It rejects what real providers reject, and reports each mistake
+ * of its client. It runs at the client's end of the simulated network, so it knows that its `Retry-After` has arrived.
+ */
+import type { ChatCompletionCreateParamsNonStreaming as ChatRequest } from 'openai/resources/chat/completions';
+import type { ProviderEvent } from '../../../invariants/requests/request-events.js';
+import { isFields } from '../../../invariants/requests/request.js';
+import type { Micros, Platform, Random, ServiceRequest, ServiceResponse, Services } from '../../../src/core/ports.js';
+import { SECOND } from '../../../src/core/time.js';
+import { fromUtf8, utf8 } from '../../../src/kelpie/values/json.js';
+import { aboutStep, jsonIn } from '../watched-services.js';
+import { CHARACTERS_PER_TOKEN, completionOf } from './completions.js';
+import { errorOf, OVERFLOWS } from './rejections.js';
+import { callsOf, functionsOf, unmetDemand } from './rules.js';
+import type { ProviderTraits } from './traits.js';
+
+type Surroundings = Pick<Platform, 'services' | 'clock' | 'random' | 'tracer'>;
+
+const PLAIN_RESPONSE_BYTES_MAX = 65_536;
+
+const responseOf = (status: number, body: object, headers: ServiceResponse['headers'] = {}): ServiceResponse => ({
+  status,
+  headers,
+  body: utf8(JSON.stringify(body)),
+});
+
+/** The scripted model counts results, and knows only of the first call of each message. */
+function plainRequestOf(request: ChatRequest): object {
+  const messages = request.messages.filter(({ role }, at) => role !== 'tool' || callsOf(request.messages[at - 1]).length > 0);
+  return { messages: messages.map(({ role, content }) => ({ role, content })), tools: functionsOf(request).map(({ name }) => ({ name })) };
+}
+
+export class StrictProvider implements Services {
+  readonly #around: Surroundings;
+  readonly #traits: ProviderTraits;
+  readonly #random: Random;
+  /** By idempotency key, on the client's monotonic clock. */
+  readonly #limitedUntil = new Map<string, Micros>();
+
+  constructor(around: Surroundings, traits: ProviderTraits) {
+    this.#around = around;
+    this.#traits = traits;
+    this.#random = around.random.fork('provider');
+  }
+
+  async call(request: ServiceRequest): Promise<ServiceResponse> {
+    const { services, clock, tracer } = this.#around;
+    if (request.service !== 'model') return services.call(request);
+    if (request.operation !== 'chat/completions') return responseOf(404, errorOf('unknown_url', `no route ${request.operation}`));
+    const chat = JSON.parse(fromUtf8(request.body)) as ChatRequest;
+    const about = aboutStep(request);
+    const unmet = unmetDemand(chat, this.#traits.traits) ?? null;
+    const now = clock.monotonicMicros();
+    const earlyMicros = Math.max(0, (this.#limitedUntil.get(about.step) ?? now) - now);
+    tracer.emit({ type: 'provider.verdict', ...about, unmet, earlyMicros } satisfies ProviderEvent);
+    if (unmet !== null) return responseOf(400, errorOf('invalid_request', `expected that ${unmet}`));
+    const response = this.#rejection(chat, about.step) ?? (await this.#complete(request, chat));
+    // RFC 9110, section 10.2.3. Faults send the header too.
+    const seconds = response.headers['retry-after'];
+    if (seconds === undefined) this.#limitedUntil.delete(about.step);
+    else this.#limitedUntil.set(about.step, clock.monotonicMicros() + Number(seconds) * SECOND);
+    return response;
+  }
+
+  /** For what a client cannot know beforehand. */
+  #rejection({ messages }: ChatRequest, key: string): ServiceResponse | undefined {
+    const { traits, contextTokens, overflow } = this.#traits;
+    if (JSON.stringify(messages).length > CHARACTERS_PER_TOKEN * contextTokens) return responseOf(400, OVERFLOWS[overflow]);
+    if (!traits.includes('rate-limits') || this.#limitedUntil.has(key) || !this.#random.chance(1, 16)) return undefined;
+    return responseOf(429, errorOf('rate_limit_exceeded', 'too many requests'), { 'retry-after': this.#random.pick(['1', '60']) });
+  }
+
+  async #complete(request: ServiceRequest, chat: ChatRequest): Promise<ServiceResponse> {
+    const body = utf8(JSON.stringify(plainRequestOf(chat)));
+    const response = await this.#around.services.call({ ...request, operation: 'chat', body, responseBytesMax: PLAIN_RESPONSE_BYTES_MAX });
+    const answer = jsonIn(response.body);
+    if (response.status !== 200 || !isFields(answer)) return response;
+    const tokensMax = chat.max_completion_tokens ?? Number.POSITIVE_INFINITY;
+    return responseOf(200, completionOf(answer, chat.model, { traits: this.#traits.traits, random: this.#random, tokensMax }));
+  }
+}
