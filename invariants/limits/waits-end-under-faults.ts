@@ -13,7 +13,7 @@ import type { Checker, Invariant, ViolationDetails } from '../../src/core/invari
 const BACK_OFF_MICROS: Micros = 1_000_000;
 /** The default of `attemptMicros`. A client that learns the incarnation of the node sends again and waits once more. */
 const SILENCE_MICROS: Micros = 2 * 5_000_000;
-/** The pause before the next request to a service doubles from the first value to the second, which also limits `Retry-After`. */
+/** The pause before the next request to a service doubles from the first value to the second. `Retry-After` adds to it. */
 const PEER_PAUSE_MICROS = [500_000, 20_000_000] as const;
 /** At its deadline a call may still look for its outcome, begin a trial, commit, and end the trial. */
 const TRANSACTIONS_AFTER_DEADLINE = 4;
@@ -84,6 +84,7 @@ class WaitsEndUnderFaultsChecker implements Checker {
         return body.tries > 1 ? this.#atMost(event, `conflict ${body.actor} ${body.token}`, 'pauses after a conflict', bound) : undefined;
       }
       case 'peer.answer':
+      case 'peer.wait':
         return nodes.begin(event, `peer ${body.key}`);
       case 'peer.call':
         return body.attempt > 1 ? this.#judgePeerPause(event, `peer ${body.key}`, body.attempt) : undefined;
@@ -97,8 +98,10 @@ class WaitsEndUnderFaultsChecker implements Checker {
     const before = this.#nodes.begun(event, key);
     const answer = before === undefined ? undefined : bodyOf(before);
     const [min, max] = PEER_PAUSE_MICROS;
+    // Up to 0.7.0, no event shows the header, and the longest pause limits it.
     const mayHaveHeader = answer?.type === 'peer.answer' && answer.outcome.startsWith('status-');
-    const value = mayHaveHeader ? max : Math.min(max, min * 2 ** (attempt - 2));
+    const askedMicros = answer?.type === 'peer.wait' ? answer.askedMicros : 0;
+    const value = mayHaveHeader ? max : askedMicros + Math.min(max, min * 2 ** (attempt - 2));
     return this.#atMost(event, key, 'pauses before it calls a service again', { setting: 'the longest pause', value });
   }
 
@@ -129,6 +132,7 @@ export const waitsEndUnderFaults: Invariant<EventBody> = {
     'rollback',
     'invoke.start',
     'peer.answer',
+    'peer.wait',
     'peer.call',
   ],
   start: () => new WaitsEndUnderFaultsChecker(),

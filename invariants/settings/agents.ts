@@ -27,6 +27,8 @@ const modelCallsAreRepeated: Rule = {
         if (service === 'model') highest.set(message, Math.max(attempt, highest.get(message) ?? 0));
         return undefined;
       },
+      // No attempt may follow before the time that the model has named.
+      'peer.wait': ({ key, isTooLong }) => void (isTooLong && highest.set(key.slice(0, key.lastIndexOf('/')), Number.POSITIVE_INFINITY)),
       'message.end': ({ actor, incarnation, message, code }) =>
         WORTH_REPEATING.test(code?.replace(/^model-/, '') ?? '') ? highest.get(`${idOf(actor)}/${incarnation}/${message}`) : undefined,
     }));

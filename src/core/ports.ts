@@ -31,6 +31,11 @@ export interface Clock {
   sleep(micros: Micros): Promise<void>;
   /** Calls back once, when at least `micros` have passed on the monotonic clock. */
   after(micros: Micros, callback: () => void): Timer;
+  /**
+   * Runs synchronous work without side effects, or stops it after about `micros` and returns undefined. Simulated clocks lack this, since
+   * work takes none of their time.
+   */
+  computeWithin?<T>(micros: Micros, work: () => T): T | undefined;
 }
 
 /** Randomness. Every decision is an integer or a ratio of integers, so that it is the same on every machine. */

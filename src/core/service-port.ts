@@ -39,4 +39,6 @@ export class ServiceError extends Error {
 
 export interface Services {
   call(request: ServiceRequest): Promise<ServiceResponse>;
+  /** Whether a service of this name is configured. Without this method, all are taken to be. */
+  has?(service: string): boolean;
 }

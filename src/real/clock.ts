@@ -1,6 +1,7 @@
 /** The Clock port on the host: wall clock, monotonic clock, and the timers of Node.js. */
 import type { Clock, Micros, Timer } from '../core/ports.js';
 import { TIMER_MILLIS_MAX } from '../core/time.js';
+import { computeWithin } from './time-limit.js';
 
 export class RealClock implements Clock {
   wallMicros(): Micros {
@@ -9,6 +10,10 @@ export class RealClock implements Clock {
 
   monotonicMicros(): Micros {
     return Number(process.hrtime.bigint() / 1_000n);
+  }
+
+  computeWithin<T>(micros: Micros, work: () => T): T | undefined {
+    return computeWithin(micros, work);
   }
 
   sleep(micros: Micros): Promise<void> {

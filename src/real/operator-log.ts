@@ -104,6 +104,16 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
       text: `the background work ${String(work)} failed${subject} (${String(why)}); if this goes on, remove the cause that the field error names`,
     };
   },
+  'peer.fail': ({ actor, code: why }) => ({
+    level: 'warn',
+    topic: `peer ${String(why)}`,
+    text: `a request of ${String(actor)} failed (${String(why)}); the field error has the reason`,
+  }),
+  'peer.shorten': ({ actor }) => ({
+    level: 'warn',
+    topic: 'shortened conversation',
+    text: `the model rejected the conversation of ${String(actor)}, and gets a shorter one; the field error has its reason`,
+  }),
   'primary.elect': () => ({ level: 'info', text: 'this node is the primary now' }),
   'reminder.fail': ({ actor, name, code: why, failures }) => ({
     level: 'warn',

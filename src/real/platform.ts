@@ -17,6 +17,7 @@ import {
   type Services,
 } from '../core/ports.js';
 import { ChatCompletions } from '../chat/chat-completions.js';
+import { configuredServices } from './configured-services.js';
 import { RealClock } from './clock.js';
 import { watchCluster } from './cluster-watch.js';
 import { openFoundationDatabase } from './fdb-database.js';
@@ -222,7 +223,8 @@ function isHeader(name: string, value: string): boolean {
 }
 
 function httpServices(config: NodeConfig, clock: RealClock): Services {
-  const plain = new HttpServices({ services: serviceAddresses(config), clock });
+  const services = serviceAddresses(config);
+  const plain = new HttpServices({ services, clock });
   const { model } = config.services;
-  return model?.kind === 'openai' ? new ChatCompletions(plain, model) : plain;
+  return configuredServices(model?.kind === 'openai' ? new ChatCompletions(plain, model) : plain, services);
 }

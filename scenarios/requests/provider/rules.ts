@@ -62,7 +62,11 @@ const RULES: readonly Rule[] = [
   // The templates of Mistral: https://github.com/vllm-project/vllm/issues/6862, https://github.com/SWE-agent/mini-swe-agent/issues/759
   { demand: 'user and assistant alternate, apart from tool calls and results', trait: 'alternating-turns', holds: turnsAlternate },
   // Mistral: https://github.com/anomalyco/opencode/issues/1680
-  { demand: 'the id of a tool call has nine letters or digits', trait: 'short-ids', holds: everyCall(({ id }) => /^[a-z\d]{9}$/i.test(id)) },
+  {
+    demand: 'the id of a tool call has nine letters or digits',
+    trait: 'short-ids',
+    holds: everyCall(({ id }) => /^[a-z\d]{9}$/i.test(id)),
+  },
   // Gemini 3: https://github.com/microsoft/vscode/issues/313019
   {
     demand: 'a tool call comes back with its signature',

@@ -1,6 +1,6 @@
 /** The actor behind an agent. It dispatches calls to the agent's operations. */
 import type { AgentEvent, MemoryEvent } from '../events/kelpie-events.js';
-import type { Micros } from '../../core/ports.js';
+import type { Clock, Micros } from '../../core/ports.js';
 import type { Actor, ActorContext } from '../actor/actor.js';
 import type { ClusterClock } from '../storage/cluster-clock.js';
 import { KelpieError } from '../values/errors.js';
@@ -15,6 +15,7 @@ import type { AgentAccess, AgentOperation } from './operations.js';
 /** What the actors of agents use of their node. */
 export interface AgentHost {
   readonly parts: AgentParts;
+  readonly clock: Clock;
   /** Undefined until the node serves. */
   readonly clusterClock: ClusterClock | undefined;
   /** Shortest time for which idempotency keys are kept. */
@@ -58,6 +59,7 @@ export class AgentActor implements Actor<AgentState | null | undefined> {
     const host = this.#host;
     return {
       ctx,
+      clock: host.clock,
       memory: new AgentMemory(ctx.kv, () => ctx.wallMicros(), host.parts.memory),
       keys: this.#keys,
       emit: (event) => host.emit(event),

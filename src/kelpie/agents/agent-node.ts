@@ -1,6 +1,6 @@
 /** The agents of one node. Pass `actors` to the node as actor types, and the object itself as a service. */
 import type { AgentEvent, MemoryEvent } from '../events/kelpie-events.js';
-import type { Micros, Platform } from '../../core/ports.js';
+import type { Clock, Micros, Platform } from '../../core/ports.js';
 import type { ActorType } from '../actor/actor.js';
 import type { ClusterClock } from '../storage/cluster-clock.js';
 import { Emitter } from '../emitter.js';
@@ -16,6 +16,7 @@ import { StepDriver } from './step-driver.js';
 export class AgentNode implements NodeService<AgentParts & ReadParts>, AgentHost {
   readonly name = 'agents';
   readonly parts: AgentParts;
+  readonly clock: Clock;
   readonly keptMicros: Micros;
   readonly actors: readonly ActorType[];
   readonly #emitter: Emitter;
@@ -26,6 +27,7 @@ export class AgentNode implements NodeService<AgentParts & ReadParts>, AgentHost
   constructor(platform: Platform, parts: AgentParts, changes: Partial<AgentOptions> = {}) {
     const options = agentOptions(changes);
     this.parts = parts;
+    this.clock = platform.clock;
     this.keptMicros = options.keptMicros;
     this.#emitter = new Emitter(platform.tracer);
     this.#driver = new StepDriver(options);

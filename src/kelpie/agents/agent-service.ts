@@ -70,6 +70,7 @@ export interface MessageTurn {
 export interface MessageOutcome {
   readonly message: number;
   readonly status: 'done' | 'failed';
+  /** A message that has failed with `model-cut` has the beginning of its answer, if there is one. */
   readonly answer: string | null;
   readonly error: { readonly code: string; readonly message: string } | null;
   readonly iterations: number;

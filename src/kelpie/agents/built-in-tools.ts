@@ -1,5 +1,6 @@
 /** The tools that every agent has, as the model sees them. `memory-tools.ts` and `loop.ts` carry them out. */
-import { AGENT_PAUSE_MICROS_MAX } from './agent-state.js';
+import type { Json } from '../values/json.js';
+import { AGENT_PAUSE_MICROS_MAX, type AgentTool } from './agent-state.js';
 import { integer, type JsonSchema, type ModelTool, objectSchema, text } from './tool-schemas.js';
 import { SECOND } from '../../core/time.js';
 import { ignoredField, reportIgnored } from '../../core/ignored-input.js';
@@ -9,6 +10,12 @@ const KEY = text('Name of the value');
 
 /** The service decides which arguments it takes. */
 const httpTool = (name: string, description: string): Required<ModelTool> => ({ name, description, parameters: { type: 'object' } });
+
+const HTTP_TOOLS = [
+  httpTool('http_get', 'Reads from the HTTP service.'),
+  httpTool('http_put', 'Writes to the HTTP service.'),
+  httpTool('http_delete', 'Deletes from the HTTP service.'),
+];
 
 export const BUILT_IN_TOOLS: readonly Required<ModelTool>[] = [
   {
@@ -45,9 +52,7 @@ export const BUILT_IN_TOOLS: readonly Required<ModelTool>[] = [
     description: 'Adds to a number that is stored for this task, and returns the sum.',
     parameters: objectSchema({ key: KEY, by: integer('What to add', -1_000_000, 1_000_000) }),
   },
-  httpTool('http_get', 'Reads from the HTTP service.'),
-  httpTool('http_put', 'Writes to the HTTP service.'),
-  httpTool('http_delete', 'Deletes from the HTTP service.'),
+  ...HTTP_TOOLS,
   {
     name: 'pause_heartbeats',
     description: 'Waits before you go on.',
@@ -68,6 +73,13 @@ export function checkOwnTools(tools: readonly ModelTool[]): void {
     const message = `tools: every agent has a built-in tool ${name}, which gets the calls of this name; leave this one out, or rename it`;
     reportIgnored([ignoredField('tools', name, message)]);
   }
+}
+
+/** The tools that can run without the `lacking` services. Built-in ones have only their names, since the driver knows the rest. */
+export function offeredTools(own: readonly AgentTool[], lacking: readonly Json[]): readonly ModelTool[] {
+  const usable = own.filter(({ name, program }) => !BY_NAME.has(name) && !lacking.includes(program === undefined ? 'tools' : 'sandbox'));
+  const builtIn = BUILT_IN_TOOLS.filter((tool) => !(HTTP_TOOLS.includes(tool) && lacking.includes('http')));
+  return [...usable.map(({ repeatable: _, program: __, ...shown }) => shown), ...builtIn.map(({ name }) => ({ name }))];
 }
 
 /** The tool with its description and schema. */

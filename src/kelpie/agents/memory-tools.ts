@@ -9,6 +9,8 @@ const emitChange = ({ ctx, emit }: AgentAccess, change: Pick<MemoryEvent, 'tier'
   emit({ type: 'memory.change', actor: ctx.actor.key, request: ctx.request, ...change });
 
 const TTL_MICROS_MAX = Number.MAX_SAFE_INTEGER / 4;
+/** Each word is looked for in a whole page of passages before other work gets a turn. */
+const QUERY_WORDS_MAX = 256;
 
 const MEMORY_TOOLS: Readonly<Record<string, (access: AgentAccess, args: Fields) => Promise<Json>>> = {
   async memory_set(access, args) {
@@ -29,7 +31,9 @@ const MEMORY_TOOLS: Readonly<Record<string, (access: AgentAccess, args: Fields) 
     return id;
   },
   async archival_search(access, args) {
-    const found = await access.memory.archival.search(textField(args, 'query'), { limit: 5 });
+    const query = textField(args, 'query');
+    if (query.split(/\s+/).length > QUERY_WORDS_MAX) throw new KelpieError('too-large', `query may have at most ${QUERY_WORDS_MAX} words`);
+    const found = await access.memory.archival.search(query, { limit: 5 });
     return found.map(({ id, text }) => ({ id, text: text.slice(0, 1_000) }));
   },
   async working_set(access, args) {

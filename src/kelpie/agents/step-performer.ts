@@ -1,5 +1,4 @@
 /** Carries out one step of an agent: a request to its model, a tool call, a pause, or a message to another agent. */
-import type { AgentEvent } from '../events/kelpie-events.js';
 import type { Micros } from '../../core/ports.js';
 import { KelpieError } from '../values/errors.js';
 import type { ActorRef } from '../values/ids.js';
@@ -7,8 +6,10 @@ import type { Json } from '../values/json.js';
 import { type CommandOutcome, outcomeText, sandboxRef } from '../sandboxes/commands.js';
 import type { AgentOptions } from './agent-options.js';
 import { agentRef, fieldsOf } from './agent-state.js';
-import type { ModelRequest, Next, Outcome, Todo } from './loop.js';
-import { askModel, askTool, type PeerAccess } from './peers.js';
+import { isRepeatable, type ModelRequest, type Next, type Outcome, type Todo } from './steps.js';
+import { askModel } from './model-step.js';
+import type { PeerAccess } from './peers.js';
+import { askTool } from './tool-step.js';
 import type { Access, DriverCalls } from './driver-calls.js';
 
 export type Step = Extract<Next, { readonly kind: 'step' }>;
@@ -40,8 +41,9 @@ export class StepPerformer {
     switch (todo.kind) {
       case 'model': {
         const { incarnation, message, step: number } = step;
+        const lacks = lackingServices(access, sandboxOf(agent, incarnation));
         try {
-          const request = await this.#calls.agent(access, agent, 'context', { incarnation, message, step: number }, false);
+          const request = await this.#calls.agent(access, agent, 'context', { incarnation, message, step: number, lacks }, false);
           return await askModel(this.#peers(access, agent, step), request as unknown as ModelRequest);
         } catch (error) {
           if (error instanceof KelpieError && error.code === 'not-found') return 'past';
@@ -49,13 +51,13 @@ export class StepPerformer {
         }
       }
       case 'tool':
-        if (step.resumed && !todo.repeatable) {
+        if (step.resumed && !isRepeatable(todo)) {
           const message = `a call of ${todo.service} was interrupted; it may have been done, and is not one that may be repeated`;
           return { kind: 'failed', code: `${todo.service}-interrupted`, message };
         }
         return todo.service === 'sandbox'
           ? this.#runInSandbox(access, agent, step, todo.body)
-          : askTool(this.#peers(access, agent, step), todo);
+          : askTool(this.#peers(access, agent, step), todo, step.resumed);
       case 'pause': {
         const { clock } = access.runtime.platform;
         const until = clock.monotonicMicros() + Math.min(todo.micros, Math.max(0, todo.untilMicros - clock.wallMicros()));
@@ -68,11 +70,23 @@ export class StepPerformer {
     }
   }
 
-  #peers({ runtime }: Access, agent: string, step: Step): PeerAccess {
-    const { services, clock, random } = runtime.platform;
-    const { peerMicros, peerTries } = this.#options;
-    const emit = (event: AgentEvent): void => runtime.emitter.emit(event);
-    return { services, clock, random, actor: agentRef(agent).key, key: keyOf(agent, step), peerMicros, peerTries, emit };
+  #peers(access: Access, agent: string, step: Step): PeerAccess {
+    const { platform, emitter } = access.runtime;
+    const { services, clock, random } = platform;
+    const key = keyOf(agent, step);
+    const idempotencyKey = 'nonce' in step.todo ? `${key}/${step.todo.nonce}` : key;
+    const wait = (micros: Micros): Promise<void> => this.#waitForPeer(access, micros);
+    return { services, clock, random, emitter, options: this.#options, actor: agentRef(agent).key, key, idempotencyKey, wait };
+  }
+
+  /** A stopping node gives the step back, unless the wait ends within its drain. */
+  async #waitForPeer(access: Access, micros: Micros): Promise<void> {
+    const { clock } = access.runtime.platform;
+    const until = clock.monotonicMicros() + micros;
+    await this.#drain.pause(access, micros);
+    const leftMicros = until - clock.monotonicMicros();
+    if (this.#drain.hasBegun() && leftMicros > this.#options.drainMicros) throw stopping();
+    if (leftMicros > 0) await clock.sleep(leftMicros);
   }
 
   /** Runs a program in the sandbox of the agent, once for this step. The model gets to see failures of the program. */
@@ -134,10 +148,15 @@ export class StepPerformer {
   }
 }
 
+function lackingServices({ runtime, dispatcher }: Access, sandbox: ActorRef): readonly string[] {
+  const unknown = ['tools', 'http'].filter((service) => runtime.platform.services.has?.(service) === false);
+  return dispatcher.serves(sandbox) ? unknown : [...unknown, 'sandbox'];
+}
+
 /** An agent that is created again gets another sandbox. */
 export const sandboxOf = (agent: string, incarnation: string): ActorRef => sandboxRef(`${agent}.${incarnation}`);
 
 export const stopping = (): KelpieError => new KelpieError('shutting-down', 'this node is shutting down');
 
-/** Name of a step, unique over all agents. It is the key of its journal entry and its idempotency key at peers. */
+/** Name of a step, unique over all agents. It is the key of its journal entry and the beginning of its idempotency key at peers. */
 export const keyOf = (agent: string, { incarnation, message, step }: Step): string => `${agent}/${incarnation}/${message}/${step}`;

@@ -1,5 +1,6 @@
 /** What models learn of tools: a description, and a JSON schema of the arguments. */
 import { Validator } from '@cfworker/json-schema';
+import type { Clock, Micros } from '../../core/ports.js';
 import { KelpieError } from '../values/errors.js';
 import { checkTextBytes, type Json } from '../values/json.js';
 import { messageOf } from '../../core/values.js';
@@ -18,6 +19,8 @@ const SCHEMA_BYTES_MAX = 8_192;
 const DIALECT = '2020-12';
 /** Problems that the model gets to see at once. */
 const PROBLEMS_SHOWN = 3;
+const CHECK_MICROS_MAX: Micros = 100_000;
+const TOO_SLOW = 'they take too long to check; probably a string does not match its pattern or format';
 
 /** A schema for an object with these fields. Those in `optional` may be left out. */
 export const objectSchema = (properties: Readonly<Record<string, JsonSchema>>, ...optional: readonly string[]): JsonSchema => ({
@@ -62,4 +65,11 @@ export function misfit(schema: JsonSchema, given: Json): string | undefined {
     // Such as a reference to nothing, which shows only when a value leads there.
     return `the schema is wrong: ${messageOf(error)}`;
   }
+}
+
+/** Like `misfit`. A pattern, a format or a recursive schema can take exponential time on what a model writes, and would block the node. */
+export function misfitInTime(schema: JsonSchema, given: Json, clock: Clock): string | undefined {
+  if (clock.computeWithin === undefined) return misfit(schema, given);
+  const checked = clock.computeWithin(CHECK_MICROS_MAX, () => ({ problem: misfit(schema, given) }));
+  return checked === undefined ? TOO_SLOW : checked.problem;
 }

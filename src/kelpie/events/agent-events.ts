@@ -126,7 +126,7 @@ export type AgentEvent =
       readonly code: string | null;
       readonly iterations: number;
     }
-  /** A request to a peer for a step. `key` is its idempotency key, `attempt` counts from 1. */
+  /** A request to a peer for a step. `key` names the step, and `attempt` counts from 1. */
   | {
       readonly type: 'peer.call';
       readonly actor: ActorName;
@@ -144,6 +144,18 @@ export type AgentEvent =
       readonly attempt: number;
       readonly outcome: string;
     }
+  /** A service has sent `Retry-After`. `isTooLong`: the step fails instead of waiting. */
+  | {
+      readonly type: 'peer.wait';
+      readonly actor: ActorName;
+      readonly key: string;
+      readonly askedMicros: Micros;
+      readonly isTooLong: boolean;
+    }
+  /** The model has rejected a conversation, and gets a shorter one of so many `turns`. */
+  | { readonly type: 'peer.shorten'; readonly actor: ActorName; readonly key: string; readonly turns: number }
+  /** A step has got no usable response, and makes no further attempt. `code` begins with the service. */
+  | { readonly type: 'peer.fail'; readonly actor: ActorName; readonly key: string; readonly code: string }
   /** An agent no longer waits for the response of another one. `key` names its step. */
   | { readonly type: 'ask.timeout'; readonly actor: ActorName; readonly key: string }
   /** The sweep has read a page of the agents with messages. `isLast`: the next page is the first again. */
@@ -170,6 +182,9 @@ export const AGENT_SENTENCES: Sentences<AgentEvent> = {
   'message.end': ({ actor, message, status, code }) => `message ${message} for ${actor} is ${status}${code === null ? '' : `: ${code}`}`,
   'peer.call': ({ service, operation, attempt }) => `calls service ${service}: ${operation}${attempt > 1 ? `, attempt ${attempt}` : ''}`,
   'peer.answer': ({ service, outcome }) => `service ${service} responds: ${outcome}`,
+  'peer.wait': ({ askedMicros, isTooLong }) => `is asked to retry after ${roughly(askedMicros)}${isTooLong ? ', which is too late' : ''}`,
+  'peer.shorten': ({ actor, turns }) => `shortens the conversation of ${actor} to ${turns} turns`,
+  'peer.fail': ({ actor, code }) => `gives up a request of ${actor}: ${code}`,
   'ask.timeout': ({ actor }) => `stops waiting for the agent that ${actor} has asked`,
   'sweep.page': ({ agents }) => `looks for abandoned messages at ${agents} agents`,
   'sweep.retired': ({ actor }) => `finds the idempotency keys of the deleted ${actor}`,
