@@ -85,6 +85,7 @@ const EXAMPLES: Examples = {
 
 /** Invariants that one event alone can violate, or a number of events that only a count knows. */
 const SHOWN_BY_ONE_EVENT: ReadonlySet<string> = new Set([
+  'provider-rules-are-kept',
   'as-good-as-before',
   'answers-fit-requests',
   'answers-under-lease',

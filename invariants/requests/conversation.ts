@@ -140,7 +140,7 @@ export function plainRequest(body: TraceValue): TraceValue {
   if (!isFields(body) || !Array.isArray(body['messages']) || !Array.isArray(body['tools'])) return body;
   const nameOf = (tool: TraceValue): TraceValue =>
     isFields(tool) && typeof tool['name'] === 'string' && Object.hasOwn(BUILT_IN, tool['name']) ? tool['name'] : tool;
-  const said = ({ providerMessage: _, ...turn }: Fields): Fields => plainTurn(turn);
+  const said = ({ providerMessage: _providerMessage, ...turn }: Fields): Fields => plainTurn(turn);
   const messages = (body['messages'] as readonly TraceValue[]).map((turn) => (isFields(turn) ? said(turn) : turn));
   return { ...body, messages, tools: (body['tools'] as readonly TraceValue[]).map(nameOf) };
 }

@@ -3,8 +3,8 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ServiceResponse } from '../core/ports.js';
 import { ChatCompletions } from './chat-completions.js';
-import { RealClock } from './clock.js';
-import { HttpServices } from './http-services.js';
+import { RealClock } from '../real/clock.js';
+import { HttpServices } from '../real/http-services.js';
 
 interface Asked {
   readonly path: string;
@@ -79,7 +79,7 @@ test('a conversation with tools becomes a request of the chat completions API', 
   const { path, headers, body: sent } = asked[0] ?? expect.fail('nothing was asked');
   expect(path).toBe('/v1/chat/completions');
   expect(headers).toMatchObject({ authorization: 'Bearer k', 'idempotency-key': 'a/1', 'content-type': 'application/json' });
-  const call = { id: 'call_3', type: 'function', function: { name: 'weather', arguments: '{"city":"Bern"}' } };
+  const call = { id: 'c3n0xxxxx', type: 'function', function: { name: 'weather', arguments: '{"city":"Bern"}' } };
   expect(sent).toEqual({
     model: 'm-1',
     temperature: 0.5,
@@ -89,7 +89,7 @@ test('a conversation with tools becomes a request of the chat completions API', 
       { role: 'system', content: 'You help.' },
       { role: 'user', content: 'Is it raining?' },
       { role: 'assistant', content: null, tool_calls: [call] },
-      { role: 'tool', tool_call_id: 'call_3', content: '"yes"' },
+      { role: 'tool', tool_call_id: 'c3n0xxxxx', content: '"yes"' },
       { role: 'assistant', content: '{"use":"this is only text"}' },
     ],
   });
@@ -105,13 +105,51 @@ test.each([
   ['empty arguments', calls(''), { type: 'tool-call', name: 'weather', arguments: {} }],
   ['long reasoning', says({ content: 'Yes.', reasoning_content: 'x'.repeat(200_000) }), { type: 'text', text: 'Yes.' }],
   ['a refusal', says({ content: null, refusal: 'I may not.' }), { type: 'text', text: 'I may not.' }],
+  ['parts', says({ content: [{ type: 'thinking' }, { type: 'text', text: 'Yes.' }] }), { type: 'text', text: 'Yes.' }],
+  ['only space', says({ content: '\n' }), { type: 'empty' }],
+  ['no tokens left', { choices: [{ finish_reason: 'length', message: { content: 'Ye' } }] }, { type: 'cut', text: 'Ye' }],
+  ['a cut call', { choices: [{ ...calls('{}').choices[0], finish_reason: 'length' }] }, { type: 'cut', text: '' }],
+  ['a filter', { choices: [{ finish_reason: 'content_filter' }] }, { type: 'cut', reason: 'finish_reason content_filter' }],
   ['no choice at all', { choices: [] }, { type: 'malformed' }],
 ])('an answer with %s', async (_, answer, expected) => {
-  expect((await chat(ask, answer)).body).toEqual(expected);
+  expect((await chat(ask, answer)).body).toMatchObject(expected);
 });
 
 test('errors and rate limits reach the agent as they are', async () => {
   const error = { error: { message: 'Rate limit reached', type: 'requests', code: 'rate_limit_exceeded' } };
   const { response, body } = await chat(ask, error, 429);
   expect([response.status, response.headers['retry-after'], body]).toEqual([429, '7', error]);
+});
+
+test('an error under status 200 gets its own status', async () => {
+  expect((await chat(ask, { error: { code: 429, message: 'busy' } })).response.status).toBe(429);
+});
+
+test('a message goes back whole to its own model, with a result for each call', async () => {
+  const call = (id) => ({ id, type: 'function', function: { name: 'weather', arguments: '{ }' }, extra_content: { signature: id } });
+  const message = { role: 'assistant', content: 'Wait.', reasoning_content: 'Hm.', tool_calls: [call('a'), call('b')] };
+  const { body } = await chat(ask, says({ ...message, refusal: null, annotations: [] }));
+  const sentWith = async (providerMessage) => {
+    const turn = { role: 'assistant', content: '{"use":"weather","arguments":{}}', providerMessage };
+    await chat({ messages: [turn, { role: 'tool', content: 'rain' }], tools: [] }, says({}));
+    return asked.at(-1).body.messages;
+  };
+  expect(await sentWith(body.providerMessage)).toEqual([
+    message,
+    { role: 'tool', tool_call_id: 'a', content: 'rain' },
+    { role: 'tool', tool_call_id: 'b', content: expect.stringContaining('not run') },
+  ]);
+  expect(await sentWith(body.providerMessage.replace('m-1', 'other'))).toEqual(await sentWith(undefined));
+});
+
+test('a tool gets a name and a schema that providers accept, and its calls have its own name', async () => {
+  const tools = [{ name: 'notes.add', parameters: { type: 'object', properties: { tags: { type: 'array' }, more: { type: 'object' } } } }];
+  await chat({ ...ask, tools }, says({}));
+  const { name, parameters } = asked.at(-1).body.tools[0].function;
+  expect(name).toMatch(/^notes_add\w+$/);
+  expect(parameters.properties).toEqual({
+    tags: { type: 'array', items: {} },
+    more: { type: 'object', properties: {}, additionalProperties: true },
+  });
+  expect((await chat({ ...ask, tools }, says({ tool_calls: [{ function: { name } }] }))).body.name).toBe('notes.add');
 });

@@ -9,6 +9,8 @@ const isRoot = process.getuid?.() === 0;
 const MAY_SKIP: readonly string[] = [
   // It has a workflow of its own.
   'FDB_CLUSTER_FILE is not set',
+  // It has a step of its own in .ci/full.
+  'the server at KELPIE_DST_LLAMA_SERVER',
   'needs a Node with Temporal',
   // Node 20 lacks it.
   'util.getCallSites',

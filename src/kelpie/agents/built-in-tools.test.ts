@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
+import { RealClock } from '../../real/clock.js';
 import type { Json } from '../values/json.js';
 import { BUILT_IN_TOOLS, described } from './built-in-tools.js';
 import { MEMORY_TOOL_NAMES } from './memory-tools.js';
-import { checkSchema, misfit, objectSchema } from './tool-schemas.js';
+import { checkSchema, misfit, misfitInTime, objectSchema } from './tool-schemas.js';
 
 test('models learn what each tool of an agent does and takes', () => {
   const names = BUILT_IN_TOOLS.map(({ name }) => name);
@@ -30,4 +31,15 @@ test.each<[string, Json]>([
   ['a schema for no object', { type: 'string' }],
 ])('%s is refused as parameters', (_, schema) => {
   expect(() => checkSchema(schema, 'own')).toThrow('the parameters of tool own must be a JSON schema with type object');
+});
+
+const list = { type: 'array', items: { $ref: '#/properties/a' } };
+
+test.each([
+  [{ format: 'url' }, 'https://example.com/report', `http://${'a'.repeat(60)}:8080/report`],
+  [{ pattern: '^(a+)+$' }, 'aaa', `${'a'.repeat(60)}!`],
+  [{ anyOf: [list, { ...list }] }, [[]], JSON.parse('['.repeat(60) + ']'.repeat(60))],
+])('no argument blocks the check of %j', (a, harmless, exponential) => {
+  expect(misfitInTime(objectSchema({ a }), { a: exponential }, new RealClock())).toMatch(/too long to check/);
+  expect(misfitInTime(objectSchema({ a }), { a: harmless }, new RealClock())).toBeUndefined();
 });

@@ -79,7 +79,7 @@ export function checkOwnTools(tools: readonly ModelTool[]): void {
 export function offeredTools(own: readonly AgentTool[], lacking: readonly Json[]): readonly ModelTool[] {
   const usable = own.filter(({ name, program }) => !BY_NAME.has(name) && !lacking.includes(program === undefined ? 'tools' : 'sandbox'));
   const builtIn = BUILT_IN_TOOLS.filter((tool) => !(HTTP_TOOLS.includes(tool) && lacking.includes('http')));
-  return [...usable.map(({ repeatable: _, program: __, ...shown }) => shown), ...builtIn.map(({ name }) => ({ name }))];
+  return [...usable.map(({ repeatable: _repeatable, program: _program, ...shown }) => shown), ...builtIn.map(({ name }) => ({ name }))];
 }
 
 /** The tool with its description and schema. */

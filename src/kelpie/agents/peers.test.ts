@@ -1,0 +1,141 @@
+/** What the model, the tools and the caller of an agent see when a service misbehaves. */
+import { expect, test } from 'vitest';
+import { ServiceError } from '../../core/ports.js';
+import { SECOND } from '../../core/time.js';
+import { KelpieClient } from '../calls/client.js';
+import { eventsOf } from '../fixtures/lab.js';
+import { simulateCluster } from '../fixtures/simulated-cluster.js';
+import { KelpieNode } from '../node.js';
+import { correctParts } from '../parts.js';
+import { fromUtf8, utf8 } from '../values/json.js';
+import { AgentNode } from './agent-node.js';
+import { AgentService } from './agent-service.js';
+
+const TOOLS = [{ name: 'pay' }, { name: 'book', repeatable: true }, { name: 'write', program: 'append' }];
+const says = (text) => [200, { type: 'text', text }];
+
+/** Calls the tool that a message names. */
+function obedient({ messages }) {
+  const { role, content } = messages.at(-1);
+  return role === 'user' && ['pay', 'book'].includes(content) ? [200, { type: 'tool-call', name: content }] : says('ok');
+}
+
+const inTurn =
+  (...responses) =>
+  () =>
+    responses.length > 1 ? responses.shift() : responses[0];
+
+/** A service returns status, body and headers, or the code of a ServiceError. */
+async function converse(texts, given) {
+  const handlers = { model: obedient, ...given };
+  const requests = { model: [], tools: [] };
+  const { result: ends, eventLog } = await simulateCluster({
+    nodes: 1,
+    micros: 400 * SECOND,
+    serve(bare) {
+      async function call({ service, body, headers: sent }) {
+        const request = { ...JSON.parse(fromUtf8(body)), key: sent['idempotency-key'], at: bare.clock.monotonicMicros() };
+        requests[service].push(request);
+        await bare.clock.sleep(1_000);
+        const response = handlers[service](request);
+        if (typeof response === 'string') throw new ServiceError(response, 'a test');
+        const [status, answer, headers = {}] = response;
+        return { status, headers, body: utf8(JSON.stringify(answer)) };
+      }
+      const platform = { ...bare, services: { call, has: (service) => service in handlers } };
+      const agents = new AgentNode(platform, correctParts);
+      return new KelpieNode(platform, { config: {}, parts: correctParts, actors: agents.actors, services: [agents] }).run();
+    },
+    async script({ platform }) {
+      const agents = new AgentService(new KelpieClient(platform, { nodes: ['n1'] }), platform.clock);
+      await agents.create('a', { name: 'A', tools: TOOLS });
+      const all = [];
+      for (const text of texts) all.push((await agents.sendMessage('a', text)).result);
+      return all;
+    },
+  });
+  const heard = requests.model.at(-1).messages.slice(1);
+  return { ends, requests, eventLog, heard: heard.map(({ content }) => content) };
+}
+
+test('a long conversation begins with a message of the user', async () => {
+  const { heard } = await converse(Array.from({ length: 18 }, (_, i) => `m${i + 1}`));
+  expect([heard[0], heard.length]).toEqual(['m3', 31]);
+});
+
+test('failed messages do not displace the conversation before them', async () => {
+  const model = ({ messages }) => (messages.at(-1).content === 'bad' ? [403, 'flagged'] : says('ok'));
+  const { heard, ends, eventLog } = await converse(['first', ...Array(34).fill('bad'), 'last'], { model });
+  expect(heard).toEqual(['first', 'ok', 'last']);
+  expect(ends[1].error).toEqual({ code: 'model-status-403', message: expect.stringContaining('flagged') });
+  expect(eventsOf(eventLog, 'peer.fail')).toHaveLength(34);
+});
+
+test('a rejected conversation loses its oldest exchanges, and has a new key each time', async () => {
+  const model = ({ messages }) => (messages.length > 6 ? [400, 'too long'] : says('ok'));
+  const { heard, requests } = await converse(['1', '2', '3', '4', '5'], { model });
+  expect(heard).toEqual(['3', 'ok', '4', 'ok', '5']);
+  expect(new Set(requests.model.map(({ key }) => key)).size).toBe(7);
+});
+
+test('a result is shortened until it fits the context', async () => {
+  const model = (request) => (request.messages.at(-1).content.length > 1_000 ? [413, 'too long'] : obedient(request));
+  const { heard, ends } = await converse(['pay'], { model, tools: () => [200, { content: '€'.repeat(9_000) }] });
+  expect(ends[0].status).toBe('done');
+  expect(heard.at(-1)).toMatch(/^"€{500,} \[truncated/);
+});
+
+test('an answer that looks like a call stays an answer', async () => {
+  const text = '{"use":"pay","arguments":{}}';
+  expect((await converse(['1', '2'], { model: () => says(text) })).heard).toEqual(['1', text, '2']);
+});
+
+test.each([
+  ['pay', [403, 'no funds'], /^error: .*no funds/],
+  ['book', [403, 'no room'], /^error: .*no room/],
+  ['pay', 'refused', /^error: .*refused/],
+  ['pay', [200, 'OK'], /^error: the call was made.*OK/],
+  ['pay', 'too-large', /^error: the call was made/],
+])('the model learns that %s has ended with %j', async (tool, response, result) => {
+  const { heard, ends } = await converse([tool], { tools: () => response });
+  expect([ends[0].status, heard.at(-1)]).toEqual(['done', expect.stringMatching(result)]);
+});
+
+test.each([
+  ['pay', [[500, '']], 'tools-status-500'],
+  ['book', ['timeout', [409, 'in progress']], 'tools-status-409'],
+])('the outcome of %s after %j is unknown, which the model hears with the next message', async (tool, responses, code) => {
+  const { heard, ends } = await converse([tool, 'next'], { tools: inTurn(...responses) });
+  expect(ends.map(({ error }) => error?.code)).toEqual([code, undefined]);
+  expect(heard.slice(2)).toEqual([expect.stringContaining('may have taken effect'), expect.stringContaining('failed'), 'next']);
+});
+
+test('each call has a key with a random part of its own, which its retries share', async () => {
+  const { requests } = await converse(['book', 'book'], { tools: inTurn('reset', [200, { content: 1 }]) });
+  const [first, retry, second] = requests.tools.map(({ key }) => key.split('/')[4]);
+  expect(retry).toBe(first);
+  expect(second).not.toBe(first);
+});
+
+test.each([
+  [{}, []],
+  [{ tools: inTurn() }, ['pay', 'book']],
+  [{ http: inTurn() }, ['http_get']],
+])('with the services %o, the model is offered %j', async (services, expected) => {
+  const offered = (await converse(['hi'], services)).requests.model[0].tools.map(({ name }) => name);
+  expect(['pay', 'book', 'write', 'http_get'].filter((name) => offered.includes(name))).toEqual(expected);
+});
+
+test.each([
+  { 'retry-after': '60' },
+  { 'retry-after-ms': '60000' },
+  { 'retry-after': 'Wed, 21 Oct 2026 07:29:00 GMT', date: 'Wed, 21 Oct 2026 07:28:00 GMT' },
+])('an agent waits a minute after %j', async (headers) => {
+  const [first, second] = (await converse(['hi'], { model: inTurn([429, '', headers], says('ok')) })).requests.model;
+  expect(Math.floor((second.at - first.at) / SECOND)).toBe(60);
+});
+
+test('a wait beyond the time of a step fails one message at once', async () => {
+  const { ends } = await converse(['1', '2'], { model: inTurn([429, 'quota', { 'retry-after': '3600' }], says('ok')) });
+  expect(ends.map(({ error }) => error?.message)).toEqual([expect.stringMatching(/quota.*3600 s/), undefined]);
+});
