@@ -2,7 +2,7 @@
  * All invariants. A test fails if one is missing here.
  *
  * Bounds on time and work come from fixed limits, the run's settings and the longest latency of its network. Timeouts and retry delays are also
- * checked under faults that do not delay timers; `bookkeeping/undisturbed.ts` says when the tightest bounds apply.
+ * checked under faults that do not delay timers; each check names the causes of `bookkeeping/causes.ts` that it allows.
  *
  * Known gaps: `settings/` names the promises of settings that nothing checks, and only a probe bounds the time between agent steps.
  * Invariants trust the runtime's counts of missed heartbeats and attempts to join, and `memory-returns` sees only collections with a gauge.

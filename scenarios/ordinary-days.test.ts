@@ -1,7 +1,8 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
 import { faults } from '../faults/index.js';
-import { disturbs } from '../invariants/bookkeeping/undisturbed.js';
+import { DISTURBANCES } from '../invariants/bookkeeping/causes.js';
+import { Truth } from '../invariants/bookkeeping/truth.js';
 import { draw } from '../runner/cases/draw.js';
 import { SECOND } from '../src/core/time.js';
 import { simulate } from '../src/sim/simulate.js';
@@ -14,6 +15,8 @@ test('nodes stop without ending the tight bounds, and the final reads wait for t
   const startOf = (phase) => events.find(({ body }) => body.phase === phase).at;
   expect(run.verdict).toBe('pass');
   expect(events.filter(({ body }) => body.type === 'node.leave').length).toBeGreaterThan(1);
-  expect(events.filter(({ body }) => disturbs(body))).toEqual([]);
+  const truth = new Truth();
+  for (const event of events) truth.observe(event);
+  expect(DISTURBANCES.filter((cause) => truth.had([cause]))).toEqual([]);
   expect(startOf('verify') - startOf('heal')).toBeGreaterThanOrEqual(30 * SECOND);
 });

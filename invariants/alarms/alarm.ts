@@ -2,7 +2,7 @@
 import { violationAt } from '../../src/core/invariant.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import type { Trouble } from '../bookkeeping/truth.js';
+import type { Cause, Trouble } from '../bookkeeping/causes.js';
 import { applied, type Facts, forTypesOf, type On, type Row } from '../tables/row.js';
 
 /** Any one of these explains an alarm, if it held within the time before it. */
@@ -15,7 +15,7 @@ export interface Causes {
   /** Nodes that were down, paused or stopping. */
   readonly absent?: readonly NodeId[];
   /** Buggify points. */
-  readonly chosen?: readonly string[];
+  readonly chosen?: readonly Cause[];
   /** The network is so slow that this may happen without any fault. */
   readonly isNormalIfSlow?: boolean;
 }
@@ -28,11 +28,7 @@ export const STORE_DELAYS: readonly Trouble[] = [...DELAYS, 'database'];
 function hasCause({ truth }: Facts, event: TraceEvent, causes: Causes): boolean {
   const { withinMicros = Number.MAX_SAFE_INTEGER, troubles = [], absent = [], chosen = [], isNormalIfSlow = false } = causes;
   if (isNormalIfSlow && truth.isSlow) return true;
-  const lastMicros = Math.max(
-    truth.untilMicros(troubles),
-    ...absent.map((node) => truth.absentMicros(node)),
-    ...chosen.map((site) => truth.chosenMicros(site)),
-  );
+  const lastMicros = Math.max(truth.untilMicros([...troubles, ...chosen]), ...absent.map((node) => truth.absentMicros(node)));
   // A setting that the node has not reported gives NaN, and then nothing is judged.
   return !(lastMicros < event.at - withinMicros);
 }

@@ -110,7 +110,7 @@ const REACTIONS: readonly Reaction[] = [
     micros: () => 0,
     missing(cluster) {
       const { facts, now, running, calmMicros } = cluster;
-      const isSlowToRespond = facts.truth.chosenMicros('heartbeat/late-answer') >= now.at - calmMicros;
+      const isSlowToRespond = facts.truth.untilMicros(['heartbeat/late-answer']) >= now.at - calmMicros;
       const [by, member] = pairOf(running, running, (one, other) => suspects(cluster, one, other)) ?? [];
       if (by === undefined || member === undefined || isSlowToRespond || isLatencyNearRound(cluster)) return undefined;
       return { expected: `${by.node} trusts ${member.node}, which runs,`, seen: 'it still suspects it', nodes: [by.node, member.node] };
@@ -155,7 +155,7 @@ function isLatencyNearRound({ facts: { settings, messageMicros = 0 }, running }:
 }
 
 const mayLackResponses = (cluster: Cluster): boolean =>
-  isLatencyNearRound(cluster) || cluster.facts.truth.chosenMicros('heartbeat/late-answer') >= cluster.now.at - cluster.calmMicros;
+  isLatencyNearRound(cluster) || cluster.facts.truth.untilMicros(['heartbeat/late-answer']) >= cluster.now.at - cluster.calmMicros;
 
 const rowOf = (reaction: Reaction, on: On<undefined> = {}): Row => ({
   statement: reaction.statement,

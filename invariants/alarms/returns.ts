@@ -1,6 +1,6 @@
 /** What a node must have given back when it has stopped. `memory-returns` judges the nodes that still run at the end. */
 import { violationAt } from '../../src/core/invariant.js';
-import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import type { Row, Verdict } from '../tables/row.js';
@@ -14,9 +14,6 @@ export const stopsReturnAll: Row = {
     'A node that has stopped holds no lease, step of an agent, sandbox, open file or timer, unless a trouble or code that hangs is in the way.',
   start({ truth, settings }) {
     const byNode = new Map<NodeId, Holdings>();
-    const stops = new Map<NodeId, Micros>();
-    /** When each node has last continued after a pause. */
-    const resumed = new Map<NodeId, Micros>();
     const of = ({ node }: TraceEvent): Holdings => getOrInsert(byNode, node, () => new Map());
     const lease = (actor: string): string => `the lease of ${actor}`;
     const takes = ({ actor }: { readonly actor: string }, event: TraceEvent): undefined => void of(event).set(lease(actor), event);
@@ -28,8 +25,6 @@ export const stopsReturnAll: Row = {
     return {
       on: {
         boot: (_, { node }) => void byNode.delete(node),
-        stop: (_, { node, at }) => void stops.set(node, at),
-        resume: (_, { node, at }) => void resumed.set(node, at),
         'claim.commit': takes,
         'claim.release': gives,
         'claim.release-void': gives,
@@ -55,14 +50,14 @@ export const stopsReturnAll: Row = {
           return undefined;
         },
         'probe.stopped'({ files, timers }, event) {
-          const troubledMicros = Math.max(truth.untilMicros([...STORE_DELAYS, 'disk', 'sandbox']), resumed.get(event.node) ?? -1);
-          const stopMicros = stops.get(event.node) ?? 0;
+          const troubledMicros = truth.untilMicros([...STORE_DELAYS, 'disk', 'sandbox', 'pause'], event.node);
+          const stopMicros = truth.latest('stop', event.node)?.at ?? 0;
           // A trouble is an excuse only for a node that has waited for it.
           const hasGivenUp = !(event.at - stopMicros < settings.of(event, 'storeMicros') / 2);
           if (hasGivenUp && (truth.isSlow || troubledMicros >= stopMicros)) return undefined;
           // A stop does not wait for what a stalled disk or host has in progress.
-          const isStalled = truth.untilMicros(['disk', 'sandbox', 'timers']) >= 0 || resumed.has(event.node);
-          const hasTimers = timers > 0 && truth.chosenMicros('heartbeat/late-answer') < 0;
+          const isStalled = truth.had(['disk', 'sandbox', 'timers', 'pause'], event.node);
+          const hasTimers = timers > 0 && truth.untilMicros(['heartbeat/late-answer']) < 0;
           const ofPlatform = [...files.map((path) => `${path} open`), ...(hasTimers ? [`${timers} timers`] : [])];
           const held = [...of(event).keys(), ...(isStalled ? [] : ofPlatform)];
           if (held.length === 0) return undefined;

@@ -32,12 +32,11 @@ const losses: Row = {
     return {
       on: {
         'member.join': () => void (hasMembers = true),
-        kill: () => void (mayTakeOver = true),
         'primary.takeover': () => void (mayTakeOver = true),
         'heartbeat.suspect': ({ member }) => void suspected.add(member),
         'claim.commit': ({ actor, token }, { index }) => void claims.set(`${actor} ${token}`, index),
         'lease.lost'({ actor, token, newestToken }, event) {
-          const mayBeFailed = suspected.has(event.node) || mayTakeOver || truth.isSlow || truth.untilMicros(STORE_DELAYS) >= 0;
+          const mayBeFailed = suspected.has(event.node) || mayTakeOver || truth.isSlow || truth.had([...STORE_DELAYS, 'kill']);
           facts.comparisons++;
           if (newestToken !== token || (hasMembers && mayBeFailed)) return undefined;
           const expected = `${event.node} keeps ${actor}, since its claim is the newest`;
@@ -150,45 +149,36 @@ const droppedMessages = alarm('A node drops a message as damaged or misdelivered
     why === 'malformed' || why === 'misdelivered' ? { does: `drops a ${why} message of ${from}`, troubles: DELAYS } : undefined,
 }));
 
+const LOST_NODES = ['kill', 'crash', 'pause'] as const;
+
 /** A call that is suspected gets an error which says that it has cost a node. */
 const blame: Row = {
   id: BLAME,
   statement: 'No call is rejected for the loss of a node if only the database has failed.',
   start(facts) {
-    let outageEvent: number | undefined;
-    let mayHaveLostNode = false;
-    const mayLose = (): undefined => void (mayHaveLostNode = true);
+    const { truth } = facts;
+    // Any other fault may cut one node off, which the others cannot tell from its loss.
+    const onlyOutage = (): TraceEvent | undefined =>
+      truth.faults.size > 1 || truth.had(LOST_NODES) ? undefined : truth.faults.get('database/outage');
     return {
       on: {
-        kill: mayLose,
-        crash: mayLose,
-        pause: mayLose,
-        // Any other fault may cut one node off, which the others cannot tell from its loss.
-        fault: ({ fault }, { index }) => (fault === 'database/outage' ? void (outageEvent = index) : mayLose()),
-        'activate.done': () => void (outageEvent !== undefined && !mayHaveLostNode && facts.comparisons++),
+        'activate.done': () => void (onlyOutage() !== undefined && facts.comparisons++),
         'invoke.suspected'({ request, actor }, event) {
-          if (outageEvent === undefined || mayHaveLostNode) return undefined;
+          if (onlyOutage() === undefined) return undefined;
           const seen = 'it is blamed for a lost node, although all nodes are up';
-          return violationAt(event, `the call ${request} of ${actor} starts again`, seen, undefined, [outageEvent]);
+          return violationAt(event, `the call ${request} of ${actor} starts again`, seen, undefined, [onlyOutage()?.index]);
         },
       },
     };
   },
 };
 
-const suspectedCalls = alarm('A call is rejected for the loss of a node only if one was killed, paused or cut off.', () => {
-  let hasLostNode = false;
-  const lose = (): undefined => void (hasLostNode = true);
-  return {
-    kill: lose,
-    crash: lose,
-    pause: lose,
-    'invoke.suspected': ({ actor }) =>
-      hasLostNode
-        ? undefined
-        : { does: `blames a call of ${actor} for a lost node`, troubles: STORE_DELAYS, chosen: ['lease/give-up'], isNormalIfSlow: true },
-  };
-});
+const suspectedCalls = alarm('A call is rejected for the loss of a node only if one was killed, paused or cut off.', ({ truth }) => ({
+  'invoke.suspected': ({ actor }) =>
+    truth.had(LOST_NODES)
+      ? undefined
+      : { does: `blames a call of ${actor} for a lost node`, troubles: STORE_DELAYS, chosen: ['lease/give-up'], isNormalIfSlow: true },
+}));
 
 /** A node continues without its log or checkpoints, so one that refuses every entry only costs time. */
 const unusableJournals = alarm(
@@ -201,22 +191,17 @@ const unusableJournals = alarm(
   JOURNALS,
 );
 
-const damagedFiles: Row = {
-  statement: 'A node finds a file damaged only if its disk has failed, or if it was killed while it wrote to the end of its log.',
-  start(facts) {
-    const killed = new Set<NodeId>();
-    const row = alarm(this.statement, () => ({
-      kill: (_, { node }) => void killed.add(node),
-      'checkpoint.damaged': ({ sequence }) => ({ does: `finds checkpoint ${sequence} damaged`, troubles: ['disk'] }),
-      'wal.recover': ({ cutBytes }, { node }) =>
-        cutBytes === 0 || killed.has(node) ? undefined : { does: `cuts ${cutBytes} bytes off its log`, troubles: ['disk'] },
-    }));
-    return row.start(facts);
-  },
-};
+const damagedFiles = alarm(
+  'A node finds a file damaged only if its disk has failed, or if it was killed while it wrote to the end of its log.',
+  ({ truth }) => ({
+    'checkpoint.damaged': ({ sequence }) => ({ does: `finds checkpoint ${sequence} damaged`, troubles: ['disk'] }),
+    'wal.recover': ({ cutBytes }, { node }) =>
+      cutBytes === 0 || truth.had(['kill'], node) ? undefined : { does: `cuts ${cutBytes} bytes off its log`, troubles: ['disk'] },
+  }),
+);
 
 /** What may keep a driver from returning the outcome of its step. */
-const LOST_OUTCOMES = ['lease/give-up', 'rpc/lose-answer', 'commit/late'];
+const LOST_OUTCOMES = ['lease/give-up', 'rpc/lose-answer', 'commit/late'] as const;
 
 const takenSteps = alarm(
   'A node takes a step of an agent from its driver only if that is in trouble, and not if it has stopped gracefully.',

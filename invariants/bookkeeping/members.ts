@@ -33,7 +33,7 @@ export interface Suspicion {
 /** A registration only moves forward through these, so a late event changes nothing. */
 const ORDER: readonly MemberState[] = ['joining', 'active', 'leaving', 'left', 'failed'];
 
-export const isCurrent = ({ state }: Member): boolean => state !== 'left' && state !== 'failed';
+export const isCurrent = ({ state }: Pick<Member, 'state'>): boolean => state !== 'left' && state !== 'failed';
 export const isVoter = ({ state }: Pick<Member, 'state'>): boolean => state === 'active' || state === 'leaving';
 
 export class Members {

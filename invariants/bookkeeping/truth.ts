@@ -1,39 +1,24 @@
 /**
- * What the simulator has really done: which processes run, and which kinds of trouble there were until when. It reads only events of the
- * simulated world, so the runtime cannot mislead it. A fault counts for all hosts, since its events do not name them.
+ * The one record of what has happened to a cluster: which processes run, and until when each cause of `causes.ts` was at work. Only
+ * `cluster-down` and lost leases rest on events of the runtime. A fault counts for all hosts, since its events do not name them.
  */
+import type { Checker } from '../../src/core/invariant.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
-import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { MESSAGE_MICROS_MAX } from './undisturbed.js';
+import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
+import { type Aftermaths, type Cause, causesOfFault, causesOfPoint } from './causes.js';
+import { getOrInsert } from './event-keys.js';
+import { JoinedChecker } from './joined-checker.js';
 
-export const TRUTH_TYPES = ['fault', 'phase', 'choice', 'boot', 'kill', 'exit', 'crash', 'stop', 'pause', 'resume'] as const;
-
-/** `timers`: they fire late or early. */
-export type Trouble = 'network' | 'database' | 'timers' | 'disk' | 'service' | 'sandbox';
-
-const ALL: readonly Trouble[] = ['network', 'database', 'timers', 'disk', 'service', 'sandbox'];
-
-/** The first match counts. Faults that only end or pause processes are no trouble here, since those have events of their own. */
-const TROUBLES_OF_FAULTS: readonly (readonly [fault: RegExp, troubles: readonly Trouble[]])[] = [
-  [/^clock\/timer-|^schedule\/(?:yield-storm|event-loop-stall|spurious-wakeup)|^resource\/cpu-starvation/, ['timers']],
-  [/^resource\/fd-exhaustion/, ['network', 'disk']],
-  [/^crash\/power-loss/, ['disk']],
-  [/^(?:clock|schedule|crash|resource)\//, []],
-  [/^cluster\/replication-lag|^database\//, ['database']],
-  [/^service\/|^cluster\/(?:agent-busy|agent-not-found|loop-panic)/, ['service']],
-  [/^(?:network|cluster)\//, ['network']],
-  [/^disk\//, ['disk']],
-  [/^sandbox\//, ['sandbox']],
+export const TRUTH_TYPES = [
+  ...(['fault', 'phase', 'choice', 'boot', 'kill', 'exit', 'crash', 'stop', 'pause', 'resume'] as const),
+  ...(['node.register', 'node.stop', 'lease.expire-local', 'lease.lost'] as const),
 ];
 
-/** A fault may have delayed an operation by 6 s just before it ended, and a stream retransmits for as long. */
-const AFTERMATH_MICROS: Micros = 8 * SECOND;
-/** These hold a message back for up to 20 s, and with it all later ones of its stream. */
-const HOLDS_BACK = /^network\/(?:tail-latency|throttle)/;
-const HELD_MICROS: Micros = 20 * SECOND;
+/** With slower messages, transactions run out of time and are tried again. */
+export const MESSAGE_MICROS_MAX: Micros = 200_000;
 
+const ANYWHERE: NodeId = '';
 const NEVER: Micros = Number.NEGATIVE_INFINITY;
 const LASTS: Micros = Number.POSITIVE_INFINITY;
 
@@ -53,53 +38,100 @@ export class Truth {
   readonly isSlow: boolean;
   /** The last time at which a process started, ended, was asked to stop, paused or continued. */
   changedMicros: Micros = NEVER;
+  /** When each phase of the run began. */
+  readonly phases: Partial<Record<string, Micros>> = {};
+  /** The latest event of each fault, by its id. */
+  readonly faults = new Map<string, TraceEvent>();
   /** By the label of a fault that has not ended. */
-  readonly #active = new Map<string, { readonly troubles: readonly Trouble[]; readonly aftermathMicros: Micros }>();
-  readonly #endedMicros = new Map<Trouble, Micros>();
+  readonly #active = new Map<string, Aftermaths>();
+  readonly #causes = new Map<Cause, Map<NodeId, { readonly event: TraceEvent; readonly untilMicros: Micros }>>();
   readonly #processes = new Map<NodeId, Process>();
-  readonly #choices = new Map<string, Micros>();
+  readonly #registered = new Set<NodeId>();
+  #hasVersions = false;
 
   /** @param messageMicros the longest time of a message without faults, if there is one. */
-  constructor(messageMicros: Micros | undefined) {
+  constructor(messageMicros?: Micros) {
     this.isSlow = messageMicros === undefined || messageMicros > MESSAGE_MICROS_MAX;
   }
 
-  observe(event: TraceEvent, body: EventBody): void {
+  /** Returns whether the event is one of `TRUTH_TYPES`. */
+  observe(event: TraceEvent): boolean {
+    const body = bodyOf(event);
     switch (body.type) {
       case 'fault':
-        if (body.action === 'begins') this.#begin(body.label, body.fault);
-        else if (body.action === 'heals') this.#end(body.label, event.at);
-        return;
+        this.faults.set(body.fault, event);
+        if (body.action === 'begins') this.#active.set(body.label, causesOfFault(body.fault));
+        else if (body.action === 'heals') this.#heal(body.label, event);
+        break;
       case 'phase':
-        if (body.phase === 'heal') for (const label of this.#active.keys()) this.#end(label, event.at);
-        return;
+        this.phases[body.phase] = event.at;
+        if (body.phase === 'heal') for (const label of this.#active.keys()) this.#heal(label, event);
+        break;
       case 'choice':
-        this.#choices.set(body.site, event.at);
-        return;
+        for (const cause of causesOfPoint(body.site)) this.#note(cause, event);
+        break;
       case 'boot':
-        return this.#change(event, 'running', false);
+        this.#hasVersions ||= body.version !== undefined;
+        this.#note('start', event);
+        if (event.incarnation > 1) this.#note('restart', event);
+        this.#change(event, 'running', false);
+        break;
       case 'kill':
       case 'exit':
       case 'crash':
-        return this.#change(event, 'down', false);
+        if (body.type !== 'exit') this.#note(body.type, event);
+        this.#change(event, 'down', false);
+        break;
       case 'stop':
-        return this.#change(event, this.stateOf(event.node), true);
+        this.#note('stop', event);
+        if (this.#hasVersions) this.#note('rollout', event);
+        this.#change(event, this.stateOf(event.node), true);
+        this.#unregister(event);
+        break;
       case 'pause':
       case 'resume':
-        return this.#change(event, body.type === 'pause' ? 'paused' : 'running', this.isStopping(event.node));
+        this.#change(event, body.type === 'pause' ? 'paused' : 'running', this.isStopping(event.node));
+        break;
+      case 'node.stop':
+        this.#unregister(event);
+        break;
+      case 'node.register':
+        if (this.untilMicros(['cluster-down']) === LASTS) this.#note('cluster-down', event);
+        this.#registered.add(event.node);
+        break;
+      case 'lease.expire-local':
+      case 'lease.lost':
+        this.#note(body.type, event);
+        break;
       default:
+        return false;
     }
+    return true;
   }
 
-  /** Until when one of these troubles may have had an effect. Infinite while it lasts, and negative if there was none. */
-  untilMicros(troubles: readonly Trouble[]): Micros {
-    for (const active of this.#active.values()) if (active.troubles.some((trouble) => troubles.includes(trouble))) return LASTS;
-    return Math.max(...troubles.map((trouble) => this.#endedMicros.get(trouble) ?? NEVER));
+  /** Until when one of these may have had an effect, on the node or anywhere. Infinite while it lasts, and negative if there was none. */
+  untilMicros(causes: readonly Cause[], node = ANYWHERE): Micros {
+    let until = NEVER;
+    for (const cause of causes) {
+      for (const active of this.#active.values()) if (active.has(cause)) return LASTS;
+      for (const [where, { untilMicros }] of this.#causes.get(cause) ?? [])
+        if (node === ANYWHERE || where === ANYWHERE || where === node) until = Math.max(until, untilMicros);
+    }
+    return until;
   }
 
-  /** When this buggify point was last taken. */
-  chosenMicros(site: string): Micros {
-    return this.#choices.get(site) ?? NEVER;
+  had(causes: readonly Cause[], node?: NodeId): boolean {
+    return this.untilMicros(causes, node) !== NEVER;
+  }
+
+  /** The last event of a cause on the node, or of `cluster-down`. */
+  latest(cause: Cause, node = ANYWHERE): TraceEvent | undefined {
+    return this.#causes.get(cause)?.get(node)?.event;
+  }
+
+  /** The event, if the timers of its process have been on time since. Lost messages and a slow database do not make them late. */
+  punctualSince(event: TraceEvent | undefined): TraceEvent | undefined {
+    return event !== undefined && event.at > this.untilMicros(['late-timers', 'pause'], event.node) ? event : undefined;
   }
 
   stateOf(node: NodeId): ProcessState {
@@ -127,21 +159,40 @@ export class Truth {
   }
 
   #change(since: TraceEvent, state: ProcessState, isStopping: boolean): void {
+    if (state === 'paused' || this.stateOf(since.node) === 'paused') this.#note('pause', since, state === 'paused' ? LASTS : since.at);
     this.#processes.set(since.node, { state, isStopping, since, isUninterrupted: !this.#processes.has(since.node) });
     // Clients and the observer come and go without any effect on the cluster.
     if (since.node.startsWith('n')) this.changedMicros = since.at;
   }
 
-  #begin(label: string, fault: string): void {
-    const [, troubles = ALL] = TROUBLES_OF_FAULTS.find(([pattern]) => pattern.test(fault)) ?? [];
-    if (troubles.length === 0) return;
-    this.#active.set(label, { troubles, aftermathMicros: AFTERMATH_MICROS + (HOLDS_BACK.test(fault) ? HELD_MICROS : 0) });
+  #unregister(event: TraceEvent): void {
+    if (this.#registered.delete(event.node) && this.#registered.size === 0) this.#note('cluster-down', event, LASTS);
   }
 
-  #end(label: string, atMicros: Micros): void {
-    const { troubles = [], aftermathMicros = 0 } = this.#active.get(label) ?? {};
+  #heal(label: string, event: TraceEvent): void {
+    for (const [cause, aftermathMicros] of this.#active.get(label) ?? []) {
+      const before = this.#causes.get(cause)?.get(ANYWHERE)?.untilMicros ?? NEVER;
+      this.#note(cause, event, Math.max(before, event.at + aftermathMicros), ANYWHERE);
+    }
     this.#active.delete(label);
-    for (const trouble of troubles)
-      this.#endedMicros.set(trouble, Math.max(this.#endedMicros.get(trouble) ?? NEVER, atMicros + aftermathMicros));
   }
+
+  #note(cause: Cause, event: TraceEvent, untilMicros = event.at, node = cause === 'cluster-down' ? ANYWHERE : event.node): void {
+    getOrInsert(this.#causes, cause, () => new Map()).set(node, { event, untilMicros });
+  }
+}
+
+/** A checker that sees the events before the first of these causes, and none where the time of a message has no useful bound. */
+export function untilFirst(
+  causes: readonly Cause[],
+  messageMicros: Micros | undefined,
+  start: (truth: Truth, messageMicros: Micros) => Checker,
+): Checker {
+  const truth = new Truth(messageMicros);
+  const checker = start(truth, messageMicros ?? LASTS);
+  let isOver = truth.isSlow;
+  return new JoinedChecker([checker], (event) => {
+    isOver ||= truth.observe(event) && truth.had(causes);
+    return isOver ? undefined : checker.observe(event);
+  });
 }

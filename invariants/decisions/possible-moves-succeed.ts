@@ -4,7 +4,8 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
-import { DISTURBANCES, whileUndisturbed } from '../bookkeeping/undisturbed.js';
+import { DISTURBANCES } from '../bookkeeping/causes.js';
+import { TRUTH_TYPES, untilFirst } from '../bookkeeping/truth.js';
 
 /** With less capacity, a node may be full. */
 const CAPACITY_MIN = 100;
@@ -96,8 +97,7 @@ export const possibleMovesSucceed: Invariant<EventBody> = {
   statement: 'Before the first fault, the only migration of an active actor is not rejected if its target has the type and the capacity.',
   kind: 'always',
   eventTypes: [
-    ...DISTURBANCES,
-    'node.stop',
+    ...TRUTH_TYPES,
     'failover.plan',
     'claim.commit',
     'claim.lost',
@@ -109,5 +109,5 @@ export const possibleMovesSucceed: Invariant<EventBody> = {
     'op.fail',
   ],
   start: ({ migrationCooldownMicros = Number.POSITIVE_INFINITY } = {}, messageMicros) =>
-    whileUndisturbed(messageMicros, () => new PossibleMovesSucceedChecker(migrationCooldownMicros)),
+    untilFirst(DISTURBANCES, messageMicros, () => new PossibleMovesSucceedChecker(migrationCooldownMicros)),
 };

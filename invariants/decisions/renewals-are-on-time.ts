@@ -5,7 +5,7 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 import type { Micros } from '../../src/core/ports.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { NodeSettings } from '../bookkeeping/node-settings.js';
-import { DELAY_TYPES, ProcessDelays } from '../bookkeeping/process-delays.js';
+import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
 interface Lease {
   /** Its claim, or the end of its last renewal. */
@@ -17,15 +17,14 @@ interface Lease {
 class RenewalsAreOnTimeChecker implements Checker {
   comparisons = 0;
   readonly #nodes = new NodeSettings();
-  readonly #delays = new ProcessDelays();
+  readonly #truth = new Truth();
   readonly #leases = new Map<string, Lease>();
   /** When the last renewal of each incarnation ended. A lease that becomes due during a renewal waits for it. */
   readonly #busyUntil = new Map<string, Micros>();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
-    if (!('token' in body && 'actor' in body) || typeof body.actor !== 'string') {
-      this.#delays.observe(event);
+    if (this.#truth.observe(event) || !('token' in body && 'actor' in body) || typeof body.actor !== 'string') {
       return this.#nodes.observe(event);
     }
     const key = localKey(event, body.actor, Number(body.token));
@@ -66,7 +65,7 @@ class RenewalsAreOnTimeChecker implements Checker {
 
   #judgeWait(event: TraceEvent, actor: string, { since, waitMicros }: Lease): ViolationDetails | undefined {
     const value = Math.max(waitMicros, (this.#busyUntil.get(localKey(event)) ?? 0) - since.at);
-    return this.#nodes.atMost(this.#delays.punctualSince(since), event, `waits to renew ${actor}`, { setting: 'leaseRenewMicros', value });
+    return this.#nodes.atMost(this.#truth.punctualSince(since), event, `waits to renew ${actor}`, { setting: 'leaseRenewMicros', value });
   }
 }
 
@@ -75,6 +74,6 @@ export const renewalsAreOnTime: Invariant<EventBody> = {
   statement:
     'Even under faults, a node begins each renewal in time, sooner after a failure, and only for a lease that it holds. It stamps each new term.',
   kind: 'always',
-  eventTypes: [...DELAY_TYPES, 'node.settings', 'probe.claimed', 'probe.renewing', 'probe.renewed', 'activate.drop', 'claim.release'],
+  eventTypes: [...TRUTH_TYPES, 'node.settings', 'probe.claimed', 'probe.renewing', 'probe.renewed', 'activate.drop', 'claim.release'],
   start: () => new RenewalsAreOnTimeChecker(),
 };

@@ -3,14 +3,21 @@ import { type Checker, type Invariant, violationAt, type ViolationDetails } from
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { isCurrent } from '../bookkeeping/members.js';
+
+type View = Extract<EventBody, { readonly type: 'primary.view' }>;
 
 /** Failed forwards after which a node gives up a call. */
 const FORWARDS_MAX = 3;
 
 class RoutesHaveACauseChecker implements Checker {
   comparisons = 0;
-  /** What each incarnation has learned about each actor that it has tried to claim. */
-  readonly #routes = new Map<string, Set<string>>();
+  /** What each incarnation has learned about each actor that it has tried to claim, and when. */
+  readonly #routes = new Map<string, Map<string, TraceEvent>>();
+  /** The latest view of each primary. */
+  readonly #views = new Map<string, View>();
+  /** By incarnation and node: the view from which it has learned that a registration of that node has ended. */
+  readonly #ends = new Map<string, TraceEvent>();
   /** The copies of a request that an incarnation has accepted, their failed forwards, and the last such event. */
   readonly #calls = new Map<string, { copies: number; failures: number; failed?: number }>();
   /** Members that an incarnation has found silent. Further silence may have no event, as when a failed forward is sent again. */
@@ -40,9 +47,16 @@ class RoutesHaveACauseChecker implements Checker {
         return this.#learn(event, body.actor, body.why === 'existing' ? `owner ${body.owner}` : 'free');
       case 'migrate.redirect':
         return this.#learn(event, body.actor, `owner ${body.to}`);
+      case 'primary.view':
+        return this.#adopt(event, body);
       case 'forward': {
         const known = this.#routes.get(localKey(event, body.actor));
         if (known !== undefined) this.comparisons++;
+        const [learned, ended] = [known?.get(`owner ${body.to}`), this.#ends.get(localKey(event, body.to))];
+        if (!body.place && learned !== undefined && ended !== undefined && learned.at < ended.at) {
+          const expected = `${event.node} looks ${body.actor} up again, since it knows that ${body.to} has ended`;
+          return violationAt(event, expected, 'it follows the route from before', undefined, [learned.index, ended.index]);
+        }
         if (body.to !== event.node && known?.has(body.place ? 'free' : `owner ${body.to}`) !== false) return undefined;
         const seen = body.place ? `it tells ${body.to} to claim it` : `it takes ${body.to} for its owner`;
         return violationAt(event, `${event.node} routes ${body.actor} by what the registry has said`, seen);
@@ -64,7 +78,17 @@ class RoutesHaveACauseChecker implements Checker {
   }
 
   #learn(event: TraceEvent, actor: string, route: string): undefined {
-    getOrInsert(this.#routes, localKey(event, actor), () => new Set<string>()).add(route);
+    getOrInsert(this.#routes, localKey(event, actor), () => new Map<string, TraceEvent>()).set(route, event);
+  }
+
+  /** Only a primary reports its views, so nothing is known about the time between its terms. */
+  #adopt(event: TraceEvent, view: View): undefined {
+    const before = this.#views.get(localKey(event));
+    this.#views.set(localKey(event), view);
+    for (const { node, nodeLife } of before?.term === view.term ? before.members.filter(isCurrent) : []) {
+      const remains = view.members.some((now) => now.node === node && now.nodeLife === nodeLife && isCurrent(now));
+      if (!remains) this.#ends.set(localKey(event, node), event);
+    }
   }
 
   #failed(event: TraceEvent, request: string): ViolationDetails | undefined {
@@ -89,6 +113,7 @@ export const routesHaveACause: Invariant<EventBody> = {
     'heartbeat.suspect',
     'claim.lost',
     'migrate.redirect',
+    'primary.view',
     'forward',
     'forward.fail',
     'request.accept',

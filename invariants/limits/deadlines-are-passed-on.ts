@@ -9,9 +9,10 @@ import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { withoutIdsOfNodes } from '../bookkeeping/ids-of-nodes.js';
 import type { AnyBody } from '../programs/program-events.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
-import { DISTURBANCES, whileUndisturbed } from '../bookkeeping/undisturbed.js';
 import { type CountingChecker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import { JoinedChecker } from '../bookkeeping/joined-checker.js';
+import { DISTURBANCES } from '../bookkeeping/causes.js';
+import { TRUTH_TYPES, untilFirst } from '../bookkeeping/truth.js';
 
 /** A sender that does not know the incarnation of the receiver learns it and sends again. */
 const MESSAGES_PER_DELIVERY = 3;
@@ -93,7 +94,7 @@ export const deadlinesArePassedOn: Invariant<AnyBody> = withoutIdsOfNodes({
     'No node starts a call after its deadline plus the travel time of its messages. Before the first fault, none commits it either.',
   kind: 'always',
   eventTypes: [
-    ...DISTURBANCES,
+    ...TRUTH_TYPES,
     'client.invoke',
     'client.attempt',
     'client.answer',
@@ -103,7 +104,7 @@ export const deadlinesArePassedOn: Invariant<AnyBody> = withoutIdsOfNodes({
     'commit.start',
   ],
   start({ hops = KNOB_MAXIMA.hops } = {}, messageMicros) {
-    const undisturbed = whileUndisturbed(messageMicros, (micros) => withinTravel((hops + 1) * MESSAGES_PER_DELIVERY * micros));
+    const undisturbed = untilFirst(DISTURBANCES, messageMicros, (_, micros) => withinTravel((hops + 1) * MESSAGES_PER_DELIVERY * micros));
     const always = withinMeasuredTravel();
     return new JoinedChecker([undisturbed, always], (event) => undisturbed.observe(event) ?? always.observe(event));
   },

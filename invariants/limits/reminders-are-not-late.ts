@@ -8,6 +8,7 @@ import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
 /** Another node may have to continue the clock first, which takes three polls and up to two timeouts of the store. */
 const LATE_MICROS_MAX: Micros = 15 * SECOND;
@@ -15,15 +16,13 @@ const LATE_MICROS_MAX: Micros = 15 * SECOND;
 class RemindersAreNotLateChecker implements Checker {
   comparisons = 0;
   readonly #calendar = new CalendarTime();
-  readonly #activeFaults = new Set<string>();
+  readonly #truth = new Truth();
   /** The delay with which each reminder was last set. */
   readonly #delays = new Map<string, Micros>();
   /** By reminder and the commit that has planned it. */
   readonly #waiting = new Map<string, { readonly event: number; dueMicros: Micros }>();
-  /** The node that keeps the clock of reminders, and whether it has died since. */
-  #keeper = { node: '', hasDied: false };
-  readonly #serving = new Set<string>();
-  #lastStopMicros = Infinity;
+  /** The last event of the node that keeps the clock of reminders. */
+  #keeper: TraceEvent | undefined;
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -32,7 +31,7 @@ class RemindersAreNotLateChecker implements Checker {
       case 'skip':
         return undefined;
       case 'reminder.set':
-        if (this.#activeFaults.size === 0) this.#delays.set(`${body.actor} ${body.name}`, body.afterMicros);
+        if (this.#truth.untilMicros(['fault']) <= event.at) this.#delays.set(`${body.actor} ${body.name}`, body.afterMicros);
         return undefined;
       case 'reminder.write': {
         // Counted from here, because the code of the call may have taken long since it set the reminder.
@@ -52,29 +51,26 @@ class RemindersAreNotLateChecker implements Checker {
         const seen = `it is ${at - set.dueMicros} us late, without a fault since it was set`;
         return violationAt(event, expected, seen, undefined, [set.event]);
       }
-      case 'stop':
-        if (this.#serving.delete(event.node)) this.#lastStopMicros = at;
-        return undefined;
-      case 'node.register':
-        // Time in which all nodes were stopped does not count.
-        for (const set of this.#serving.size === 0 ? this.#waiting.values() : []) {
-          set.dueMicros += Math.max(0, at - Math.max(set.dueMicros, this.#lastStopMicros));
-        }
-        this.#serving.add(event.node);
-        return undefined;
       case 'reminder.clock':
-        this.#keeper = { node: event.node, hasDied: false };
+        this.#keeper = event;
         return undefined;
       default:
-        // The successor of a dead keeper first watches its silence, and begins again after each restart.
-        if (body.type === 'boot' && !this.#keeper.hasDied) return undefined;
-        if ((body.type === 'kill' || body.type === 'crash') && event.node === this.#keeper.node) this.#keeper.hasDied = true;
-        if (body.type === 'fault' && body.action === 'begins') this.#activeFaults.add(body.label);
-        if (body.type === 'fault' && body.action === 'heals') this.#activeFaults.delete(body.label);
-        this.#delays.clear();
-        this.#waiting.clear();
-        return undefined;
+        return this.#learn(event, at);
     }
+  }
+
+  #learn(event: TraceEvent, at: Micros): undefined {
+    const truth = this.#truth;
+    const down = truth.untilMicros(['cluster-down']) > event.at ? truth.latest('cluster-down') : undefined;
+    truth.observe(event);
+    // Time in which all nodes were stopped does not count.
+    if (down !== undefined && event.body.type === 'node.register')
+      for (const set of this.#waiting.values()) set.dueMicros += Math.max(0, Math.min(at - set.dueMicros, event.at - down.at));
+    // The successor of a dead keeper first watches its silence, and begins again after each restart.
+    const isKeeperDead = this.#keeper !== undefined && truth.untilMicros(['kill', 'crash'], this.#keeper.node) >= this.#keeper.at;
+    if (truth.untilMicros(['fault', 'kill', 'crash', 'pause', ...(isKeeperDead ? (['start'] as const) : [])]) < event.at) return;
+    this.#delays.clear();
+    this.#waiting.clear();
   }
 }
 
@@ -82,19 +78,6 @@ export const remindersAreNotLate: Invariant<EventBody> = {
   id: 'reminders-are-not-late',
   statement: 'A reminder that meets no fault is found within 15 s of its time, even right after a long outage.',
   kind: 'always',
-  eventTypes: [
-    ...CALENDAR_TYPES,
-    'fault',
-    'kill',
-    'crash',
-    'pause',
-    'boot',
-    'stop',
-    'node.register',
-    'reminder.clock',
-    'reminder.set',
-    'reminder.write',
-    'reminder.find',
-  ],
+  eventTypes: [...CALENDAR_TYPES, ...TRUTH_TYPES, 'reminder.clock', 'reminder.set', 'reminder.write', 'reminder.find'],
   start: () => new RemindersAreNotLateChecker(),
 };

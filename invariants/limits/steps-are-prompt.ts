@@ -2,12 +2,13 @@
  * A call that succeeds after 20 seconds breaks no other invariant. Its whole time has no tight bound, since it waits for other calls and for
  * the code of its actor. But each step of the runtime is a known number of messages in a row.
  */
-import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { counted } from '../bookkeeping/message-text.js';
-import { DISTURBANCES, whileUndisturbed } from '../bookkeeping/undisturbed.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import { DISTURBANCES } from '../bookkeeping/causes.js';
+import { type Truth, TRUTH_TYPES, untilFirst } from '../bookkeeping/truth.js';
+import { type AnyBody, anyBodyOf } from '../programs/program-events.js';
 
 /** Messages in a row that each step may take. A read, a commit and the read version of a transaction are two each. */
 const MESSAGES = {
@@ -61,12 +62,15 @@ class StepsArePromptChecker implements Checker {
   /** Actors whose code outlasted the stop of their node. As after a crash, their next calls are on trial, which takes transactions. */
   readonly #leftBehind = new Set<string>();
 
-  constructor(messageMicros: Micros) {
+  constructor(
+    private readonly truth: Truth,
+    messageMicros: Micros,
+  ) {
     this.#messageMicros = messageMicros;
   }
 
   observe(event: TraceEvent): ViolationDetails | undefined {
-    const body = bodyOf(event);
+    const body = anyBodyOf(event);
     const on = (name: string, node = event.node): string => `${name} on ${node}`;
     const begin = (step: Step, of: string): undefined => void this.#begun.set(`${step} of ${of}`, event);
     const end = (step: Step, of: string): ViolationDetails | undefined => this.#end(step, `${step} of ${of}`, event);
@@ -76,6 +80,12 @@ class StepsArePromptChecker implements Checker {
         const connection = on(`${event.incarnation} ${body.to}:${body.port}`);
         if (!this.#connections.has(connection)) this.#connectedAt.set(event.node, event.at);
         return void this.#connections.add(connection);
+      }
+      case 'program.send': {
+        // The node's own call under this id is not the arrival of a copy that its restart has lost.
+        const delivery = `the delivery of ${on(body.call.requestId ?? '')}`;
+        const isLost = this.truth.untilMicros(['restart'], event.node) >= (this.#begun.get(delivery)?.at ?? 0);
+        return isLost ? void this.#begun.delete(delivery) : undefined;
       }
       case 'client.invoke':
         return begin('the first attempt', body.request);
@@ -180,13 +190,14 @@ class StepsArePromptChecker implements Checker {
   }
 }
 
-export const stepsArePrompt: Invariant<EventBody> = {
+export const stepsArePrompt: Invariant<AnyBody> = {
   id: 'steps-are-prompt',
   statement: 'Before the first fault, each step of a call, an activation, a release and a migration takes no longer than its messages.',
   kind: 'always',
   eventTypes: [
-    ...DISTURBANCES,
+    ...TRUTH_TYPES,
     'send',
+    'program.send',
     'deactivate.start',
     'node.leave',
     'client.invoke',
@@ -216,5 +227,5 @@ export const stepsArePrompt: Invariant<EventBody> = {
     'migrate.move',
     'migrate.start',
   ],
-  start: (_, messageMicros) => whileUndisturbed(messageMicros, (micros) => new StepsArePromptChecker(micros)),
+  start: (_, messageMicros) => untilFirst(DISTURBANCES, messageMicros, (truth, micros) => new StepsArePromptChecker(truth, micros)),
 };

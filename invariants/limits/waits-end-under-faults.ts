@@ -6,8 +6,8 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { type Bound, NodeSettings, SETTINGS_TYPES } from '../bookkeeping/node-settings.js';
-import { DELAY_TYPES, ProcessDelays } from '../bookkeeping/process-delays.js';
 import type { Checker, Invariant, ViolationDetails } from '../../src/core/invariant.js';
+import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
 /** The longest pause of the database's client after a conflict, and of Kelpie's client after an attempt. */
 const BACK_OFF_MICROS: Micros = 1_000_000;
@@ -23,7 +23,7 @@ const TRANSACTION: Bound = { setting: 'storeMicros', plus: MOMENT_MICROS };
 
 class WaitsEndUnderFaultsChecker implements Checker {
   readonly #nodes = new NodeSettings();
-  readonly #delays = new ProcessDelays();
+  readonly #truth = new Truth();
   /** The latest attempt of each client at each request. */
   readonly #attempts = new Map<string, { readonly event: TraceEvent; readonly to: string }>();
   /** Requests with the nodes that have accepted them. Such a node says that it works on the call, which extends the wait. */
@@ -45,20 +45,21 @@ class WaitsEndUnderFaultsChecker implements Checker {
         else this.#attempts.delete(key);
         if (before === undefined || this.#accepted.has(`${before.to} ${body.request}`)) return undefined;
         const bound = { setting: 'the longest pause', value: SILENCE_MICROS + BACK_OFF_MICROS };
-        return nodes.atMost(this.#delays.punctualSince(before.event), event, 'waits for a node that has not accepted its call', bound);
+        return nodes.atMost(this.#truth.punctualSince(before.event), event, 'waits for a node that has not accepted its call', bound);
       }
       case 'request.accept':
         this.#accepted.add(`${event.node} ${body.request}`);
         return nodes.begin(event, `call ${body.request}`);
       case 'request.answer': {
         const accepted = nodes.begun(event, `call ${body.request}`);
-        const excused = Math.max(nodes.begun(event, `unknown ${body.actor}`)?.at ?? -1, nodes.begun(event, 'late commit')?.at ?? -1);
+        const excused = Math.max(
+          nodes.begun(event, `unknown ${body.actor}`)?.at ?? -1,
+          this.#truth.latest('commit/late', event.node)?.at ?? -1,
+        );
         if (accepted === undefined || excused >= accepted.at) return undefined;
         const plus = TRANSACTIONS_AFTER_DEADLINE * nodes.of(event, 'storeMicros');
         return this.#atMost(event, `call ${body.request}`, 'leaves a call without a response', { setting: 'invocationMicros', plus });
       }
-      case 'choice':
-        return body.site === 'commit/late' ? nodes.begin(event, 'late commit') : undefined;
       case 'claim.commit':
         return nodes.begin(event, `load ${body.actor} ${body.token}`);
       case 'activate.load':
@@ -72,7 +73,7 @@ class WaitsEndUnderFaultsChecker implements Checker {
         // Its resolution goes on for as long as the lease lasts.
         if (body.type === 'commit.unknown') nodes.begin(event, `unknown ${body.actor}`);
         const key = `commit ${body.actor} ${body.commit}`;
-        const isLate = (nodes.begun(event, 'late commit')?.index ?? -1) > (nodes.begun(event, key)?.index ?? -1);
+        const isLate = (this.#truth.latest('commit/late', event.node)?.index ?? -1) > (nodes.begun(event, key)?.index ?? -1);
         const violation = isLate ? undefined : this.#atMost(event, key, 'waits for a commit', TRANSACTION);
         nodes.forget(event, key);
         return violation;
@@ -89,7 +90,7 @@ class WaitsEndUnderFaultsChecker implements Checker {
       case 'peer.call':
         return body.attempt > 1 ? this.#judgePeerPause(event, `peer ${body.key}`, body.attempt) : undefined;
       default:
-        this.#delays.observe(event);
+        this.#truth.observe(event);
         return nodes.observe(event);
     }
   }
@@ -106,7 +107,7 @@ class WaitsEndUnderFaultsChecker implements Checker {
   }
 
   #atMost(event: TraceEvent, key: string, what: string, bound: Bound): ViolationDetails | undefined {
-    return this.#nodes.atMost(this.#delays.punctualSince(this.#nodes.begun(event, key)), event, what, bound);
+    return this.#nodes.atMost(this.#truth.punctualSince(this.#nodes.begun(event, key)), event, what, bound);
   }
 }
 
@@ -116,12 +117,11 @@ export const waitsEndUnderFaults: Invariant<EventBody> = {
     'Even while faults are active, responses, loads, commits and the pauses before retries take no longer than their timers allow.',
   kind: 'always',
   eventTypes: [
-    ...new Set([...SETTINGS_TYPES, ...DELAY_TYPES]),
+    ...new Set([...SETTINGS_TYPES, ...TRUTH_TYPES]),
     'client.attempt',
     'client.answer',
     'request.accept',
     'request.answer',
-    'choice',
     'claim.commit',
     'activate.load',
     'commit.start',

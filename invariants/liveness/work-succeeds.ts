@@ -3,14 +3,18 @@
  * valid requests must succeed. A final refusal needs a cause in the request itself. A retriable one is allowed only for a bounded time, or
  * while other operations are served.
  */
-import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { Micros } from '../../src/core/ports.js';
 import { bodyOf, type EventBody, type OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { FaultFreeTime, FAULT_FREE_TYPES } from '../bookkeeping/fault-free-time.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { faultlessMicros, recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { REFUSALS } from '../bookkeeping/refusals.js';
 import { type ViolationDetails, violationAt, type Checker, type Knobs, type Invariant } from '../../src/core/invariant.js';
+import { type Cause } from '../bookkeeping/causes.js';
+import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
+
+/** A scenario may also kill a process itself. */
+const FAULTS: readonly Cause[] = ['fault', 'kill'];
 
 /** Operations under way at once from which nearly every batch of messages has a late one, which holds up all behind it. */
 const CROWD = 20;
@@ -43,11 +47,7 @@ interface Served {
 class WorkSucceedsChecker implements Checker {
   comparisons = 0;
   readonly #knobs: Knobs;
-  readonly #faultFree = new FaultFreeTime();
-  /** A buggify point was taken. That is legal but may cost time, for example if it gives up a lease. Buggify ends with healing. */
-  #buggified = false;
-  /** A lease expired without a fault, because a message was slow. The actor must then be claimed again. */
-  #leaseExpired = false;
+  readonly #truth = new Truth();
   readonly #open = new Map<string, OpenOperation>();
   /** The operation that the event with each index started. */
   readonly #startedBy = new Map<number, string>();
@@ -58,9 +58,6 @@ class WorkSucceedsChecker implements Checker {
   #lastServedAt: Micros | undefined;
   /** When an operation last began in a crowd. */
   #crowdAt = Number.NEGATIVE_INFINITY;
-  /** Nodes that accept calls, and since when there has been one. Nothing can succeed while an operator has stopped them all. */
-  readonly #serving = new Set<NodeId>();
-  #upSince: Micros = 0;
   #violation: ViolationDetails | undefined;
 
   constructor(knobs: Knobs) {
@@ -68,22 +65,9 @@ class WorkSucceedsChecker implements Checker {
   }
 
   observe(event: TraceEvent): ViolationDetails | undefined {
-    this.#faultFree.observe(event);
+    this.#truth.observe(event);
     const body = bodyOf(event);
     switch (body.type) {
-      case 'node.register':
-        this.#serving.add(event.node);
-        this.#upSince = Math.min(this.#upSince, event.at);
-        return undefined;
-      case 'node.stop':
-        if (this.#serving.delete(event.node) && this.#serving.size === 0) this.#upSince = Number.POSITIVE_INFINITY;
-        return undefined;
-      case 'choice':
-        this.#buggified = true;
-        return undefined;
-      case 'lease.expire-local':
-        this.#leaseExpired = true;
-        return undefined;
       case 'op.invoke':
         this.#open.set(body.op, { invocation: body, at: event.at, events: [event.index] });
         if (this.#open.size >= CROWD) this.#crowdAt = event.at;
@@ -114,7 +98,7 @@ class WorkSucceedsChecker implements Checker {
       case 'op.ok': {
         const { writes } = this.#open.get(body.op)?.invocation ?? { writes: [] };
         this.#open.delete(body.op);
-        if (this.#faultFree.startFor(event.at) !== undefined) this.comparisons++;
+        if (this.#faultFreeSince(event.at) !== undefined) this.comparisons++;
         this.#lastServedAt = event.at;
         for (const target of [...writes, ...(body.shows === undefined ? [] : [body.shows.target])]) this.#serve(target, body.op, event.at);
         return undefined;
@@ -125,7 +109,7 @@ class WorkSucceedsChecker implements Checker {
         this.#open.delete(body.op);
         const violation = open === undefined ? undefined : this.#judge(event, open, body.code);
         // Before the first fault the fault budget does not matter, so the violation is reported at once.
-        if (!this.#faultFree.hadFault) return violation;
+        if (!this.#truth.had(FAULTS)) return violation;
         this.#violation ??= violation;
         return undefined;
       }
@@ -141,7 +125,7 @@ class WorkSucceedsChecker implements Checker {
   #judge(event: TraceEvent, { invocation, at: invokedAt, events }: OpenOperation, code: string): ViolationDetails | undefined {
     const { op, kind, client, refusals = [] } = invocation;
     const refusal = REFUSALS.get(code);
-    const faultFreeSince = this.#faultFree.startFor(invokedAt);
+    const faultFreeSince = this.#faultFreeSince(invokedAt);
     if (refusal === undefined || faultFreeSince === undefined || refusals.includes(code)) return undefined;
     this.comparisons++;
     const operation = `${kind} ${op} of ${client}`;
@@ -150,8 +134,9 @@ class WorkSucceedsChecker implements Checker {
       if (faultFreeSince > invokedAt) return undefined;
       return violationAt(event, `${operation} succeeds, because there was no fault since its invocation`, seen, undefined, events);
     }
-    if (!this.#faultFree.hadFault && this.#buggified) return undefined;
-    const durationMicros = event.at - Math.max(faultFreeSince, this.#upSince);
+    // A buggify point is legal but may cost time, for example if it gives up a lease. Buggify ends with healing.
+    if (!this.#truth.had(FAULTS) && this.#truth.had(['buggify'])) return undefined;
+    const durationMicros = event.at - Math.max(faultFreeSince, this.#truth.untilMicros(['cluster-down']));
     // Each further target is another call in a row.
     const furtherMicros = Math.max(0, invocation.writes.length - 1) * faultlessMicros(this.#knobs);
     const boundMicros = Math.max(this.#boundMicros(code) + furtherMicros, this.#crowdAt >= invokedAt ? crowdMicros(this.#knobs) : 0);
@@ -165,13 +150,20 @@ class WorkSucceedsChecker implements Checker {
     );
   }
 
+  /** When the time without faults started for something that began then. Undefined between the first fault and healing. */
+  #faultFreeSince(beganMicros: Micros): Micros | undefined {
+    const healedMicros = this.#truth.had(FAULTS) ? this.#truth.phases['heal'] : beganMicros;
+    return healedMicros === undefined ? undefined : Math.max(beganMicros, healedMicros);
+  }
+
   #serve(target: string, op: string | undefined, at: Micros): void {
     const last = this.#served.get(target);
     this.#served.set(target, { op, at, otherAt: last?.op === op ? last?.otherAt : last?.at });
   }
 
   #boundMicros(code: string): Micros {
-    const isFaultless = !this.#faultFree.hadFault && !this.#leaseExpired;
+    // A slow message may let a lease expire without a fault. The actor must then be claimed again.
+    const isFaultless = !this.#truth.had([...FAULTS, 'lease.expire-local']);
     const bound = isFaultless ? faultlessMicros(this.#knobs) : recoveryMicros(this.#knobs);
     return code === 'overloaded' ? Math.max(bound, fullLogMicros(this.#knobs)) : bound;
   }
@@ -192,11 +184,7 @@ export const workSucceeds: Invariant<EventBody> = {
   statement: 'Without faults valid requests succeed within a bounded time: they are neither refused without a cause nor delayed forever.',
   kind: 'eventually',
   eventTypes: [
-    ...FAULT_FREE_TYPES,
-    'node.register',
-    'node.stop',
-    'choice',
-    'lease.expire-local',
+    ...TRUTH_TYPES,
     'op.invoke',
     'client.invoke',
     'invoke.end',

@@ -14,6 +14,7 @@ import { ReminderTimes } from './reminder-times.js';
 import { Requests } from './requests.js';
 import { Run } from './run.js';
 import { codeIn, STARTED, thrown } from './values.js';
+import { TRUTH_TYPES } from '../bookkeeping/truth.js';
 
 interface Commit {
   readonly token: number;
@@ -363,7 +364,7 @@ export const actorsFollowTheModel: Invariant<AnyBody> = {
     ...(['activate.load', 'activate.done', 'activate.fail', 'activate.drop', 'deactivate.done'] as const),
     ...(['invoke.start', 'invoke.end', 'invoke.suspected', 'commit.start', 'commit.done', 'rollback'] as const),
     ...(['reminder.write', 'reminder.find', 'reminder.fire', 'reminder.fail', 'reminder.clock'] as const),
-    ...(['fault', 'kill', 'boot', 'resume'] as const),
+    ...TRUTH_TYPES,
   ],
   start: (knobs = {}, messageMicros) => new ModelChecker(knobs, messageMicros),
 };

@@ -9,9 +9,10 @@ import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
-import { DISTURBANCES, disturbs, MESSAGE_MICROS_MAX } from '../bookkeeping/undisturbed.js';
 import { DEADLINE_MICROS } from './model.js';
 import { type AnyBody, anyBodyOf } from './program-events.js';
+import { type Cause, DISTURBANCES } from '../bookkeeping/causes.js';
+import { MESSAGE_MICROS_MAX, Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
 /** In a row: a release and an activation, each behind four other transactions of its node, and the forwards of the call. */
 const MESSAGES = 140;
@@ -23,6 +24,9 @@ const PAUSE_MICROS: Micros = SECOND;
 const DEFAULTS = { invocationMicros: 120 * SECOND, drainMicros: 10 * SECOND } as const;
 /** A call is not started again for these without a fault, so they explain no pause. */
 const STORE_FAILURES: ReadonlySet<string> = new Set(['transaction-conflict', 'store-unavailable', 'commit-unknown']);
+
+/** In a rollout, clients keep calling nodes that are down, and wait for their timeout. */
+const ALLOWED: readonly Cause[] = [...DISTURBANCES, 'rollout'];
 
 interface ActorTime {
   /** The calls that wait for it, by name. */
@@ -40,12 +44,9 @@ class CallsTakeTheirTimeChecker implements Checker {
   readonly #stepMicros: Micros;
   readonly #recoveryMicros: Micros;
   readonly #actors = new Map<string, ActorTime>();
-  #isHealed = false;
+  readonly #truth = new Truth();
   /** Nothing is judged before then. Nodes start during the setup. */
   #quietSince: Micros = Number.POSITIVE_INFINITY;
-  #isDisturbed = false;
-  /** In a rollout, clients keep calling nodes that are down, and wait for their timeout. */
-  #hasRollout = false;
   #conflictUntil: Micros = 0;
 
   constructor(knobs: Knobs, messageMicros: Micros) {
@@ -69,21 +70,14 @@ class CallsTakeTheirTimeChecker implements Checker {
   #ofWorld(event: TraceEvent, body: AnyBody): undefined {
     if (body.type === 'database') {
       if (body.outcome !== 'committed') this.#conflictUntil = event.at + PAUSE_MICROS + this.#stepMicros;
-    } else if (body.type === 'phase') {
-      this.#isHealed ||= body.phase === 'heal';
-      if (body.phase === 'chaos' && !this.#isDisturbed) this.#quietSince = event.at;
-      if (body.phase === 'heal' && this.#isDisturbed) this.#quietSince = event.at + this.#recoveryMicros;
-    } else if (body.type === 'boot') {
-      // Nobody gets the responses to the calls of its last process.
-      for (const { calls } of this.#actors.values())
-        for (const [name, call] of calls) if (call.event.node === event.node) calls.delete(name);
-      this.#hasRollout ||= body.version !== undefined;
-    } else if (disturbs(body as Parameters<typeof disturbs>[0]) || (body.type === 'stop' && this.#hasRollout)) {
-      this.#isDisturbed = true;
-      this.#quietSince = this.#isHealed ? event.at + this.#recoveryMicros : Number.POSITIVE_INFINITY;
-      // The caller of these may have died.
-      for (const { calls } of this.#actors.values()) if (body.type === 'kill') calls.clear();
     }
+    if (!this.#truth.observe(event)) return;
+    const { chaos = Number.POSITIVE_INFINITY, heal = Number.POSITIVE_INFINITY } = this.#truth.phases;
+    this.#quietSince = this.#truth.had(ALLOWED) ? Math.max(heal, this.#truth.untilMicros(ALLOWED)) + this.#recoveryMicros : chaos;
+    // Any caller may have died with a killed process, and nobody gets the responses to a node's last process.
+    for (const { calls } of this.#actors.values())
+      for (const [name, call] of calls)
+        if (body.type === 'kill' || (body.type === 'boot' && call.event.node === event.node)) calls.delete(name);
   }
 
   #note(event: TraceEvent, body: AnyBody, time: ActorTime): void {
@@ -142,9 +136,8 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
   statement: 'While no fault is active, a call to a generated actor takes no longer than its own work and its queue explain.',
   kind: 'always',
   eventTypes: [
-    ...DISTURBANCES,
-    ...(['boot', 'stop'] as const),
-    ...(['phase', 'database', 'request.refuse', 'activate.load', 'activate.fail', 'deactivate.done', 'invoke.end'] as const),
+    ...TRUTH_TYPES,
+    ...(['database', 'request.refuse', 'activate.load', 'activate.fail', 'deactivate.done', 'invoke.end'] as const),
     ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.step', 'program.end'] as const),
   ],
   start: (knobs = {}, messageMicros = Number.POSITIVE_INFINITY) =>

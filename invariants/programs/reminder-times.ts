@@ -7,8 +7,8 @@ import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
-import { disturbs } from '../bookkeeping/undisturbed.js';
 import { anyBodyOf } from './program-events.js';
+import { Truth } from '../bookkeeping/truth.js';
 
 /** After a fault, a transaction that it has delayed may still bring an old time. */
 const AFTERMATH_MICROS: Micros = 5 * SECOND;
@@ -20,8 +20,7 @@ const PAUSE_MICROS_MIN: Micros = SECOND / 2;
 export class ReminderTimes {
   /** By how much a node's knowledge of the clock may be behind. */
   readonly #lagMicros: Micros;
-  readonly #faults = new Set<string>();
-  #calmSince: Micros = 0;
+  readonly #truth = new Truth();
   /** By actor and request: when a due time was first found. */
   readonly #found = new Map<string, Micros>();
   readonly #failures = new Map<string, { readonly event: TraceEvent; readonly failures: number }>();
@@ -53,13 +52,8 @@ export class ReminderTimes {
         return void this.#failures.delete(`${body.actor} ${body.name} ${body.plannedBy}`);
       case 'reminder.fire':
         return this.#judgePause(event, `${body.actor} ${body.name} ${body.plannedBy}`, `reminder ${body.name} of ${body.actor}`);
-      case 'fault':
-        if (!disturbs(body)) return undefined;
-        if (body.action === 'begins') this.#faults.add(body.label);
-        if (body.action === 'heals') this.#faults.delete(body.label);
-        return this.#disturbed(event);
       default:
-        return body.type === 'kill' || body.type === 'resume' || body.type === 'boot' ? this.#disturbed(event) : undefined;
+        return void this.#truth.observe(event);
     }
   }
 
@@ -69,14 +63,9 @@ export class ReminderTimes {
     return foundAt === undefined || !this.#isCalm(event) ? 0 : Math.max(0, this.#atLeast(event.at - foundAt));
   }
 
-  #disturbed(event: TraceEvent): undefined {
-    // The first start of the nodes is no fault.
-    if (event.incarnation > 1 || event.body.type !== 'boot') this.#calmSince = event.at + AFTERMATH_MICROS;
-    this.#failures.clear();
-  }
-
+  /** Whether all has been calm since some time before this event. */
   #isCalm({ at }: TraceEvent): boolean {
-    return this.#faults.size === 0 && at >= this.#calmSince;
+    return at >= this.#truth.untilMicros(['slowing-fault', 'kill', 'pause', 'restart']) + AFTERMATH_MICROS;
   }
 
   #atLeast(micros: Micros): Micros {
@@ -85,7 +74,7 @@ export class ReminderTimes {
 
   #judgePause(event: TraceEvent, key: string, what: string): ViolationDetails | undefined {
     const failure = this.#failures.get(key);
-    if (failure === undefined) return undefined;
+    if (failure === undefined || !this.#isCalm(failure.event)) return undefined;
     const pauseMicros = PAUSE_MICROS_MIN * 2 ** (failure.failures - 1);
     const waitedMicros = event.at - failure.event.at;
     if (waitedMicros >= this.#atLeast(pauseMicros)) return undefined;

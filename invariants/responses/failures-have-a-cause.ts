@@ -5,9 +5,10 @@
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { databaseErrorCode } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { DISTURBANCES, whileUndisturbed } from '../bookkeeping/undisturbed.js';
 import { type Checker, type CountingChecker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import { JoinedChecker } from '../bookkeeping/joined-checker.js';
+import { DISTURBANCES } from '../bookkeeping/causes.js';
+import { type Truth, TRUTH_TYPES, untilFirst } from '../bookkeeping/truth.js';
 
 type Abort = Extract<EventBody, { readonly type: 'migrate.abort' }>;
 
@@ -36,8 +37,10 @@ class FailuresHaveACauseChecker implements Checker {
   readonly #certain = new Map<string, { readonly actor: string; readonly index: number }>();
   /** Actors that have called others, which may have taken effect. */
   readonly #callers = new Set<string>();
-  /** The target of each actor's latest migration. One that has restarted since has forgotten it. */
-  readonly #targets = new Map<string, { readonly node: string; hasRestarted: boolean }>();
+  /** The target of each actor's latest migration, and when it was prepared. A restart makes it forget that. */
+  readonly #targets = new Map<string, { readonly node: string; readonly at: number }>();
+
+  constructor(private readonly truth: Truth) {}
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -60,12 +63,11 @@ class FailuresHaveACauseChecker implements Checker {
         return violationAt(event, expected, `the error '${body.code}' leaves that indeterminate`, undefined, [call.index]);
       }
       case 'migrate.prepare':
-        return void this.#targets.set(body.actor, { node: body.to, hasRestarted: false });
-      case 'boot':
-        for (const target of this.#targets.values()) target.hasRestarted ||= target.node === event.node;
-        return undefined;
+        return void this.#targets.set(body.actor, { node: body.to, at: event.at });
       case 'migrate.abort': {
-        if (body.code === 'not-found' && this.#targets.get(body.actor)?.hasRestarted === true) return undefined;
+        const target = this.#targets.get(body.actor);
+        if (body.code === 'not-found' && target !== undefined && this.truth.untilMicros(['start'], target.node) >= target.at)
+          return undefined;
         this.comparisons++;
         if (ABORT_CODES[body.step].includes(body.code)) return undefined;
         return violationAt(event, `the migration of ${body.actor} gets past the step ${body.step}`, `it fails with ${body.code}`);
@@ -105,7 +107,7 @@ export const failuresHaveACause: Invariant<EventBody> = {
     'Only the database, a timeout or buggify makes a commit indeterminate. Before the first fault, rejections are certain, and migrations fail only for a cause.',
   kind: 'always',
   eventTypes: [
-    ...DISTURBANCES,
+    ...TRUTH_TYPES,
     'client.invoke',
     'client.attempt',
     'client.answer',
@@ -114,12 +116,14 @@ export const failuresHaveACause: Invariant<EventBody> = {
     'database',
     'commit.start',
     'commit.unknown',
-    'boot',
     'migrate.prepare',
     'migrate.abort',
   ],
   start(_, messageMicros) {
-    const [always, undisturbed] = [unknownCommits(), whileUndisturbed(messageMicros, () => new FailuresHaveACauseChecker())];
+    const [always, undisturbed] = [
+      unknownCommits(),
+      untilFirst(DISTURBANCES, messageMicros, (truth) => new FailuresHaveACauseChecker(truth)),
+    ];
     return new JoinedChecker([undisturbed, always], (event) => always.observe(event) ?? undisturbed.observe(event));
   },
 };

@@ -86,7 +86,7 @@ const idleActorsEnd: Rule = {
   id: TIMEOUTS,
   what: 'keeps an actor without calls',
   unit: 'time',
-  start({ settings, delays }, setting) {
+  start({ settings, truth }, setting) {
     const uses = new Map<string, Use>();
     const use = (event: TraceEvent, actor: string): Use =>
       Object.assign(
@@ -100,7 +100,7 @@ const idleActorsEnd: Rule = {
       const own = used.idleMicros === undefined ? {} : { value: used.idleMicros };
       const isBusy = used.calls > 0 || used.copies.size > 0;
       if (!stays) used.copies.clear();
-      return isBusy ? undefined : settings.atMost(delays.punctualSince(used.last), event, this.what, { setting, ...own });
+      return isBusy ? undefined : settings.atMost(truth.punctualSince(used.last), event, this.what, { setting, ...own });
     };
     return {
       on: {
@@ -140,7 +140,7 @@ const idleActorsStay: Rule = {
         'invoke.start': ({ actor }, last) => void Object.assign(uses.get(localKey(last, actor)) ?? {}, { last }),
         'deactivate.start': ({ actor, reason }, event) => {
           const used = uses.get(localKey(event, actor));
-          if (used === undefined || reason !== 'idle' || truth.chosenMicros('actor/idle-now') >= used.last.at) return undefined;
+          if (used === undefined || reason !== 'idle' || truth.untilMicros(['actor/idle-now']) >= used.last.at) return undefined;
           return settings.atLeast(used.last, event, this.what, {
             setting,
             ...(used.idleMicros !== undefined && { value: used.idleMicros }),

@@ -74,7 +74,7 @@ const servesItsTerm: Rule = {
         ...on,
         'lease.expire-local'({ actor, token }, event) {
           const after = terms.get(`${actor} ${token}`)?.after;
-          if (after === undefined || truth.chosenMicros('lease/give-up') >= after.at) return undefined;
+          if (after === undefined || truth.untilMicros(['lease/give-up']) >= after.at) return undefined;
           const plus = -settings.of(event, 'leaseGraceMicros') - settings.of(event, 'leaseSkewMicros');
           return settings.atLeast(after, event, 'serves under a lease', { setting: 'leaseMicros', plus });
         },
@@ -112,15 +112,13 @@ function recordsOfOthers(): On<number | undefined> {
 function recordsOfLeftNodes({ truth }: Facts): On<number | undefined> {
   const left = new Map<NodeId, Micros>();
   const newcomers = new Set<NodeId>();
-  let isCertain = true;
   return {
     boot: (_, { node }) => void left.delete(node),
-    kill: () => void (isCertain = false),
     'node.leave': ({ recorded, unreleased }, { node, at }) => void (recorded === true && unreleased === 0 && left.set(node, at)),
     'node.forget': ({ member }) => void left.delete(member),
     'node.register': ({ earlier }, { node }) => void (earlier === null && newcomers.add(node)),
     'member.join'(_, { node }) {
-      if (!newcomers.delete(node) || !isCertain || truth.untilMicros(STORE_DELAYS) >= 0) return undefined;
+      if (!newcomers.delete(node) || truth.had([...STORE_DELAYS, 'kill'])) return undefined;
       return [...left.values()].filter((at) => at < (truth.lastChangeOf(node)?.at ?? 0)).length;
     },
   };

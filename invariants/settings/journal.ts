@@ -103,7 +103,7 @@ const filesAreFilled = count(undefined, 'bytes in a file of its journal when it 
   return ofFiles(facts, DIRECTORY, (files) => ({
     'journal.unusable': (_, { node }) => void full.add(node),
     'probe.file'({ path, bytes, bytesBefore }, event) {
-      const isEarly = full.has(event.node) || facts.truth.chosenMicros('wal/new-segment') >= 0;
+      const isEarly = full.has(event.node) || facts.truth.untilMicros(['wal/new-segment']) >= 0;
       return files.holds(path) && bytesBefore === 0 && bytes > 0 && !isEarly ? files.of(event).at(-2) : undefined;
     },
   }));

@@ -4,7 +4,7 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { type Bound, DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
-import type { Trouble } from '../bookkeeping/truth.js';
+import type { Trouble } from '../bookkeeping/causes.js';
 import { applied, type Facts, forTypesOf, type On, type Row, type RowChecker, type Verdict } from './row.js';
 
 /** Names what an event is about. Undefined if the rule does not concern this event. */
@@ -69,7 +69,7 @@ export function span({ id, what, from, to, cancel = {}, across, isOnlyUndisturbe
       const judge = (event: TraceEvent): Verdict => {
         const key = applied(to, event);
         const first = key === undefined ? undefined : begun.of(event).get(key);
-        const begin = direction === 'atMost' ? facts.delays.punctualSince(first) : first;
+        const begin = direction === 'atMost' ? facts.truth.punctualSince(first) : first;
         if (begin === undefined || (isOnlyUndisturbed === true && !facts.isUndisturbed)) return undefined;
         const own = bound === undefined ? {} : bound(facts, begin, event);
         return own && facts.settings[direction](begin, event, what, { setting, ...own });

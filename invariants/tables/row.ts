@@ -5,7 +5,6 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { Members } from '../bookkeeping/members.js';
 import type { NodeSettings } from '../bookkeeping/node-settings.js';
-import type { ProcessDelays } from '../bookkeeping/process-delays.js';
 import type { Truth } from '../bookkeeping/truth.js';
 
 export type EventType = EventBody['type'];
@@ -23,7 +22,6 @@ export interface Facts extends Count {
   readonly truth: Truth;
   readonly members: Members;
   readonly settings: NodeSettings;
-  readonly delays: ProcessDelays;
   readonly knobs: Knobs;
   /** The longest time of a message without faults; undefined if there is no such bound. */
   readonly messageMicros: Micros | undefined;

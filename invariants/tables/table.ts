@@ -5,12 +5,11 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { MEMBER_TYPES, Members } from '../bookkeeping/members.js';
 import { NodeSettings, SETTINGS_TYPES } from '../bookkeeping/node-settings.js';
-import { DELAY_TYPES, ProcessDelays } from '../bookkeeping/process-delays.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
-import { DISTURBANCES, disturbs } from '../bookkeeping/undisturbed.js';
 import { applied, type EventType, type Facts, type Row, type RowChecker, type Verdict } from './row.js';
+import { DISTURBANCES } from '../bookkeeping/causes.js';
 
-const FACT_TYPES: ReadonlySet<EventType> = new Set([...TRUTH_TYPES, ...MEMBER_TYPES, ...SETTINGS_TYPES, ...DELAY_TYPES, ...DISTURBANCES]);
+const FACT_TYPES: ReadonlySet<EventType> = new Set([...TRUTH_TYPES, ...MEMBER_TYPES, ...SETTINGS_TYPES]);
 /** A cluster that does nothing else still renews its leases and reads its list of members. */
 const SIGNS_OF_TIME: readonly EventType[] = ['database', 'lease.renew'];
 const TICK_MICROS: Micros = 200_000;
@@ -23,7 +22,7 @@ export interface TableDesign extends Pick<Invariant, 'id' | 'statement'> {
 
 function factsOf(knobs: Knobs, messageMicros: Micros | undefined): Facts {
   const truth = new Truth(messageMicros);
-  const bookkeeping = { truth, members: new Members(truth), settings: new NodeSettings(), delays: new ProcessDelays() };
+  const bookkeeping = { truth, members: new Members(truth), settings: new NodeSettings() };
   return { ...bookkeeping, knobs, messageMicros, comparisons: 0, isUndisturbed: !truth.isSlow };
 }
 
@@ -72,11 +71,9 @@ class TableChecker implements Checker {
 
   #learn(event: TraceEvent, body: EventBody): void {
     const facts = this.#facts;
-    facts.truth.observe(event, body);
+    if (facts.truth.observe(event)) facts.isUndisturbed &&= !facts.truth.had(DISTURBANCES);
     facts.members.observe(event, body);
     facts.settings.observe(event);
-    facts.delays.observe(event);
-    facts.isUndisturbed &&= !disturbs(body);
   }
 
   #named(at: number, violation: NonNullable<Verdict>): Verdict {

@@ -1,0 +1,78 @@
+/** All that may excuse a late or failed step. `truth.ts` records when each was at work, and a check names those that it allows. */
+import type { Micros } from '../../src/core/ports.js';
+import { SECOND } from '../../src/core/time.js';
+
+/** `timers`: they fire late or early. */
+export type Trouble = 'network' | 'database' | 'timers' | 'disk' | 'service' | 'sandbox';
+
+export type Cause =
+  | Trouble
+  // Any fault; one that may touch a message, transaction or monotonic clock of the runtime; one that delays processes without a pause.
+  | 'fault'
+  | 'slowing-fault'
+  | 'late-timers'
+  // Any buggify point; one that may cost time; a certain one.
+  | 'buggify'
+  | 'buggify-delay'
+  | `${string}/${string}`
+  | 'kill'
+  | 'crash'
+  | 'pause'
+  // Any start of a process; one after its first; a request to stop; such a request while versions change.
+  | 'start'
+  | 'restart'
+  | 'stop'
+  | 'rollout'
+  // Every node that had registered has been stopped.
+  | 'cluster-down'
+  | 'lease.expire-local'
+  | 'lease.lost';
+
+/** Before the first of these, only messages take time. A graceful restart is none of them. */
+export const DISTURBANCES: readonly Cause[] = ['slowing-fault', 'buggify-delay', 'kill', 'pause', 'lease.expire-local', 'lease.lost'];
+
+/** For how long each cause goes on after its source has ended. */
+export type Aftermaths = ReadonlyMap<Cause, Micros>;
+
+const ALL: readonly Trouble[] = ['network', 'database', 'timers', 'disk', 'service', 'sandbox'];
+
+/** The first match counts. Faults that only end or pause processes are no trouble here, since those have events of their own. */
+const TROUBLES_OF_FAULTS: readonly (readonly [fault: RegExp, troubles: readonly Trouble[]])[] = [
+  [/^clock\/timer-|^schedule\/(?:yield-storm|event-loop-stall|spurious-wakeup)|^resource\/cpu-starvation/, ['timers']],
+  [/^resource\/fd-exhaustion/, ['network', 'disk']],
+  [/^crash\/power-loss/, ['disk']],
+  [/^(?:clock|schedule|crash|resource)\//, []],
+  [/^cluster\/replication-lag|^database\//, ['database']],
+  [/^service\/|^cluster\/(?:agent-busy|agent-not-found|loop-panic)/, ['service']],
+  [/^(?:network|cluster)\//, ['network']],
+  [/^disk\//, ['disk']],
+  [/^sandbox\//, ['sandbox']],
+];
+
+/** A fault may have delayed an operation by 6 s just before it ended, and a stream retransmits for as long. */
+const AFTERMATH_MICROS: Micros = 8 * SECOND;
+/** These hold a message back for up to 20 s, and with it all later ones of its stream. */
+const HOLDS_BACK = /^network\/(?:tail-latency|throttle)/;
+const HELD_MICROS: Micros = 20 * SECOND;
+
+const LATE_TIMERS_MICROS: Readonly<Record<string, Micros>> = {
+  'clock/timer-late': 5 * SECOND,
+  'resource/cpu-starvation': SECOND,
+  'schedule/event-loop-stall': SECOND,
+  'schedule/yield-storm': SECOND,
+};
+const HARMLESS_FAULT =
+  /^(?:clock\/(?:skew|jump-|strobe|freeze|slew|leap-)|schedule\/(?:reverse|starve|burst)|service\/|cluster\/(?:agent-busy|agent-not-found|loop-panic))/;
+const HARMLESS_POINT = /^(?:kv\/short-page|wal\/)/;
+
+export function causesOfFault(fault: string): Aftermaths {
+  const [, troubles = ALL] = TROUBLES_OF_FAULTS.find(([pattern]) => pattern.test(fault)) ?? [];
+  const aftermathMicros = AFTERMATH_MICROS + (HOLDS_BACK.test(fault) ? HELD_MICROS : 0);
+  const causes = new Map<Cause, Micros>(troubles.map((trouble) => [trouble, aftermathMicros])).set('fault', 0);
+  if (!HARMLESS_FAULT.test(fault)) causes.set('slowing-fault', 0);
+  const lateMicros = LATE_TIMERS_MICROS[fault];
+  return lateMicros === undefined ? causes : causes.set('late-timers', lateMicros);
+}
+
+export const causesOfPoint = (site: string): readonly Cause[] =>
+  HARMLESS_POINT.test(site) ? ['buggify', site as Cause] : ['buggify', 'buggify-delay', site as Cause];
