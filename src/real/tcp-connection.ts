@@ -90,6 +90,11 @@ export class Connection {
     return this.#peer;
   }
 
+  /** Whether TCP still waits for the first response of the other side. */
+  get isConnecting(): boolean {
+    return this.#socket.connecting;
+  }
+
   /** Whether the hello has arrived and the socket accepts more data. */
   get ready(): boolean {
     return !this.#ended && this.#peer !== undefined && !this.#socket.writableNeedDrain;

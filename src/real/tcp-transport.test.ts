@@ -118,6 +118,25 @@ describe('TCP transport', () => {
     await until('the last message', () => second.received.some(({ text }) => text === 'last'));
   });
 
+  test.each([
+    ['without closing its last connection has restarted, and gets a new one', false, 2],
+    ['after closing its last connection keeps the one to it', true, 1],
+  ])('a peer that connects again %s', async (_, closes, opened) => {
+    const b = await node('b', new Map());
+    const a = await node('a', new Map([['b', addressOf(b)]]));
+    a.transport.send('b', bytes('one'));
+    await until('the first message', () => b.received.length === 1);
+    const first = await raw(addressOf(a), hello('b'), encodeFrame(bytes('before')));
+    await until('the first response', () => a.received.length === 1);
+    if (closes) first.socket.end();
+    await until('the end of that connection', () => first.closed === closes);
+    await raw(addressOf(a), hello('b'), encodeFrame(bytes('after')));
+    await until('the second response', () => a.received.length === 2);
+    a.transport.send('b', bytes('two'));
+    await until('the second message', () => b.received.length === 2);
+    expect(a.tracer.counters.get('transport.connections-opened')).toBe(opened);
+  });
+
   test('messages wait for a peer that starts later', async () => {
     const placeholder = await node('b', new Map());
     const address = addressOf(placeholder);

@@ -196,7 +196,7 @@ export class TcpTransport implements Transport {
         const isClient = this.#options.addressOf(peer) === undefined;
         const refusal = uncertified(this.#options, socket, peer, isClient);
         if (refusal !== undefined) return refusal;
-        this.#links.get(peer)?.endPause();
+        this.#links.get(peer)?.peerHasConnected();
         if (isClient) {
           const queue = new OutgoingQueue(
             this.#options.clock,
@@ -209,10 +209,14 @@ export class TcpTransport implements Transport {
         }
         return undefined;
       },
-      message: (peer, bytes) => this.#deliver(peer, bytes),
+      message: (peer, bytes) => {
+        this.#deliver(peer, bytes);
+        this.#links.get(peer)?.heardOn(connection);
+      },
       drained: () => client?.queue.pump(),
       ended: (end) => {
         this.#accepted.delete(connection);
+        if (end.why === 'closed') this.#links.get(connection.peer ?? '')?.peerHasClosed(connection);
         // A newer connection of the same node stays.
         if (client !== undefined && this.#clients.get(client.name) === client.queue) this.#clients.delete(client.name);
         if (end.why === 'bad-hello') this.#refused(connection.peer ?? '', end.detail);
@@ -345,6 +349,8 @@ class OutgoingLink {
   readonly #options: TcpTransportOptions;
   readonly #handler: LinkHandler;
   #connection: Connection | undefined;
+  /** The peer's connection that brought its last message, and this link's at that time. Undefined once the peer has closed it. */
+  #lastHeard: { readonly incoming: Connection; readonly outgoing: Connection | undefined } | undefined;
   #pauseMicros = RECONNECT_MICROS_FIRST;
   #pause: Timer | undefined;
   #isUnreachable = false;
@@ -365,8 +371,29 @@ class OutgoingLink {
     this.queue.clear();
   }
 
+  heardOn(incoming: Connection): void {
+    if (this.#lastHeard?.incoming !== incoming || this.#lastHeard.outgoing !== this.#connection)
+      this.#lastHeard = { incoming, outgoing: this.#connection };
+  }
+
+  peerHasClosed(incoming: Connection): void {
+    if (this.#lastHeard?.incoming === incoming) this.#lastHeard = undefined;
+  }
+
+  /**
+   * A peer that connects again without having closed its last connection has lost it, as in a power loss. It has then lost ours too,
+   * but TCP would learn that only at its next retransmission, seconds later. The same holds for an attempt to connect.
+   */
+  peerHasConnected(): void {
+    const lost = this.#lastHeard;
+    this.#lastHeard = undefined;
+    if (lost !== undefined && (this.#connection === lost.outgoing || this.#connection?.isConnecting === true))
+      this.#connection?.end({ why: 'closed' });
+    this.#endPause();
+  }
+
   /** Connects at once if messages wait. A peer that has just restarted would otherwise get no response for seconds. */
-  endPause(): void {
+  #endPause(): void {
     this.#pause?.cancel();
     this.#pause = undefined;
     this.queue.expire();
@@ -420,7 +447,7 @@ class OutgoingLink {
     const half = this.#pauseMicros / 2;
     const micros = half + this.#options.random.int(half);
     this.#pauseMicros = Math.min(this.#pauseMicros * 2, RECONNECT_MICROS_MAX);
-    this.#pause = this.#options.clock.after(micros, () => this.endPause());
+    this.#pause = this.#options.clock.after(micros, () => this.#endPause());
   }
 }
 
