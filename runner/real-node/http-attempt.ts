@@ -6,6 +6,7 @@ import type { Random, TraceValue } from '../../src/core/ports.js';
 import { canonical } from '../../src/core/trace.js';
 import { blockPath, type Call, callOf, get, mistakeOf, STREAM } from './http-calls.js';
 import { Breach, eventsIn, finalCodeOf, objectIn } from './http-contract.js';
+import { followMessage } from './event-source.js';
 
 export interface HttpFronts {
   readonly origins: readonly string[];
@@ -28,6 +29,9 @@ const LOOKS_AT_LOAD = 55;
 
 /** The attempt has no final answer. */
 class Unanswered extends Error {}
+
+/** Its message is the code of a final error. */
+class Refused extends Error {}
 
 const EVENT_END = '\n\n';
 
@@ -54,8 +58,6 @@ class HttpClient {
   #looksAtLoad = 0;
   /** By message: how it has ended, if its sender has waited for that. */
   readonly #ends = new Map<string, Fields>();
-  /** By read: the turns of its streams so far. */
-  readonly #turns = new Map<Request, readonly Fields[]>();
 
   constructor(fronts: HttpFronts, random: Random) {
     this.#fronts = fronts;
@@ -63,17 +65,19 @@ class HttpClient {
     this.#turn = random.int(fronts.origins.length);
   }
 
-  /** Throws Breach and Unanswered. */
+  /** Throws Breach, Refused and Unanswered. */
   async attempt(request: Request): Promise<Answer> {
     const random = this.#random;
     if (random.chance(1, 4)) this.#turn++;
     const call = callOf(request, random);
     if (random.chance(1, 5)) await this.#makeMistake(call);
     if (request.action === 'load') return this.#load(call);
-    const received = await this.#send(request.action === 'read' ? this.#streamedAtTimes(request, call) : call);
+    if (request.action === 'read' && (request.turnsAfter > 0 || request.message % 2 === 1))
+      return this.#read(request, await this.#stream(request, call));
+    const received = await this.#send(call);
     if (!received.ok) return { refused: this.#codeOf(received) };
     if (request.action === 'send') return this.#sent(received);
-    if (request.action === 'read') return this.#read(request, received);
+    if (request.action === 'read') return this.#read(request, objectIn(received.text));
     const body = objectIn(received.text);
     if (request.action === 'create' && (received.status !== 201 || received.headers.get('location') !== `/v1/agents/${request.target}`)) {
       throw new Breach(`status ${received.status} and Location ${received.headers.get('location')} for a new agent`);
@@ -148,27 +152,25 @@ class HttpClient {
     return { result: messageOf(accepted) };
   }
 
-  /** A stream continues after the turns that the earlier ones have brought. */
-  #streamedAtTimes(request: Read, call: Call): Call {
-    if (request.turnsAfter === 0 && request.message % 2 === 0) return call;
-    const last = this.#turns.get(request)?.at(-1)?.['turn'] ?? request.turnsAfter;
-    return get(call.path, { accept: STREAM, 'last-event-id': JSON.stringify(last), prefer: `wait=${this.#random.pick([1, 10])}` });
+  /** A failed connection ends the attempt, so the next one reads from the beginning. */
+  #stream({ turnsAfter }: Read, { path }: Call): Promise<Fields> {
+    return followMessage(`${this.#fronts.origins[0]}${path}`, async (headers) => {
+      if (this.#random.chance(1, 4)) this.#turn++;
+      const received = await this.#send(
+        get(path, { 'last-event-id': String(turnsAfter), ...headers, prefer: `wait=${this.#random.pick([1, 10])}` }),
+      );
+      if (!received.ok) throw new Refused(this.#codeOf(received));
+      if (!isStream(received)) throw new Breach(`no stream, but ${received.text}`);
+      eventsIn(received.text, received.isComplete);
+      return received;
+    });
   }
 
-  #read(request: Read, received: Received): Answer {
-    const view = isStream(received) ? this.#streamed(request, received) : objectIn(received.text);
+  #read(request: Read, view: Fields): Answer {
     if (view['status'] === 'accepted') throw new Unanswered();
     const told = this.#ends.get(canonical(messageOf(request)));
     if (told !== undefined && canonical(told) !== canonical(endOf(view))) throw new Breach(`${canonical(told)} for the sender alone`);
     return readAnswerOf(view);
-  }
-
-  #streamed(request: Read, { text, isComplete }: Received): Fields {
-    const { turns: added, end } = eventsIn(text, isComplete);
-    const turns = [...(this.#turns.get(request) ?? []), ...added];
-    this.#turns.set(request, turns);
-    if (end === undefined) throw new Unanswered();
-    return { ...end, turns };
   }
 
   /** The same blocks from one of the routes that have them. Nothing changes an agent while its client reads it. */
@@ -202,7 +204,7 @@ export function httpAttempt(fronts: HttpFronts, random: Random): Attempt {
   const client = new HttpClient(fronts, random);
   return (request) =>
     client.attempt(request).catch((error: unknown) => {
-      if (error instanceof Breach) return { refused: error.message };
+      if (error instanceof Breach || error instanceof Refused) return { refused: error.message };
       if (error instanceof Unanswered) return undefined;
       throw error;
     });

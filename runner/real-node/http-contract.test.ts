@@ -23,7 +23,7 @@ const begun = event('accepted', { message: 1 }) + event('turn', { turn: 2 }, 2);
 const done = event('done', { status: 'done' });
 
 test('reads a whole stream, and the whole events of a broken one', () => {
-  const read = { accepted: { message: 1 }, turns: [{ turn: 2 }] };
+  const read = { accepted: { message: 1 } };
   expect(eventsIn(begun + done, true)).toEqual({ ...read, end: { status: 'done' } });
   expect(eventsIn(begun + done.slice(0, -5), false)).toEqual({ ...read, end: undefined });
 });
@@ -31,7 +31,8 @@ test('reads a whole stream, and the whole events of a broken one', () => {
 test.each([
   ['no last event', begun, 'the events accepted turn'],
   ['two last events', begun + done + done, 'done done'],
-  ['a wrong id', begun + event('turn', { turn: 3 }, 1) + done, 'turn 3 with the event id 1'],
+  ['a wrong id', begun + event('turn', { turn: 3 }, 1) + done, 'the event turn with the id 1'],
+  ['an id that skips a turn', begun + event('error', {}, 3), 'the event error with the id 3'],
   ['a failure that is called done', begun + event('done', { status: 'failed' }), 'the event done'],
 ])('rejects a stream with %s', (_, text, message) => {
   expect(() => eventsIn(text, true)).toThrow(message);

@@ -47,7 +47,6 @@ export function finalCodeOf({ status, headers }: Pick<Response, 'status' | 'head
 
 export interface Streamed {
   readonly accepted: Fields | undefined;
-  readonly turns: readonly Fields[];
   /** Undefined unless the stream has told how the message ended. */
   readonly end: Fields | undefined;
 }
@@ -62,10 +61,10 @@ export function eventsIn(text: string, isComplete: boolean): Streamed {
   const order = events.map(({ type }) => type).join(' ');
   const allowed = isComplete ? /^accepted(?: turn)* (?:done|failed|error)$/ : /^(?:accepted(?: turn)*(?: done| failed| error)?)?$/;
   if (!allowed.test(order)) throw new Breach(`a stream with the events ${order}`);
-  const turns = events.filter(({ type }) => type === 'turn');
-  const misnamed = turns.find(({ id, data }) => id !== JSON.stringify(data['turn']));
-  if (misnamed !== undefined) throw new Breach(`turn ${JSON.stringify(misnamed.data['turn'])} with the event id ${misnamed.id}`);
+  // A client resumes after the last id that it has seen, whichever event had it.
+  const misnamed = events.find(({ id, type, data }) => id !== (type === 'turn' ? JSON.stringify(data['turn']) : undefined));
+  if (misnamed !== undefined) throw new Breach(`the event ${misnamed.type} with the id ${misnamed.id}: ${JSON.stringify(misnamed.data)}`);
   const last = events.find(({ type }) => type === 'done' || type === 'failed');
   if (last !== undefined && last.data['status'] !== last.type) throw new Breach(`the event ${last.type} with ${JSON.stringify(last.data)}`);
-  return { accepted: events[0]?.data, turns: turns.map(({ data }) => data), end: last?.data };
+  return { accepted: events[0]?.data, end: last?.data };
 }
