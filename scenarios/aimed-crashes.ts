@@ -1,6 +1,7 @@
 /**
  * An operator starts some work, and ends a node at the moment that matters for it: the target of a migration, the driver of a message, or the
- * holder of a key, a reminder or a sandbox. Faults at random times seldom meet these moments.
+ * holder of a key, a reminder or a sandbox. Faults at random times seldom meet these moments. Before that, all nodes are killed
+ * while they leave, and again while they return.
  */
 import { Attached } from '../src/core/attached.js';
 import type { HostHandle, Hosts } from '../src/core/hosts.js';
@@ -29,7 +30,7 @@ import { type BaseOperation, drawOperations, evenMoments, numbered, type Operati
 
 const NODES = numbered('n', 3);
 const MOMENTS = ['move', 'step', 'stop-in-step', 'key', 'reminder', 'sandbox'] as const;
-const CRASHES_PER_RUN = 4;
+const CRASHES_PER_RUN = 5;
 /** Shorter than any message takes, so that the node ends before the next step of the work. */
 const LOOK_MICROS: Micros = 3_000;
 const LOOKS_MAX = 1_000;
@@ -48,7 +49,7 @@ const ALARM = {
 
 type Crash = BaseOperation & {
   readonly kind: 'crash';
-  readonly moment: (typeof MOMENTS)[number];
+  readonly moment: (typeof MOMENTS)[number] | 'membership';
   /** The end of the chaos phase. */
   readonly endMicros: Micros;
 };
@@ -81,6 +82,20 @@ class Fleet {
     this.#watch = undefined;
     return [...this.nodes].filter(([node]) => names.includes(node)).map(([, host]) => host);
   }
+
+  /** Kills each node as soon as it has stored this state of its own, so that no member is left to finish its change. */
+  async killEachAt(clock: Clock, state: 'leaving' | 'joining'): Promise<void> {
+    const reached = new Set<NodeId>();
+    this.#watch = (event, node): void => {
+      if (event.type === 'member.state' && event.member === node && event.to === state) reached.add(node);
+    };
+    const alive = new Map(this.nodes);
+    for (let looks = 1; alive.size > 0; looks++) {
+      await clock.sleep(LOOK_MICROS);
+      for (const [node, host] of alive) if ((reached.has(node) || looks === LOOKS_MAX) && alive.delete(node)) host.crash();
+    }
+    this.#watch = undefined;
+  }
 }
 
 const fleets = new Attached<Hosts, Fleet>();
@@ -95,7 +110,7 @@ interface Plan {
   afterwards?(): Promise<unknown>;
 }
 
-function planOf(user: User, { op, client, atMicros, deadlineMicros, moment }: Crash): Plan {
+function planOf(user: User, { op, client, atMicros, deadlineMicros }: Crash, moment: (typeof MOMENTS)[number]): Plan {
   const slot = (name: string): OperationSlot => ({ op: `${op}-${name}`, client, atMicros, deadlineMicros });
   const audit = (name: string): Promise<void> => user.perform({ ...slot(name), kind: 'audit', ledger: 'l1' });
   const migrate = (to: NodeId): Promise<void> => user.perform({ ...slot(to), kind: 'migrate', ledger: 'l1', to });
@@ -153,6 +168,15 @@ async function carryOut(clock: Clock, fleet: Fleet, plan: Plan): Promise<void> {
   await plan.afterwards?.();
 }
 
+async function interruptMembership(clock: Clock, fleet: Fleet): Promise<void> {
+  for (const host of fleet.nodes.values()) void host.stop();
+  for (const state of ['leaving', 'joining'] as const) {
+    await fleet.killEachAt(clock, state);
+    for (const host of fleet.nodes.values()) host.restart();
+  }
+  await clock.sleep(2 * SECOND);
+}
+
 /** A node sweeps the claims of its earlier incarnations in the background. With few actors, that would always end before the first call. */
 const withLateSweep = (parts: KelpieParts): KelpieParts => ({
   ...parts,
@@ -186,13 +210,13 @@ export const aimedCrashes: Scenario<KelpieParts> = {
   faultFactor: 0.5,
   startsHosts: true,
   network: STEADY_NETWORK,
-  chaosMicros: [36 * SECOND],
+  chaosMicros: [40 * SECOND],
   knobs: {
     ...CLUSTER.knobs,
     'agents.drainMicros': { ...AGENT_KNOBS['agents.drainMicros'], normal: 0 },
   },
   draw(random, chaosMicros) {
-    const moments = random.fork('moments').shuffle(MOMENTS);
+    const moments = ['membership' as const, ...random.fork('moments').shuffle(MOMENTS)];
     const operations = drawOperations(
       random,
       1,
@@ -232,7 +256,8 @@ export const aimedCrashes: Scenario<KelpieParts> = {
     const startMicros = clock.monotonicMicros();
     // `draw` made the operations of every case; shrinking only removes some.
     await performOnSchedule(platform, operations as readonly Crash[], async (crash) => {
-      const plan = planOf(user, crash);
+      if (crash.moment === 'membership') return interruptMembership(clock, fleet);
+      const plan = planOf(user, crash, crash.moment);
       const backMicros = clock.monotonicMicros() - startMicros + LOOKS_MAX * LOOK_MICROS + plan.downMicros;
       // After the chaos phase, invariants rightly expect a cluster without faults.
       if (backMicros < crash.endMicros) await carryOut(clock, fleet, plan);
