@@ -3,16 +3,21 @@ import { fitnessInvariant } from '../../src/checkers/fitness/comparison.js';
 import type { Checker, Invariant } from '../../src/core/invariant.js';
 import { JoinedChecker } from '../bookkeeping/joined-checker.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
+import { recoveryMicros } from '../bookkeeping/recovery-time.js';
+import type { Micros } from '../../src/core/ports.js';
 
 export const asGoodAsBefore: Invariant = {
   ...fitnessInvariant,
   eventTypes: ['fitness.measured', ...TRUTH_TYPES],
-  start() {
+  start(knobs = {}) {
     const truth = new Truth();
     const checker = fitnessInvariant.start() as Checker;
-    // An operator also measures before healing, while buggify may hold a commit for seconds.
-    const isExcused = (): boolean => truth.phases['heal'] === undefined && truth.had(['buggify-delay']);
-    const excusing = new JoinedChecker([checker], (event) => (truth.observe(event) || isExcused() ? undefined : checker.observe(event)));
+    // Buggify may hold a commit for seconds, and the probes before the verification get no time to recover from that.
+    const isExcused = (at: Micros): boolean =>
+      truth.phases['verify'] === undefined && at <= truth.untilMicros(['buggify-delay']) + recoveryMicros(knobs);
+    const excusing = new JoinedChecker([checker], (event) =>
+      truth.observe(event) || isExcused(event.at) ? undefined : checker.observe(event),
+    );
     return Object.assign(excusing, { finish: () => checker.finish?.() });
   },
 };
