@@ -15,6 +15,7 @@ import { activationGoals, commitGoals, seen } from './builders/coverage-goals.js
 import { mind, type MindAnswer, mindType, type MindView, type MemoryChange } from './workloads/agent-memory-actor.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { type BaseOperation, drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
+import { batchSize } from '../src/kelpie/buggify.js';
 
 type MindOperation = BaseOperation & { readonly mind: string } & (
     | { readonly kind: 'think'; readonly thought: MemoryChange }
@@ -118,7 +119,9 @@ export const memoryTiers: Scenario<KelpieParts> = kelpieScenario({
   offers: ['network', 'process', 'schedule', 'database', 'cluster'],
   knobs: { idleMicros: { min: 50_000, max: 5_000_000, normal: 500_000 } },
   targetActor: 'mind:m1',
-  program: (_, { parts }) => ({ actors: [mindType(parts.memory)] }),
+  program: (platform, { parts }) => ({
+    actors: [mindType({ ...parts.memory, pageSize: (max) => batchSize(platform, max, 'kv/short-page') })],
+  }),
   openClient: (context) => new MemoryClient(context),
   draw(random, chaosMicros) {
     const moments = drawBurstMoments(random.fork('moments'), random.fork('sizes').between(12, 30), chaosMicros);

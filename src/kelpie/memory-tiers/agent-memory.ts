@@ -19,6 +19,6 @@ export class AgentMemory {
     const lane = parts.lane();
     this.core = new CoreMemory(kv, lane);
     this.working = new WorkingMemory(kv, lane, parts, now);
-    this.archival = new ArchivalMemory(kv, lane, now);
+    this.archival = new ArchivalMemory(kv, lane, now, parts.pageSize);
   }
 }

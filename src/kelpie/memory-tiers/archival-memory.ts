@@ -26,9 +26,11 @@ export interface SearchOptions {
 export class ArchivalMemory {
   readonly #kv: ActorKv;
   readonly #lane: MemoryLane;
+  readonly #pageSize: (max: number) => number;
   readonly #now: () => Micros;
 
-  constructor(kv: ActorKv, lane: MemoryLane, now: () => Micros) {
+  constructor(kv: ActorKv, lane: MemoryLane, now: () => Micros, pageSize = (max: number): number => max) {
+    this.#pageSize = pageSize;
     this.#kv = kv;
     this.#lane = lane;
     this.#now = now;
@@ -69,7 +71,8 @@ export class ArchivalMemory {
       let end = END;
       const untilMicros = this.#now() + SEARCH_MICROS_MAX;
       for (;;) {
-        const page = await this.#kv.range(PREFIX, end, { limit: PAGE, reverse: true });
+        const size = this.#pageSize(PAGE);
+        const page = await this.#kv.range(PREFIX, end, { limit: size, reverse: true });
         for (const { value } of page) {
           const passage = value as Passage;
           const text = passage.text.toLowerCase();
@@ -77,7 +80,7 @@ export class ArchivalMemory {
           if (found.length === limit) return found;
         }
         const last = page.at(-1);
-        if (page.length < PAGE || last === undefined) return found;
+        if (page.length < size || last === undefined) return found;
         end = last.key;
         if (this.#now() >= untilMicros) break;
       }

@@ -6,6 +6,8 @@ import { Lane, type TaskLane } from '../primitives/lane.js';
 export type MemoryLane = TaskLane;
 
 export interface MemoryParts {
+  /** How many entries the next page of a scan takes; `max` by default. A simulation gives `batchSize`. */
+  readonly pageSize?: (max: number) => number;
   readonly lane: () => MemoryLane;
   /** Whether an entry of working memory has expired. */
   readonly expired: (expiresMicros: Micros | null, nowMicros: Micros) => boolean;

@@ -136,10 +136,11 @@ export class WorkingMemory {
   async *#entries(): AsyncGenerator<[string, Entry]> {
     let begin = PREFIX;
     for (;;) {
-      const page = await this.#kv.range(begin, END, { limit: SWEEP_PAGE });
+      const limit = this.#parts.pageSize?.(SWEEP_PAGE) ?? SWEEP_PAGE;
+      const page = await this.#kv.range(begin, END, { limit });
       for (const { key, value } of page) yield [key.slice(PREFIX.length), value as Entry];
       const last = page.at(-1);
-      if (page.length < SWEEP_PAGE || last === undefined) return;
+      if (page.length < limit || last === undefined) return;
       begin = `${last.key}\0`;
     }
   }

@@ -9,6 +9,7 @@ import { placementRecord } from '../storage/records.js';
 import { orDamage } from './registry-reads.js';
 import type { Runtime } from '../runtime.js';
 import { inTransaction, readRange } from '../storage/store.js';
+import { batchSize } from '../buggify.js';
 
 /**
  * Removes every placement of an earlier incarnation of this node. No such process can still serve: `namesakes.ts` has made sure of
@@ -25,7 +26,7 @@ export const sweepEarlierIncarnations: SweepEarlierIncarnations = async (runtime
 async function sweepPage(runtime: Runtime, from: Bytes): Promise<Bytes | undefined> {
   const { end } = registryKeys.heldBy(runtime.node);
   const sweep = async (transaction: Transaction) => {
-    const items = await readRange(transaction.snapshot, from, end, ACTORS_PER_TRANSACTION_MAX);
+    const items = await readRange(transaction.snapshot, from, end, batchSize(runtime.platform, ACTORS_PER_TRANSACTION_MAX));
     const swept: { readonly actor: ActorKey; readonly earlierLife: number }[] = [];
     await Promise.all(
       items.map(async ({ key }) => {

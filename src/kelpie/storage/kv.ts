@@ -5,7 +5,7 @@
 import { type Bytes, DatabaseError, databaseErrorCode, type Micros, type Transaction } from '../../core/ports.js';
 import type { ActorKv, KvEntry, ListOptions } from '../actor/actor.js';
 import { givenToCode } from '../actor/context-errors.js';
-import { buggified } from '../buggify.js';
+import { batchSize } from '../buggify.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError, checkCallOptions } from '../values/errors.js';
 import { checkTextBytes, type Json, toJsonText, utf8 } from '../values/json.js';
@@ -331,7 +331,7 @@ class BufferedKv implements InvocationKv {
     let from = keys.kvKey(begin);
     let to = end === undefined ? span(from).end : keys.kvKey(end);
     for (;;) {
-      const limit = buggified(this.#runtime.platform, 'kv/short-page') ? 1 : Math.min(PAGE_MAX, wanted);
+      const limit = batchSize(this.#runtime.platform, Math.min(PAGE_MAX, wanted), 'kv/short-page');
       const page = await this.#view.read((transaction) => transaction.getRange(from, to, { limit, reverse, mode: 'want-all' }));
       this.#view.reads += page.items.length;
       for (const { key, value } of page.items) yield { key: keys.kvName(key), stored: value };

@@ -28,8 +28,8 @@ export const AIMED_MUTANTS: readonly AimedMutant[] = [
     invariant: 'as-good-as-before',
     defect: 'each claim has its own transaction',
     file: 'ownership/claim-queue.ts',
-    original: 'slice(0, ACTORS_PER_TRANSACTION_MAX)',
-    replacement: 'slice(0, 1)',
+    original: 'batchSize(this.#runtime.platform, ACTORS_PER_TRANSACTION_MAX)',
+    replacement: '1',
     scenarios: ['ordinary-days'],
   },
   {
