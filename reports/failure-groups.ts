@@ -11,6 +11,10 @@ export interface FailureRuns {
   /** What the smallest run reported, with its numbers and ids. Absent in the results of earlier versions. */
   readonly message?: string;
   readonly count: number;
+  /** That of the smallest run. */
+  readonly scenario?: string;
+  /** How many of them each scenario had. Only built-in scenarios share a group. */
+  readonly scenarios?: Readonly<Record<string, number>>;
   /** The first failing seeds, in the order of the storm. Guided runs have no seed that repeats them, and are only counted. */
   readonly seeds: readonly Seed[];
   /** The failing run with the fewest events. For a cause, runs that had no other faults than it needs are preferred. */
@@ -33,13 +37,13 @@ export interface FailureCause extends FailureRuns {
   readonly faults: readonly string[];
   /** The team's reason. */
   readonly accepted?: string;
-  /** The id that has accepted them. It differs from `id` if 0.6.0 has made it. */
+  /** The id that has accepted them. It differs from `id` if an earlier release has made it. */
   readonly acceptedAs?: string;
   /** How many of the accepted runs did not go on to their later checks. */
   readonly cutShort?: number;
 }
 
-/** Failures of one kind: the same scenario, check and place. */
+/** Failures of one kind: the same system, check and place. */
 export interface FailureGroup extends FailureRuns {
   readonly scenario: string;
   /** Of the smallest. */
@@ -57,12 +61,14 @@ type Urgency = Pick<FailureCause, 'needs' | 'accepted'>;
 /** One entry of a summary. Its message, smallest run and command are those of its first cause. */
 export interface ListedGroup extends FailureRuns, Urgency {
   readonly message: string;
+  readonly scenario: string;
+  readonly scenarios: Readonly<Record<string, number>>;
   /** The message, for a reader. */
   readonly title: string;
   readonly kind: FailureGroup;
   /** One, or all those of its kind that are outages and not accepted. None where only TLC disagrees. */
   readonly causes: readonly FailureCause[];
-  /** Runs of its scenario, or of the storm if each seed chose one. */
+  /** Runs of its scenarios, or of the storm if each seed chose one. */
   readonly runs: number;
 }
 
@@ -81,16 +87,35 @@ export const isOpen = ({ accepted }: Urgency): boolean => accepted === undefined
 const isOpenOutage = (cause: FailureCause): boolean =>
   isOpen(cause) && cause.needs !== null && cause.needs.length > 0 && cause.needs.every((effect) => OUTAGES.some((one) => one === effect));
 
+/** The most frequent first. */
+function scenariosOf(parts: readonly FailureRuns[], { scenario }: FailureGroup): ListedGroup['scenarios'] {
+  const counts = new Map<string, number>();
+  for (const part of parts)
+    for (const [id, count] of Object.entries(part.scenarios ?? { [scenario]: part.count })) counts.set(id, (counts.get(id) ?? 0) + count);
+  return Object.fromEntries([...counts].sort(([, a], [, b]) => b - a));
+}
+
+const SCENARIOS_NAMED_MAX = 3;
+
+export function groupScenarios({ scenarios }: ListedGroup): string {
+  const ids = Object.keys(scenarios);
+  const named = ids.slice(0, SCENARIOS_NAMED_MAX).join(', ');
+  return ids.length > SCENARIOS_NAMED_MAX ? `${named} and ${counted(ids.length - SCENARIOS_NAMED_MAX, 'more scenario')}` : named;
+}
+
 export function listedGroups(storm: {
   readonly failures: readonly FailureGroup[];
   readonly chosenBySeed?: true;
   readonly scenarios: readonly { readonly id: string; readonly seeds: number }[];
 }): readonly ListedGroup[] {
   const listed = storm.failures.flatMap((kind): Omit<ListedGroup, 'title'>[] => {
-    const among = storm.scenarios.filter(({ id }) => storm.chosenBySeed === true || id === kind.scenario);
+    const among = storm.scenarios.filter(({ id }) => storm.chosenBySeed === true || Object.hasOwn(scenariosOf([kind], kind), id));
     const runs = among.reduce((sum, { seeds }) => sum + seeds, 0);
     const { causes: all = [] } = kind;
-    if (all.length === 0) return [{ ...kind, needs: null, message: kind.message ?? kind.signature, kind, causes: all, runs }];
+    if (all.length === 0)
+      return [
+        { ...kind, scenarios: scenariosOf([kind], kind), needs: null, message: kind.message ?? kind.signature, kind, causes: all, runs },
+      ];
     const outages = all.filter(isOpenOutage);
     return all
       .filter((cause) => outages.indexOf(cause) <= 0)
@@ -98,7 +123,17 @@ export function listedGroups(storm: {
         const causes = first === outages[0] ? outages : [first];
         const count = causes.reduce((sum, cause) => sum + cause.count, 0);
         const seeds = causes.flatMap((cause) => cause.seeds).sort((a, b) => (a < b ? -1 : 1));
-        return { ...first, message: first.message ?? kind.signature, count, seeds, kind, causes, runs };
+        return {
+          scenario: kind.scenario,
+          ...first,
+          scenarios: scenariosOf(causes, kind),
+          message: first.message ?? kind.signature,
+          count,
+          seeds,
+          kind,
+          causes,
+          runs,
+        };
       });
   });
   return listed.sort(byUrgency).map((group) => ({ ...group, title: groupTitle(group.message) }));

@@ -1,5 +1,5 @@
 /** Reports a storm as annotations of GitHub Actions, which its runner reads from the log of a step (workflow commands). */
-import { causeLines, isOpen, listedGroups, printedCommand } from './failure-groups.js';
+import { causeLines, isOpen, listedGroups, printedCommand, groupScenarios } from './failure-groups.js';
 import type { StormReporter } from './reporter.js';
 import { originText } from './origin.js';
 import { failingGapsOf, failsCoverage, gapsOf } from './storm-report.js';
@@ -17,9 +17,9 @@ export const github: StormReporter = {
       .filter(isOpen)
       .slice(0, ANNOTATIONS_MAX)
       .map((group) => {
-        const { kind, title, count } = group;
+        const { title, count } = group;
         const details = [`${counted(count, 'failing seed')}${version}`, printedCommand(group), ...causeLines(group)];
-        return annotation('error', `${kind.scenario}: ${title}`, details.join('\n'));
+        return annotation('error', `${groupScenarios(group)}: ${title}`, details.join('\n'));
       });
     const missed = failsCoverage(storm) ? failingGapsOf(storm) : gapsOf(storm);
     if (missed.length > 0)

@@ -39,9 +39,9 @@ interface TestCase {
 function scenarioCases(storm: StormReport): TestCase[] {
   const groups = listedGroups(storm);
   return storm.scenarios.map(({ id, seeds }) => {
-    const own = groups.filter(({ kind }) => kind.scenario === id);
+    const own = groups.filter(({ scenarios }) => Object.hasOwn(scenarios, id));
     const accepted = own.filter((group) => !isOpen(group));
-    const open = own.filter(isOpen).reduce((sum, { count }) => sum + count, 0);
+    const open = own.filter(isOpen).reduce((sum, { scenarios }) => sum + (scenarios[id] ?? 0), 0);
     const text = own.filter(isOpen).map(groupText).join('\n\n');
     return {
       name: id,

@@ -7,8 +7,9 @@ export const stormJson: StormReporter = {
   id: 'storm-json',
   report(storm) {
     const groups = listedGroups(storm).map(
-      ({ kind: { scenario }, message, count, seeds, smallest, reproduce, reproduceWithHash, accepted, causes }) => ({
+      ({ scenario, scenarios, message, count, seeds, smallest, reproduce, reproduceWithHash, accepted, causes }) => ({
         scenario,
+        scenarios,
         message,
         count,
         seeds,

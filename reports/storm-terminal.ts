@@ -1,7 +1,7 @@
 /** Reports a storm at the terminal: a few lines for each group of failures, the coverage, and what is missing in it. */
 import { Chalk, type ChalkInstance } from 'chalk';
 import { sampledRunText, type StormCrossCheck, stormCrossCheckLines } from './cross-check.js';
-import { causeLines, isOpen, type ListedGroup, listedGroups, printedCommand } from './failure-groups.js';
+import { causeLines, isOpen, type ListedGroup, listedGroups, printedCommand, groupScenarios } from './failure-groups.js';
 import { storedOriginText } from './origin.js';
 import type { StormReporter } from './reporter.js';
 import {
@@ -70,8 +70,8 @@ function groupLines(group: ListedGroup, nth: number, all: readonly ListedGroup[]
     `${nth}. ${loud(printable(title))}${firstOfKind === nth ? '' : ` (same symptom as ${firstOfKind})`}`,
     ...indented(causeLines(group)),
     seeds.length === 0
-      ? `   ${kind.scenario}, ${counted(count, 'guided run')}; the smallest has ${counted(smallest.events, 'event')}`
-      : `   ${kind.scenario}, ${counted(count, 'seed')}: ${named}${more}; smallest: ${smallest.seed} with ${counted(smallest.events, 'event')}`,
+      ? `   ${groupScenarios(group)}, ${counted(count, 'guided run')}; the smallest has ${counted(smallest.events, 'event')}`
+      : `   ${groupScenarios(group)}, ${counted(count, 'seed')}: ${named}${more}; smallest: ${smallest.seed} with ${counted(smallest.events, 'event')}`,
     `   ${printedCommand(group)}`,
   ];
 }

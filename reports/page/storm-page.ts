@@ -1,5 +1,5 @@
 /** The page of a storm: its failures with their own pages, its coverage, and what further seeds would add. */
-import { causeLines, isOpen, type ListedGroup, listedGroups, printedCommand } from '../failure-groups.js';
+import { causeLines, isOpen, type ListedGroup, listedGroups, printedCommand, groupScenarios } from '../failure-groups.js';
 import { storedOriginText } from '../origin.js';
 import {
   examinationText,
@@ -74,13 +74,13 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
 
 function failureTable(groups: readonly ListedGroup[], pages: readonly (string | undefined)[]): string {
   const rows = groups.map((group, place) => {
-    const { title, kind, count, smallest } = group;
+    const { title, count, smallest } = group;
     const page = pages[place];
     const name = page === undefined ? text(title) : `<a href="${escaped(encodeURI(page))}">${text(title)}</a>`;
     return [
       name,
       causeLines(group).map(text).join('<br>'),
-      text(kind.scenario),
+      text(groupScenarios(group)),
       grouped(count),
       `${text(String(smallest.seed))}, ${counted(smallest.events, 'event')}`,
       `<code>${text(printedCommand(group))}</code>`,

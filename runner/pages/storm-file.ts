@@ -30,7 +30,7 @@ async function savedPages(directory: string): Promise<ReadonlyMap<string, string
 /** Writes `index.html` and resolves to its path. */
 export async function writeStormPage(folder: string, storm: StormReport): Promise<string> {
   const saved = await savedPages(join(folder, FAILURES));
-  const pages = listedGroups(storm).map(({ kind, smallest }) => saved.get(`${kind.scenario} ${smallest.seed}`));
+  const pages = listedGroups(storm).map(({ scenario, smallest }) => saved.get(`${scenario} ${smallest.seed}`));
   const path = join(folder, 'index.html');
   const { style } = await pageAssets();
   const shown = JSON.parse(withoutPaths(JSON.stringify(maskedData(storm)), ownFolders())) as StormReport;

@@ -2,7 +2,7 @@
 import type { Project } from '../../../cases/project.js';
 import { acceptedPathOf, readAccepted } from '../../../files/accepted.js';
 import type { Failure } from '../seed-result.js';
-import { groupIdOf, kindIdOf, type Needs } from './causes.js';
+import { BUILT_IN, groupIdOf, kindIdOf, type Needs } from './causes.js';
 
 /** For built-in scenarios, in the current directory. */
 const BUILT_IN_FILE = 'kelpie-dst.accepted.json';
@@ -15,6 +15,10 @@ export interface Acceptance {
   readonly strays?: readonly string[];
   fileOf(scenario: string): string;
 }
+
+/** An id with the name of a built-in scenario accepts the failures of that one only. */
+const namesOf = (scenario: string, file: string | undefined): readonly string[] =>
+  file === BUILT_IN_FILE ? [BUILT_IN, scenario] : [scenario];
 
 /** Throws UsageError for a file with another form, and for an entry without a reason. */
 export async function readAcceptance(
@@ -30,7 +34,8 @@ export async function readAcceptance(
   const known = project.catalogue.scenarios.map(({ id }) => id);
   for (const file of new Set(scenarios.map(fileOf))) {
     for (const [id, reason] of await readAccepted(file, EXAMPLE_ID)) {
-      const fits = (scenario: string): boolean => id.startsWith(`${scenario}/`) && fileOf(scenario) === file;
+      const fits = (scenario: string): boolean =>
+        fileOf(scenario) === file && namesOf(scenario, file).some((name) => id.startsWith(`${name}/`));
       if (scenarios.some(fits)) reasons.set(id, reason);
       else if (project.isPartial !== true && !known.some(fits)) strays.push(id);
     }
@@ -38,15 +43,17 @@ export async function readAcceptance(
   return { reasons, strays, fileOf };
 }
 
-const kindIdsOf = ({ scenario, kind, placed }: Failure): readonly string[] =>
-  [kind, placed?.formerKind].flatMap((one) => (one === undefined ? [] : kindIdOf(scenario, one)));
+const kindIdsOf = ({ scenario, kind, placed }: Failure, acceptance: Acceptance | undefined): readonly string[] =>
+  [kind, placed?.formerKind].flatMap((one) =>
+    one === undefined ? [] : namesOf(scenario, acceptance?.fileOf(scenario)).map((name) => kindIdOf(name, one)),
+  );
 
 /** The id that accepts the failure if it has these needs: its own, or else that of 0.6.0. */
 export const acceptingId = (failure: Failure, needs: Needs, acceptance: Acceptance | undefined): string | undefined =>
-  kindIdsOf(failure)
+  kindIdsOf(failure, acceptance)
     .map((kindId) => groupIdOf(kindId, needs))
     .find((id) => acceptance?.reasons.has(id));
 
 /** Whether it is accepted shows only when it is examined, after the last seed. */
 export const mayBeAccepted = (failure: Failure, acceptance: Acceptance | undefined): boolean =>
-  kindIdsOf(failure).some((kindId) => [...(acceptance?.reasons.keys() ?? [])].some((id) => id.startsWith(kindId)));
+  kindIdsOf(failure, acceptance).some((kindId) => [...(acceptance?.reasons.keys() ?? [])].some((id) => id.startsWith(kindId)));

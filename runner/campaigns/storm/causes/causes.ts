@@ -30,6 +30,9 @@ export const EXAMINATION_SCHEMA = z.strictObject({ failures: z.array(EXAMINED_SC
 
 export type Examination = Readonly<z.infer<typeof EXAMINATION_SCHEMA>>;
 
+/** Stands for the scenario in the ids of all built-in ones, since they test one program. */
+export const BUILT_IN = 'kelpie';
+
 /** Begins the id of every group of this kind. */
 export const kindIdOf = (scenario: string, kind: string): string => `${scenario}/${kind}@`;
 

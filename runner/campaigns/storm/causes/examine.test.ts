@@ -167,3 +167,21 @@ test('a failure is not accepted if it was not examined, or does not repeat', asy
   expect(await storm([seed, seed], ['partition'], 2)).toMatchObject({ exit: 1, found: ['? 1', 'partition 1'] });
   expect(await storm([seed], ['partition'], undefined, [[[SPLIT], () => false]])).toMatchObject({ exit: 1, found: ['? 1'] });
 });
+
+test('built-in scenarios share their groups, and an id with a scenario still accepts its failures', () => {
+  const both = { ...plan, modules: undefined, scenarios: ['a', 'b'], seeds: 2 };
+  const tally = new Tally(both.scenarios);
+  for (const [at, scenario] of ['a', 'b', 'b'].entries()) tally.add(resultOf({ ...runOf(at, [[], () => true]), scenario }, at));
+  const groups = (shares, ...ids) => {
+    const acceptance = { reasons: new Map(ids.map((id) => [id, 'known'])), fileOf: () => 'kelpie-dst.accepted.json' };
+    return listedGroups(tally.report(both, { ...catalogue, shares }, { wallMs: 1, runs: 3, commandOf: () => 'run', acceptance }));
+  };
+  expect(groups(undefined)).toHaveLength(2);
+  expect(groups(new Map())).toMatchObject([{ scenario: 'a', scenarios: { a: 1, b: 2 }, count: 3 }]);
+  const [{ id }] = groups(new Map())[0].causes;
+  expect(groups(new Map(), id)).toMatchObject([{ count: 3, accepted: 'known' }]);
+  expect(groups(new Map(), id.replace('kelpie/', 'a/')).map(({ scenario, accepted }) => [scenario, accepted])).toEqual([
+    ['b', undefined],
+    ['a', 'known'],
+  ]);
+});

@@ -14,7 +14,7 @@ import { hostsOf } from '../../../../src/core/scenario-mode.js';
 import { caseAt, type Plan } from '../plan.js';
 import { type Failure, FAILURE_SCHEMA, type SeedResult } from '../seed-result.js';
 import { type Acceptance, acceptingId } from './acceptance.js';
-import { type Examination, type Examined, groupIdOf, kindIdOf, type Needs } from './causes.js';
+import { BUILT_IN, type Examination, type Examined, groupIdOf, kindIdOf, type Needs } from './causes.js';
 import { kindOfSignature } from './kind.js';
 import { effectsOf } from './needs.js';
 
@@ -95,7 +95,8 @@ export class Failures {
       if (typeof sequel === 'object' && this.acceptingId(failure, acceptance) !== undefined)
         all.push({ ...sequel, kind: sequel.kind ?? '', case: failure.case });
     }
-    const kinds = groupedBy(all.sort(smaller), ({ scenario, kind }) => kindIdOf(scenario, kind));
+    const isBuiltIn = plan.modules === undefined && catalogue.shares !== undefined;
+    const kinds = groupedBy(all.sort(smaller), ({ scenario, kind }) => kindIdOf(isBuiltIn ? BUILT_IN : scenario, kind));
     return [...kinds].map(([id, failures]) => ({ id, failures }));
   }
 
@@ -191,6 +192,8 @@ function runsOf(failures: readonly Failure[], example: Failure, reproduce: (fail
   const first = failures.toSorted((a, b) => a.position - b.position).slice(0, SEEDS_NAMED_MAX);
   return {
     ...(message === undefined ? {} : { message }),
+    scenario: example.scenario,
+    scenarios: Object.fromEntries([...groupedBy(failures, ({ scenario }) => scenario)].map(([id, { length }]) => [id, length])),
     count: failures.length,
     seeds: first.flatMap((failure) => (failure.case === undefined ? [failure.seed] : [])),
     smallest: { seed, events, traceHash },
