@@ -32,7 +32,7 @@ export interface SeedOptions {
   readonly seeds?: number;
   /**
    * What always runs first, because it found a bug once: seeds, and paths of saved cases, relative to the test. Prefer cases: another version
-   * may generate other faults for a seed.
+   * may generate other faults for a seed, and a case that passes is also tried on 8 to 200 nearby schedules.
    */
   readonly keep?: readonly Seed[];
   /** Replaces the faults that the simulation draws. */
@@ -43,6 +43,8 @@ export interface SeedFailure {
   readonly seed: Seed;
   /** The kept case that failed, as `keep` names it. Absent for a seed. */
   readonly file?: string;
+  /** That case passes, and the run is that of a nearby schedule. */
+  readonly isNearby?: boolean;
   /** How many seeds were tried, this one included. */
   readonly tried: number;
   readonly run: Run;
@@ -154,15 +156,18 @@ export async function checkSeeds(
   for (const [index, entry] of seeds.entries()) {
     signal?.throwIfAborted();
     const file = isCaseFile(entry) ? entry : undefined;
-    const run = file === undefined ? draw(entry, scenario, drawing) : await (await keptCases()).readKeptCase(file, directory, scenario);
-    const first = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1 })).run;
+    const kept = file === undefined ? undefined : await (await keptCases()).readKeptCase(file, directory, scenario);
+    const run = kept?.case ?? draw(entry, scenario, drawing);
+    const own = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1 })).run;
+    const first = kept === undefined ? own : await (await import('./around-kept-case.js')).searchAround(kept, own, scenario, signal);
     onRun?.(first);
     if (first.verdict !== 'pass' && first.verdict !== 'hang' && (cpuMs() - begunMs) / (index + 1) >= SLOW_RUN_MS)
       onSlowFailure?.(first, file !== undefined);
     // The case of the result lacks a fault that has chosen steps.
     for (const { id } of [...first.case.faults, ...run.faults.filter(({ dormant }) => dormant === undefined)]) asleep.delete(id);
     const failure = await failureOf(first, scenario, index % CHECKED_ONE_IN === CHECKED_ONE_IN - 1, file === undefined);
-    if (failure !== undefined) return { seed: run.seed, tried: index + 1, ...(file === undefined ? {} : { file }), ...failure };
+    if (failure !== undefined)
+      return { seed: run.seed, tried: index + 1, ...(file === undefined ? {} : { file, isNearby: first.case !== own.case }), ...failure };
     if (file !== undefined) (await keptCases()).checkKeptPass(file, run, first);
   }
   // A single seed is run to look at it, and may well lack what others have.

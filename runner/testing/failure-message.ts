@@ -21,7 +21,7 @@ function caseText({ faults, network }: Case): string {
  */
 export function failureMessage(
   name: string,
-  { run, seed, file, tried, trace, shrunk, explanation }: SeedFailure,
+  { run, seed, file, isNearby, tried, trace, shrunk, explanation }: SeedFailure,
   again: string,
   details?: readonly string[],
 ): string {
@@ -29,7 +29,7 @@ export function failureMessage(
   const versions = versionsSentence(run);
   const upgrade = explanation && upgradeSentence(explanation);
   return [
-    `${name} fails with ${file === undefined ? `seed ${seed}, after ${counted(tried, 'seed')}` : `the kept case ${file}`} (${verdictText(run)})`,
+    `${name} fails with ${file === undefined ? `seed ${seed}, after ${counted(tried, 'seed')}` : `the kept case ${file}${isNearby === true ? ', on a nearby schedule' : ''}`} (${verdictText(run)})`,
     '',
     ...plainFailure(run, details),
     ...(versions === undefined ? [] : [`  versions   ${versions}`]),

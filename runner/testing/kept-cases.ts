@@ -17,6 +17,7 @@ import { expectedOf, verdictOf } from '../runs/case-verdict.js';
 import { messageOf } from '../../src/core/values.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
+import type { CaseFile } from '../cases/case.js';
 
 const HASH_LENGTH = 8;
 
@@ -49,14 +50,14 @@ function whyUnfit(run: Case, scenario: Scenario): string | undefined {
  * Reads a case for a prepared scenario. Throws UsageError if the file is missing or invalid, or no longer fits.
  * @param file relative to `directory`, which is that of the test, or else to the working directory.
  */
-export async function readKeptCase(file: string, directory: string, scenario: Scenario): Promise<Case> {
+export async function readKeptCase(file: string, directory: string, scenario: Scenario): Promise<CaseFile> {
   const given = file.startsWith('file:') ? fileURLToPath(file) : file;
   const path = [resolve(directory, given), resolve(given)].find((one) => existsSync(one));
   if (path === undefined) throw new UsageError(`keep names the case '${file}', and there is no file ${resolve(directory, given)}`);
-  const { case: run } = await readCaseFile(path);
-  const why = whyUnfit(run, scenario);
+  const kept = await readCaseFile(path);
+  const why = whyUnfit(kept.case, scenario);
   if (why !== undefined) throw unfit(file, why);
-  return run;
+  return kept;
 }
 
 /** Throws UsageError for a kept case that passed only because its faults found nothing to act on. */

@@ -27,7 +27,7 @@ let watch: HangWatch | undefined;
 /** The simulation that has this thread now: two at a time would serve each other's time. */
 let turn: Promise<unknown> = Promise.resolve();
 
-export interface HereOptions extends Variation {
+export interface HereOptions extends Variation, Pick<SimulateOptions, 'listeners' | 'onStep'> {
   readonly scenario: Scenario;
   readonly faults: readonly RunnableFault[];
   /** Keeps the trace, with the line of the user's code that emitted each event. */
@@ -70,7 +70,13 @@ export function rerunHere(
     const horizon = soonAfter && new Horizon(soonAfter);
     const again = await simulateHere(run, { ...options, ...(horizon && { endsAt: horizon.endsAt }) }, limitWatch);
     const work = (watch?.hangs ?? 0) > hangsBefore ? undefined : workOf(again.run);
-    return { verdict: verdictWithin({ ...verdictOf(again.run), work }, horizon), trace: again.trace, limited: limitWatch?.reached };
+    const hasFired = again.run.faults.some(({ fired }) => fired > 0);
+    return {
+      hasFired,
+      verdict: verdictWithin({ ...verdictOf(again.run), work }, horizon),
+      trace: again.trace,
+      limited: limitWatch?.reached,
+    };
   });
 }
 

@@ -8,7 +8,7 @@ import { ChaosWatch } from '../../runs/chaos-watch.js';
 import { type Refusal, simulateCase, type Watching } from '../../runs/simulate-case.js';
 import type { Observed, SeenStep, Trial, Unsynced } from './crash-points.js';
 
-class TrialWatch {
+export class TrialWatch {
   readonly #trial: Trial;
   /** By host, label and site. */
   readonly #steps = new Map<string, SeenStep & { readonly occurrences: number[] }>();

@@ -1,38 +1,37 @@
 /** Runs the nearby cases of a simulation until one fails as the saved one did. It is bounded by work, so every machine gives the same report. */
 import { counted } from '../../../reports/text.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
-import { isServerError } from '../../../src/core/real-servers.js';
 import type { Case } from '../../../src/core/run.js';
 import type { StepAddress } from '../../../src/core/steps.js';
 import { canonical } from '../../../src/core/trace.js';
 import type { CaseFile } from '../../cases/case.js';
 import { find } from '../../cases/catalogue.js';
-import type { Project } from '../../cases/project.js';
-import { CasePool } from '../../runs/case-pool.js';
 import { failsAlike } from '../../runs/case-verdict.js';
-import type { Refusal } from '../../runs/simulate-case.js';
-import { WatchedPool } from '../../runs/watched-pool.js';
 import { WORK_PER_SECOND, WORK_PER_STATEMENT, WorkBudget } from '../../runs/work.js';
-import type { Observed } from '../crash-points/crash-points.js';
-import type { TrialOrder } from '../crash-points/trial-worker.js';
+import type { Observed, Trial } from '../crash-points/crash-points.js';
 import { type Aims, nearbyCases, nearestSteps } from './nearby-cases.js';
 import type { Recheck } from './recheck.js';
+import type { Rerun } from '../../runs/reruns.js';
 
 const RUNS_MAX = 200;
 /** Even of a system whose runs use up the budget. */
 const RUNS_MIN = 8;
 const WORK = 8 * WORK_PER_SECOND;
-const STEPS_WORKER = new URL('../crash-points/trial-worker.js', import.meta.url);
+
+/** Where the cases run: `replay` has threads, and a test has only its own. */
+export interface NearbyRunner extends Pick<Catalogue, 'faults'> {
+  rerun(run: Case): Promise<Rerun>;
+  stepsOf(trial: Trial): Promise<Observed['steps']>;
+}
 
 /** The steps that the host of each aimed fault takes today, after the aimed faults before it. */
-async function aimsOf(run: Case, pool: WatchedPool, catalogueUrl: URL): Promise<Aims> {
+async function aimsOf(run: Case, runner: NearbyRunner): Promise<Aims> {
   const aims = new Map<string, readonly StepAddress[]>();
   const earlier: Case['faults'][number][] = [];
   for (const fault of run.faults) {
     if (fault.before === undefined) continue;
     const trial = { run: { ...run, faults: earlier }, servers: [fault.before.host], downMax: Number.POSITIVE_INFINITY, listsSteps: true };
-    const attempt = await pool.run<TrialOrder, Observed | Refusal>(STEPS_WORKER, { trial, catalogueUrl: catalogueUrl.href });
-    const seen = attempt.kind === 'answered' && typeof attempt.answer !== 'string' ? attempt.answer.steps : [];
+    const seen = await runner.stepsOf(trial);
     const steps = seen.flatMap(({ host, step, occurrences }) => occurrences.map((occurrence) => ({ host, step, occurrence })));
     const nearest = nearestSteps(fault.before, steps);
     aims.set(fault.label, nearest);
@@ -45,7 +44,7 @@ async function aimsOf(run: Case, pool: WatchedPool, catalogueUrl: URL): Promise<
 const hadFaults = ({ case: { faults }, log }: CaseFile): boolean =>
   faults.length > 0 && (log?.some((line) => line.includes('"type":"fault"')) ?? true);
 
-const hasValidFaults = (run: Case, { faults }: Catalogue): boolean =>
+const hasValidFaults = (run: Case, { faults }: NearbyRunner): boolean =>
   run.faults.every(({ id, params }) => find('fault', faults, id).check(params) === undefined);
 
 function variedIn({ faults }: Case): string {
@@ -54,8 +53,7 @@ function variedIn({ faults }: Case): string {
   return `other seeds${[...times, ...steps].join('')} and other orders of events`;
 }
 
-async function search(file: CaseFile, threads: WatchedPool, { catalogue, workers: { catalogueUrl } }: Project): Promise<Recheck> {
-  const pool = new CasePool({ workers: 1, pool: threads, catalogueUrl });
+export async function searchNearby(file: CaseFile, runner: NearbyRunner): Promise<Recheck> {
   const budget = new WorkBudget(WORK);
   const needsFault = hadFaults(file);
   const known = new Set([canonical(file.case)]);
@@ -69,16 +67,15 @@ async function search(file: CaseFile, threads: WatchedPool, { catalogue, workers
     otherFailures: [...others],
   });
 
-  for (const nearby of nearbyCases(file.case, await aimsOf(file.case, threads, catalogueUrl))) {
+  for (const nearby of nearbyCases(file.case, await aimsOf(file.case, runner))) {
     if (known.size > RUNS_MAX || (budget.isSpent && known.size > RUNS_MIN)) break;
     const key = canonical(nearby);
-    if (known.has(key) || !hasValidFaults(nearby, catalogue)) continue;
+    if (known.has(key) || !hasValidFaults(nearby, runner)) continue;
     known.add(key);
-    const rerun = await pool.rerunner(nearby)({});
+    const rerun = await runner.rerun(nearby);
     // With fewer schedules, a bug would pass as fixed more often. So a system with a database gets more time.
     budget.spend(rerun.verdict.work && rerun.verdict.work - WORK_PER_STATEMENT * (rerun.statements ?? 0));
-    // Only a new thread shows why a run has ended its own.
-    const verdict = rerun.verdict.work === undefined ? await pool.judge(nearby) : rerun.verdict;
+    const { verdict } = rerun;
     const isAlike = failsAlike(file.expected, verdict);
     if (isAlike || !needsFault || rerun.hasFired === true) runs++;
     if (isAlike) return { ...result(), failing: nearby };
@@ -89,16 +86,4 @@ async function search(file: CaseFile, threads: WatchedPool, { catalogue, workers
   if (runs > 0) return result();
   const ids = [...new Set(file.case.faults.map(({ id }) => id))].join(', ');
   return { ...result(), tried: `none of its faults (${ids}) fires any more, in ${counted(known.size - 1, 'nearby schedule')} either` };
-}
-
-export async function searchNearby(file: CaseFile, project: Project, signal: AbortSignal): Promise<Recheck> {
-  const threads = new WatchedPool({ ...project.workers, workers: 1, signal });
-  try {
-    return await search(file, threads, project);
-  } catch (error) {
-    if (!isServerError(error)) throw error;
-    return { tried: `other schedules need a real server: ${error.message}`, runs: 0, otherFailures: [] };
-  } finally {
-    await threads.end();
-  }
 }

@@ -28,7 +28,7 @@ export async function recheckOf(file: CaseFile, run: Run, project: Project, sign
   // Both take long to load, and most replays need neither.
   if ('observe' in find('scenario', project.catalogue.scenarios, run.scenario))
     return (await import('./same-trials.js')).searchSameTrials(file, run, project, signal);
-  return (await import('./nearby-search.js')).searchNearby(file, project, signal);
+  return (await import('./nearby-in-threads.js')).searchInThreads(file, project, signal);
 }
 
 /** @param original the path of the case that passes. That file stays as it is. */

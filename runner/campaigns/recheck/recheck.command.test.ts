@@ -41,6 +41,9 @@ const project = new UserProject({
       else await (FIXED ? redis.incr(KEY) : redis.set(KEY, Number(await redis.get(KEY)) + 1));
       response.end();
     }).listen(80);`,
+  'kept.js': `import { check } from 'kelpie-dst';
+    const { default: simulation } = await import('./' + process.argv[2] + '.sim.js');
+    await check(simulation, { seeds: 1, keep: [process.argv[3]], ...(process.env.DEFAULTS && { defaults: process.env.DEFAULTS }) });`,
   'likes.races.js': `import { redis } from 'kelpie-dst';
     const { KEY = 'likes', FIXED = '', BROKEN = '' } = process.env;
     export default { app: './likes.js', env: { KEY, FIXED, BROKEN }, hosts: { redis: redis() }, requests: { like: ['POST', '/like'] } };`,
@@ -53,6 +56,8 @@ function replay(variables: string, path: string) {
   return { code, outcome, runs: recheck?.runs, reproduce };
 }
 
+const kept = (variables: string, name: string, path: string) => project.shell(`${variables} node kept.js ${name} ${path}`);
+
 describe('a simulation', () => {
   test('fails on a nearby schedule after its timing has shifted', () => {
     project.shell('kelpie-dst storm --scenario ./timing.sim.js --seeds 100 --fail-fast --workers 1 --no-shrink --out timing');
@@ -61,6 +66,15 @@ describe('a simulation', () => {
     expect(project.shell(`SHIFT=1 ${shifted.reproduce}`).output).toMatch(/^reproduced: /m);
     expect(replay('SHIFT=1 WORDS=collision', 'timing/failures/01-*.json')).toMatchObject({ code: 1, outcome: 'changed' });
     expect(replay('SHIFT=1 FIXED=1', 'timing/failures/01-*.json')).toMatchObject({ code: 0, outcome: 'gone', runs: 200 });
+
+    project.shell('cp timing/failures/01-*.json kept.json');
+    expect(kept('SHIFT=1', 'timing', 'kept.json')).toMatchObject({ code: 1, output: expect.stringContaining('on a nearby schedule') });
+    expect(kept('SHIFT=1 WORDS=collision', 'timing', 'kept.json')).toMatchObject({
+      code: 0,
+      output: expect.stringContaining('has another failure'),
+    });
+    expect(kept('SHIFT=1 WORDS=collision DEFAULTS=0.8', 'timing', 'kept.json').code).toBe(1);
+    expect(kept('SHIFT=1 FIXED=1', 'timing', 'kept.json').code).toBe(0);
   });
 
   test('shows what a seed that passes has checked', { tags: 'full' }, () => {
@@ -70,6 +84,7 @@ describe('a simulation', () => {
   test('aims a crash at other steps after a file was renamed', { tags: 'full' }, () => {
     project.shell('kelpie-dst explore --scenario ./store.sim.js --crash-points --workers 1 --out point.json');
     expect(replay('NAME=order', 'point.json')).toMatchObject({ code: 1, outcome: 'drifted', runs: expect.any(Number) });
+    expect(kept('NAME=order', 'store', 'point.json').output).toContain('on a nearby schedule');
     expect(replay('FIXED=1', 'point.json')).toMatchObject({ code: 0, outcome: 'gone' });
   });
 });

@@ -1,0 +1,38 @@
+/** The search of `replay`, whose runs have a thread of their own. */
+import { isServerError } from '../../../src/core/real-servers.js';
+import type { CaseFile } from '../../cases/case.js';
+import type { Project } from '../../cases/project.js';
+import { CasePool } from '../../runs/case-pool.js';
+import type { Refusal } from '../../runs/simulate-case.js';
+import { WatchedPool } from '../../runs/watched-pool.js';
+import type { Observed } from '../crash-points/crash-points.js';
+import type { TrialOrder } from '../crash-points/trial-worker.js';
+import { searchNearby } from './nearby-search.js';
+import type { Recheck } from './recheck.js';
+
+const STEPS_WORKER = new URL('../crash-points/trial-worker.js', import.meta.url);
+
+export async function searchInThreads(file: CaseFile, { catalogue, workers }: Project, signal: AbortSignal): Promise<Recheck> {
+  const { catalogueUrl } = workers;
+  const threads = new WatchedPool({ ...workers, workers: 1, signal });
+  const pool = new CasePool({ workers: 1, pool: threads, catalogueUrl });
+  try {
+    return await searchNearby(file, {
+      faults: catalogue.faults,
+      async rerun(run) {
+        const rerun = await pool.rerunner(run)({});
+        // Only a new thread shows why a run has ended its own.
+        return rerun.verdict.work === undefined ? { ...rerun, verdict: { ...(await pool.judge(run)), work: undefined } } : rerun;
+      },
+      async stepsOf(trial) {
+        const attempt = await threads.run<TrialOrder, Observed | Refusal>(STEPS_WORKER, { trial, catalogueUrl: catalogueUrl.href });
+        return attempt.kind === 'answered' && typeof attempt.answer !== 'string' ? attempt.answer.steps : [];
+      },
+    });
+  } catch (error) {
+    if (!isServerError(error)) throw error;
+    return { tried: `other schedules need a real server: ${error.message}`, runs: 0, otherFailures: [] };
+  } finally {
+    await threads.end();
+  }
+}
