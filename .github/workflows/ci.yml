@@ -1,4 +1,4 @@
-# A pull request: the whole of .ci/run, and a thousand seeds that nobody has run before, counted up from its commit.
+# The gate of a change: .ci/run, fixed seeds and saved cases. nightly.yml runs new seeds, so an old, rare bug blocks no change.
 name: ci
 on:
   pull_request:
@@ -33,14 +33,16 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The commit itself, not what it would be merged to: its hash is the first seed.
+          # The commit itself, not what it would be merged to, so that a clone can repeat its seeds.
           ref: ${{ github.event.pull_request.head.sha || github.sha }}
       - uses: actions/setup-node@v4
         with:
           node-version: 26
           cache: npm
       - run: npm ci
-      - run: npx kelpie-dst storm --seeds 1000 --from-git --out found
+      - run: npx kelpie-dst spec install-tlc
+      - run: npx kelpie-dst storm --seeds 1000 --tlc --out found
+      - run: for case in scenarios/fixtures/*.case.json; do npx kelpie-dst replay "$case" --tlc; done
       - uses: actions/upload-artifact@v4
         # Also after a failure: that is what it is kept for.
         if: always()

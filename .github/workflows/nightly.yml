@@ -1,4 +1,4 @@
-# Every night a hundred thousand seeds, over eight machines, the known bugs on new seeds, and the full test suite.
+# Every night a hundred thousand seeds, over eight machines, more in the other profiles, the known bugs on new seeds, and the full test suite.
 name: nightly
 on:
   schedule:
@@ -67,4 +67,26 @@ jobs:
         if: always()
         with:
           name: storm-${{ matrix.shard }}
+          path: found
+
+  # With `storm`, these are all the profiles that Kelpie must survive.
+  profiles:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        profile: [none, calm, all]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+          cache: npm
+      - run: npm ci
+      - run: npx kelpie-dst storm --seeds 10000 --from "${{ github.run_id }}00000" --profile "${{ matrix.profile }}" --budget 90m --out found
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: storm-${{ matrix.profile }}
           path: found

@@ -20,14 +20,15 @@ test('packages whose paths give the same name each get a workflow, and keep it',
 });
 
 test.each([
-  [stormJob(), 'npx kelpie-dst storm --seeds 1000 --budget 20m --from-git --out found'],
+  [stormJob(), 'npx kelpie-dst storm --seeds 1000 --budget 20m --out found $TLC'],
   [racesJob('shop #2.races.js'), "npx kelpie-dst races './shop #2.races.js' --budget 20m --out found"],
 ])('the workflow of $name restores the caches after the installation, and saves them after its command', (job, run) => {
   const root = projectWith({ '.git/HEAD': '', 'pnpm-lock.yaml': '' });
   const project = join(root, 'api');
-  const [install, restore, command, save] = parse(workflowOf(project, repositoryOf(project), job).text).jobs[job.name].steps.slice(2);
+  const [install, restore, ...rest] = parse(workflowOf(project, repositoryOf(project), job).text).jobs[job.name].steps.slice(2);
+  const save = rest.at(-2);
   expect(install.run).toContain('pnpm install');
-  expect(command).toEqual({ run, 'working-directory': 'api' });
+  expect(rest.slice(0, -2)).toContainEqual({ run, 'working-directory': 'api' });
   expect(restore.with.path.trim().split('\n')).toEqual([
     'api/node_modules/.cache/kelpie-dst*',
     'node_modules/.cache/kelpie-dst*',
@@ -73,4 +74,20 @@ test('GitHub evaluates no expression in a name', () => {
   const { text } = workflowOf(join(root, name), repositoryOf(root), racesJob(`${name}.races.js`));
   expect(text).not.toContain(name);
   expect(parse(text).jobs.races.steps[4]['working-directory']).toBe("${{ '${{' }} github.ref }}");
+});
+
+test('a change gets fixed seeds, saved cases and TLC if there is a spec, and only the schedule gets new seeds', () => {
+  const root = projectWith({ 'sim/cases/a b.json': '', 'specs/Lock.tla': '' });
+  execFileSync('git', ['init', '--quiet'], { cwd: root });
+  const { jobs } = parse(workflowOf(root, repositoryOf(root), stormJob()).text);
+  const commandsOf = ({ steps }) => {
+    const script = steps.slice(3).flatMap(({ run }) => (run === undefined ? [] : [run.replace('npx kelpie-dst', 'echo'), '. ./variables']));
+    const env = { ...process.env, GITHUB_RUN_ID: '7', GITHUB_ENV: 'variables' };
+    return execFileSync('sh', ['-ec', [': > variables', ...script].join('\n')], { cwd: root, env, encoding: 'utf8' });
+  };
+  expect(commandsOf(jobs.storm)).toBe('storm --seeds 1000 --budget 20m --out found\n');
+  execFileSync('git', ['add', '.'], { cwd: root });
+  expect(commandsOf(jobs.storm)).toMatch(/install-tlc\nstorm .* --tlc\nreplay sim.cases.a b.json\n$/);
+  expect(commandsOf(jobs.search)).toContain('--from 70000 ');
+  expect([jobs.storm.if, jobs.search.if]).toEqual(["github.event_name != 'schedule'", "github.event_name == 'schedule'"]);
 });

@@ -24,6 +24,15 @@ const BEFORE_RECORDING = `      # Start the database of your tests here, and set
       # The recording and the findings hold rows and tokens, so nothing is uploaded.
 `;
 
+const WITH_SCHEDULE = `on:
+  push:
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'`;
+/** Without a spec, `--tlc` would leave the storm undecided. */
+const USE_TLC = `if git ls-files '*.tla' | grep .; then npx kelpie-dst spec install-tlc && echo TLC=--tlc >> $GITHUB_ENV; fi`;
+const REPLAY_CASES = `git ls-files -z 'sim/cases/*.json' | xargs -0 -r -n 1 npx kelpie-dst replay`;
+
 const NPM: PackageManager = { lock: 'package-lock.json', install: 'npm ci', add: ['npm', 'install', '--save-dev'] };
 const MANAGERS: readonly PackageManager[] = [
   NPM,
@@ -87,14 +96,17 @@ export interface Job {
   readonly binaries: readonly ServerBinary[];
   /** The command that records the description first. Such a job uploads and caches nothing, since that would hold rows and tokens. */
   readonly recording?: string;
+  /** The command of a second job, which runs every night. The first one then also uses TLC, and replays the saved cases. */
+  readonly search?: string;
 }
 
 export const stormJob = (binaries: readonly ServerBinary[] = []): Job => ({
   binaries,
   workflow: 'simulation',
   name: 'storm',
-  comment: 'Runs all simulations with new seeds for every commit. A failure names the seed that repeats it.',
-  command: 'npx kelpie-dst storm --seeds 1000 --budget 20m --from-git --out found',
+  comment: 'Each change is judged on fixed seeds and saved cases. New seeds run every night, so an old, rare bug blocks no change.',
+  command: 'npx kelpie-dst storm --seeds 1000 --budget 20m --out found $TLC',
+  search: 'npx kelpie-dst storm --seeds 10000 --budget 20m --from "${GITHUB_RUN_ID}0000" --out found',
 });
 
 /** Each description gets a workflow of its own. @param description its file name */
@@ -143,15 +155,16 @@ export function workflowOf(
   const paths = cachePaths(fromRoot(project), fromRoot(installIn), manager);
   const lock = globOf(posix.join(fromRoot(installIn), manager.lock));
   const key = `kelpie-dst-${name}-\${{ hashFiles(${expressionString(lock)}) }}-`;
-  const start = `# ${job.comment}
+  const head = `# ${job.comment}
 name: ${name}
-on: [push, pull_request]
+${job.search === undefined ? 'on: [push, pull_request]' : WITH_SCHEDULE}
 
 permissions:
   contents: read
 
 jobs:
-  ${job.name}:
+`;
+  const start = (id: string, condition?: string): string => `  ${id}:${condition === undefined ? '' : `\n    if: ${condition}`}
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -164,14 +177,17 @@ jobs:
 `;
   const run = (command: string): string => `      - run: ${yamlText(command)}${workingIn(project)}\n`;
   if (job.recording !== undefined)
-    return { path: pathOf(name, root), text: start + BEFORE_RECORDING + run(job.recording) + run(job.command) };
-  const text = `${start}      # Prepared databases and compiled modules. This must follow the installation, which may delete node_modules.
+    return { path: pathOf(name, root), text: head + start(job.name) + BEFORE_RECORDING + run(job.recording) + run(job.command) };
+  const steps = (
+    id: string,
+    ...commands: readonly string[]
+  ): string => `      # Prepared databases and compiled modules. This must follow the installation, which may delete node_modules.
       - uses: actions/cache/restore@v5
         with:
           path: ${paths}
           key: ${yamlOf(`${key}\${{ github.sha }}`)}
           restore-keys: ${yamlOf(key)}
-${run(job.command)}      - uses: actions/cache/save@v5
+${commands.map(run).join('')}      - uses: actions/cache/save@v5
         if: \${{ !cancelled() }}
         with:
           path: ${paths}
@@ -179,8 +195,11 @@ ${run(job.command)}      - uses: actions/cache/save@v5
       - uses: actions/upload-artifact@v7
         if: failure()
         with:
-          name: ${job.name}
+          name: ${id}
           path: ${yamlText(globOf(posix.join(fromRoot(project), 'found')))}
 `;
-  return { path: pathOf(name, root), text };
+  if (job.search === undefined) return { path: pathOf(name, root), text: head + start(job.name) + steps(job.name, job.command) };
+  const gate = start(job.name, "github.event_name != 'schedule'") + steps(job.name, USE_TLC, job.command, REPLAY_CASES);
+  const search = start('search', "github.event_name == 'schedule'") + steps('search', job.search);
+  return { path: pathOf(name, root), text: `${head}${gate}\n${search}` };
 }

@@ -225,7 +225,7 @@ function init(folder: string, isWorkload: boolean): string {
   const files = [
     ...(isWorkload ? WORKLOAD_FILES : SIMULATION_FILES),
     [CONFIG_NAMES.find((name) => existsSync(join(folder, name))) ?? 'kelpie-dst.config.ts', CONFIG, 'tells the commands what to run'],
-    [relative(project, workflow.path), workflow.text, '1000 new seeds of each simulation for every commit'],
+    [relative(project, workflow.path), workflow.text, '1000 fixed seeds for every commit, and new ones every night'],
   ] as const;
   const width = Math.max(...files.map(([path]) => path.length));
   const lines = files.map(([path, text, summary]) => `  ${write(join(folder, path), text)}  ${exact(path).padEnd(width)}  ${summary}\n`);

@@ -97,7 +97,7 @@ export const STORM_HELP: Help<keyof typeof STORM_FLAGS> = {
     ['storm --seeds 1000 --tlc', 'all of Kelpie, and TLC on a sample of the runs'],
     ['storm --seeds 200 --out found', 'keep and shrink the failures'],
     ['storm --scenario ./bank.sim.ts', 'your simulation'],
-    ['storm --from-git', 'other seeds for each commit, for CI'],
+    ['storm --from-git', 'other seeds for each commit'],
     ['storm --queue redis://redis.lan:6379', 'one storm on several machines'],
   ],
 };
