@@ -19,7 +19,7 @@ export const closedIntake: CountingInvariant<EventBody> = {
         if (body.type === 'node.stop') stopping.set(incarnationOf(event), event.index);
         const stop = stopping.get(incarnationOf(event));
         if (stop !== undefined) this.comparisons++;
-        if (body.type !== 'request.accept' || body.depth > 0 || stop === undefined) return undefined;
+        if (body.type !== 'request.accept' || (body.depth ?? 0) > 0 || stop === undefined) return undefined;
         return violationAt(
           event,
           `${event.node}, which is shutting down, refuses ${body.request}`,

@@ -10,6 +10,7 @@ import { KelpieError } from '../values/errors.js';
 import { fromUtf8 } from '../values/json.js';
 import { dueTimeIn, journalAt, repeatKeys, withoutSuffix } from './repeat-keys.js';
 import { decodeHeader } from './stored-journal.js';
+import { batchSize } from '../buggify.js';
 
 type Visit = (transaction: Transaction, item: KeyValue) => Promise<void> | void;
 
@@ -28,7 +29,8 @@ export async function expireRepeats(runtime: StoreRuntime, isServing: () => bool
 /** Returns where the next page begins, or undefined after the last one. */
 async function visitPage(runtime: StoreRuntime, { begin, end }: KeySpan, visit: Visit): Promise<Bytes | undefined> {
   const { value } = await inTransaction(runtime, 'deletion of expired calls', async (transaction) => {
-    const { items, more } = await transaction.snapshot.getRange(begin, end, { limit: OUTCOMES_DELETED_AT_ONCE, mode: 'want-all' });
+    const limit = batchSize(runtime.platform, OUTCOMES_DELETED_AT_ONCE);
+    const { items, more } = await transaction.snapshot.getRange(begin, end, { limit, mode: 'want-all' });
     const visitOne = async (item: KeyValue): Promise<void> => {
       try {
         if (withoutSuffix(item.key).length === item.key.length) await visit(transaction, item);
