@@ -18,7 +18,7 @@ export function followMessage(url: string, connect: Connect): Promise<Fields> {
           return new Response(text, { headers });
         } catch (error) {
           source.close();
-          reject(error as Error);
+          reject(error);
           throw error;
         }
       },
