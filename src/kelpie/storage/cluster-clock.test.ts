@@ -5,7 +5,6 @@ import { DEFAULT_CONFIG } from '../settings/config.js';
 import { lab, labActor } from '../fixtures/lab.js';
 import { simulateCluster } from '../fixtures/simulated-cluster.js';
 import { ActorKeys } from './keys.js';
-import type { Runtime } from '../runtime.js';
 import { inTransaction } from './store.js';
 import { SECOND } from '../../core/time.js';
 
@@ -22,7 +21,7 @@ test('the clock of a cluster never runs faster than real time, and hardly slower
         const clock = new ClusterClock(platform.clock);
         clock.measure(MEASURED);
         clocks.set(platform.node, clock);
-        await clock.start((body) => inTransaction({ platform, config: DEFAULT_CONFIG } as Runtime, 'clock', body));
+        await clock.start((body) => inTransaction({ platform, config: DEFAULT_CONFIG }, 'clock', body));
         await platform.clock.sleep(1_000 * SECOND);
       },
       script: async ({ platform, world }) => {
