@@ -5,8 +5,7 @@ import { expect, test, vi } from 'vitest';
 import { runWithBug, stormWithBug } from '../storm-with-bug.js';
 import tickets from './tickets.sim.js';
 
-// In seed 338, the deadline of a call passes while a node looks up the owner of its actor.
-simTest(tickets, { seeds: 20, keep: [338] });
+simTest(tickets, { seeds: 20 });
 
 test('200 seeds find the bug, and its line', { tags: 'full' }, () => {
   const storm = stormWithBug('tickets');

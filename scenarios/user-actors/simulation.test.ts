@@ -11,6 +11,7 @@ import { defineActor } from '../../src/kelpie/actor/define-actor.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { type ActorSimulation, type ActorSimulationOptions, actorModel, kelpieSimulation } from '../../runner/entries/kelpie-simulation.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
+import { KELPIE_KNOBS } from '../builders/kelpie-scenario.js';
 
 /** The first run that does not pass, of the seeds from 0. */
 async function firstFailure(scenario: ActorSimulation, seeds: number): Promise<Simulated | undefined> {
@@ -214,8 +215,10 @@ describe('correct actors pass', () => {
       faults: 'none',
       operations: { out: ({ actor }) => actor(Fan, 'a').out() },
     });
-    // This seed lowers `callsInFlight` in Kelpie's own scenarios.
-    expect(seenIn(await runHere(draw(12, scenario, { faults }), { scenario, faults }))).toBeUndefined();
+    const withOwnKnobs = { ...scenario, knobs: KELPIE_KNOBS };
+    const seed = Array.from({ length: 100 }).findIndex((_, nth) => draw(nth, withOwnKnobs, { faults }).knobs.callsInFlight < 5);
+    expect(seed, "a seed that lowers the limit in Kelpie's own scenarios").not.toBe(-1);
+    expect(seenIn(await runHere(draw(seed, scenario, { faults }), { scenario, faults }))).toBeUndefined();
   });
 
   test('when a client catches the error of a call that cannot be sent', { tags: 'full' }, async () => {

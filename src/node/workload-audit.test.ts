@@ -108,13 +108,21 @@ test('a simulation whose clients ignore errors passes plainly, but never with a 
     expect(remarksOf(await runOf(shopWith(working), { faults: profile }, seed))).toEqual([]);
     expect(remarksOf(await runOf(shopWith(BROKEN[breakage]), { faults: profile }, seed))).not.toEqual([]);
   });
-  // In these, a fault hides the breakage.
-  const masked = { protocol: 'handle', restart: 'never', profile: 'swarm', requests: 1, isAwaited: false } as const;
-  await fc.assert(property, {
-    examples: [[{ ...masked, breakage: 'never responds', seed: 4 }], [{ ...masked, breakage: 'throws after a wait', seed: 1_551_071_771 }]],
-    numRuns: scaled(60),
-    seed: 1,
-  });
+  await fc.assert(property, { numRuns: scaled(60), seed: 1 });
+});
+
+test.each([
+  ['never responds', ['never-served/shop']],
+  ['throws after a wait', ['crash', 'hidden-crash/shop']],
+])('no fault hides a server that %s', async (breakage, remarks) => {
+  const program = async (sim: Sim) => {
+    sim.host('shop', (host) => BROKEN[breakage](host, PROTOCOLS.handle), { restart: 'never' });
+    sim.host('buyer', (host) => host.sleep(100).then(() => PROTOCOLS.handle.request(host).catch(String)));
+    await sim.sleep(8_000);
+  };
+  const seen = new Set();
+  for (let seed = 0; seed < 50; seed++) seen.add(remarksOf(await runOf(program, { faults: 'swarm' }, seed)).join());
+  expect(seen).toEqual(new Set(remarks));
 });
 
 test.each(PROTOCOL_NAMES)('a client that returns with a request in flight is a caveat: %s', async (name) => {

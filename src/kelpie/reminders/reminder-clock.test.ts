@@ -148,3 +148,36 @@ test('a node that loses the race to continue the clock sets no reminder by its o
   clock.follow();
   expect(await latest).toBeGreaterThanOrEqual(now);
 });
+
+/** A follower that has read the versions 1 to 3, one each second. */
+function following() {
+  const time = { now: 0 };
+  const clock = new ReminderClock(new ManualClock(() => time.now, 0));
+  for (const version of [1, 2, 3]) {
+    time.now = version * SECOND;
+    clock.saw({ ...writer, version, micros: time.now, storedMicros: time.now - SECOND }, time.now, time.now);
+  }
+  return { time, clock };
+}
+
+test('a second handover does not give back the time that the first one has lost', () => {
+  const { time, clock } = following();
+  // Another node has continued the clock a second behind, and has set reminders by that time.
+  time.now = 20 * SECOND;
+  expect(clock.count({ ...writer, version: 9, micros: 19 * SECOND, storedMicros: 18 * SECOND }).micros).toBe(19 * SECOND);
+});
+
+test('a node that has missed many versions sets no reminder by its first, wide bounds', async () => {
+  const { time, clock } = following();
+  const read = (version, seconds) => {
+    time.now = seconds * SECOND;
+    clock.saw({ ...writer, version, micros: time.now, storedMicros: time.now - SECOND }, time.now, time.now);
+  };
+  time.now = 40 * SECOND;
+  const latest = clock.closeLatest(5 * SECOND);
+  for (const version of [40, 41, 42]) {
+    read(version, version);
+    await new Promise(setImmediate);
+  }
+  expect(await latest).toBeLessThan(47 * SECOND);
+});

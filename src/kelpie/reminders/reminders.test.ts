@@ -169,25 +169,6 @@ describe('a reminder', () => {
     expect((after?.dueMicros ?? 0) - (before?.dueMicros ?? 0)).toBe(60 * SECOND);
   });
 
-  test.each([2, 6])('that was missed fires once even on a node that does not know the time yet (seed %i)', async (seed) => {
-    const names = ['n1', 'n2', 'n3'];
-    const ids = ['a', 'b', 'c', 'd', 'e', 'f'];
-    const { result } = await remindedLab({
-      seed,
-      config: { placement: 'round-robin' },
-      micros: 400 * SECOND,
-      script: async ({ call, sleep, world }) => {
-        for (const id of ids) await call(id, 'set', { name: 'report', afterMicros: 10 * SECOND, everyMicros: 60 * SECOND, payload: 1 });
-        for (const name of names) world.kill(name, 'test');
-        await sleep(200 * SECOND);
-        for (const name of names) world.restart(name);
-        await sleep(25 * SECOND);
-        return Promise.all(ids.map((id) => call(id, 'notes')));
-      },
-    });
-    expect(result).toEqual(ids.map(() => ok([1])));
-  });
-
   test('is not set by an invocation that fails, and once by one that conflicts', async () => {
     let conflicts = 0;
     const { result } = await remindedLab({

@@ -1,5 +1,6 @@
 /** `npm run check -- invariants [INVARIANT...]`: prints which checks find each aimed mutant. Exits with 1 unless its invariant alone finds it in some run. */
 import { AIMED_MUTANTS } from './aimed-mutants.js';
+import type * as Mutated from './fired-checks.js';
 import { mutated } from './mutated-runtime.js';
 
 const RUNS_MIN = 24;
@@ -9,7 +10,7 @@ Error.stackTraceLimit = 0;
 const named = process.argv.slice(2);
 for (const mutant of AIMED_MUTANTS.filter(({ invariant }) => named.length === 0 || named.includes(invariant))) {
   const { invariant, scenarios } = mutant;
-  const { firedChecks } = await mutated(mutant);
+  const { firedChecks } = (await mutated(mutant, 'fired-checks.ts')) as typeof Mutated;
   const runs: (readonly string[])[] = [];
   const isDone = (): boolean => runs.length >= (runs.some((checks) => checks.includes(invariant)) ? RUNS_MIN : RUNS_MAX);
   for (let seed = 0; !isDone(); seed++) for (const scenario of scenarios) runs.push(await firedChecks(scenario, seed));

@@ -3,14 +3,17 @@
  * falsified answer or sampled mutant needs. Each was written with its invariant in view, so they are no measure of what storms find.
  */
 
-export interface AimedMutant {
-  readonly invariant: string;
+export interface Edit {
   readonly defect: string;
   /** Below `src/kelpie/`. */
   readonly file: string;
   /** It occurs once in the file. */
   readonly original: string;
   readonly replacement: string;
+}
+
+export interface AimedMutant extends Edit {
+  readonly invariant: string;
   /** They take turns. */
   readonly scenarios: readonly string[];
 }

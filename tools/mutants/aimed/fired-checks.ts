@@ -3,15 +3,14 @@ import { find } from '../../../runner/cases/catalogue.js';
 import { draw } from '../../../runner/cases/draw.js';
 import { simulateCase } from '../../../runner/runs/simulate-case.js';
 import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
-import type { Case } from '../../../src/core/run.js';
 
 /** Ends the run of a mutant that loops. */
 const EVENTS_MAX = 200_000;
 
 /** The invariants and specs that a run violates if none of them ends it, or else its verdict. None if it passes. */
-export async function firedChecks(scenario: string, seed: number, changes: Partial<Case> = {}): Promise<readonly string[]> {
+export async function firedChecks(scenario: string, seed: number): Promise<readonly string[]> {
   const drawn = draw(seed, find('scenario', catalogue.scenarios, scenario), { faults: catalogue.faults });
-  const run = { ...drawn, ...changes, knobs: { ...drawn.knobs, ...changes.knobs }, limits: { ...drawn.limits, events: EVENTS_MAX } };
+  const run = { ...drawn, limits: { ...drawn.limits, events: EVENTS_MAX } };
   const simulated = await simulateCase(run, catalogue, { outlastsViolations: true });
   if (typeof simulated === 'string') throw new Error(simulated);
   const { verdict, violations } = simulated.run;

@@ -5,18 +5,18 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { packageRoot } from '../../../runner/spec-checking/model-checkers/package-root.js';
-import type { AimedMutant } from './aimed-mutants.js';
-import type * as Mutated from './fired-checks.js';
+import type { Edit } from './aimed-mutants.js';
 
-export async function mutated({ invariant, file, original, replacement }: AimedMutant): Promise<typeof Mutated> {
+/** Resolves to the exports of `entry`, a module in this directory. */
+export async function mutated({ defect, file, original, replacement }: Edit, entry: string): Promise<unknown> {
   const root = packageRoot();
   const path = join(root, 'src/kelpie', file);
   const source = readFileSync(path, 'utf8');
-  if (source.split(original).length !== 2) throw new Error(`the original of the mutant for ${invariant} must occur once in ${file}`);
+  if (source.split(original).length !== 2) throw new Error(`the original of the mutant '${defect}' must occur once in ${file}`);
   const contents = source.replace(original, () => replacement);
   const outfile = join(root, '.kelpie-dst', `aimed-${randomUUID()}.js`);
   await build({
-    entryPoints: [join(root, 'tools/mutants/aimed/fired-checks.ts')],
+    entryPoints: [join(root, 'tools/mutants/aimed', entry)],
     outfile,
     bundle: true,
     format: 'esm',
@@ -31,7 +31,7 @@ export async function mutated({ invariant, file, original, replacement }: AimedM
     ],
   });
   try {
-    return (await import(pathToFileURL(outfile).href)) as typeof Mutated;
+    return await import(pathToFileURL(outfile).href);
   } finally {
     rmSync(outfile);
   }
