@@ -33,6 +33,7 @@ const NAMED_MAX = 8;
 const STEPS_MAX = 3;
 const SCENARIOS_MAX = 3;
 const WIDTH = 120;
+const INTENDED_GAP = "if you meant this, edit the goal in scenarios/ or the fault, and run 'npm run generate -- coverage'";
 
 export function stormTerminal({ colour, verbose = false }: TerminalOptions): StormReporter {
   const paint = new Chalk({ level: colour ? 1 : 0 });
@@ -157,6 +158,7 @@ function figures(storm: StormReport, verbose: boolean): (readonly [string, strin
     // What none of several scenarios reaches is a gap of the project, so each goal is named.
     ...notCovered('never reached', storm.neverReached, coverage.decides || (scenarios.length > 1 && storm.chosenBySeed !== true)),
     ...(coverage.unexplained === undefined ? [] : failingGapsOf(storm)).map((gap, at) => [at === 0 ? 'not by chance' : '', gap] as const),
+    ...(coverage.unexplained !== undefined && failsCoverage(storm) ? [['remedy', INTENDED_GAP] as const] : []),
     ...(storm.inert.length + storm.neverReached.length === 0 && !failsCoverage(storm) ? [] : [['rule', storm.coverage.rule] as const]),
     ...(storm.checks === undefined ? [] : checkLines(storm.checks)),
     ...(storm.tlc === undefined ? [] : tlcLines(storm.tlc)),

@@ -20,6 +20,8 @@ export interface AgentHost {
   readonly clusterClock: ClusterClock | undefined;
   /** Shortest time for which idempotency keys are kept. */
   readonly keptMicros: Micros;
+  /** How many keys the next page of a scan takes. */
+  readonly pageSize: (max: number) => number;
   emit(event: AgentEvent | MemoryEvent): void;
   /** Makes this node work on the agent's messages soon. */
   wake(agent: string): void;
@@ -33,7 +35,7 @@ export class AgentActor implements Actor<AgentState | null | undefined> {
 
   constructor(host: AgentHost) {
     this.#host = host;
-    this.#keys = host.parts.idempotency(() => host.clusterClock, host.keptMicros);
+    this.#keys = host.parts.idempotency(() => host.clusterClock, host.keptMicros, host.pageSize);
   }
 
   initialState(): null {
@@ -60,7 +62,8 @@ export class AgentActor implements Actor<AgentState | null | undefined> {
     return {
       ctx,
       clock: host.clock,
-      memory: new AgentMemory(ctx.kv, () => ctx.wallMicros(), host.parts.memory),
+      memory: new AgentMemory(ctx.kv, () => ctx.wallMicros(), { ...host.parts.memory, pageSize: host.pageSize }),
+      pageSize: host.pageSize,
       keys: this.#keys,
       emit: (event) => host.emit(event),
       wake: () => host.wake(ctx.actor.id),

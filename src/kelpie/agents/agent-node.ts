@@ -2,6 +2,7 @@
 import type { AgentEvent, MemoryEvent } from '../events/kelpie-events.js';
 import type { Clock, Micros, Platform } from '../../core/ports.js';
 import type { ActorType } from '../actor/actor.js';
+import { batchSize } from '../buggify.js';
 import type { ClusterClock } from '../storage/cluster-clock.js';
 import { Emitter } from '../emitter.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
@@ -18,6 +19,7 @@ export class AgentNode implements NodeService<AgentParts & ReadParts>, AgentHost
   readonly parts: AgentParts;
   readonly clock: Clock;
   readonly keptMicros: Micros;
+  readonly pageSize: (max: number) => number;
   readonly actors: readonly ActorType[];
   readonly #emitter: Emitter;
   readonly #driver: StepDriver;
@@ -29,6 +31,8 @@ export class AgentNode implements NodeService<AgentParts & ReadParts>, AgentHost
     this.parts = parts;
     this.clock = platform.clock;
     this.keptMicros = options.keptMicros;
+    const pageSize = (max: number): number => batchSize(platform, max, 'kv/short-page');
+    this.pageSize = pageSize;
     this.#emitter = new Emitter(platform.tracer);
     this.#driver = new StepDriver(options);
     this.actors = [{ namespace: AGENTS, create: () => new AgentActor(this) }, directoryType(() => this.#access?.runtime)];

@@ -10,7 +10,7 @@ import { type AgentOperations, agentOperations } from './operations.js';
 export interface AgentParts {
   readonly agentOperations: AgentOperations;
   /** Called for each activation of an agent. The clock is undefined until the node serves. */
-  readonly idempotency: (clock: () => ClusterClock | undefined, keptMicros: Micros) => IdempotencyLog;
+  readonly idempotency: (clock: () => ClusterClock | undefined, keptMicros: Micros, pageSize?: (max: number) => number) => IdempotencyLog;
   readonly memory: MemoryParts;
   readonly wal: WalParts;
   readonly checkpoint: CheckpointParts;
@@ -18,7 +18,7 @@ export interface AgentParts {
 
 export const agentParts: AgentParts = {
   agentOperations,
-  idempotency: (clock, keptMicros) => new EpochIdempotencyLog(clock, keptMicros),
+  idempotency: (clock, keptMicros, pageSize) => new EpochIdempotencyLog(clock, keptMicros, pageSize),
   memory: correctMemoryParts,
   wal: correctWalParts,
   checkpoint: correctCheckpointParts,
