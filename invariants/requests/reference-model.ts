@@ -58,7 +58,7 @@ export class ReferenceModel {
   readonly #open = new Map<string, { readonly request: Request; readonly expected: Answer | undefined }>();
   /** By step. */
   readonly #requests = new Map<string, PeerRequest>();
-  /** Steps whose conversation the model has rejected. */
+  /** Steps whose conversation the model has rejected, or had no room to answer. */
   readonly #rejected = new Set<string>();
   /** Idempotency keys of requests with earlier exchanges. Their rejection must not end the message. */
   readonly #shortenable = new Set<string>();
@@ -130,6 +130,7 @@ export class ReferenceModel {
       this.#rejected.add(response.step);
       if (this.#shortenable.has(keyed.step)) return;
     }
+    if (isFields(response.body) && response.body['type'] === 'cut' && response.body['text'] === '') this.#rejected.add(response.step);
     if (WITHOUT_EFFECT.includes(response.outcome)) this.#spent.delete(response.step);
     const known = getOrInsert(this.#responses, response.step, () => []);
     if (!known.some((one) => canonical(one) === canonical(response))) known.push(response);

@@ -153,3 +153,17 @@ test('a tool gets a name and a schema that providers accept, and its calls have 
   });
   expect((await chat({ ...ask, tools }, says({ tool_calls: [{ function: { name } }] }))).body.name).toBe('notes.add');
 });
+
+test('a model that rejects parallel_tool_calls gets this and later requests without it', async () => {
+  const sent = [];
+  const call = ({ body }) => {
+    const hasField = 'parallel_tool_calls' in JSON.parse(Buffer.from(body).toString());
+    sent.push(hasField);
+    const answer = hasField ? { error: { param: 'parallel_tool_calls' } } : { choices: [{ message: { content: 'Hello' } }] };
+    return Promise.resolve({ status: hasField ? 400 : 200, headers: {}, body: Buffer.from(JSON.stringify(answer)) });
+  };
+  const adapter = new ChatCompletions({ call }, { model: 'm', options: {} });
+  const request = { service: 'model', body: Buffer.from(JSON.stringify({ messages: [], tools: [{ name: 'pay' }] })) };
+  expect([(await adapter.call(request)).status, (await adapter.call(request)).status]).toEqual([200, 200]);
+  expect(sent).toEqual([true, false, false]);
+});

@@ -6,7 +6,7 @@ import type { ServiceRequest, ServiceResponse, Services } from '../core/ports.js
 import { chatMessages } from './chat-messages.js';
 import { chatTool } from './chat-tools.js';
 import { answerOf, errorStatusOf } from './completion.js';
-import { type PlainRequest, parsed } from './plain-protocol.js';
+import { type Fields, fieldsIn, type PlainRequest, parsed } from './plain-protocol.js';
 
 export interface ChatModel {
   /** Name of the model. */
@@ -23,6 +23,8 @@ const COMPLETION_BYTES_MAX = 4_000_000;
 export class ChatCompletions implements Services {
   readonly #services: Services;
   readonly #chat: ChatModel;
+  /** An agent uses one tool at a time, since each use is a step that is stored. Some models reject the field that says so. */
+  #oneAtATime: Fields = { parallel_tool_calls: false };
 
   constructor(services: Services, chat: ChatModel) {
     this.#services = services;
@@ -33,14 +35,20 @@ export class ChatCompletions implements Services {
     if (request.service !== SERVICE) return this.#services.call(request);
     const { model, options } = this.#chat;
     const { messages, tools } = JSON.parse(decoder.decode(request.body)) as PlainRequest;
-    const body = {
-      ...options,
-      model,
-      messages: chatMessages(messages, model),
-      // An agent uses one tool at a time, since each use is a step that is stored.
-      ...(tools.length === 0 ? {} : { tools: tools.map(chatTool), parallel_tool_calls: false }),
-    };
-    const response = await this.#services.call({ ...request, operation: PATH, body: encode(body), responseBytesMax: COMPLETION_BYTES_MAX });
+    const body = { ...options, model, messages: chatMessages(messages, model) };
+    const send = (toolFields: Fields): Promise<ServiceResponse> =>
+      this.#services.call({
+        ...request,
+        operation: PATH,
+        body: encode(tools.length === 0 ? body : { ...body, tools: tools.map(chatTool), ...toolFields }),
+        responseBytesMax: COMPLETION_BYTES_MAX,
+      });
+    const sent = this.#oneAtATime;
+    let response = await send(sent);
+    if (Object.hasOwn(sent, rejectedField(response))) {
+      this.#oneAtATime = {};
+      response = await send({});
+    }
     if (response.status < 200 || response.status >= 300) return response;
     const completion = parsed(decoder.decode(response.body));
     const status = errorStatusOf(completion);
@@ -50,3 +58,10 @@ export class ChatCompletions implements Services {
 
 const decoder = new TextDecoder();
 const encode = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
+
+/** The field of the request that an error names. Empty if there is none. */
+function rejectedField({ status, body }: ServiceResponse): string {
+  if (status !== 400) return '';
+  const { param } = fieldsIn(fieldsIn(parsed(decoder.decode(body)))['error']);
+  return typeof param === 'string' ? param : '';
+}

@@ -2,9 +2,12 @@
 import type { ErrorObject } from 'openai/resources/shared';
 import type { ProviderTraits } from './traits.js';
 
-export const errorOf = (code: string, message: string): { readonly error: ErrorObject } => ({
-  error: { code, message, param: null, type: 'invalid_request_error' },
+export const errorOf = (code: string, message: string, param: string | null = null): { readonly error: ErrorObject } => ({
+  error: { code, message, param, type: 'invalid_request_error' },
 });
+
+/** OpenAI's o3-mini and o4-mini: https://github.com/evalstate/fast-agent/issues/279 */
+export const NO_PARALLEL_FIELD = errorOf('unsupported_parameter', 'this model lacks the parameter', 'parallel_tool_calls');
 
 const TOO_LONG = 'the messages do not fit into the context';
 

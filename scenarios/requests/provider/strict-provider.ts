@@ -10,7 +10,7 @@ import { SECOND } from '../../../src/core/time.js';
 import { fromUtf8, utf8 } from '../../../src/kelpie/values/json.js';
 import { aboutStep, jsonIn } from '../watched-services.js';
 import { CHARACTERS_PER_TOKEN, completionOf } from './completions.js';
-import { errorOf, OVERFLOWS } from './rejections.js';
+import { errorOf, NO_PARALLEL_FIELD, OVERFLOWS } from './rejections.js';
 import { callsOf, functionsOf, unmetDemand } from './rules.js';
 import type { ProviderTraits } from './traits.js';
 
@@ -63,8 +63,9 @@ export class StrictProvider implements Services {
   }
 
   /** For what a client cannot know beforehand. */
-  #rejection({ messages }: ChatRequest, key: string): ServiceResponse | undefined {
+  #rejection({ messages, parallel_tool_calls: isParallel }: ChatRequest, key: string): ServiceResponse | undefined {
     const { traits, contextTokens, overflow } = this.#traits;
+    if (traits.includes('no-parallel-field') && isParallel !== undefined) return responseOf(400, NO_PARALLEL_FIELD);
     if (JSON.stringify(messages).length > CHARACTERS_PER_TOKEN * contextTokens) return responseOf(400, OVERFLOWS[overflow]);
     if (!traits.includes('rate-limits') || this.#limitedUntil.has(key) || !this.#random.chance(1, 16)) return undefined;
     return responseOf(429, errorOf('rate_limit_exceeded', 'too many requests'), { 'retry-after': this.#random.pick(['1', '60']) });

@@ -9,6 +9,7 @@ export const TRAITS = [
   'reasoning',
   'full-schemas',
   'parallel-calls',
+  'no-parallel-field',
   'refusals',
   'cut-answers',
   'rate-limits',

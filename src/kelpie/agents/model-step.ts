@@ -30,19 +30,30 @@ function shorteningSender(access: PeerAccess, request: ModelRequest): () => Prom
   const tools = request.tools.map(described);
   let { messages } = request;
   let rejections = 0;
+  let hasMadeRoom = false;
   return async () => {
     const untilMicros = clock.monotonicMicros() + options.peerMicros;
     for (let timeoutMicros = options.peerMicros; ; timeoutMicros = Math.max(1, untilMicros - clock.monotonicMicros())) {
       const headers = headersOf(rejections === 0 ? idempotencyKey : `${idempotencyKey}/${rejections}`);
       const body = utf8(JSON.stringify({ messages, tools }));
       const response = await services.call({ ...CHAT, body, headers, timeoutMicros, responseBytesMax: RESPONSE_BYTES_MAX });
-      const shorter = REJECTIONS.includes(response.status) ? shortened(messages) : undefined;
+      // Only once, since each try costs tokens, and the cause may be the model's own limit.
+      const needsRoom = !hasMadeRoom && isCutBeforeText(response);
+      hasMadeRoom ||= needsRoom;
+      const shorter = needsRoom || REJECTIONS.includes(response.status) ? shortened(messages) : undefined;
       if (shorter === undefined) return response;
-      emitter.emit({ type: 'peer.shorten', actor, key, turns: shorter.length }, reasonIn(response.body));
+      const reason = needsRoom ? 'the answer was cut before its first word' : reasonIn(response.body);
+      emitter.emit({ type: 'peer.shorten', actor, key, turns: shorter.length }, reason);
       messages = shorter;
       rejections++;
     }
   };
+}
+
+/** As when a conversation just fits into the context. A failed message does not lengthen it, so all later ones would fail too. */
+function isCutBeforeText({ body }: ServiceResponse): boolean {
+  const { type, text } = objectOf(body) ?? {};
+  return type === 'cut' && text === '';
 }
 
 function outcomeOf(access: PeerAccess, { type, text, name, arguments: given, reason, providerMessage }: Fields): Outcome {

@@ -78,6 +78,19 @@ test('a rejected conversation loses its oldest exchanges, and has a new key each
   expect(new Set(requests.model.map(({ key }) => key)).size).toBe(7);
 });
 
+const CUT = [200, { type: 'cut', text: '', reason: 'length' }];
+
+test('a conversation that leaves no room for an answer is shortened too', async () => {
+  const { ends } = await converse(['1', '2', '3', '4', '5'], { model: ({ messages }) => (messages.length > 6 ? CUT : says('ok')) });
+  expect(ends.map(({ status }) => status)).toEqual(Array(5).fill('done'));
+});
+
+test('a model that never gets to its answer is tried only twice', async () => {
+  const model = ({ messages }) => (messages.at(-1).content === 'hard' ? CUT : says('ok'));
+  const { ends, requests } = await converse(['1', '2', '3', '4', 'hard'], { model });
+  expect([ends[4].error.code, requests.model.length]).toEqual(['model-cut', 6]);
+});
+
 test('a result is shortened until it fits the context', async () => {
   const model = (request) => (request.messages.at(-1).content.length > 1_000 ? [413, 'too long'] : obedient(request));
   const { heard, ends } = await converse(['pay'], { model, tools: () => [200, { content: '€'.repeat(9_000) }] });
