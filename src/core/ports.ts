@@ -76,6 +76,8 @@ export interface Transport {
   send(to: NodeId, bytes: Uint8Array): void;
   /** Sets the only handler. Throws `PortError` `in-use` if there is one already. */
   listen(handler: MessageHandler): void;
+  /** Sets the only handler that learns of each failed attempt to connect. Absent in a transport without connections. */
+  onUnreachable?(handler: (peer: NodeId) => void): void;
   close(): Promise<void>;
 }
 
@@ -300,6 +302,11 @@ export interface Transaction extends ReadTransaction {
   addWriteConflictRange(begin: Bytes, end: Bytes): void;
   /** The next write does not conflict with transactions that have read its keys. A versionstamped key always does. */
   nextWriteNoWriteConflictRange(): void;
+  /**
+   * Lets the commit use this share of the space that a full database keeps in reserve, from 0 to 1. It holds for all attempts. Only the
+   * embedded store has a reserve.
+   */
+  useReserve?(share: number): void;
   /** Bytes of the writes and conflict ranges so far. Each has an overhead, so this is more than the sum of keys and values. */
   getApproximateSize(): Promise<number>;
   /** Estimates the stored bytes of `[begin, end)` from a sample. It is inaccurate for less than 3 MB of small values. */

@@ -50,4 +50,6 @@ export interface Connection {
   startTimeout(micros: Micros, expire: (cause?: string) => void): Cancellable;
   /** Called before each use of the transaction, for a database that keeps no timer while nothing waits. */
   checkTimeout?(): void;
+  /** See `Transaction.useReserve`. */
+  useReserve?(share: number): void;
 }

@@ -102,6 +102,10 @@ export class ClientTransaction implements Transaction {
     this.#attempt.addWriteConflictRange(toBinary(begin), toBinary(end));
   }
 
+  useReserve(share: number): void {
+    this.#connection.useReserve?.(share);
+  }
+
   nextWriteNoWriteConflictRange(): void {
     this.#attempt.nextWriteWithoutConflict();
   }

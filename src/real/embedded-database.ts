@@ -34,7 +34,7 @@ export interface EmbeddedDatabaseOptions {
   readonly directory: string;
   readonly clock: Clock;
   readonly random: Random;
-  /** Largest size of all keys and values. 16 GiB by default. The file can be several times larger, and never shrinks. */
+  /** Largest size of all keys and values. 16 GiB by default. The file can be several times larger, and never shrinks. See also `Transaction.useReserve`. */
   readonly bytesMax?: number;
   /** Interval at which watches look for changes by other processes. 10 ms by default. */
   readonly watchPollMicros?: Micros;
@@ -91,7 +91,7 @@ class EmbeddedDatabase implements Database, TransactionStore {
     this.random = options.random;
     this.records = new Records(data);
     this.#files = files;
-    const format = readNumber(meta, formatKey);
+    const format = firstRead(options.directory, () => readNumber(meta, formatKey));
     if (format === undefined) files.write(() => writeNumber(meta, formatKey, FORMAT));
     else if (format !== FORMAT) {
       throw new DatabaseError(
@@ -176,6 +176,20 @@ class EmbeddedDatabase implements Database, TransactionStore {
       else batch[i]?.resolve(result);
     }
     this.watches.look();
+  }
+}
+
+/** LMDB locks a byte of a file for the id of each process that reads. If another process has it, the binding ends up without a transaction. */
+function firstRead<T>(directory: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    throw new DatabaseError(
+      code.ioError,
+      `cannot read the store in ${directory}, probably because a process in another container has it open and also has the process id ${process.pid}; ` +
+        'let the containers share one PID namespace, or use FoundationDB',
+    );
   }
 }
 

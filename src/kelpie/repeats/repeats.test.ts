@@ -106,6 +106,23 @@ test.each(['add', 'relay'])('the effect of %s is remembered as long as its remin
   expect(result).toEqual([1, 0]);
 });
 
+test.each([false, true])('a reminder that waits for a change gets to see it, with strictCalls %s', async (strictCalls) => {
+  const { result } = await lab({
+    ...SHORT,
+    strictCalls,
+    operations: { start: (ctx) => ctx.reminders.set('wait', { afterMicros: 0 }) },
+    hooks: { onReminder: async (ctx) => void (ctx.state.n = (await ctx.call(labActor('gate'), 'get', null)) || (await fail())) },
+    async script(stage) {
+      await stage.call('plan', 'start');
+      await stage.sleep(5 * SECOND);
+      await stage.call('gate', 'add');
+      await stage.sleep(40 * SECOND);
+      return (await stage.call('plan', 'get')).result;
+    },
+  });
+  expect(result).toBe(1);
+});
+
 test('the journal of a request that nobody repeats expires', async () => {
   const { result } = await lab({
     ...SHORT,

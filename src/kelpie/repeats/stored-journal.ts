@@ -4,11 +4,12 @@ import type { Call } from '../calls/call.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import type { Runtime } from '../runtime.js';
 import { type KeySpan, nextKey } from '../storage/keys.js';
+import { RESERVE_SHARE } from '../storage/reserve.js';
 import { chunkKey, decodeRecord, encodeRecord } from '../storage/sealed.js';
 import { inTransaction, readRange } from '../storage/store.js';
 import { KelpieError, type KelpieErrorData } from '../values/errors.js';
 import type { ActorKey } from '../values/ids.js';
-import { repeatKeys } from './repeat-keys.js';
+import { dueTimeOf, repeatKeys } from './repeat-keys.js';
 
 /** The optional fields are written only with `strictCalls`. */
 export interface JournalEntry {
@@ -62,6 +63,11 @@ export class StoredJournal {
     return this.#entries;
   }
 
+  /** Whether a reminder has begun the work. The called actors then keep the results of their effects as long as this journal. */
+  get isOfReminder(): boolean {
+    return this.#call !== null && dueTimeOf(this.#call) !== undefined;
+  }
+
   /** Undefined if nothing is stored. */
   get keys(): KeySpan | undefined {
     return this.#mayBeStored && this.#call !== null ? repeatKeys.journal(this.#call) : undefined;
@@ -103,6 +109,7 @@ export class StoredJournal {
       if ((await parts.fence(transaction, this.#held)) !== undefined) {
         throw new KelpieError('lease-lost', `${nameOf(call)}: this node no longer has the actor`);
       }
+      transaction.useReserve?.(RESERVE_SHARE.reads);
       // A save that was given up must not land after a later one, or after the deletion.
       transaction.addReadConflictRange(begin, nextKey(begin));
       transaction.set(begin, encodeRecord({ entries: entries.length, keptMicros, stamp: clusterClock.stamp() } satisfies JournalHeader));

@@ -25,8 +25,8 @@ export class StrictCalls implements CallRule {
   readonly keptMicros: Micros;
   readonly #journal: StoredJournal;
   readonly #report: ReportMismatch;
-  /** The calls that have failed since the last new one, as they are stored if another follows. */
-  readonly #failed = new Map<number, JournalEntry>();
+  /** The calls that have ended since the last new one, as they are stored if another follows. */
+  readonly #provisional = new Map<number, JournalEntry>();
   #calls = 0;
   /** Fails all further calls and the run, so that the code cannot compensate for it. */
   #fatal: KelpieError | undefined;
@@ -51,13 +51,15 @@ export class StrictCalls implements CallRule {
       if (earlier === undefined) await this.#storeAhead(number, entry);
       const { result } = await send({ ...call, mayRepeat: call.mayRepeat || found !== undefined });
       const text = JSON.stringify(result);
-      if (text.length <= TEXT_LENGTH_MAX && call.isAwaited()) this.#journal.set(number, { ...entry, result: text });
+      if (text.length > TEXT_LENGTH_MAX || !call.isAwaited()) return result;
+      // A reminder that reads and then throws waits for a change, which it would never see.
+      (this.#journal.isOfReminder ? this.#provisional : this.#journal).set(number, { ...entry, result: text });
       return result;
     } catch (thrown) {
       const error = earlier === undefined ? KelpieError.from(thrown) : KelpieError.from(thrown).asUnsure();
       const failed = { ...entry, mayHaveEffect: error.unsure };
       if (call.isAwaited()) this.#journal.set(number, failed);
-      this.#failed.set(number, { ...failed, error: { ...error.toData(), message: error.message.slice(0, TEXT_LENGTH_MAX) } });
+      this.#provisional.set(number, { ...failed, error: { ...error.toData(), message: error.message.slice(0, TEXT_LENGTH_MAX) } });
       throw error;
     }
   }
@@ -80,8 +82,8 @@ export class StrictCalls implements CallRule {
   }
 
   async #storeAhead(number: number, entry: JournalEntry): Promise<void> {
-    for (const [at, failed] of this.#failed) this.#journal.set(at, failed);
-    this.#failed.clear();
+    for (const [at, ended] of this.#provisional) this.#journal.set(at, ended);
+    this.#provisional.clear();
     this.#journal.set(number, entry);
     try {
       await this.#journal.save(this.keptMicros);

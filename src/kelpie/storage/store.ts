@@ -13,6 +13,7 @@ import {
 } from '../../core/ports.js';
 import { KelpieError } from '../values/errors.js';
 import type { Runtime } from '../runtime.js';
+import { RESERVE_SHARE } from './reserve.js';
 
 /** The result of the body, and the version of the commit; -1 when nothing was written. */
 export interface Committed<T> {
@@ -31,6 +32,7 @@ export async function inTransaction<T>(
   body: (transaction: Transaction) => Promise<T>,
 ): Promise<Committed<T>> {
   const transaction = newTransaction(runtime, what);
+  transaction.useReserve?.(RESERVE_SHARE.runtime);
   for (;;) {
     try {
       const value = await body(transaction);

@@ -22,6 +22,8 @@ export interface Change {
   readonly reads: readonly KeyRange[];
   readonly mutations: readonly Mutation[];
   readonly writeConflicts: readonly KeyRange[];
+  /** See `Transaction.useReserve`. None when absent. */
+  readonly reserveShare?: number | undefined;
 }
 
 function mutationOf(mutation: ClientMutation): Mutation {

@@ -18,6 +18,9 @@ import type { CommitResult } from './transaction-store.js';
 const LOG_LIFE_MICROS: Micros = 2 * VERSION_LIFE_MICROS;
 const LOG_ENTRIES_MAX = 100_000;
 const STALE_READERS_CHECK_MILLIS = 1_000;
+/** The reserve beyond `bytesMax`: this share of it, and at least enough for a few of the longest results. */
+const RESERVE_SHARE = 0.05;
+const RESERVE_BYTES_MIN = 4_000_000;
 
 export class Committer {
   readonly #root: RootDatabase;
@@ -73,7 +76,7 @@ export class Committer {
       const growthBefore = this.#records.growth;
       const version = this.#window.newest + 1;
       const writes = this.#apply(change, versionstamp(version, 0));
-      this.#refuseWhenFull(bytesBefore + this.#records.growth, this.#records.growth - growthBefore);
+      this.#refuseWhenFull(bytesBefore + this.#records.growth, this.#records.growth - growthBefore, change.reserveShare);
       const entry = { version, wallMicros, writes: coarsened(writes) };
       const key = numberBytes(entry.version);
       this.#log.putSync(key, sealed(key, encodeEntry(entry)));
@@ -133,8 +136,9 @@ export class Committer {
   }
 
   /** A transaction that shrinks the store is always allowed. */
-  #refuseWhenFull(bytes: number, grownBytes: number): void {
-    if (bytes <= this.#bytesMax || grownBytes <= 0) return;
+  #refuseWhenFull(bytes: number, grownBytes: number, reserveShare = 0): void {
+    const reserveBytes = Math.max(RESERVE_BYTES_MIN, RESERVE_SHARE * this.#bytesMax);
+    if (bytes <= this.#bytesMax + Math.min(reserveShare, 1) * reserveBytes || grownBytes <= 0) return;
     throw new DatabaseError(
       code.ioError,
       `the store is full: with this transaction it would have ${bytes} bytes, and \`bytesMax\` is ${this.#bytesMax}; delete keys or raise the limit`,

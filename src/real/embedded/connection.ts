@@ -16,6 +16,7 @@ interface Timeout {
 export class EmbeddedConnection implements Connection {
   readonly #store: TransactionStore;
   #timeout: Timeout | undefined;
+  #reserveShare = 0;
 
   constructor(store: TransactionStore) {
     this.#store = store;
@@ -34,7 +35,15 @@ export class EmbeddedConnection implements Connection {
   }
 
   openSession(): Session {
-    return new EmbeddedSession(this.#store, () => this.#timeoutTimer());
+    return new EmbeddedSession(
+      this.#store,
+      () => this.#timeoutTimer(),
+      () => this.#reserveShare,
+    );
+  }
+
+  useReserve(share: number): void {
+    this.#reserveShare = share;
   }
 
   watch(key: string, expected: Bytes | undefined, waiter: Waiter<void>): () => void {

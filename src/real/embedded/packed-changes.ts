@@ -38,7 +38,7 @@ export function packChanges(changes: readonly Change[]): PackedChanges {
     if (one.do !== 'clear') add(one.do === 'set' ? one.value : one.operand);
   };
   list(changes, (change) => {
-    fields.push(change.readVersion);
+    fields.push(change.readVersion, change.reserveShare);
     list(change.reads, range);
     list(change.mutations, mutation);
     list(change.writeConflicts, range);
@@ -75,6 +75,7 @@ export function unpackChanges({ fields, bytes }: PackedChanges): readonly Change
   };
   return list(() => ({
     readVersion: next() as number | undefined,
+    reserveShare: next() as number | undefined,
     reads: list(() => ({ begin: view(), end: view() })),
     mutations: list(mutation),
     writeConflicts: list(() => ({ begin: copy(), end: copy() })),

@@ -20,6 +20,7 @@ export class EmbeddedSession implements Session {
   version: number | undefined;
   readonly #store: TransactionStore;
   readonly #startTimeoutTimer: () => Timer | undefined;
+  readonly #reserveShare: () => number;
   /** Rejects the requests without an outcome. */
   readonly #pending = new Set<(error: DatabaseError) => void>();
   #held: Snapshot | undefined;
@@ -27,7 +28,8 @@ export class EmbeddedSession implements Session {
   #itemsInTurn = 0;
   #ending: LazyError | undefined;
 
-  constructor(store: TransactionStore, startTimeoutTimer: () => Timer | undefined) {
+  constructor(store: TransactionStore, startTimeoutTimer: () => Timer | undefined, reserveShare: () => number) {
+    this.#reserveShare = reserveShare;
     this.#store = store;
     this.#startTimeoutTimer = startTimeoutTimer;
   }
@@ -97,7 +99,11 @@ export class EmbeddedSession implements Session {
       const timeout = this.#startTimeoutTimer();
       try {
         const change = changeOf(payload, () => this.#snapshot().version);
-        const { version } = await this.#store.commit({ ...change, wanted: () => this.#ending === undefined });
+        const { version } = await this.#store.commit({
+          ...change,
+          reserveShare: this.#reserveShare(),
+          wanted: () => this.#ending === undefined,
+        });
         return { version, order: 0 };
       } finally {
         timeout?.cancel();
