@@ -59,6 +59,23 @@ test.each([[['a']], [['a', 'b']]])('hooks that call each other leave no actor be
   expect(leaves(eventLog)).toMatchObject([{ unreleased: 0 }]);
 });
 
+test('hooks that queue at one slow actor get the time of the stop, beyond drainMicros', async () => {
+  let sleep;
+  const { eventLog } = await lab({
+    nodes: 1,
+    stopMicrosMax: 60 * SECOND,
+    operations: { report: () => sleep(SECOND) },
+    hooks: { onDeactivate: (ctx) => ctx.actor.id !== 'sum' && ctx.call(labActor('sum'), 'report', null) },
+    async script(stage) {
+      ({ sleep } = stage);
+      for (let id = 0; id < 25; id++) await stage.call(`a${id}`, 'add');
+      await timeOfStop(stage, 'n1');
+    },
+  });
+  expect(eventsOf(eventLog, 'call.end').filter(({ body }) => body.outcome === 'ok')).toHaveLength(25);
+  expect(leaves(eventLog)).toEqual([CLEAN]);
+});
+
 test('a node releases its actors within a limit below drainMicros, although a call and a service hang', async () => {
   const { result, eventLog } = await lab({
     nodes: 1,

@@ -9,7 +9,7 @@ import { ACTORS_PER_TRANSACTION_MAX } from './settings/limits.js';
 import { shuttingDown } from './values/errors.js';
 
 /** How many reserves before the time limit each step must end. */
-const RESERVES = { calls: 4, commits: 3, hooks: 2, deactivations: 1.5, releases: 0.5 } as const;
+const RESERVES = { services: 6, calls: 4, commits: 3, hooks: 2, deactivations: 1.5, releases: 0.5 } as const;
 /** A reserve is half of `storeMicros`, and at most the time limit divided by this. */
 const RESERVES_IN_LIMIT_MIN = 10;
 
@@ -31,10 +31,10 @@ export class WindDown {
     this.#reserveMicros = Math.min(runtime.config.storeMicros / 2, limitMicros / RESERVES_IN_LIMIT_MIN);
   }
 
-  /** Each has a bound of its own, which may exceed the time limit. */
+  /** Each has a bound of its own, which may exceed the time limit. The node still accepts calls meanwhile, so they must leave time for those. */
   async drainServices(services: readonly Pick<NodeService, 'drain'>[]): Promise<void> {
     const drained = Promise.all(services.map((service) => service.drain?.() ?? Promise.resolve()));
-    await this.#settlesWithin('calls', Number.POSITIVE_INFINITY, drained);
+    await this.#settlesWithin('services', Number.POSITIVE_INFINITY, drained);
   }
 
   async finishCalls(intake: Intake): Promise<void> {
@@ -84,12 +84,13 @@ export class WindDown {
     return Promise.allSettled(this.#dispatcher.activations.map((activation) => activation.deactivate('shutdown')));
   }
 
-  /** Waits for this time again and again, as long as a whole batch of actors gets through in it. */
+  /** Waits for this time again and again, as long as an actor gets through in it. Without a time limit, a whole batch must. */
   async #settlesInBatches(step: Step, micros: Micros, promise: Promise<unknown>, actorsLeft: () => number): Promise<boolean> {
+    const progressMin = Number.isFinite(this.#endMicros) ? 1 : ACTORS_PER_TRANSACTION_MAX;
     for (;;) {
       const before = actorsLeft();
       if (await this.#settlesWithin(step, micros, promise)) return true;
-      if (before - actorsLeft() < ACTORS_PER_TRANSACTION_MAX) return false;
+      if (before - actorsLeft() < progressMin) return false;
     }
   }
 
