@@ -97,6 +97,8 @@ const nodeConfig = z
     log: z.strictObject({ level: z.enum(LOG_LEVELS) }).default({ level: 'info' }),
     /** Time limit for a graceful stop. After it the process ends anyway. */
     stopMicrosMax: z.int().min(1).max(600_000_000).default(60_000_000),
+    /** Memory for the arguments of waiting requests. Further large ones are refused. By default it follows the memory of the process. */
+    waitingBytesMax: z.int().min(1_000_000).optional(),
   })
   .refine(({ secretFile, secretFromEnvironment }) => secretFile === undefined || secretFromEnvironment === undefined, {
     path: ['secretFromEnvironment'],

@@ -27,6 +27,16 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Events of the runtime that concern operators. */
 const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> = {
   'node.register-fail': ({ reason }) => ({ level: 'warn', text: `this node cannot start yet and tries again: ${String(reason)}` }),
+  'node.memory-full': () => ({
+    level: 'warn',
+    topic: 'memory for requests',
+    text: 'this node refuses large requests, because those that wait have reached waitingBytesMax; find the slow actor, or give the node more memory',
+  }),
+  'node.other-store': ({ member, yields }) => ({
+    level: 'error',
+    topic: `other store ${String(member)} ${String(yields)}`,
+    text: `peer ${String(member)} uses another database than this node, so ${yields === true ? 'this node stops' : 'it must not serve'}; give all nodes the same database, and check where a relative path leads`,
+  }),
   'member.join': ({ how }) => ({ level: 'info', text: `this node is a member of the cluster (${String(how)})` }),
   'member.state': ({ member, from, to }) => ({
     level: 'info',
@@ -133,12 +143,12 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
 export const noticeOf = (event: ProgramEvent): Notice | undefined =>
   Object.hasOwn(NOTICES, event.type) ? NOTICES[event.type]?.(event as unknown as Fields) : undefined;
 
-/** Logs the beginning and the end of each time in which a peer cannot be reached. */
+/** Logs the beginning and the end of each time in which a peer cannot be reached. Some node always starts first, so that is no warning. */
 export const peerLog =
   (log: Logger) =>
-  (peer: NodeId, unreachable: string | undefined): void => {
+  (peer: NodeId, unreachable: string | undefined, mayNotHaveStarted = false): void => {
     if (unreachable === undefined) log.info({ peer }, `peer ${peer} can be reached again`);
-    else log.warn({ peer, reason: unreachable }, `peer ${peer} cannot be reached: ${unreachable}`);
+    else log[mayNotHaveStarted ? 'info' : 'warn']({ peer, reason: unreachable }, `peer ${peer} cannot be reached: ${unreachable}`);
   };
 
 /** Errors of the store itself. Programs meet all others in ordinary use. */

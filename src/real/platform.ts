@@ -17,6 +17,7 @@ import {
   type Services,
 } from '../core/ports.js';
 import { ChatCompletions } from '../chat/chat-completions.js';
+import { CertificateWatch } from './certificate-watch.js';
 import { configuredServices } from './configured-services.js';
 import { RealClock } from './clock.js';
 import { watchCluster } from './cluster-watch.js';
@@ -106,6 +107,19 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
       peerChanged: peerLog(tracer.log),
     });
     opened.push(transport);
+    const { tls } = config;
+    if (tls !== undefined && identity !== undefined) {
+      const read = (): Promise<NodeIdentity> => readIdentity(tls, config.node);
+      opened.push(
+        new CertificateWatch({
+          setting: 'tls',
+          loaded: identity,
+          read,
+          use: (renewed) => transport.renewIdentity(renewed),
+          log: tracer.log,
+        }),
+      );
+    }
     const warning = openPortWarning((transport.address ?? config.listen).host, config);
     if (warning !== undefined) tracer.log.warn(warning);
     let reportStopped: (outcome: StopOutcome) => void = () => undefined;

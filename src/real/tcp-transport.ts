@@ -6,7 +6,7 @@
  * Nodes without a known address, such as clients, get their answers over the connections that they opened.
  */
 import { createServer, connect, type Server, type Socket } from 'node:net';
-import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls';
+import { connect as connectTls, createServer as createTlsServer, Server as TlsServer, type TLSSocket } from 'node:tls';
 import { encodeFrame } from '../core/frame.js';
 import {
   type Clock,
@@ -21,6 +21,7 @@ import {
   type Transport,
 } from '../core/ports.js';
 import { CLIENT_NAME, type NodeIdentity, peerNames } from './node-identity.js';
+import { trackSockets } from './open-sockets.js';
 import { Connection, type ConnectionEnd, isNodeName, socketProblem } from './tcp-connection.js';
 
 export interface PeerAddress {
@@ -43,8 +44,11 @@ export interface TcpTransportOptions {
   readonly random: Random;
   /** Gets counters `transport.*` and an event for every connection that fails. */
   readonly tracer: Tracer;
-  /** Called when a peer can no longer be reached, with the reason, and without one when it can be reached again. */
-  peerChanged?(peer: NodeId, unreachable: string | undefined): void;
+  /**
+   * Called when a peer can no longer be reached, with the reason, and without one when it can be reached again. `mayNotHaveStarted`:
+   * nothing listens at its address, and it has never been reached.
+   */
+  peerChanged?(peer: NodeId, unreachable: string | undefined, mayNotHaveStarted: boolean): void;
 }
 
 const QUEUE_MESSAGES_MAX = 10_000;
@@ -90,12 +94,22 @@ export class TcpTransport implements Transport {
   /** Why connections were refused, and until when each reason is not emitted again. */
   readonly #refusals = new Map<string, Micros>();
   #server: Server | undefined;
+  #destroySockets: (() => void) | undefined;
+  #identity: NodeIdentity | undefined;
   #handler: MessageHandler | undefined;
+  #onUnreachable: ((peer: NodeId) => void) | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(options: TcpTransportOptions) {
     this.self = options.self;
     this.#options = options;
+    this.#identity = options.identity;
+  }
+
+  /** Replaces the identity for new connections. Open ones stay. */
+  renewIdentity(identity: NodeIdentity): void {
+    if (this.#server instanceof TlsServer) this.#server.setSecureContext(identity);
+    this.#identity = identity;
   }
 
   /** The address that this node listens at, with the actual port. */
@@ -112,6 +126,7 @@ export class TcpTransport implements Transport {
     server.maxConnections = CONNECTIONS_MAX;
     server.on('drop', () => this.#count('connections-refused'));
     this.#server = server;
+    this.#destroySockets = trackSockets(server);
     return new Promise((resolve, reject) => {
       server.once('error', (error: NodeJS.ErrnoException) => {
         const code = error.code === 'EADDRINUSE' ? 'in-use' : 'unavailable';
@@ -127,10 +142,12 @@ export class TcpTransport implements Transport {
   }
 
   #newServer(): Server {
-    const { identity } = this.#options;
+    const identity = this.#identity;
     if (identity === undefined) return createServer((socket) => this.#accept(socket));
     const server = createTlsServer({ ...identity, requestCert: true, rejectUnauthorized: true }, (socket) => this.#accept(socket));
-    server.on('tlsClientError', (error, socket) => this.#refused('', socketProblem(error, socket)));
+    server.on('tlsClientError', (error, socket) => {
+      if (this.#closed === undefined) this.#refused('', socketProblem(error, socket));
+    });
     return server;
   }
 
@@ -157,6 +174,10 @@ export class TcpTransport implements Transport {
     this.#handler = handler;
   }
 
+  onUnreachable(handler: (peer: NodeId) => void): void {
+    this.#onUnreachable = handler;
+  }
+
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;
@@ -166,6 +187,7 @@ export class TcpTransport implements Transport {
     this.#handler = undefined;
     for (const link of this.#links.values()) link.close();
     for (const connection of this.#accepted) connection.end({ why: 'closed' });
+    this.#destroySockets?.();
     const server = this.#server;
     if (server?.listening === true) await new Promise((resolve) => server.close(resolve));
   }
@@ -179,6 +201,8 @@ export class TcpTransport implements Transport {
       message: (from, bytes) => this.#deliver(from, bytes),
       count: (name) => this.#count(name),
       ended: (end) => this.#logEnd(node, end),
+      unreachable: () => this.#onUnreachable?.(node),
+      identity: () => this.#identity,
     });
     this.#links.set(node, link);
     return link.queue;
@@ -339,6 +363,9 @@ interface LinkHandler {
   message(from: NodeId, bytes: Uint8Array): void;
   count(name: string): void;
   ended(end: ConnectionEnd): void;
+  /** An attempt to connect has failed. */
+  unreachable(): void;
+  identity(): NodeIdentity | undefined;
 }
 
 /** The connection to a peer with an address. It is opened for the first message and reopened after growing pauses. */
@@ -353,7 +380,7 @@ class OutgoingLink {
   #lastHeard: { readonly incoming: Connection; readonly outgoing: Connection | undefined } | undefined;
   #pauseMicros = RECONNECT_MICROS_FIRST;
   #pause: Timer | undefined;
-  #isUnreachable = false;
+  #state: 'new' | 'awaited' | 'reached' | 'unreachable' = 'new';
   #closed = false;
 
   constructor(peer: NodeId, address: PeerAddress, options: TcpTransportOptions, handler: LinkHandler) {
@@ -404,6 +431,8 @@ class OutgoingLink {
   #open(): void {
     if (this.#closed || this.#connection !== undefined || this.#pause !== undefined) return;
     const socket = this.#newSocket();
+    let hasConnected = false;
+    socket.once('connect', () => (hasConnected = true));
     const connection: Connection = new Connection(socket, 'initiator', this.#options, {
       greeted: (peer) => {
         if (peer !== this.#peer) return unexpected(peer);
@@ -412,33 +441,37 @@ class OutgoingLink {
         this.#pauseMicros = RECONNECT_MICROS_FIRST;
         this.queue.connection = connection;
         this.#handler.count('connections-opened');
-        this.#changed(undefined);
+        this.#changed(undefined, false);
         return undefined;
       },
       message: (peer, bytes) => this.#handler.message(peer, bytes),
       drained: () => this.queue.pump(),
       ended: (end) => {
+        const wasOpen = this.queue.connection === connection;
         this.#connection = undefined;
         this.queue.connection = undefined;
         this.#handler.ended(end);
-        if (end.why !== 'closed') this.#changed(end.detail);
+        if (end.why !== 'closed') this.#changed(end.detail, !hasConnected);
         this.#wait();
+        if (!wasOpen && end.why !== 'closed') this.#handler.unreachable();
       },
     });
     this.#connection = connection;
   }
 
   #newSocket(): Socket {
-    const { identity } = this.#options;
+    const identity = this.#handler.identity();
     if (identity === undefined) return connect(this.#address);
     // Certificates are for nodes and not for hosts. The hello says which node it is.
     return connectTls({ ...this.#address, ...identity, checkServerIdentity: () => undefined });
   }
 
-  #changed(unreachable: string | undefined): void {
-    if (this.#isUnreachable === (unreachable !== undefined)) return;
-    this.#isUnreachable = unreachable !== undefined;
-    this.#options.peerChanged?.(this.#peer, unreachable);
+  #changed(unreachable: string | undefined, isAbsent: boolean): void {
+    const before = this.#state;
+    const isAwaited = isAbsent && (before === 'new' || before === 'awaited');
+    this.#state = unreachable === undefined ? 'reached' : isAwaited ? 'awaited' : 'unreachable';
+    if (this.#state === before || (before === 'new' && unreachable === undefined)) return;
+    this.#options.peerChanged?.(this.#peer, unreachable, isAwaited);
   }
 
   #wait(): void {

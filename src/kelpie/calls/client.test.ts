@@ -24,6 +24,28 @@ describe('a client', () => {
     expect(attempts[1]?.body.to).not.toBe(result[1]);
   });
 
+  test.each([1, 2, 3, 4])('that is new gets past silent nodes within a short deadline, with seed %i', async (seed) => {
+    const { result } = await lab({
+      seed,
+      script: async ({ call, world }) => {
+        for (const node of ['n1', 'n2']) world.kill(node, 'test');
+        return call('a', 'add', null, { deadlineMicros: 1_900_000 });
+      },
+    });
+    expect(result).toEqual(ok(1));
+  });
+
+  test('knows that a call has no effect if no node has ever responded', async () => {
+    const { result } = await lab({
+      nodes: 1,
+      script: async ({ call, world }) => {
+        world.kill('n1', 'test');
+        return call('a', 'add', null, { deadlineMicros: 5_000_000 });
+      },
+    });
+    expect(codeOf(result)).toBe('error timeout');
+  });
+
   test('turns to the next node once when many calls to a dead node fail together', async () => {
     const { result, eventLog } = await lab({
       nodes: 2,

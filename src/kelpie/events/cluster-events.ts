@@ -36,6 +36,10 @@ export type NodeEvent =
     }
   /** The node cannot register yet and tries again. Emitted once for each reason. */
   | { readonly type: 'node.register-fail'; readonly code: string; readonly reason: string }
+  /** The node refuses a large request, because those that wait take all the memory that they may. */
+  | { readonly type: 'node.memory-full' }
+  /** That peer uses another database. `yields`: this node stops, since it has served for less time. */
+  | { readonly type: 'node.other-store'; readonly member: NodeId; readonly yields: boolean }
   /** The record of a node that is gone was removed from the registry. */
   | { readonly type: 'node.forget'; readonly member: NodeId; readonly nodeLife: number; readonly version: number }
   /** A placement of an earlier incarnation was removed. */
@@ -221,6 +225,8 @@ export const NODE_SENTENCES: Sentences<NodeEvent> = {
   'node.trust': ({ member }) => `places actors on ${member} again`,
   'node.register': ({ capacity }) => `registers with capacity for ${capacity} actors`,
   'node.register-fail': ({ reason }) => `cannot register yet: ${reason}`,
+  'node.memory-full': () => 'has no memory for another large request',
+  'node.other-store': ({ member, yields }) => `finds that ${member} uses another database${yields ? ', and stops' : ''}`,
   'node.forget': ({ member }) => `removes the record of ${member}, which is gone`,
   'node.sweep': ({ actor }) => `removes the claim on ${actor} that it had before its restart`,
   'node.stop': ({ pending, active }) => `stops accepting calls: ${pending} calls are open, ${active} actors are active`,

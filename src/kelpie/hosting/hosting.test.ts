@@ -98,9 +98,9 @@ describe('a node in a program', () => {
     const port = await freePort();
     const get = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
     const lines: string[] = [];
-    const first = await start(optionsOf(0));
+    const first = await start({ ...optionsOf(0), peers: {} });
     await first.actor(Counter, 'a').add(1);
-    // Without the address of n1, it can only join after n1 has left.
+    // Neither has the address of the other, so n2 can only join after n1 has left.
     await start({ ...optionsOf(1), ...logged(lines), peers: {}, http: { port } });
     expect([(await get('/health/ready')).status, (await get('/health/live')).status]).toEqual([503, 200]);
     expect(await (await get('/metrics')).text()).toContain('\nkelpie_ready 0');
@@ -267,11 +267,12 @@ describe('a client', () => {
     const client = await connect({ nodes: { n1: { host: '127.0.0.1', port: ports[0] } } });
     const outcomes = (): Promise<unknown> =>
       Promise.allSettled([client.actor(Counter, 'a').add(1), client.migrate(actorRef('counter', 'a'), 'n1')]);
-    const closed = (unsure: boolean): unknown[] => Array.from({ length: 2 }, () => ({ reason: { code: 'shutting-down', unsure } }));
+    // No node has received them.
+    const closed = Array.from({ length: 2 }, () => ({ reason: { code: 'shutting-down', unsure: false } }));
     const before = outcomes();
     await client.close();
-    expect(await before).toMatchObject(closed(true));
-    expect(await outcomes()).toMatchObject(closed(false));
+    expect(await before).toMatchObject(closed);
+    expect(await outcomes()).toMatchObject(closed);
   });
 
   test('refuses an address that cannot work', async () => {

@@ -2,6 +2,7 @@
  * Assembles a Kelpie node on a real machine: the runtime with membership, migration, reminders and agents. The command `kelpie-node` and `startNode` both
  * run it.
  */
+import { resolve } from 'node:path';
 import type { ActorType } from '../actor/actor.js';
 import { AgentNode } from '../agents/agent-node.js';
 import { clusterServices } from '../cluster-services.js';
@@ -10,11 +11,13 @@ import { KelpieNode } from '../node.js';
 import type { NodeAccess } from '../node-service.js';
 import { correctParts } from '../parts.js';
 import { SandboxNode } from '../sandboxes/sandbox-node.js';
-import type { Micros } from '../../core/ports.js';
+import type { Micros, NodeId } from '../../core/ports.js';
 import { deferred } from '../../real/deferred.js';
 import type { StopOutcome } from '../../real/lifecycle.js';
 import type { NodeConfig } from '../../real/node-config.js';
 import type { RealPlatform } from '../../real/platform.js';
+import { StoreCheck } from '../membership/store-check.js';
+import { defaultWaitingBytes } from './request-memory.js';
 import { thrownLog } from './thrown-log.js';
 import { homeIn } from './home.js';
 import type { OpenHttpFront } from './http-front/open-front.js';
@@ -52,6 +55,14 @@ const replaced: NodeEnd = {
   reason: 'another process has taken the name of this node while it was silent; if both are meant to run, give them different names',
 };
 
+function otherStore(peer: NodeId, { database }: NodeConfig): NodeEnd {
+  const own = database.kind === 'embedded' ? resolve(database.directory) : (database.clusterFile ?? 'the default cluster file');
+  return {
+    kind: 'not-admitted',
+    reason: `peer ${peer} uses another database than this node, which has ${own}; give all nodes the same one`,
+  };
+}
+
 /** Starts a node. Resolves when it serves and its first attempt to join the cluster has ended, or when it has been asked to stop before. */
 export async function serveNode(platform: RealPlatform, { config, settings, actors: own, openFront }: NodeProgram): Promise<ServedNode> {
   const { log } = platform.tracer;
@@ -65,21 +76,25 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
   const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });
   const actors = [...own, ...agents.actors, ...(sandboxes?.actors ?? [])];
   let access: NodeAccess | undefined;
-  const front = await openFront?.(platform);
+  const { stopMicrosMax, waitingBytesMax = defaultWaitingBytes() } = config;
+  const front = await openFront?.(platform, waitingBytesMax);
+  const peers = Object.keys(config.peers);
+  const storeCheck = new StoreCheck(peers);
   const firstJoin = deferred<boolean>();
   const onStanding = (isMember: boolean): void => {
     if (front !== undefined) front.isMember = isMember;
     firstJoin.resolve(isMember);
   };
   const services = [
-    ...clusterServices(Object.keys(config.peers), onStanding),
+    storeCheck,
+    ...clusterServices(peers, onStanding),
     agents,
     ...(sandboxes === undefined ? [] : [sandboxes]),
     { name: 'calls', start: (started: NodeAccess) => void (access = started) },
     ...(front === undefined ? [] : [front]),
   ];
   const parts = { ...correctParts, logThrown: thrownLog(platform) };
-  const node = new KelpieNode(platform, { config: settings.kelpie, parts, actors, services, home, stopMicrosMax: config.stopMicrosMax });
+  const node = new KelpieNode(platform, { config: settings.kelpie, parts, actors, services, home, stopMicrosMax, waitingBytesMax });
   const counters = logCounters(platform);
   try {
     await node.start();
@@ -103,9 +118,11 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     // A node that no member admits stops by itself.
     const outcome = await Promise.race([
       platform.stopped,
-      node.ended.then((): NodeEnd | Promise<NodeEnd> =>
-        platform.lifecycle.stopping ? platform.stopped : node.wasReplaced ? replaced : notAdmitted,
-      ),
+      node.ended.then((): NodeEnd | Promise<NodeEnd> => {
+        if (platform.lifecycle.stopping) return platform.stopped;
+        if (storeCheck.yieldedTo !== undefined) return otherStore(storeCheck.yieldedTo, config);
+        return node.wasReplaced ? replaced : notAdmitted;
+      }),
     ]);
     counters.stop();
     sandboxes?.cancelSweeps();

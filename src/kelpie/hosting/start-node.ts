@@ -60,7 +60,9 @@ export async function startHere(options: NodeOptions): Promise<RunningNode> {
   };
   const ended = closing();
   if (served.caller === undefined) {
-    await ended;
+    const end = await ended;
+    if (end.kind === 'not-admitted')
+      throw new KelpieError('shutting-down', `node ${config.node} was stopped before it served: ${end.reason}`);
     throw new KelpieError('shutting-down', `node ${config.node} was stopped before it served`);
   }
   return {

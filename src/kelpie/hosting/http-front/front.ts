@@ -2,13 +2,15 @@
  * The HTTP front of a node: agents, actors, health, metrics and a view of the cluster. It calls the runtime as a client would, so what it
  * answers as done is durable. As a service of the node it answers its open requests before the node stops.
  */
-import type { ServerOptions } from 'node:https';
+import { Server as TlsServer } from 'node:tls';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { AgentService } from '../../agents/agent-service.js';
 import { KelpieError, shuttingDown } from '../../values/errors.js';
 import { LocalCaller } from '../../calls/local-caller.js';
 import type { NodeAccess, NodeService } from '../../node-service.js';
 import { type Clock, type Micros, PortError } from '../../../core/ports.js';
+import { CertificateWatch, type CertificateWatchOptions, type Credentials } from '../../../real/certificate-watch.js';
+import { trackSockets } from '../../../real/open-sockets.js';
 import type { LogTracer } from '../../../real/tracer.js';
 import { accessControl } from './access-control.js';
 import { actorRoutes } from './actor-routes.js';
@@ -18,6 +20,7 @@ import type { FrontAccess, ServingNode } from './front-access.js';
 import { jsonBody } from './json-body.js';
 import { messageRoutes } from './message-routes.js';
 import { Metrics } from './metrics.js';
+import { OpenBodies } from './open-bodies.js';
 import { operatorRoutes } from './operator-routes.js';
 import type { HttpSettings } from '../../../real/http-settings.js';
 
@@ -25,6 +28,8 @@ declare module 'fastify' {
   interface FastifyContextConfig {
     /** Needs no token. */
     isOpen?: true;
+    /** Responds even at the limit of open requests. */
+    despiteOverload?: true;
     /** Also takes the token as a password. */
     forBrowsers?: true;
   }
@@ -36,7 +41,9 @@ export interface HttpFrontOptions {
   /** The bearer token that requests must have; undefined for none. */
   readonly token: string | undefined;
   /** Undefined for a front that does not encrypt its connections. */
-  readonly https: ServerOptions | undefined;
+  readonly tls: Pick<CertificateWatchOptions<Credentials>, 'loaded' | 'read'> | undefined;
+  /** Memory for the bodies of open requests. */
+  readonly waitingBytesMax: number;
   readonly clock: Clock;
   readonly tracer: LogTracer;
 }
@@ -58,11 +65,14 @@ export class HttpFront implements NodeService, FrontAccess {
   readonly #app: FastifyInstance;
   readonly #tracer: LogTracer;
   readonly #metrics: Metrics;
+  readonly #tls: HttpFrontOptions['tls'];
+  readonly #destroySockets: () => void;
+  #renewals: CertificateWatch<Credentials> | undefined;
   #open = 0;
   #serving: ServingNode | undefined;
   #closed: Promise<void> | undefined;
 
-  constructor({ node, settings, token, https, clock, tracer }: HttpFrontOptions) {
+  constructor({ node, settings, token, tls, waitingBytesMax, clock, tracer }: HttpFrontOptions) {
     this.node = node;
     this.clock = clock;
     this.settings = settings;
@@ -74,7 +84,7 @@ export class HttpFront implements NodeService, FrontAccess {
       isReady: () => this.phase === 'ready',
     });
     const app: FastifyInstance = fastify({
-      https: https ?? null,
+      https: tls === undefined ? null : { ...tls.loaded, requestCert: tls.loaded.ca !== undefined },
       bodyLimit: settings.bodyBytesMax,
       requestTimeout: RECEIVE_MILLIS_MAX,
       routerOptions: { maxParamLength: PARAMETER_MAX },
@@ -84,6 +94,9 @@ export class HttpFront implements NodeService, FrontAccess {
       clientErrorHandler: rejectUnreadable,
     });
     this.#app = app;
+    this.#tls = tls;
+    this.#destroySockets = trackSockets(app.server);
+    const bodies = new OpenBodies(waitingBytesMax, settings.bodyBytesMax, tracer);
     // Node would reject these two kinds of requests itself, without a body.
     Object.assign(app.server, { requireHostHeader: false });
     app.server.on('checkExpectation', rejectExpectation);
@@ -92,15 +105,18 @@ export class HttpFront implements NodeService, FrontAccess {
       this.#count(request, reply);
       if (request.headers.host === undefined && request.raw.httpVersion === '1.1')
         throw new KelpieError('invalid-argument', 'the request has no Host header, which HTTP/1.1 requires; add one');
-      const { isOpen, forBrowsers } = request.routeOptions.config;
+      const { isOpen, forBrowsers, despiteOverload } = request.routeOptions.config;
       if (isOpen) return;
       checkAccess(request, forBrowsers === true);
       // Node reads such bytes as Latin-1, which would change a label in the path.
       if (/\P{ASCII}/u.test(request.url)) throw malformedUrl();
       if (this.phase === 'stopping') throw shuttingDown(node);
+      if (despiteOverload) return;
       const { openRequestsMax } = settings;
       if (this.#open > openRequestsMax) throw new KelpieError('overloaded', `${openRequestsMax} requests are open, which is the limit`);
+      bodies.announce(request, reply);
     });
+    app.addHook('preValidation', async (request) => bodies.parsed(request, request.body));
     app.removeAllContentTypeParsers();
     app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async ({ headers }: FastifyRequest, body: Buffer) =>
       jsonBody(body, headers['content-type'] ?? ''),
@@ -133,6 +149,10 @@ export class HttpFront implements NodeService, FrontAccess {
       const { code, message } = error as NodeJS.ErrnoException;
       throw new PortError(code === 'EADDRINUSE' ? 'in-use' : 'unavailable', `http cannot listen at ${host}:${port}: ${message}`);
     }
+    const { server } = this.#app;
+    if (this.#tls === undefined || !(server instanceof TlsServer)) return;
+    const use = (renewed: Credentials): void => server.setSecureContext(renewed);
+    this.#renewals = new CertificateWatch({ setting: 'http.tls', ...this.#tls, use, log: this.#tracer.log });
   }
 
   start(access: NodeAccess): void {
@@ -152,7 +172,8 @@ export class HttpFront implements NodeService, FrontAccess {
   /** Ends the connections that are still open soon. */
   async close(): Promise<void> {
     await this.#closeWithin(FLUSH_MICROS);
-    this.#app.server.closeAllConnections();
+    this.#destroySockets();
+    await this.#renewals?.close();
     await this.#closed;
   }
 

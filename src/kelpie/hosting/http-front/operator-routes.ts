@@ -21,7 +21,9 @@ export function operatorRoutes(app: FastifyInstance, front: FrontAccess, metrics
     app.get(path, { config: { isOpen: true } }, (_, reply) => reply.code(front.phase === 'ready' ? 200 : 503).send(health()));
   }
 
-  app.get('/metrics', async (_, reply) => reply.header('content-type', metrics.contentType).send(await metrics.text()));
+  app.get('/metrics', { config: { despiteOverload: true } }, async (_, reply) =>
+    reply.header('content-type', metrics.contentType).send(await metrics.text()),
+  );
 
   const actors = ({ node, after, limit }: PageOfActors['Querystring']): Promise<ActorPage> => {
     const count = numberIn(limit, 'limit') ?? 100;
