@@ -22,7 +22,7 @@ const File = defineActor({
   operations: {
     put: (ctx, length) => void (ctx.state = 'x'.repeat(length)),
     size: (ctx) => ctx.state.length,
-    remove: (ctx) => void (ctx.state = undefined),
+    remove: (ctx) => (ctx.state = undefined),
     hold: () => gate.promise,
     crash: (ctx) => ctx.state.missing.field,
   },
