@@ -121,12 +121,12 @@ describe('an agent', () => {
     expect(result.kind === 'ok' && result.result.answer).toMatch(/error: corrupted: the snapshot of sandboxes:a\./);
   });
 
-  test('learns that its node has no sandboxes', async () => {
+  test('offers its model no program on a node without sandboxes', async () => {
     const { result } = await cluster(async ({ agents }) => {
       await agents.create('a', { name: 'A', tools });
       return agents.sendMessage('a', 'use note {}');
     }, null);
-    expect(result.kind === 'ok' && result.result.answer).toContain('has no sandboxes, so no program was run');
+    expect(result.kind === 'ok' && result.result.answer).toBe('I have no tool note.');
   });
 });
 
