@@ -1,7 +1,7 @@
 /**
- * What 0.2.0 (dec4951), 0.3.0 (5138d65), 0.4.0 (7c0aaada), 0.5.0 (959c4da4) and 0.6.0 (eec0c061) have stored still opens, and their programs,
- * commands, documents and exports still work. The samples were made with those releases. Never edit or record their projects again: stored storms
- * and cases have digests of them.
+ * What 0.2.0 (dec4951), 0.3.0 (5138d65), 0.4.0 (7c0aaada), 0.5.0 (959c4da4), 0.6.0 (eec0c061) and 0.7.0 (21a6e594) have stored still opens, and
+ * their programs, commands, documents and exports still work. The samples were made with those releases. Never edit or record their projects again:
+ * stored storms and cases have digests of them.
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -53,10 +53,14 @@ const third = copyOf('5138d65');
 const fourth = copyOf('7c0aaada');
 const fifth = copyOf('959c4da4');
 const sixth = copyOf('eec0c061');
+const seventh = copyOf('21a6e594');
 // Its description imports the files of the project.
-execFileSync('tar', ['xzf', '../recording.tar.gz'], { cwd: join(sixth, 'project') });
+for (const samples of [sixth, seventh]) execFileSync('tar', ['xzf', '../recording.tar.gz'], { cwd: join(samples, 'project') });
+// Kelpie's own cases and traces need a project without simulations.
+const seventhEmpty = join(seventh, 'cluster');
+writeFileSync(join(seventhEmpty, 'package.json'), '{}');
 afterAll(() => {
-  for (const path of [second, third, fourth, fifth, sixth]) rmSync(path, { recursive: true });
+  for (const path of [second, third, fourth, fifth, sixth, seventh]) rmSync(path, { recursive: true });
 });
 
 const RELEASES: readonly Release[] = [
@@ -177,6 +181,25 @@ const RELEASES: readonly Release[] = [
     programs: ['library.mjs', 'accepted.mjs ../new-races/report.json'],
     hasCluster: false,
   },
+  {
+    version: '0.7.0',
+    samples: seventh,
+    project: join(seventh, 'project'),
+    commands: [
+      ...['defaults', 'previous-actors', 'past'].map((name) => replayOf(name)),
+      ['ROLLOUT=all-at-once replay saved/rollout-all-at-once.json', 1, AGAIN, 'rollout'],
+      ...['node-by-node', 'mixed', 'rollback'].map((kind) => replayOf(`rollout-${kind}`, `ROLLOUT=${kind}`)),
+      ['report ../storm-with-places', 0, /a kill is known/, 'accepted-places'],
+      ['storm --scenario ./shop.sim.js --seeds 3 --workers 1 --no-shrink --json', 0, /"accepted": ?"a kill is known"/],
+      ['run --scenario ./worker.sim.js --seed 1 --hash 00000000@20.19.0', 3, /"verdict"/, 'another-hash'],
+      ...fullOnly(
+        ['races ./seats.races.js --workers 1 --triples 0', 1, /lost-update\//, 'declarations'],
+        ['races ./blog.races.js --workers 1 --triples 0 --fail-fast', 1, /lost-update\//],
+      ),
+    ],
+    programs: [],
+    hasCluster: false,
+  },
 ];
 
 /** Fields that describe one run, and that another run of the same command need not have. */
@@ -240,10 +263,22 @@ test('a storm of 0.6.0 whose seeds chose their scenarios can be resumed', () => 
   expect(stdout).toContain('6 of 6 runs passed');
 });
 
-test('a test of 0.3.0 passes under Vitest', () => {
+test.each([
+  ['replay ../project/saved/kelpie.json --json', PASSES],
+  ['spec trace ../events.jsonl --json', /KelpieSingleActivation/],
+])("Kelpie's own files of 0.7.0 open: %s", (command, output) => {
+  const { code, stdout, stderr } = kelpie(seventhEmpty, command.split(' '));
+  expect(code, stderr).toBe(0);
+  expect(stdout).toMatch(output);
+});
+
+test.each([
+  ['0.3.0', third, /Tests +2 passed/],
+  ['0.7.0', seventh, /Tests +(?:6 passed|5 passed \| 1 expected fail)/],
+])('the tests of %s pass under Vitest', (_, samples, summary) => {
   // Vitest transforms a linked checkout, but not an installed package.
-  writeFileSync(join(third, 'vitest.config.mjs'), 'export default { test: { server: { deps: { external: [/\\/dist\\//] } } } };');
-  expect(printed(third, 'node_modules/vitest/vitest.mjs', 'run', '--maxWorkers=1')).toMatch(/Tests +2 passed/);
+  writeFileSync(join(samples, 'vitest.config.mjs'), 'export default { test: { server: { deps: { external: [/\\/dist\\//] } } } };');
+  expect(printed(samples, 'node_modules/vitest/vitest.mjs', 'run', '--maxWorkers=1')).toMatch(summary);
 });
 
 test.each(['exports', 'flags'])('every line of %s.txt is still offered', (list) => {
@@ -269,7 +304,11 @@ test.skipIf(process.arch !== 'x64').concurrent.each(CLUSTERS)(
   },
 );
 
-const STORES = ['SIGTERM', 'SIGKILL'].flatMap((signal) => [['0.5.0', signal, fifth] as const, ['0.6.0', signal, sixth] as const]);
+const STORES = ['SIGTERM', 'SIGKILL'].flatMap((signal) => [
+  ['0.5.0', signal, fifth] as const,
+  ['0.6.0', signal, sixth] as const,
+  ['0.7.0', signal, seventh] as const,
+]);
 
 test.skipIf(process.arch !== 'x64').concurrent.each(STORES)(
   'a node goes on with the store that %s has left after %s',
