@@ -2,9 +2,9 @@
  * Shortens a statement for a report. ORMs put long lists of columns, joins and assignments before the condition, which says what rows are meant.
  * So the parts that say least go first, and only until the statement fits.
  */
+import { quotedIn, replaceQuoted } from './sql-tokens.js';
 
 const GAP = '...';
-const STRING = /'[^']*'/;
 const SQL = /^(?:\/\*.*?\*\/ ?)?\(?(?:select|insert|update|delete|merge|with)\s/i;
 const NAME = String.raw`(?:"[^"]+"|\w+)`;
 const FIRST_TABLE = new RegExp(String.raw`\b(?:from|into|update) (?:${NAME}\.)?(${NAME})(?: (?:as )?(${NAME}))?`, 'i');
@@ -19,7 +19,8 @@ const HEAD_SHARE = 0.4;
 
 export const cut = (text: string, length: number): string => (text.length <= length ? text : text.slice(0, length - GAP.length) + GAP);
 
-const withoutStrings = (sql: string): string => sql.replace(/'[^']*'/g, (text) => `'${'_'.repeat(text.length - 2)}'`);
+const withoutStrings = (sql: string): string =>
+  replaceQuoted(sql, ({ kind, text }) => (kind === 'string' ? `'${'_'.repeat(text.length - 2)}'` : text));
 
 /** Of the same length, with `_` for all that is in strings and parentheses. */
 function outlineOf(sql: string): string {
@@ -41,11 +42,11 @@ function inOutline(sql: string, pattern: RegExp, change: (groups: readonly strin
   return spans.reduceRight((text, [start, end], at) => text.slice(0, start) + changed[at] + text.slice(end), sql);
 }
 
-const outsideStrings = (sql: string, change: (code: string) => string): string =>
-  sql
-    .split(new RegExp(`(${STRING.source})`))
-    .map((part, at) => (at % 2 === 0 ? change(part) : part))
-    .join('');
+function outsideStrings(sql: string, change: (code: string) => string): string {
+  const strings = quotedIn(sql).filter(({ kind }) => kind === 'string');
+  const changed = strings.map(({ start, text }, at) => change(sql.slice(strings[at - 1]?.end, start)) + text);
+  return changed.join('') + change(sql.slice(strings.at(-1)?.end));
+}
 
 function itemsOf(list: string): readonly string[] {
   const commas = [...outlineOf(list).matchAll(/,/g)].map(({ index }) => index);

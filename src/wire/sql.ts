@@ -5,10 +5,10 @@
 import { RollingHash } from '../core/trace.js';
 import type { Operation, Verb } from './protocol.js';
 import { statementsIn } from './sql-statements.js';
+import { codeOf, replaceQuoted } from './sql-tokens.js';
 
 const SIGNATURE_LENGTH = 60;
-const BLOCK_COMMENT = /\/\*[\s\S]*?\*\//g;
-const STRING_OR_COMMENT = /'(?:[^']|'')*'|--.*|\/\*[\s\S]*?\*\//g;
+/** Saved cases name statements by their signatures, so this stays as it was released, without the rules of `sql-tokens.ts`. */
 const VALUE_OR_COMMENT = /'(?:[^']|'')*'|(?<!\$)\b\d+(?:\.\d+)?\b|\/\*[\s\S]*?\*\//g;
 
 /** PostgreSQL and MySQL take every character outside ASCII for a letter. */
@@ -52,7 +52,8 @@ const ROUTINE = /^(?:begin|start transaction|savepoint|release|show|set (?:local
 const RAISES_ISOLATION = /\bisolation level (?:repeatable|serializable)/i;
 
 const oneLine = (sql: string): string => sql.replace(/\s+/g, ' ').trim();
-const keywordsOf = (sql: string): string => oneLine(sql.replace(STRING_OR_COMMENT, ' '));
+const keywordsOf = (sql: string): string => oneLine(codeOf(sql));
+const withoutBlockComments = (sql: string): string => replaceQuoted(sql, ({ text }) => (text.startsWith('/*') ? '' : text));
 
 export const plainName = (name = ''): string => (name.startsWith('"') ? name.slice(1, -1) : name.toLowerCase());
 
@@ -116,7 +117,7 @@ export function statementOperation(protocol: string, sql: string): Operation {
   const isWrite = WRITES.test(keywords);
   const operation: Operation = {
     protocol,
-    text: oneLine(sql.replace(BLOCK_COMMENT, '')),
+    text: oneLine(withoutBlockComments(sql)),
     signature: signatureOf(sql),
     verb: verbOf(keywords),
     keys: [],

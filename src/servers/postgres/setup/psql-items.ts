@@ -1,4 +1,5 @@
 /** Splits a script as psql does: into statements, the rows after `COPY ... FROM stdin`, and commands with a backslash. */
+import { tokenFrom } from '../../../wire/sql-tokens.js';
 
 export interface Item {
   /** Positions in the script. The range includes the rows. */
@@ -8,10 +9,7 @@ export interface Item {
   readonly rows?: string;
 }
 
-/** A line comment, a string with escapes, a string, a quoted name, a word, the opening of a dollar quote or a comment, a command, or a symbol. */
-const TOKEN =
-  /--[^\r\n]*|[eE]'[^'\\]*(?:(?:\\[^]|'')[^'\\]*)*'|'[^']*'|"[^"]*"|[\p{L}_][\p{L}\w$]*|\$(?:[\p{L}_][\p{L}\w]*)?\$|\/\*|\\.*|\S/gu;
-const COMMENT_MARK = /\/\*|\*\//g;
+const LINE_END = /[\r\n]/g;
 const COPIES_ROWS = /^copy\b[^;']*\bfrom\s+stdin\b/i;
 const END_OF_ROWS = /(?<=\n)\\\.(?=\r?\n|$)/g;
 
@@ -23,18 +21,6 @@ function matchFrom(pattern: RegExp, sql: string, from: number): RegExpExecArray 
 function after(text: string, sql: string, from: number): number {
   const at = sql.indexOf(text, from);
   return at === -1 ? sql.length : at + text.length;
-}
-
-/** Comments nest. */
-function endOfComment(sql: string, from: number): number {
-  let at = from;
-  for (let depth = 1; depth > 0; ) {
-    const mark = matchFrom(COMMENT_MARK, sql, at);
-    if (mark === null) return sql.length;
-    depth += mark[0] === '/*' ? 1 : -1;
-    at = mark.index + mark[0].length;
-  }
-  return at;
 }
 
 function statementAt(sql: string, start: number, end: number): Item {
@@ -49,20 +35,17 @@ function statementAt(sql: string, start: number, end: number): Item {
 export function* itemsOf(sql: string): Iterable<Item> {
   let start: number | undefined;
   let at = 0;
-  for (let match = matchFrom(TOKEN, sql, at); match !== null; match = matchFrom(TOKEN, sql, at)) {
-    const [token] = match;
-    at = match.index + token.length;
-    if (token === '/*') at = endOfComment(sql, at);
-    else if (token.startsWith('\\')) yield { start: match.index, end: at, text: token };
-    else if (token === ';') {
-      const statement = statementAt(sql, start ?? match.index, at);
+  for (let token = tokenFrom(sql, at); token !== undefined; token = tokenFrom(sql, at)) {
+    at = token.end;
+    if (token.text === '\\') {
+      at = matchFrom(LINE_END, sql, at)?.index ?? sql.length;
+      yield { start: token.start, end: at, text: sql.slice(token.start, at) };
+    } else if (token.text === ';') {
+      const statement = statementAt(sql, start ?? token.start, at);
       yield statement;
       start = undefined;
       at = statement.end;
-    } else if (!token.startsWith('--')) {
-      start ??= match.index;
-      if (token.startsWith('$') && token.length > 1) at = after(token, sql, at);
-    }
+    } else if (token.kind !== 'comment') start ??= token.start;
   }
   if (start !== undefined) yield statementAt(sql, start, sql.length);
 }

@@ -1,5 +1,6 @@
 /** Notices where a program can tell that all its connections share one session of PostgreSQL. */
 import type { Caveat } from '../../../core/run.js';
+import { codeOf } from '../../../wire/sql-tokens.js';
 import { SERIALIZED_ID } from '../../../core/serialized.js';
 import { INSTALL } from '../binary/builds.js';
 
@@ -18,7 +19,6 @@ const ADVISORY_LOCKS: Caveat = {
   text: `Advisory locks were used with several connections, which share one session in postgres(). Every connection gets every lock, so mutual exclusion was not tested. ${REMEDY}`,
 };
 
-const COMMENTS_AND_STRINGS = /--.*|\/\*[^]*?\*\/|'[^']*'/g;
 const LISTENS = /(?:^|;|\bbegin\b)\s*listen\b/i;
 const LOCKS = /\bpg_(?:try_)?advisory_(?:xact_)?lock(?:_shared)?"?\s*\(/i;
 /** In the body of a routine, also after `then` or in a string that is executed. */
@@ -40,7 +40,7 @@ export class SessionFeatures {
    * @param connection undefined for the schema.
    */
   after(sql: string, connection?: number): readonly Caveat[] {
-    const code = sql.replace(COMMENTS_AND_STRINGS, ' ');
+    const code = codeOf(sql);
     if (connection !== undefined) this.#connections.add(connection);
     // The body of a routine or block may be a string, and may execute strings.
     const hasBody = DEFINES_ROUTINE.test(code) || RUNS_BLOCK.test(code);
