@@ -9,13 +9,25 @@ permissions:
   contents: read
 
 jobs:
-  full:
+  parts:
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "names=$(bash .ci/full --list | jq --raw-input . | jq --slurp --compact-output .)" >> "$GITHUB_OUTPUT"
+
+  full:
+    needs: parts
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
         node: [24, 26]
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -29,7 +41,7 @@ jobs:
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       # For MySQL and MongoDB.
       - uses: mamba-org/setup-micromamba@v2
-      - run: bash .ci/full
+      - run: bash .ci/full "${{ matrix.part }}"
         env:
           NODE_LINE: ${{ matrix.node }}
 

@@ -29,9 +29,14 @@ const flags = yargs(hideBin(process.argv))
     name: { type: 'string', describe: 'With --only: run the tests whose names match this pattern' },
     release: { type: 'string', default: COMMIT, describe: 'The commit with the tests. Only the default has listed differences' },
     archive: { type: 'string', describe: "A result of 'npm pack' to test instead of this checkout" },
+    shard: {
+      type: 'string',
+      describe: 'With --all: run a part of the tests, such as 2/5. The first part also compiles, and runs the commands',
+    },
     workers: { type: 'string', default: '100%', describe: 'Test files that run at once' },
   })
   .implies('name', 'only')
+  .implies('shard', 'all')
   .strict()
   .parseSync();
 
@@ -39,17 +44,19 @@ const root = join(import.meta.dirname, '..', '..', '..');
 const scratch = realpathSync(mkdtempSync(join(tmpdir(), 'kelpie-dst-previous-')));
 const directory = join(scratch, 'release');
 const isSample = !flags.all && flags.only === undefined;
+const isFirstShard = flags.shard?.startsWith('1/') ?? true;
 const hasLists = flags.release === COMMIT;
 const differences = hasLists ? DIFFERENCES : [];
 
 function typeProblems(): readonly string[] {
+  if (!isFirstShard) return [];
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
   const { status, stdout } = spawnSync(process.execPath, [compiler, '-p', TSCONFIG], { cwd: directory, encoding: 'utf8' });
   return status === 0 ? [] : [`broken: the examples and the manual do not compile\n${stdout}`];
 }
 
 function commandProblems(): readonly string[] {
-  if (flags.only !== undefined) return [];
+  if (flags.only !== undefined || !isFirstShard) return [];
   const empty = mkdtempSync(join(scratch, 'commands-'));
   return problemsOfCommands(join(directory, 'dist/runner/cli.js'), empty, firstSeeds(isSample ? SAMPLED_SCENARIOS : undefined));
 }
@@ -86,7 +93,8 @@ function runTests(tests: readonly string[]): readonly TestResult[] {
   // As in the release's own config.
   const variables = { KELPIE_DST_TIER: isSample ? 'packed' : '', NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: certificates };
   const filters = [...(isSample ? ['--tagsFilter=!full'] : []), ...(flags.name === undefined ? [] : ['-t', flags.name])];
-  spawnSync(process.execPath, [...vitest, ...reporters, ...filters, ...tests], {
+  const shard = flags.shard === undefined ? [] : [`--shard=${flags.shard}`];
+  spawnSync(process.execPath, [...vitest, ...reporters, ...filters, ...shard, ...tests], {
     cwd: directory,
     env: { ...process.env, ...variables },
     stdio: 'inherit',
@@ -109,7 +117,7 @@ try {
   const problems = [...ofMeanings, ...ofTypes, ...problemsOf(results), ...commandProblems()];
   const count = (hasPassed: boolean | undefined): number => results.filter((one) => one.hasPassed === hasPassed).length;
   console.log(
-    `${tests.length} test files of ${flags.release}: ${count(true)} tests pass, ${count(false)} differ, ${count(undefined)} were skipped`,
+    `${new Set(results.map(({ file }) => file)).size} test files of ${flags.release}: ${count(true)} tests pass, ${count(false)} differ, ${count(undefined)} were skipped`,
   );
   for (const problem of problems) console.log(`\n${problem}`);
   console.log(
