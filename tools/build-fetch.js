@@ -1,10 +1,9 @@
 /** Bundles the `fetch` of undici as Node's own build does. The scenario `kelpie-node` uses it, so that its runs are the same on every Node. */
 import { join } from 'node:path';
-import { build } from 'esbuild';
-import { noticeOf } from './build-foundationdb.js';
+import { bundleWithNotices } from './bundle-notices.js';
 
 export async function buildFetch(root, out) {
-  await build({
+  await bundleWithNotices({
     entryPoints: ['undici/index-fetch.js'],
     absWorkingDir: root,
     outfile: join(out, 'fetch.cjs'),
@@ -12,6 +11,5 @@ export async function buildFetch(root, out) {
     platform: 'node',
     keepNames: true,
     define: { esbuildDetection: '1' },
-    banner: { js: noticeOf(join(root, 'node_modules', 'undici')) },
   });
 }

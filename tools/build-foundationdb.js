@@ -6,9 +6,7 @@ import { execSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { build } from 'esbuild';
-
-const PACKAGES = ['foundationdb', 'fdb-tuple'];
+import { bundleWithNotices } from './bundle-notices.js';
 
 function installed(root) {
   const manifests = join(root, 'tools', 'foundationdb');
@@ -22,21 +20,14 @@ function installed(root) {
   return directory;
 }
 
-export function noticeOf(directory) {
-  const { name, version, author, license } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
-  const text = existsSync(join(directory, 'LICENSE')) ? readFileSync(join(directory, 'LICENSE'), 'utf8') : `By ${author}\n`;
-  return `/*! ${name} ${version}, ${license} licence\n${text}*/`;
-}
-
 export async function buildFoundationdb(root, out) {
   const directory = installed(root);
-  await build({
+  await bundleWithNotices({
     entryPoints: ['foundationdb'],
     absWorkingDir: directory,
     outfile: join(out, 'foundationdb.cjs'),
     bundle: true,
     platform: 'node',
     external: ['node-gyp-build'],
-    banner: { js: PACKAGES.map((name) => noticeOf(join(directory, 'node_modules', name))).join('\n') },
   });
 }

@@ -4,13 +4,14 @@
  */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { buildSync } from 'esbuild';
+import { bundleWithNotices } from './bundle-notices.js';
 
 /** @param {string} root folder of the sources. @param {string} out folder of the build, in which everything is compiled already. */
 export async function buildPage(root, out) {
   const { PAGE_BUILD } = await import(pathToFileURL(join(out, 'runner', 'pages', 'page-build.js')).href);
   const page = join(root, 'reports', 'page');
-  buildSync({
+  await bundleWithNotices({
+    absWorkingDir: root,
     entryPoints: {
       page: join(page, 'browser', 'main.ts'),
       style: join(page, 'browser', 'style.css'),

@@ -1,54 +1,33 @@
-/** `npm run generate -- readme`: writes the output of seed 42 into the README, and takes the picture of its page. Needs Chromium. */
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+/** `npm run generate -- readme`: runs the commands of the README's console blocks, and writes the main lines of their output there. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
-import { startChromium } from './chromium.js';
 
-const COMMAND = '$ npx kelpie-dst run --seed 42\n';
-const PICTURE = 'docs/pictures/seed-42.png';
-const VIEWPORT = { width: 1_300, height: 800 };
+const BLOCK = /^(\$ npx kelpie-dst (.*)\n)[^`]*(?=^```)/gm;
+const SHOWN: readonly RegExp[] = [
+  /^(?:verdict pass|What ran|What happened|What was checked|Violated|What led there)/,
+  /^ {2}(?:expected|seen|faults +it needs) /,
+  // Of a pass, the faults that end nodes and the recovery from them. Of a failure, the marked events and the kill between them.
+  /^. +\d+\.\d+ s {2}.*(?:fault resource|is killed|becomes primary|all faults end|takes over ledger)/,
+  /^[!>] /,
+];
 
 const root = packageRoot();
 
-function writeOutput(output: string): void {
-  const path = join(root, 'README.md');
-  const readme = readFileSync(path, 'utf8');
-  if (!readme.includes(COMMAND)) throw new Error(`README.md has no console block with: ${COMMAND}`);
-  const begin = readme.indexOf(COMMAND) + COMMAND.length;
-  // The wall time differs between machines, and the commit changes with the README.
-  const shown = output
-    .slice(0, output.indexOf('\nRun it again'))
-    .replace(/\d+ ms of wall time/, '... ms of wall time')
-    .replace(/\(kelpie-dst .*\)/, '(kelpie-dst ...)');
-  writeFileSync(path, `${readme.slice(0, begin)}${shown}${readme.slice(readme.indexOf('```', begin))}`);
+function excerptOf(command: string): string {
+  const { stdout } = spawnSync(process.execPath, [join(root, 'dist/runner/cli.js'), ...command.split(' ')], {
+    cwd: root,
+    encoding: 'utf8',
+  });
+  const lines = stdout.split('\n').filter((line) => SHOWN.some((pattern) => pattern.test(line)));
+  if (lines.length === 0) throw new Error(`'${command}' has printed none of the expected lines:\n${stdout}`);
+  return `${lines.join('\n')}\n...\n`;
 }
 
-async function takePicture(file: string): Promise<void> {
-  const browser = await startChromium();
-  try {
-    const page = await browser.newPage({ viewport: VIEWPORT, colorScheme: 'light' });
-    await page.goto(pathToFileURL(file).href);
-    await page.getByRole('button', { name: 'Around the faults' }).click();
-    const below = await page.locator('.pass .columns').boundingBox();
-    await page.screenshot({ path: join(root, PICTURE), clip: { x: 0, y: 0, width: VIEWPORT.width, height: below?.y ?? VIEWPORT.height } });
-  } finally {
-    await browser.close();
-  }
-}
-
-const folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-readme-'));
-try {
-  const file = join(folder, 'run.html');
-  writeOutput(
-    execFileSync(process.execPath, [join(root, 'dist/runner/cli.js'), 'run', '--seed', '42', '--html', file], {
-      cwd: root,
-      encoding: 'utf8',
-    }),
-  );
-  await takePicture(file);
-} finally {
-  rmSync(folder, { recursive: true });
-}
+const path = join(root, 'README.md');
+const readme = readFileSync(path, 'utf8');
+writeFileSync(
+  path,
+  readme.replace(BLOCK, (_, first: string, command: string) => first + excerptOf(command)),
+);

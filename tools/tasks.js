@@ -35,7 +35,8 @@ const GENERATORS = {
   verdicts: ['the recorded runs of races', 'node tools/test-verdicts.js --record'],
   api: ['the report of the public types', `${API} --local`],
   reference: ['the generated pages of docs/reference/', tool('reference')],
-  readme: ['the output and picture of seed 42; needs Chromium', tool('readme')],
+  readme: ['the output that the README shows', tool('readme')],
+  picture: ['the picture of seed 42; needs Chromium', tool('picture')],
 };
 
 const GROUPS = {

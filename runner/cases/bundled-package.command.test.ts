@@ -15,6 +15,16 @@ it('an error in the bundled code has a stack that names source files', () => {
   expect(places(withSourceFiles(stack()))).toEqual(places(stack('--enable-source-maps')) ?? 'frames of draw.ts');
 });
 
+it.each([
+  ['fetch.cjs', ['undici']],
+  ['foundationdb.cjs', ['fdb-tuple', 'foundationdb']],
+  ['reports/page/assets/page.js', ['@noble/hashes']],
+  ['reports/page/assets/simulator.js', ['@cfworker/json-schema', '@noble/hashes', 'fastest-levenshtein', 'seedrandom']],
+])('%s begins with the notices of its packages', (path, packages) => {
+  const notices = readFileSync(join(dirname(bin), '..', path), 'utf8').matchAll(/^\/\*! (\S+) \S+, MIT licence\n[^*]*Copyright/gm);
+  expect([...notices].map(([, name]) => name)).toEqual(expect.arrayContaining(packages));
+});
+
 it('the package has its manual and the sources of its maps, and no test support', { tags: 'full' }, () => {
   const root = join(dirname(bin), '..', '..');
   const { stdout } = spawnSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
