@@ -54,6 +54,8 @@ export interface FailureGroup extends FailureRuns {
   /** Absent for a run with which only TLC disagrees. */
   readonly causes?: readonly FailureCause[];
   readonly acceptedFile?: string;
+  /** Its scenarios are Kelpie's, whose options no user can set. */
+  readonly isBuiltIn?: true;
 }
 
 type Urgency = Pick<FailureCause, 'needs' | 'accepted'>;
@@ -164,24 +166,25 @@ function optionLines(causes: readonly FailureCause[]): readonly string[] {
 }
 
 /** What a group needs and its share of the seeds, its ids, and how to leave it out. */
-function needLines({ causes, count, runs, accepted }: ListedGroup): readonly string[] {
+function needLines({ kind, causes, count, runs, accepted }: ListedGroup): readonly string[] {
   const [first, ...others] = causes;
   if (first === undefined) return [];
   const percent = Math.floor((100 * count) / runs);
   const share = `${percent === 0 ? 'under 1' : percent} % of the seeds`;
   if (first.id === null) return [`${share}; not examined`];
+  const options = kind.isBuiltIn === true ? [] : optionLines(causes);
   if (others.length === 0)
     return [
       `${share}; needs ${effectsText(first)}`,
       `id: ${first.id}`,
-      ...(accepted === undefined ? optionLines(causes) : [`accepted: ${accepted}`]),
+      ...(accepted === undefined ? options : [`accepted: ${accepted}`]),
       ...(first.cutShort ? [`it cut ${counted(first.cutShort, 'run')} short, so later checks may have been missed`] : []),
     ];
   return [
     `${share}; needs a late or lost message, through one of these:`,
     ...causes.map((cause) => `- ${effectsText(cause)}: ${counted(cause.count, 'seed')}, such as ${cause.smallest.seed}`),
     `ids: ${first.id}, and the same with ${others.map(({ needs }) => `@${needs?.join('+')}`).join(', ')}`,
-    ...optionLines(causes),
+    ...options,
   ];
 }
 

@@ -1,6 +1,6 @@
 /** The overview of a passing run at the terminal: the system, what happened to it, and what was checked. It fits on one screen. */
 import type { ChalkInstance } from 'chalk';
-import { measurementText } from '../../src/core/measurement.js';
+import { measurementSummary } from '../../src/core/measurement.js';
 import { counted, folded, grouped } from '../text.js';
 import type { CheckedInvariant, CheckedSpec, Checks, Overview } from './overview.js';
 import { checksText, having, invariantsText, kindsText, nameOf, outcomesText, tlcInvariantsText } from './sentences.js';
@@ -27,7 +27,7 @@ export function overviewLines(overview: Overview, paint: ChalkInstance, verbose:
     '',
     `${paint.bold('What was checked:')} ${checksText(checks)}`,
     ...checkLines(checks, verbose),
-    ...measurements.flatMap((one) => hanging('  ', 2, measurementText(one))),
+    ...measurements.flatMap((one) => hanging('  ', 2, measurementSummary(one))),
   ];
 }
 

@@ -35,3 +35,9 @@ export function figuresText({ micros, successPercent, transactions, storedBytes 
 
 export const measurementText = ({ probe, when, before, after }: Measurement): string =>
   `${probe}: ${figuresText(before)} at first; ${figuresText(after)} ${when}`;
+
+/** For a run that has passed: only the times, if the probe has measured them. */
+export function measurementSummary({ probe, when, before, after }: Measurement): string {
+  const main = (figures: Figures): string => figuresText(figures.micros === undefined ? figures : { micros: figures.micros });
+  return `${probe}: ${main(before)} at first; ${main(after)} ${when}`;
+}

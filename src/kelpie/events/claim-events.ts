@@ -97,7 +97,7 @@ export const CLAIM_SENTENCES: Sentences<ClaimEvent> = {
   'claim.commit': ({ actor, token, previous }) => `takes ${actor}${previous === null ? '' : ` from ${previous}`} with token ${token}`,
   'claim.lost': ({ actor, owner, why }) =>
     owner !== null
-      ? `does not get ${actor}: ${owner} has it`
+      ? `does not get ${actor}: ${why === 'elsewhere' ? `placement chose ${owner}` : `${owner} has it`}`
       : `does not get ${actor}: ${why === 'no-capacity' ? 'this node is at capacity' : why}`,
   'claim.release': ({ actor, token }) => `releases ${actor} (token ${token})`,
   'claim.release-void': ({ actor }) => `tries to release ${actor}, but no longer owns it`,

@@ -177,7 +177,7 @@ test('built-in scenarios share their groups, and an id with a scenario still acc
     return listedGroups(tally.report(both, { ...catalogue, shares }, { wallMs: 1, runs: 3, commandOf: () => 'run', acceptance }));
   };
   expect(groups(undefined)).toHaveLength(2);
-  expect(groups(new Map())).toMatchObject([{ scenario: 'a', scenarios: { a: 1, b: 2 }, count: 3 }]);
+  expect(groups(new Map())).toMatchObject([{ scenario: 'a', scenarios: { a: 1, b: 2 }, count: 3, kind: { isBuiltIn: true } }]);
   const [{ id }] = groups(new Map())[0].causes;
   expect(groups(new Map(), id)).toMatchObject([{ count: 3, accepted: 'known' }]);
   expect(groups(new Map(), id.replace('kelpie/', 'a/')).map(({ scenario, accepted }) => [scenario, accepted])).toEqual([

@@ -95,7 +95,7 @@ export class Failures {
       if (typeof sequel === 'object' && this.acceptingId(failure, acceptance) !== undefined)
         all.push({ ...sequel, kind: sequel.kind ?? '', case: failure.case });
     }
-    const isBuiltIn = plan.modules === undefined && catalogue.shares !== undefined;
+    const isBuiltIn = runsBuiltIn({ plan, catalogue });
     const kinds = groupedBy(all.sort(smaller), ({ scenario, kind }) => kindIdOf(isBuiltIn ? BUILT_IN : scenario, kind));
     return [...kinds].map(([id, failures]) => ({ id, failures }));
   }
@@ -145,6 +145,7 @@ export class Failures {
         signature: signature ?? verdict,
         verdict,
         ...(placed && { place: placed.lines }),
+        ...(runsBuiltIn(grouping) && { isBuiltIn: true as const }),
         ...runsOf(failures, smallest, reproduce),
         causes: causes.sort(byUrgency) as [FailureCause, ...FailureCause[]],
         ...(acceptedFile === undefined ? {} : { acceptedFile }),
@@ -155,6 +156,9 @@ export class Failures {
     return { kinds, examples: open.flatMap(({ causes: [first] }) => (first && examples.get(first)) ?? []) };
   }
 }
+
+const runsBuiltIn = ({ plan, catalogue }: Pick<Grouping, 'plan' | 'catalogue'>): boolean =>
+  plan.modules === undefined && catalogue.shares !== undefined;
 
 /** Few shutdowns end in a kill, so that counts only for failures that need both. */
 function effectsBeside(needs: Needs, id: string, faults: Catalogue['faults']): readonly string[] {
