@@ -16,7 +16,8 @@ class ProviderRules implements Checker {
     if (body.type === 'peer.call') return void this.#attempts.set(localKey(event, body.key), body.attempt);
     this.comparisons++;
     const { actor, step, unmet, earlyMicros } = body;
-    if (unmet !== null) return violationAt(event, `in a request to the model, ${unmet}`, `the provider rejects that of ${actor}`);
+    if (unmet !== null)
+      return violationAt(event, `the provider accepts the request of ${actor}`, `it rejects it, and demands that ${unmet}`);
     // The wait is not stored, so a step that is handed out again begins without it.
     if (earlyMicros === 0 || this.#attempts.get(localKey(event, stepNameOf(step))) === 1) return undefined;
     return violationAt(event, `${actor} waits as long as Retry-After says`, `it retries ${roughly(earlyMicros)} early`);
