@@ -241,57 +241,6 @@ describe('check-history', () => {
     const asJson = checkHistory('register-stale-read.edn', '--model', 'register', '--steps', '1', '--json');
     expect(JSON.parse(asJson.stdout)).toMatchObject({ verdict: 'unknown', reason: 'the search reached its bound on steps' });
   });
-
-  test.each([
-    [
-      'cut.edn',
-      ['{:type :invoke, :process 0, :f :read', '{:type :ok, :process 0}'],
-      /cut\.edn, line 3: the file ends before the '\}' for the '\{' of line 1/,
-    ],
-    [
-      'type.edn',
-      ['{:type :maybe, :process 0, :f :read}'],
-      /type\.edn, line 1: field type is "maybe"; it must be one of invoke, ok, fail, info/,
-    ],
-    [
-      'orphan.jsonl',
-      ['', '{"type":"ok","process":3,"f":"read","value":1}'],
-      /orphan\.jsonl, line 2: .*has not invoked one; is a line missing\?/,
-    ],
-    [
-      'jump.edn',
-      ['{:type :invoke, :process 0, :f :jump}'],
-      /line 1: field f: this model has no operation jump; it has read, write; choose another model with --model/,
-    ],
-    ['text.txt', ['hello'], /text\.txt, line 1: .*an operation is a map with the fields type, process, f and value/],
-    [
-      'array.json',
-      ['[', ' {"type":"invoke","process":0,"f":"read"},', ' {"type":"done","process":0,"f":"read"}]'],
-      /array\.json, line 3: field type is "done"/,
-    ],
-    [
-      'torn.json',
-      ['[', ' {"type":"invoke","process":0,"f":"read"},', ' {"type":}]'],
-      /torn\.json, line 3: this is not JSON: "type" has no value/,
-    ],
-    ['deep.json', [`[{"value": ${'['.repeat(100_000)}${']'.repeat(100_000)}}]`], /deep\.json, line 1: .*nested more than 200 levels deep/],
-    ['empty.edn', [], /empty\.edn has no operations; it must have maps such as/],
-  ])('rejects %s with exit code 2, and names the line and the remedy', { tags: 'full' }, (name, lines, message) => {
-    const { code, stdout, stderr } = checkHistory(written(name, ...lines), '--model', 'register');
-    expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    expect(stderr).toMatch(message);
-  });
-
-  test.each([
-    [['cas.edn'], /--model is missing, and the check depends on it; choose one of register, cas/],
-    [['cas.edn', '--model', 'cass'], /cass.*cas/],
-    [['cas.edn', '--model', 'cas', '--steps', '0'], /--steps.*1/],
-    [['nowhere.edn', '--model', 'cas'], /nowhere\.edn cannot be read: .*name the file of a history/],
-  ])('rejects %j with exit code 2', { tags: 'full' }, (args, message) => {
-    const { code, stdout, stderr } = checkHistory(...args);
-    expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    expect(stderr).toMatch(message);
-  });
 });
 
 test.each([

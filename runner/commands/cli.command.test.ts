@@ -71,56 +71,13 @@ describe('help', () => {
 });
 
 describe('bad input gives exit code 2 and a message on stderr that names the input and the remedy:', () => {
-  test.each<readonly [args: readonly string[], ...texts: readonly string[]]>([
-    [[], 'no command is given', "See 'kelpie-dst --help'"],
-    [['rum'], "did you mean 'run'?"],
-    [['run', 'kelpie-cluster'], 'kelpie-cluster'],
-    [['run', '--sead', '42'], 'sead', "did you mean '--seed'?", "See 'kelpie-dst run --help'"],
-    [['run', '--seed', 'abc'], "'abc' is not a seed", '40 lower-case hex digits of a git commit'],
-    [['run', '--seed', '-1'], "'-1' is not a seed"],
-    [['run', '--seed', '1.5'], "'1.5' is not a seed"],
-    [['run', '--seed', '9007199254740993'], 'seed 9007199254740993 is too large; the largest seed is 9007199254740991'],
-    [['run', '--seed', ''], '--seed is empty'],
-    [['run', '--seed'], 'seed'],
-    [['run', '--seed', '1', '--seed', '2'], '--seed is given 2 times (1, 2); give it once'],
-    [['run', '--scenario', 'kelpie-clutser'], "there is no scenario 'kelpie-clutser'; did you mean 'kelpie-cluster'?", 'list scenarios'],
-    [['run', '--fault', 'loss'], "there is no fault 'loss'; did you mean 'network/loss'", 'list faults'],
-    [['run', '--fault', 'entirely-unlike-any'], "there is no fault 'entirely-unlike-any'\n", 'list faults'],
-    [['run', '--fault'], 'fault'],
-    [
-      ['run', '--scenario', 'zombie-owner', '--fault', 'disk/read-fail'],
-      "fault 'disk/read-fail' needs disk, which scenario 'zombie-owner' does not have",
-      "'kelpie-dst list scenarios --json' shows what each scenario offers",
-    ],
-    [['run', '--bug', 'racyclaim'], "there is no bug 'racyclaim'; did you mean 'racy-claim'?", 'list bugs'],
-    [['run', '--profile', 'wild'], "--profile 'wild' is not valid; choose one of none, calm, swarm, all, beyond-budget"],
-    [['run', '--strategy', 'fifo'], "--strategy 'fifo' is not valid; choose one of random, pct, pos"],
-    [
-      ['run', '--profile', 'none', '--fault', 'network/loss'],
-      '--profile none asks for no fault, and --fault for network/loss only; leave one',
-    ],
-    [['run', '--profile', 'all', '--fault', 'network/loss'], '--profile all asks for every fault'],
-    [['run', '--sim-time', '60'], "--sim-time '60' is not a duration; write a number and a unit, such as 500ms, 60s or 10m"],
-    [['run', '--sim-time', '0s'], "--sim-time '0s' is shorter than one microsecond"],
-    [['run', '--sim-time', '1us'], 'the chaos phase cannot last 1 us; it takes from 1 ms to 365 days of simulated time'],
-    [['run', '--sim-time', '100000h'], 'it takes from 1 ms to 365 days of simulated time'],
-    [['run', '--hang-timeout', 'soon'], "--hang-timeout 'soon' is not a duration"],
-    [
-      ['run', '--trace', 'missing/trace.jsonl'],
-      "the trace cannot be written to 'missing/trace.jsonl'",
-      'name a file in a writable directory',
-    ],
-    [['run', '--trace', '.'], "the trace cannot be written to '.'"],
-    [['run', '--seed', 'abc', '--json'], "'abc' is not a seed"],
-    [['list'], 'list needs one of scenarios, faults, invariants, specs, bugs'],
-    [['list', 'fault'], "there is no catalogue 'fault'; did you mean 'faults'?", 'scenarios, faults, invariants, specs, bugs'],
-    [['list', 'faults', '--jsn'], "did you mean '--json'?"],
-  ])('%j', { tags: 'full' }, (args, ...texts) => {
-    const { code, stdout, stderr } = kelpie(...args);
-    expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    for (const text of texts) expect(stderr).toContain(text);
-    // Without a stack trace.
-    expect(stderr).not.toMatch(/^\s+at /m);
+  // bad-input.test.ts has the table.
+  test('a misspelled flag', () => {
+    expect(kelpie('run', '--sead', '42')).toEqual({
+      code: 2,
+      stdout: '',
+      stderr: expect.stringMatching(/^kelpie-dst: .*sead.*\nSee .*\n$/),
+    });
   });
 
   test('a trace that cannot be written leaves no file', { tags: 'full' }, () => {

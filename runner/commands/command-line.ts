@@ -1,26 +1,22 @@
-/** Reads the command line and runs it. Each subcommand is a file in this folder. This file has what they share: error messages and exit codes. */
+/** Reads the command line and runs it. Each subcommand is a file in this folder. This file has what they share: how the process ends. */
 import { EXIT } from '../../src/core/run.js';
-import { remedyOf } from '../files/write-whole.js';
 import { printError } from '../output/print.js';
 import { catchOutput, ownStream } from '../output/program-output.js';
-import { COMMANDS } from './commands.js';
-import { Interrupted } from './interrupt.js';
+import { reportFailure, unexpected } from './failure.js';
 import { parserOf } from './parser.js';
-import { UsageError } from '../../src/core/usage-error.js';
 import { withSourceFiles } from '../runs/source-frames.js';
 import { keepPathsExact } from '../output/secret-sources.js';
 
 /** How long a timer or a server that a user's module has started may keep a finished command alive. */
 const LINGER_MS = 1_000;
 const given = process.argv.slice(2);
-const [asked = ''] = given;
 
 // The modules of a user are loaded on this thread too. One that ends the process must not turn the result into a pass.
 process.once('exit', endedEarly).on('uncaughtException', uncaught);
 try {
   await parseAndCall();
 } catch (error) {
-  process.exitCode = report(error);
+  process.exitCode = reportFailure(error, given);
 }
 const result = process.exitCode;
 process.off('exit', endedEarly).prependOnceListener('exit', (code) => {
@@ -55,26 +51,4 @@ async function parseAndCall(): Promise<void> {
     })
     .middleware(keepPathsExact)
     .parseAsync();
-}
-
-function report(error: unknown): number {
-  if (error instanceof Interrupted) {
-    printError('interrupted');
-    return EXIT.interrupted;
-  }
-  // yargs throws a YError for its own errors.
-  if (error instanceof UsageError || (error instanceof Error && error.name === 'YError')) {
-    printError(`${error.message}\nSee 'kelpie-dst ${Object.hasOwn(COMMANDS, asked) ? `${asked} ` : ''}--help'.`);
-  } else {
-    printError(withSourceFiles(unexpected(error)));
-  }
-  return EXIT.usage;
-}
-
-/** An error of the system has a code, such as EROFS. For any other one, the stack says where it comes from. */
-function unexpected(error: unknown): string {
-  if (!(error instanceof Error)) return `the command failed: ${String(error)}`;
-  const { code, syscall } = error as NodeJS.ErrnoException;
-  if (code !== undefined && syscall !== undefined) return `the command failed: ${error.message}; ${remedyOf(error)}`;
-  return `the command failed: ${error.stack ?? error.message}`;
 }

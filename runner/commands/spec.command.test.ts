@@ -68,22 +68,6 @@ describe('spec check', () => {
     expect(stdout).toMatch(/^\d+ of \d+ checks without the expected verdict$/m);
   });
 
-  test.each([
-    ['an unknown spec', ['check', 'wla'], /^kelpie-dst: there is no spec 'wla'; did you mean 'wal'\?\nThe specs are ActorLifecycle, /],
-    [
-      'an unknown engine',
-      ['check', '--engine', 'apalache'],
-      /^kelpie-dst: --engine 'apalache' is not valid; choose one of embedded, tlc, both/,
-    ],
-    ['an engine given twice', ['check', '--engine', 'tlc', '--engine', 'both'], /^kelpie-dst: --engine is given 2 times/],
-    ['a missing jar', ['check', 'wal', '--engine', 'both', '--tlc-jar', 'none.jar'], /^kelpie-dst: TLC is not installed at none\.jar; /],
-    ['no command', [], /^kelpie-dst: no command of spec is given/],
-  ])('%s is wrong usage', { tags: 'full' }, (_, args, message) => {
-    const { code, stdout, stderr } = spec(args);
-    expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    expect(stderr).toMatch(message);
-  });
-
   test('a file that is not a jar is rejected before the first check', { tags: 'full' }, () => {
     writeFileSync(join(folder, 'junk.jar'), 'junk');
     const { code, stderr } = spec(['check', '--engine', 'tlc'], { TLA2TOOLS_JAR: join(folder, 'junk.jar') });

@@ -1,12 +1,11 @@
 /** Tests the built `shrink` command. */
 // @module-tag slow
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { StormReport } from '../../../reports/storm-report.js';
-import { fullOnly } from '../../../src/fixtures/effort.js';
 import type { CaseFile } from '../../cases/case.js';
 import { bin } from '../../fixtures/built.js';
 import type { Sizes } from './shrinking.js';
@@ -102,20 +101,12 @@ describe('shrink', () => {
   });
 
   test.each([
-    ...fullOnly([['shrink', '2'], /^kelpie-dst: 2 passes, so there is nothing to shrink/]),
-    [['shrink', 'nothing.json'], /^kelpie-dst: 'nothing.json' cannot be read: ENOENT/],
-    ...fullOnly(
-      [['shrink', 'broken.json'], /^kelpie-dst: 'broken.json' is not JSON/],
-      [['shrink', '2', '--runs', '0'], /--runs/],
-      [['shrink', '2', '--scenario', 'kelpie-clustre'], /did you mean 'kelpie-cluster'/],
-      [
-        ['shrink', '2', '--scenario', 'kelpie-cluster', '--bug', 'kv-write-through', '--out', 'nowhere/x.json'],
-        /^kelpie-dst: the small case cannot be written to 'nowhere\/x.json'/,
-      ],
-      [['shrink', 'found/some.json', '--bug', 'racy-claim'], /--scenario and --bug cannot be used with the file/],
-    ),
-  ])('rejects %j', (args, message) => {
-    writeFileSync(join(folder, 'broken.json'), '{');
+    [['shrink', '2'], /^kelpie-dst: 2 passes, so there is nothing to shrink/],
+    [
+      ['shrink', '2', '--scenario', 'kelpie-cluster', '--bug', 'kv-write-through', '--out', 'nowhere/x.json'],
+      /^kelpie-dst: the small case cannot be written to 'nowhere\/x.json'/,
+    ],
+  ])('rejects %j', { tags: 'full' }, (args, message) => {
     const { code, stdout, stderr } = kelpie(...args);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toMatch(message);

@@ -236,23 +236,6 @@ describe('the command', () => {
     expect(kelpie('replay', 'nowhere.json', '--bug', 'racy-claim').stderr).toContain('--scenario and --bug cannot be used with the file');
   });
 
-  test.each<readonly [readonly string[], string]>([
-    [['--seeds', '0'], "--seeds '0' is not valid; give an integer from 1"],
-    [['--workers', 'many'], "--workers 'many' is not valid; give an integer from 1"],
-    [['--shard', '3/2'], "--shard '3/2' is none"],
-    [['--shard', '1/9', '--seeds', '3'], '3 seeds cannot be shared among 9'],
-    [['--from', '1', '--from-git'], '--from and --from-git both name the first seed'],
-    [['--from', String(Number.MAX_SAFE_INTEGER)], 'because the largest is 9007199254740991'],
-    [['--all', '--scenario', 'kelpie-cluster'], '--all has every scenario'],
-    [['--resume'], 'name it with --out'],
-    [['--resume', '--out', 'nothing'], "'nothing' has no storm"],
-    [['--sceanrio', 'x'], "did you mean '--scenario'?"],
-  ])('rejects %j', { tags: 'full' }, (args, text) => {
-    const { code, stdout, stderr } = kelpie('storm', ...args);
-    expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    expect(stderr).toContain(text);
-  });
-
   const QUICK = ['storm', '--scenario', 'wal-recovery', '--bug', 'wal-no-replay', '--json'];
   /** The stored results of a storm. */
   const stored = (out: string): SeedResult[] =>
