@@ -17,7 +17,7 @@ import { having } from './overview/sentences.js';
 import { overviewLines } from './overview/overview-text.js';
 import { plainFailure, plainLog } from './plain-log.js';
 import type { RunReporter, RunReportInput, SpecState } from './reporter.js';
-import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, folded, grouped, printable } from './text.js';
+import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, folded, grouped, printable, timeOfDay } from './text.js';
 import type { Explanation, FaultImpact } from './explanation.js';
 import { describeRollout, upgradeSentence, versionsSentence } from './versions-text.js';
 import { verdictText } from './headline.js';
@@ -90,6 +90,7 @@ function openingLines(run: Case, paint: ChalkInstance, origin?: Origin, none = [
     label('chaos', `${duration(run.chaosMicros)} of simulated time, in steps of ${duration(run.quantumMicros)}`),
     ...(run.quietMicros ? [label('quiet', `at least ${duration(run.quietMicros)} after healing`)] : []),
     ...(run.clockReadMicros ? [label('clocks', `each read takes ${duration(run.clockReadMicros)}`)] : []),
+    ...(run.timeOfDayMicros ? [label('start', timeOfDay(run.timeOfDayMicros))] : []),
     ...(run.rollout ? [label('rollout', describeRollout(run.rollout))] : []),
     label('schedule', describeStrategy(run.strategy)),
     label('network', describeNetwork(network)),

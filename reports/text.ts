@@ -120,3 +120,10 @@ export function describeStrategy(strategy: Strategy): string {
 }
 
 const isList = (value: object): value is readonly TraceValue[] => Array.isArray(value);
+
+/** As `23:59:59.999998 UTC`. @param micros since midnight */
+export function timeOfDay(micros: number): string {
+  const seconds = Math.floor(micros / 1_000_000);
+  const parts = [Math.floor(seconds / 3_600), Math.floor(seconds / 60) % 60, seconds % 60].map((part) => String(part).padStart(2, '0'));
+  return `${parts.join(':')}.${String(micros % 1_000_000).padStart(6, '0')} UTC`;
+}

@@ -17,7 +17,7 @@ export const eventLoopStall = striking({
       stalled = [];
     };
     const stall = (): void => {
-      stalled = nodes.filter((node) => world.pause(node));
+      stalled = nodes.filter((node) => world.pause(node, stallMicros));
       world.after(stallMicros, resume);
       world.after(stallMicros + gapMicros, stall);
     };

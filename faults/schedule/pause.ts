@@ -15,7 +15,7 @@ export const pause = striking({
   ...parameters({ nodes: servers(downMax), aim: nodesOrRole }, { shortestMicros: 5_000, longest: { numerator: 3, denominator: 4 } }),
   target: resolveTarget,
   strike(world, params) {
-    const paused = params.nodes.filter((node) => world.pause(node));
+    const paused = params.nodes.filter((node) => world.pause(node, params.durationMicros));
     return () => {
       for (const node of paused) world.resume(node);
     };

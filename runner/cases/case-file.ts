@@ -60,6 +60,10 @@ export const CASE_SCHEMA = z.strictObject({
   strategy: STRATEGY,
   quantumMicros: z.int().min(1),
   clockReadMicros: MICROS.optional(),
+  pausesInCallbacks: z.literal(true).optional(),
+  timeOfDayMicros: MICROS.optional(),
+  lateMicros: MICROS.optional(),
+  randomLabel: z.string().optional(),
   quietMicros: MICROS.optional(),
   rollout: ROLLOUT.optional(),
   faults: z.array(

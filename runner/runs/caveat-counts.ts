@@ -6,9 +6,9 @@ export type CountedCaveat = Caveat & { readonly runs: number };
 export class CaveatCounts {
   readonly #counted = new Map<string, CountedCaveat>();
 
-  /** Adds the caveats of one run. */
-  add(caveats: readonly Caveat[] = []): void {
-    for (const caveat of caveats) this.#counted.set(caveat.id, { ...caveat, runs: (this.#counted.get(caveat.id)?.runs ?? 0) + 1 });
+  /** Adds the caveats of one run, or of so many. */
+  add(caveats: readonly Caveat[] = [], runs = 1): void {
+    for (const caveat of caveats) this.#counted.set(caveat.id, { ...caveat, runs: (this.#counted.get(caveat.id)?.runs ?? 0) + runs });
   }
 
   /** Sorted by id. */

@@ -2,7 +2,8 @@
 import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
 import type { Scenario } from '../../src/core/scenario.js';
-import type { Case, Run, Seed } from '../../src/core/run.js';
+import { hasDefaultsOf } from '../../src/core/defaults.js';
+import type { Case, Caveat, Run, Seed } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Explanation } from '../../reports/explanation.js';
@@ -14,10 +15,12 @@ import { OutOfTime } from '../campaigns/shrink/deadline.js';
 import { shrink } from '../campaigns/shrink/shrink.js';
 import { type DrawOptions, draw } from '../cases/draw.js';
 import { parseSeed, seedAfter } from '../cases/seed.js';
-import { type CaseVerdict, verdictOf } from '../runs/case-verdict.js';
+import { type CaseVerdict, failsAlike, verdictOf } from '../runs/case-verdict.js';
 import { startBusyClock } from '../runs/run-limit.js';
 import { cpuMs } from '../runs/stall.js';
 import { prepareHere, rerunHere, runHere } from './run-here.js';
+import { differedTwice, passedAtFirst, passedTwice, type SharedModules } from './unrepeated.js';
+import { Unmet } from '../runs/unmet.js';
 import { WORK_PER_SECOND, WorkBudget } from '../runs/work.js';
 import { differenceOf } from '../../src/core/printed-output.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
@@ -45,6 +48,12 @@ export interface SeedFailure {
   readonly file?: string;
   /** That case passes, and the run is that of a nearby schedule. */
   readonly isNearby?: boolean;
+  /** All seeds pass, and the run is the one before them. */
+  readonly isFirst?: boolean;
+  /** With the verdict `nondeterminism`: the one of the two runs that has failed. */
+  readonly unrepeated?: Run;
+  /** Why kept state is a likely cause. */
+  readonly keptState?: string;
   /** How many seeds were tried, this one included. */
   readonly tried: number;
   readonly run: Run;
@@ -134,20 +143,49 @@ export interface TestContext {
   readonly onRun?: (run: Run) => void;
   /** Called with a failing run that is slow enough for shrinking and explaining to take seconds, before they begin. */
   readonly onSlowFailure?: (run: Run, isKeptCase: boolean) => void;
+  /** Called with what concerns the runs together, and so many of them. */
+  readonly onCaveat?: (caveat: Caveat, runs: number) => void;
+  readonly sharedModules?: SharedModules | undefined;
 }
 
 /** Loaded only where a test has case files. */
 const keptCases = () => import('./kept-cases.js');
 
-/** Throws UsageError for a kept case that no longer fits, and for a named fault that no seed could have. */
+/** Throws UsageError for a kept case that no longer fits, and for a named fault or an upgrade that no seed could have. */
 export async function checkSeeds(
   scenario: Scenario,
   options: SeedOptions,
   environment: Environment = process.env,
-  { directory = process.cwd(), signal, onRun, onSlowFailure }: TestContext = {},
+  context: TestContext = {},
 ): Promise<SeedFailure | undefined> {
   const seeds = seedsOf(options, environment);
-  await prepareHere(scenario);
+  const { sharedModules } = context;
+  const label = hasDefaultsOf(scenario, '0.8') ? sharedModules?.label : undefined;
+  const ran: Run[] = [];
+  await prepareHere(scenario, { firstRun: { ...(label !== undefined && { randomLabel: `${label} first` }), ran: (run) => void ran.push(run) } });
+  const [first] = ran;
+  const failure = await firstFailingSeed(scenario, seeds, label, { ...options, isSingle: seedVariableOf(environment) !== undefined }, context);
+  if (failure !== undefined) {
+    if (first?.verdict !== 'pass' || sharedModules === undefined || ['hang', 'nondeterminism'].includes(failure.run.verdict)) return failure;
+    const { run: again } = await runHere(first.case, { scenario, faults: allFaults });
+    const isPoisoned = failsAlike(verdictOf(again), verdictOf(failure.run));
+    return isPoisoned ? { ...failure, keptState: passedAtFirst(sharedModules, label === undefined) } : failure;
+  }
+  // It has less time than some seeds, which only the new defaults hold against a test.
+  const isUndecided = first?.verdict === 'unknown' && (first.pending.length === 0 || !hasDefaultsOf(scenario, '0.8'));
+  const ofFirst = first === undefined || isUndecided ? undefined : await failureOf(first, scenario, false, true, context);
+  return ofFirst && { seed: seeds.find((entry) => !isCaseFile(entry)) ?? 0, tried: seeds.length, isFirst: true, ...ofFirst };
+}
+
+async function firstFailingSeed(
+  scenario: Scenario,
+  seeds: readonly Seed[],
+  randomLabel: string | undefined,
+  options: SeedOptions & { readonly isSingle?: boolean },
+  context: TestContext,
+): Promise<SeedFailure | undefined> {
+  const { directory = process.cwd(), signal, onRun, onSlowFailure, onCaveat } = context;
+  const unmet = new Unmet();
   const drawing = drawOptions(options.faults);
   const named = options.faults ?? scenario.faults;
   const asleep = new Set(modeOf(scenario).isDiscovered && typeof named === 'object' ? named : []);
@@ -157,24 +195,30 @@ export async function checkSeeds(
     signal?.throwIfAborted();
     const file = isCaseFile(entry) ? entry : undefined;
     const kept = file === undefined ? undefined : await (await keptCases()).readKeptCase(file, directory, scenario);
-    const run = kept?.case ?? draw(entry, scenario, drawing);
+    const run = kept?.case ?? { ...draw(entry, scenario, drawing), ...(randomLabel !== undefined && { randomLabel }) };
     const own = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1 })).run;
     const first = kept === undefined ? own : await (await import('./around-kept-case.js')).searchAround(kept, own, scenario, signal);
     onRun?.(first);
+    unmet.add(first);
     if (first.verdict !== 'pass' && first.verdict !== 'hang' && (cpuMs() - begunMs) / (index + 1) >= SLOW_RUN_MS)
       onSlowFailure?.(first, file !== undefined);
     // The case of the result lacks a fault that has chosen steps.
     for (const { id } of [...first.case.faults, ...run.faults.filter(({ dormant }) => dormant === undefined)]) asleep.delete(id);
-    const failure = await failureOf(first, scenario, index % CHECKED_ONE_IN === CHECKED_ONE_IN - 1, file === undefined);
+    const failure = await failureOf(first, scenario, index % CHECKED_ONE_IN === CHECKED_ONE_IN - 1, file === undefined, context);
     if (failure !== undefined)
       return { seed: run.seed, tried: index + 1, ...(file === undefined ? {} : { file, isNearby: first.case !== own.case }), ...failure };
     if (file !== undefined) (await keptCases()).checkKeptPass(file, run, first);
   }
   // A single seed is run to look at it, and may well lack what others have.
-  if (asleep.size > 0 && seedVariableOf(environment) === undefined) {
+  if (options.isSingle === true) return undefined;
+  if (asleep.size > 0) {
     throw new UsageError(
       `the faults ${[...asleep].join(', ')} had nothing to act on in any of ${seeds.length} runs of '${scenario.summary}': no host used what they affect, or no host keeps running. Remove them from faults, or run more seeds`,
     );
+  }
+  for (const caveat of unmet.caveats()) {
+    if (caveat.isRequired === true) throw new UsageError(`simulation '${scenario.summary}': ${caveat.text}`);
+    onCaveat?.(caveat, caveat.runs);
   }
   return undefined;
 }
@@ -185,19 +229,25 @@ async function failureOf(
   scenario: Scenario,
   isChecked: boolean,
   shrinks: boolean,
-): Promise<Pick<SeedFailure, 'run' | 'trace' | 'shrunk' | 'explanation'> | undefined> {
+  { sharedModules: shared, onCaveat }: TestContext,
+): Promise<Pick<SeedFailure, 'run' | 'trace' | 'shrunk' | 'explanation' | 'unrepeated'> | undefined> {
   // It would hang again, and nothing is recorded of a run that was terminated.
   if (first.verdict === 'hang') return { run: first, trace: [], shrunk: undefined };
   const passed = first.verdict === 'pass';
-  if (passed && !isChecked) return undefined;
+  const isLikeTest = shared !== undefined && hasDefaultsOf(scenario, '0.8');
+  // A module that has kept the random ids of the run would reject them the second time.
+  if (passed && (!isChecked || (isLikeTest && shared.hasUsedRandomness()))) return undefined;
   const second = await runHere(first.case, { scenario, faults: allFaults, record: !passed });
-  if (differenceOf(first, second.run) !== undefined)
-    return { run: nondeterministic(first, second.run), trace: second.trace, shrunk: undefined };
+  if (differenceOf(first, second.run) !== undefined) {
+    const isHarmless = passed && second.run.verdict === 'pass' && shared !== undefined && (isLikeTest || shared.hasPool());
+    if (!isHarmless) return { ...nondeterministic(first, second.run, shared), trace: second.trace, shrunk: undefined };
+    onCaveat?.(passedTwice(shared), 1);
+  }
   if (passed) return undefined;
   if (!shrinks) return { ...(await explained(second, scenario)), shrunk: undefined };
   const shrunk = await smaller(first.case, verdictOf(first), scenario, allFaults);
   const smallest = await runHere(shrunk.case, { scenario, faults: allFaults, record: true });
-  if (smallest.run.verdict === 'pass') return { run: nondeterministic(first, smallest.run), trace: second.trace, shrunk: undefined };
+  if (smallest.run.verdict === 'pass') return { ...nondeterministic(first, smallest.run, shared), trace: second.trace, shrunk: undefined };
   return { ...(await explained(smallest, scenario)), shrunk };
 }
 
@@ -215,12 +265,11 @@ function drawOptions(faults: SeedOptions['faults']): DrawOptions {
   return typeof faults === 'string' ? { faults: allFaults, profile: faults } : { faults: allFaults, only: faults };
 }
 
-const nondeterministic = (first: Run, second: Run): Run => ({
-  ...first,
-  verdict: 'nondeterminism',
-  violations: [],
-  reason: `the same seed ran twice and differed (${differenceOf(first, second)}): something keeps state between runs, or takes time or randomness from outside the simulation. A program that is started as a module, as in sim.host('server', './server.js'), has state of its own`,
-});
+function nondeterministic(first: Run, second: Run, shared: SharedModules | undefined): Pick<SeedFailure, 'run' | 'unrepeated'> {
+  const reason = differedTwice(String(differenceOf(first, second)), shared);
+  const unrepeated = [first, second].find(({ verdict }) => verdict !== 'pass');
+  return { run: { ...first, verdict: 'nondeterminism', violations: [], reason }, ...(unrepeated && { unrepeated }) };
+}
 
 /** The smallest case that fails alike, found in this thread within a bound. */
 function smaller(run: Case, verdict: CaseVerdict, scenario: Scenario, faults: readonly Fault[]): Promise<Shrunk> {

@@ -1,7 +1,7 @@
 /** Runs the seeds of a simulation as the body of a test, and throws if one fails. No test runner is known here. */
 import { dirname } from 'node:path';
 import { type OptionNames, unknownOptions } from '../../src/core/options.js';
-import type { Run, Seed } from '../../src/core/run.js';
+import type { Caveat, Run, Seed } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { withoutSecrets } from '../../src/core/secrets/known-secrets.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -20,6 +20,7 @@ import { ignoredIn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-i
 import { assertionIn } from '../../reports/headline.js';
 import { forRunner } from '../../src/node/assertions/failed-assertions.js';
 import { SimulationFailure } from './simulation-failure.js';
+import type { SharedModules } from './unrepeated.js';
 
 export interface CheckOptions extends SeedOptions, Omit<SimulationOptions, 'faults' | 'needsPassingRun'> {}
 
@@ -38,7 +39,8 @@ export interface CheckingTest {
   readonly runs?: {
     adapt(scenario: Scenario): Scenario;
     /** Gets the run that the test fails with, and returns further lines for its message. */
-    reported(run: Run): readonly string[];
+    reported(run: Run, isFirst: boolean): readonly string[];
+    readonly sharedModules: SharedModules | undefined;
   };
   /** The command that runs it again: with one seed, or with all seeds and kept cases. */
   again(seed: Seed | undefined): string;
@@ -103,6 +105,8 @@ export function checkOf(
         caveats.add(run.caveats);
         idle.add(run);
       },
+      onCaveat: (caveat: Caveat, runs: number) => caveats.add([caveat], runs),
+      sharedModules: test.runs?.sharedModules,
       onSlowFailure: (run: Run, isKeptCase: boolean) =>
         console.warn(withoutSecrets(earlyMessage(name, run, test.again(isKeptCase ? undefined : run.case.seed)))),
     };
@@ -121,14 +125,15 @@ export function checkOf(
       return;
     }
     const again = test.again(failure.file === undefined ? failure.seed : undefined);
-    const assertion = test.printsDiffs === true ? assertionIn(failure.run) : undefined;
+    const failed = failure.unrepeated ?? failure.run;
+    const assertion = test.printsDiffs === true ? assertionIn(failed) : undefined;
     const compared = assertion && forRunner(assertion);
     const lines = [failureMessage(name, failure, again, compared?.details)];
     if (failure.file === undefined && failure.run.verdict !== 'nondeterminism') {
       const { offerCase } = await import('./kept-cases.js');
       lines.push(...(await offerCase(failure, { file, module: source === file ? undefined : source, again })));
     }
-    lines.push(...(test.runs?.reported(failure.run) ?? []));
-    throw Object.assign(new SimulationFailure(lines.join('\n'), failure), compared?.comparison);
+    lines.push(...(test.runs?.reported(failed, failure.isFirst === true) ?? []));
+    throw Object.assign(new SimulationFailure(lines.join('\n'), { ...failure, run: failed }), compared?.comparison);
   };
 }

@@ -15,23 +15,31 @@ function caseText({ faults, network }: Case): string {
   return [...parts, ...(isPlainNetwork(network) ? ['every message takes 1 ms'] : [])].join(', ');
 }
 
+function whichRun({ seed, file, isNearby, isFirst, tried }: SeedFailure): string {
+  if (isFirst === true) return 'in the run before its seeds, which has no faults';
+  if (file === undefined) return `with seed ${seed}, after ${counted(tried, 'seed')}`;
+  return `with the kept case ${file}${isNearby === true ? ', on a nearby schedule' : ''}`;
+}
+
 /**
  * @param again the command that runs this seed alone.
  * @param details replace those of its assertion.
  */
 export function failureMessage(
   name: string,
-  { run, seed, file, isNearby, tried, trace, shrunk, explanation }: SeedFailure,
+  failure: SeedFailure,
   again: string,
   details?: readonly string[],
 ): string {
+  const { run, unrepeated, keptState, trace, shrunk, explanation } = failure;
   const events = plainLog(run, trace, explanation && { explanation });
   const versions = versionsSentence(run);
   const upgrade = explanation && upgradeSentence(explanation);
   return [
-    `${name} fails with ${file === undefined ? `seed ${seed}, after ${counted(tried, 'seed')}` : `the kept case ${file}${isNearby === true ? ', on a nearby schedule' : ''}`} (${verdictText(run)})`,
+    `${name} fails ${whichRun(failure)} (${verdictText(run)})`,
     '',
-    ...plainFailure(run, details),
+    ...(unrepeated === undefined ? plainFailure(run, details) : [...plainFailure(unrepeated, details), '', `That does not repeat: ${run.reason}.`]),
+    ...(keptState === undefined ? [] : ['', keptState]),
     ...(versions === undefined ? [] : [`  versions   ${versions}`]),
     ...(upgrade === undefined ? [] : [`  upgrade    ${upgrade}`]),
     ...events,

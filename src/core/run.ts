@@ -111,6 +111,14 @@ export interface Case {
   readonly quantumMicros: Micros;
   /** The time that a process spends on each read of a clock. When absent, no time passes within a callback. */
   readonly clockReadMicros?: Micros;
+  /** A pause of known length waits for a callback that reads a clock twice, and begins between the reads. */
+  readonly pausesInCallbacks?: true;
+  /** The time since midnight in UTC at which the function of a simulation begins. When absent, the run begins at midnight. */
+  readonly timeOfDayMicros?: Micros;
+  /** For how long the timers and I/O that the function of a simulation has left pending go on. When absent, they are dropped. */
+  readonly lateMicros?: Micros;
+  /** Gives `Math.random` and `crypto` other values than the same seed has in another test, with which this one shares modules. */
+  readonly randomLabel?: string;
   readonly faults: readonly FaultDraw[];
   /** The effects that the faults may have on each host. All when absent. */
   readonly effectLimits?: EffectLimits;
@@ -288,6 +296,15 @@ export interface Caveat {
   readonly text: string;
 }
 
+/** Something that a simulation has asked for, such as faults or an upgrade. One run may well lack it, but not all of them. */
+export interface Asked {
+  readonly id: string;
+  /** What to say if it happens in no run. Absent if it has happened in this one. */
+  readonly missing?: string | undefined;
+  /** Without it, the runs test nothing that the user meant, so a test fails. */
+  readonly isRequired?: true | undefined;
+}
+
 /** What real servers have answered in some runs, encrypted. With these, the same runs need no server. */
 export type ServerAnswers = Readonly<Record<string, string>>;
 
@@ -339,6 +356,8 @@ export interface Run {
   readonly versions?: Readonly<Record<NodeId, readonly string[]>>;
   /** Sorted by id; absent if there are none. */
   readonly caveats?: readonly Caveat[];
+  /** Absent if the simulation has asked for nothing. */
+  readonly asked?: readonly Asked[];
   /** A digest of each file of the project that programs have read, by its path in the project. Present if recorded, and if there are any. */
   readonly files?: Readonly<Record<string, string>>;
   /** What `mysql()` and `mongodb()` have answered, for a case file. Present if a run with such a host is recorded and fails. */

@@ -367,8 +367,11 @@ export interface World {
   stop(node: NodeId): boolean;
   /** Boots a dead node again from its disk. A node that is stopping boots after it has stopped. */
   restart(node: NodeId): boolean;
-  /** Pauses the node (SIGSTOP). The world and the node's clocks continue, and its events wait. */
-  pause(node: NodeId): boolean;
+  /**
+   * Pauses the node (SIGSTOP). The world and the node's clocks continue, and its events wait.
+   * @param resumesAfter when the fault will resume it. With that, some cases let the pause begin in the middle of a callback.
+   */
+  pause(node: NodeId, resumesAfter?: Micros): boolean;
   resume(node: NodeId): boolean;
   /**
    * From its next boot, the node runs with this variant of its settings, by the scenario's name for it. Undefined means the drawn settings.

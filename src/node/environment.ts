@@ -22,6 +22,7 @@ import { Agents, HTTP_REQUEST, limitRequests, logged, RequestLog, storeHeader, w
 import { FIGURES } from './process/machine-figures.js';
 import { peerOf } from './net/addresses.js';
 import { Dns } from './net/names.js';
+import type { LeftOpen } from './net/left-open.js';
 import { listen } from './net/servers.js';
 import { secureConnect, simulateTls, wrapSecurely } from './net/tls.js';
 import { connectHttp2, connectHttp2Promised, createHttp2Server, isHttp2Server, performServerHandshake } from './http/http2.js';
@@ -64,6 +65,7 @@ class NodeProcess {
   /** See `testEnvironment`. */
   isOfTest = false;
   testFiles: TestFiles | undefined;
+  leftOpenInTest: LeftOpen | undefined;
   #web: OwnWeb | undefined;
   #sockets: WebFetch | undefined;
   #files: typeof fs | undefined;
@@ -78,6 +80,10 @@ class NodeProcess {
   /** Whether it uses `fetch` and the classes of the thread. */
   get sharesWeb(): boolean {
     return this.program === undefined && (this.isOfTest || isHttpMocked());
+  }
+
+  get leftOpen(): LeftOpen | undefined {
+    return this.program === undefined ? this.leftOpenInTest : undefined;
   }
 
   get web(): WebFetch {
@@ -359,13 +365,14 @@ export const pinnedEnvironment: Environment = {
 };
 
 /** For the function of a test, whose modules may have made or extended a `Request` before the run. Call it outside of a run. */
-export function testEnvironment(files?: TestFiles): Environment {
+export function testEnvironment(files?: TestFiles, leftOpen?: LeftOpen): Environment {
   // Loads the `fetch` of the thread, so that the guard finds its dispatcher.
   void globalThis.Request.name;
   return {
     ...nodeEnvironment,
     attach(process) {
       ownOf(process).isOfTest = true;
+      ownOf(process).leftOpenInTest = leftOpen;
       if (process.node === TEST_HOST) ownOf(process).testFiles = files;
       return nodeEnvironment.attach(process);
     },

@@ -80,6 +80,8 @@ export interface Tracking {
 interface Learning {
   /** The simulation has reached its end. Events may follow that no seed has. */
   ended(): void;
+  /** The hosts keep running beyond that end, so the verdict no longer counts. */
+  goesOn(): void;
   learned(baseline: AuditBaseline): void;
 }
 

@@ -3,7 +3,7 @@
  * takes. Seeds aim their faults at that. Whatever appears only in other runs gets dormant faults (see `Dormancy`).
  */
 import type { Micros, NodeId } from '../core/ports.js';
-import type { Case, ServerAnswers, Workload } from '../core/run.js';
+import type { Case, Run, ServerAnswers, Workload } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
 import { simulate } from '../sim/simulate.js';
 import type { TraceEvent } from '../core/trace.js';
@@ -40,8 +40,18 @@ export const TEST_HOST: NodeId = 'test';
 const ALWAYS_OFFERED: readonly Capability[] = ['schedule', 'clock', 'simulation'];
 /** Which events show that a simulation uses something that faults can act on. */
 const SHOWN_BY: Readonly<Record<string, Capability>> = { send: 'network', disk: 'disk', database: 'database', service: 'service' };
-export const LATENCY_MICROS: Micros = 500;
+const LATENCY_MICROS: Micros = 500;
 const CHAOS_MICROS: Micros = 3_600_000_000;
+
+/** Long enough for a few timers and requests. Longer timers are mostly timeouts, which a test runner would not live to see either. */
+const LATE_MICROS: Micros = 100_000;
+
+/** The function of a workload leaves its work to the clients. */
+export const lateTurnOf = ({ leadsPhases }: Pick<Scenario, 'leadsPhases'>): Pick<Case, 'lateMicros'> =>
+  leadsPhases === true ? {} : { lateMicros: LATE_MICROS };
+
+/** That of the user's options, if they fix one. */
+export const firstLatencyOf = ({ network }: Pick<Scenario, 'network'>): Micros => network?.latencyMicrosMin ?? LATENCY_MICROS;
 
 /** A case without faults, in which every message takes the same time. */
 export const plainCase = ({ id, convergenceMicros }: Pick<Scenario, 'id' | 'convergenceMicros'>): Case => ({
@@ -76,8 +86,9 @@ export async function discover(
   simulation: Scenario,
   watching: Watching | undefined,
   repeating: ReadonlySet<NodeId>,
-  driven?: { readonly workload: Workload; readonly clientHosts: readonly NodeId[] },
-): Promise<Discovery> {
+  driven: { readonly workload: Workload; readonly clientHosts: readonly NodeId[] } | undefined,
+  randomLabel: Case['randomLabel'],
+): Promise<{ readonly discovery: Discovery; readonly run: Run | undefined }> {
   const booted = new Set<NodeId>();
   const outside = new Set<NodeId>();
   const ended = new Set<NodeId>();
@@ -90,6 +101,7 @@ export async function discover(
   let chaosAt: Micros = 0;
   let endAt: Micros = 0;
   let hasEnded = false;
+  let hasGoneOn = false;
   /** Faults cannot act at the steps of a workload's setup and final reads. */
   let countsSteps = driven === undefined;
   let baseline = NO_BASELINE;
@@ -112,16 +124,16 @@ export async function discover(
     const shown = SHOWN_BY[body.type];
     if (shown !== undefined) offers.add(shown);
   };
-  const meter = new PaceMeter(LATENCY_MICROS);
+  const meter = new PaceMeter(firstLatencyOf(simulation));
   // A run has its timeout once more after the chaos phase. A host that ends in that time is a client too.
   const plain = {
     ...plainCase({ id: simulation.id, convergenceMicros: 2 * timeoutMicros }),
     ...defaultsIn(simulation),
+    ...lateTurnOf(simulation),
+    ...(randomLabel !== undefined && { randomLabel }),
     ...(driven && { workload: driven.workload }),
   };
-  // A client may end only when its connection times out.
-  const { tcpTimeoutMicros } = simulation.network ?? {};
-  const run = tcpTimeoutMicros === undefined ? plain : { ...plain, network: { ...plain.network, tcpTimeoutMicros } };
+  const run = { ...plain, network: { ...plain.network, ...simulation.network } };
   const {
     badInput,
     serverAnswers,
@@ -131,14 +143,14 @@ export async function discover(
     faults: [],
     recorder,
     onStep: (step) => void (!hasEnded && countsSteps && step.atMicros <= timeoutMicros && meter.see(step)),
-    learning: { ended: () => void (hasEnded = true), learned: (found) => void (baseline = found) },
+    learning: { ended: () => void (hasEnded = true), goesOn: () => void (hasGoneOn = true), learned: (found) => void (baseline = found) },
     ...watching,
   });
   if (badInput !== undefined) throw new UsageError(`simulation '${simulation.summary}': ${badInput}`);
   for (const client of driven?.clientHosts ?? []) ended.add(client);
   const hosts = [...booted].filter((node) => !ended.has(node));
   if (hosts.length > 0) offers.add('process').add('resource');
-  return {
+  const discovery: Discovery = {
     hosts,
     clients: [...ended],
     outside: [...outside],
@@ -152,4 +164,5 @@ export async function discover(
     baseline,
     serverAnswers: serverAnswers?.(),
   };
+  return { discovery, run: hasGoneOn ? undefined : result };
 }

@@ -1,4 +1,5 @@
 /** The checks of one run: reports the first that fails, and which coverage goals were reached. */
+import type { Ambient } from '../core/ambient.js';
 import type { Environment } from '../core/environment.js';
 import type { Stage } from '../core/scenario.js';
 import { HISTORY_MODELS, type HistoryModelName } from '../checkers/histories/history-models.js';
@@ -13,7 +14,7 @@ import { type HistoryViolation, NAMESAKE, RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import { ignoredField, reportIgnored } from '../core/ignored-input.js';
-import { running } from '../sim/guard/gate.js';
+import { actingFor, running } from '../sim/guard/gate.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
@@ -105,6 +106,11 @@ function callStack(): Error {
   return here;
 }
 
+/** A check only looks: its reads of a clock take no time, its output is no event, and its random numbers are not those of the test. */
+function onlooker({ readsClock: _takesTime, print: _emits, asserts: _counts, ...world }: Ambient): Ambient {
+  return { ...world, random: world.random.fork('checks') };
+}
+
 export class Checks {
   readonly #platform: Platform;
   readonly #stage: Stage<unknown>;
@@ -117,6 +123,8 @@ export class Checks {
   readonly #waits = new Set<{ readonly name: string }>();
   readonly #reached = new Map<string, boolean>();
   readonly #histories: RecordedHistory[] = [];
+  /** The world of the test, for checks that run between two callbacks. */
+  readonly #ambient: Ambient | undefined;
   #failed = false;
   #hasEnded = false;
 
@@ -125,6 +133,8 @@ export class Checks {
     this.#stage = stage;
     this.#isFunctionInCheck = environment?.isFunctionInCheck ?? (() => true);
     this.#environment = environment;
+    const own = running();
+    this.#ambient = own && onlooker(own);
   }
 
   /** @param finding identifies an assertion of this package, which has no place in the user's code. */
@@ -250,7 +260,13 @@ export class Checks {
   }
 
   /** Called after every step of the run. */
-  step(): void {
+  settled(): void {
+    if (this.#always.size === 0) return;
+    if (this.#ambient === undefined) this.#step();
+    else actingFor(this.#ambient, this.#step);
+  }
+
+  readonly #step = (): void => {
     if (this.#failed) return;
     for (const [name, { check, call }] of this.#always) {
       let seen: unknown;
@@ -274,13 +290,13 @@ export class Checks {
         if (this.#failUnlessPast(name, name, seen === false ? 'it does not hold' : seen, evidence)) return;
       } else this.#stage.held?.(name, 1);
     }
-  }
+  };
 
   /** The function has returned, so histories are complete. */
   ended(): void {
     this.#hasEnded = true;
     // The run may stop within this step.
-    this.step();
+    this.#step();
     for (const history of this.#histories) {
       if (history.hasMetNamesake) this.#stage.caveat(NAMESAKE);
       if (!history.hasResult) this.#stage.caveat(EMPTY_HISTORY);

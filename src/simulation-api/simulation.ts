@@ -9,7 +9,7 @@ import { UsageError } from '../core/usage-error.js';
 import { NO_BASELINE } from '../core/workload-audit.js';
 import { Checks } from './running-checks.js';
 import { statedChecks, statedGoal } from './checks.js';
-import { discover, type Discovery, LATENCY_MICROS } from './discovery.js';
+import { discover, type Discovery, firstLatencyOf } from './discovery.js';
 import { idOf } from './id.js';
 import { topicOfMessage } from './host-context.js';
 import { hostStarter } from './host-starter.js';
@@ -183,8 +183,9 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     get chaosMicros() {
       return driver?.chaosMicros ?? chaosLengths(discovery.micros);
     },
-    chaosMicrosOn: (network, quantumMicros) =>
-      driver?.chaosMicros ?? chaosLengths(discovery.micros + addedMicros(discovery.pace, network, quantumMicros, LATENCY_MICROS)),
+    chaosMicrosOn(network, quantumMicros) {
+      return driver?.chaosMicros ?? chaosLengths(discovery.micros + addedMicros(discovery.pace, network, quantumMicros, firstLatencyOf(this)));
+    },
     parts: { program: program as SimulationProgram },
     ...(driver && { leadsPhases: true }),
     faults: 'none',
@@ -199,7 +200,11 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     async prepare(watching, discovered = {}) {
       repeating.clear();
       const driven = driver && { workload: workloadNow(sample()), clientHosts: driver.clientHosts };
-      discovered.value ??= await discover(this, watching, repeating, driven);
+      if (discovered.value === undefined) {
+        const found = await discover(this, watching, repeating, driven, discovered.firstRun?.randomLabel);
+        discovered.value = found.discovery;
+        if (found.run !== undefined) discovered.firstRun?.ran(found.run);
+      }
       discovery = discovered.value as Discovery;
     },
     topicOf: topicOfMessage,
@@ -236,7 +241,7 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     }),
     serve: () => Promise.reject(new Error('a simulation starts its hosts itself')),
     client: runTestFunction,
-    settled: (stage) => checks.get(stage)?.step(),
+    settled: (stage) => checks.get(stage)?.settled(),
   };
   const scenario = withSettings(owner, keepIgnored(defaults, ignored), options);
   return scenario;

@@ -1,5 +1,5 @@
 /** Shows for each part of a case whether the case still fails without it, with its own seed and with others. */
-import { clockTime, describeNetwork, describeStrategy, duration, fieldsOf } from '../../../reports/text.js';
+import { clockTime, describeNetwork, describeStrategy, duration, fieldsOf, timeOfDay } from '../../../reports/text.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case, Operation, Seed } from '../../../src/core/run.js';
 import { isOfSimulation } from '../../../src/core/scenario-mode.js';
@@ -123,7 +123,7 @@ function plannedWords(operation: Operation, all: readonly Operation[]): string {
 
 /** The settings that differ from those of a plain world. */
 function* world(run: Case, scenario: Scenario): Iterable<CasePart> {
-  const { network, quantumMicros, clockReadMicros = 0, quietMicros = 0, strategy } = run;
+  const { network, quantumMicros, clockReadMicros = 0, timeOfDayMicros = 0, quietMicros = 0, strategy } = run;
   if (!isPlainNetwork(network, scenario))
     yield { kind: 'network', what: `network ${describeNetwork(network)}`, without: { ...run, network: plainNetworkOf(scenario) } };
   if (quantumMicros !== PLAIN_QUANTUM_MICROS) {
@@ -131,6 +131,7 @@ function* world(run: Case, scenario: Scenario): Iterable<CasePart> {
   }
   if (clockReadMicros > 0)
     yield { kind: 'grid', what: `${duration(clockReadMicros)} for each read of a clock`, without: { ...run, clockReadMicros: 0 } };
+  if (timeOfDayMicros > 0) yield { kind: 'grid', what: `a start at ${timeOfDay(timeOfDayMicros)}`, without: { ...run, timeOfDayMicros: 0 } };
   if (quietMicros > 0) yield { kind: 'grid', what: `a quiet time of ${duration(quietMicros)}`, without: { ...run, quietMicros: 0 } };
   if (strategy.kind !== 'fifo')
     yield { kind: 'schedule', what: `schedule ${describeStrategy(strategy)}`, without: { ...run, strategy: { kind: 'fifo' } } };

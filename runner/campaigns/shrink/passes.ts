@@ -106,6 +106,7 @@ const plainWorld: Pass = (minimiser, { scenario }) =>
     if (!isPlainNetwork(best.network, scenario)) yield { ...best, network: plainNetworkOf(scenario) };
     if (best.quantumMicros !== PLAIN_QUANTUM_MICROS) yield { ...best, quantumMicros: PLAIN_QUANTUM_MICROS };
     if ((best.clockReadMicros ?? 0) > 0) yield { ...best, clockReadMicros: 0 };
+    if ((best.timeOfDayMicros ?? 0) > 0) yield { ...best, timeOfDayMicros: 0 };
     if ((best.quietMicros ?? 0) > 0) yield { ...best, quietMicros: 0 };
     if (best.strategy.kind !== 'fifo') yield { ...best, strategy: { kind: 'fifo' } };
   });

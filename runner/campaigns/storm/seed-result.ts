@@ -54,6 +54,7 @@ export interface SeedResult {
   /** The steps that were compared with each spec, for specs that had any. */
   readonly specSteps?: Readonly<Record<string, number>> | undefined;
   readonly idleInvariants?: Run['idleInvariants'] | undefined;
+  readonly asked?: Run['asked'] | undefined;
   readonly eventTypes?: Run['eventTypes'] | undefined;
   readonly caveats?: Run['caveats'] | undefined;
   /** Result of the determinism check: null without one, empty when both runs were equal, else a report of the difference. */
@@ -93,6 +94,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   undecided: z.array(z.string()).optional(),
   specSteps: z.record(z.string(), z.int().min(0)).optional(),
   idleInvariants: z.array(z.string()).optional(),
+  asked: z.array(z.strictObject({ id: z.string(), missing: z.string().optional(), isRequired: z.literal(true).optional() })).optional(),
   eventTypes: z.array(z.string()).optional(),
   caveats: z.array(z.strictObject({ id: z.string(), text: z.string() })).optional(),
   twin: z.string().nullable(),
@@ -150,6 +152,7 @@ export function resultOf(run: Run, position: number): SeedResult {
     ...(absences.length === 0 ? {} : { absences }),
     reached: Object.keys(run.sometimes).filter((name) => (run.sometimes[name] ?? 0) > 0),
     ...checkedIn(run),
+    ...(run.asked && { asked: run.asked }),
     ...(run.idleInvariants === undefined ? {} : { idleInvariants: run.idleInvariants }),
     ...(run.eventTypes === undefined ? {} : { eventTypes: run.eventTypes }),
     ...(run.caveats === undefined ? {} : { caveats: run.caveats }),

@@ -22,6 +22,7 @@ import type { Acceptance } from './causes/acceptance.js';
 import { Failures, type Grouping, type FailureCommands } from './causes/failures.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { IdleInvariants } from '../../runs/idle-invariants.js';
+import { Unmet } from '../../runs/unmet.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import type { Stopped } from './storm-options.js';
 import { optionOf } from '../../../src/core/defaults.js';
@@ -55,6 +56,7 @@ export class Tally {
   readonly #firedAt = new Map<string, readonly FiredRun[]>();
   readonly #missed = new Set<string>();
   readonly #caveats = new CaveatCounts();
+  readonly #unmet = new Unmet();
   readonly #idle = new IdleInvariants();
   readonly #checked = new CheckTally();
   readonly #tried = new Set<string>();
@@ -91,6 +93,7 @@ export class Tally {
     for (const name of result.missed ?? []) this.#missed.add(name);
     this.#caveats.add(result.caveats);
     this.#idle.add(result);
+    this.#unmet.add(result);
     this.#checked.add(result);
     this.sample.add(result);
     for (const name of result.tried ?? []) this.#tried.add(name);
@@ -136,7 +139,7 @@ export class Tally {
     const untried = this.#tried.size === 0 ? undefined : untriedOf(scenarios, this.#tried);
     const goals = [...scenarios.flatMap((one) => Object.keys(one.sometimes ?? {})), ...this.#reached.keys(), ...this.#missed];
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
-    const caveats = [...this.#caveats.all(), ...this.#idle.caveats(scenarios), ...sharedIdCaveats(kinds)];
+    const caveats = [...this.#caveats.all(), ...this.#idle.caveats(scenarios), ...this.#unmet.caveats().map(({ id, text, runs }) => ({ id, text, runs })), ...sharedIdCaveats(kinds)];
     const steps = this.#steps.figures();
     const needsPass = (id: string): boolean => scenarios.some((one) => one.id === id && optionOf(one, 'needsPassingRun') === true);
     const withoutPass = ran.filter(({ id, seeds, failed }) => seeds > 0 && failed === seeds && needsPass(id)).map(({ id }) => id);

@@ -14,8 +14,9 @@ import { seedsOf } from '../check-seeds.js';
 import { configOfTest } from '../config-checks.js';
 import { vitestCommand } from '../runner-command.js';
 import { withProgramsKnown } from '../vitest-programs.js';
-import { checkVitest, collecting } from './internals.js';
+import { checkVitest, collecting, runtimeConfig } from './internals.js';
 import { withSourceOf } from './run-fixtures.js';
+import type { TestTimeout } from './run-timeout.js';
 import type { SimTestOptions } from './sim-test-types.js';
 import { takeHooks } from './suite-hooks.js';
 import { TestRuns } from './test-runs.js';
@@ -79,6 +80,13 @@ function timeoutOf(options: SimTestOptions, last: unknown): number {
   return last === 0 ? 0 : Math.min(TIMEOUT_MS_MAX, Math.max(TIMEOUT_MS, last * seedsOf(options, process.env).length));
 }
 
+/** What one run may take in simulated time, as `test` would in real time. */
+function runTimeoutOf({ timeout, timeoutMs }: SimTestOptions, last: unknown): TestTimeout {
+  const usual = timeoutMs === undefined ? (timeout ?? collecting.getCurrentSuite().options?.timeout ?? runtimeConfig().testTimeout) : 0;
+  const ms = typeof last === 'number' ? last : usual;
+  return { ms: ms < TIMEOUT_MS_MAX ? ms : 0, isOwn: typeof last === 'number' };
+}
+
 /** The config can be loaded only after the tests are declared. */
 function takeHooksIfWanted(task: RunnerTestCase, own: Switches): void {
   beforeAll(async () => {
@@ -103,13 +111,14 @@ export function declareTest(declarer: Declarer, first: unknown, second: unknown 
     throw new UsageError(`simTest '${name}' has fixtures, which need their hooks in each run; remove hooksInRuns: false`);
   }
   const ofRuns = keepIgnored(knownOptions<CheckOptions>(options, CHECK_OPTIONS), ignored);
+  const runTimeout = runTimeoutOf(options, third);
   const checks = new Map<RunnerTestCase, ReturnType<typeof checkOf>>();
 
   async function test(...args: readonly unknown[]): Promise<void> {
     const { task, signal } = args.at(-1) as TestContext;
     checkVitest(task);
     const file = task.file.filepath;
-    const runs = new TestRuns(task, body && ((sim) => body(...declarer.argumentsOf(args[0], sim, body))));
+    const runs = new TestRuns(task, body && ((sim) => body(...declarer.argumentsOf(args[0], sim, body))), runTimeout);
     const check = checks.get(task);
     if (check === undefined)
       throw new UsageError(`this Vitest has not listed the test '${name}' in its suite; use check(), or update kelpie-dst`);

@@ -28,7 +28,7 @@ export type Task = RunnerTestCase & {
 };
 
 interface Collecting {
-  readonly getCurrentSuite: () => { readonly tasks: readonly RunnerTestCase[] };
+  readonly getCurrentSuite: () => { readonly tasks: readonly RunnerTestCase[]; readonly options?: { readonly timeout?: number } };
   readonly getSuiteHooks: (suite: RunnerTestSuite) => Hooks;
 }
 
@@ -44,6 +44,7 @@ interface RuntimeConfig {
   readonly sequence: { readonly hooks: 'stack' | 'list' | 'parallel' };
   readonly expect: { readonly requireAssertions?: boolean };
   readonly mockReset: boolean;
+  readonly testTimeout: number;
 }
 
 export const runtimeConfig = (): RuntimeConfig => memberOf(globalObject('__vitest_worker__'), 'config') as RuntimeConfig;
@@ -111,7 +112,8 @@ const PROBES: Readonly<Record<string, (task: RunnerTestCase) => boolean>> = {
   'the files of snapshots': () => typeof vitest.expect.getState().snapshotState.environment?.readSnapshotFile === 'function',
   "Node's list of open servers": () => typeof memberOf(process, '_getActiveHandles') === 'function',
   'the expect of a test': ({ context }) => '_local' in context,
-  'the state of snapshots': () => typeof memberOf(vitest.expect.getState().snapshotState, 'clearTest') === 'function',
+  'the state of snapshots': () =>
+    ['clearTest', 'match', '_addSnapshot'].every((name) => typeof memberOf(vitest.expect.getState().snapshotState, name) === 'function'),
 };
 
 /** Throws UsageError if this version of Vitest has changed one of the parts. */

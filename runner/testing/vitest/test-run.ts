@@ -6,12 +6,15 @@ import { NotReadyError, type Sim } from '../../../src/simulation-api/sim.js';
 import type { AssertionCounts } from './assertion-counts.js';
 import type { Task } from './internals.js';
 import type { RunHooks } from './run-hooks.js';
+import type { RunTimeout } from './run-timeout.js';
 
 export type SoftError = NonNullable<NonNullable<Task['result']>['errors']>[number];
 
 /** Vitest has turned the error into data already. */
 const thrownAgain = ({ message, stack, diff }: SoftError): Error =>
   Object.assign(new Error(message), { name: 'AssertionError', stack, diff });
+
+const OF_VITEST: readonly PropertyKey[] = ['task', 'signal', 'expect', 'skip', 'annotate', 'onTestFailed', 'onTestFinished', 'sim'];
 
 const SIM = Symbol('the sim of the current run');
 
@@ -34,13 +37,17 @@ export class TestRun {
   onFailed: Task['onFailed'];
   /** What `skip` of the context has thrown. */
   skip: Error | undefined;
+  timeout: RunTimeout | undefined;
+  /** Whether the function of the test has ended. */
+  isOver = false;
   readonly #task: Task;
+  /** The fields that the test has added to `sim`, and so to the context of its hooks. */
+  readonly #added = new Set<PropertyKey>();
   readonly #counts: AssertionCounts;
   readonly #hooks: RunHooks | undefined;
   /** Of earlier retries, and of hooks outside the run. */
   readonly #errorsBefore: number;
   readonly #hadFailed: boolean;
-  #isOver = false;
 
   /** @param hooks those that run inside the simulation */
   constructor(task: Task, counts: AssertionCounts, hooks: RunHooks | undefined) {
@@ -55,7 +62,11 @@ export class TestRun {
   start(sim: Sim, body: (sim: Sim) => unknown): unknown {
     const hooks = this.#hooks;
     const argument = this.#withContext(sim);
-    return hooks?.hasSetup === true ? hooks.setUp().then(() => hooks.inScope(() => body(argument))) : body(argument);
+    const call = (): unknown => {
+      this.timeout?.start();
+      return body(argument);
+    };
+    return hooks?.hasSetup === true ? hooks.setUp().then(() => hooks.inScope(call)) : call();
   }
 
   /** Waits for the function of the simulation, cleans up, and throws the first error. */
@@ -67,13 +78,14 @@ export class TestRun {
       if (!this.#takesSkip(error)) errors.push(error);
     };
     try {
-      await client;
+      await (this.timeout === undefined ? client : Promise.race([client, this.timeout.expired]));
       if (this.#hooks !== undefined && this.#task.promises?.length) await Promise.all(this.#task.promises);
       this.#counts.check(this.#hooks !== undefined);
     } catch (error) {
       note(error);
     }
-    this.#isOver = true;
+    this.timeout?.end();
+    this.isOver = true;
     // If a check has failed, the run ends in this step, and would cut a cleanup off.
     if (this.#hooks?.hasCleanups === true) await clock.sleep(0);
     for (const cleanup of this.#hooks?.cleanups() ?? []) await cleanup().catch(note);
@@ -94,9 +106,23 @@ export class TestRun {
 
   takeSoftErrors(): void {
     const { result } = this.#task;
-    if (result?.errors === undefined) return;
+    // After a timeout, the result is Vitest's verdict.
+    if (result?.errors === undefined || this.#task.context.signal.aborted) return;
     this.softErrors.push(...result.errors.splice(this.#errorsBefore));
     if (!this.#hadFailed) result.state = 'run';
+  }
+
+  /** Removes those after the first so many. */
+  dropSoftErrors(kept: number): void {
+    const { result, context } = this.#task;
+    if (result?.errors === undefined || result.errors.length <= kept || context.signal.aborted) return;
+    result.errors.length = kept;
+    if (!this.#hadFailed && kept === this.#errorsBefore) result.state = 'run';
+  }
+
+  /** Call it after the last cleanup. */
+  forgetFields(): void {
+    for (const key of this.#added) Reflect.deleteProperty(this.#task.context, key);
   }
 
   /** `sim`, through which the context of the test shows. */
@@ -105,18 +131,29 @@ export class TestRun {
     // Cleanups after a failure must not violate an invariant.
     const always: Sim['always'] = (name, check) =>
       given.always(name, () => {
-        if (this.#isOver) throw new NotReadyError('the test is over');
+        if (this.isOver) throw new NotReadyError('the test is over');
         return check();
       });
     const hasHooks = this.#hooks !== undefined;
     const sim = hasHooks ? { ...given, always } : given;
     if (!Object.hasOwn(context, SIM)) Object.defineProperties(context, SIM_PROPERTIES);
-    Reflect.set(context, SIM, sim);
+    const assigned = new Set<PropertyKey>();
+    const ofSim = (key: PropertyKey): unknown => {
+      if (this.timeout !== undefined && !assigned.has(key)) this.timeout.usesSim = true;
+      return Reflect.get(sim, key);
+    };
+    Reflect.set(context, SIM, new Proxy(sim, { get: (_sim, key) => ofSim(key) }));
     // A fixture may have a name such as `host`.
-    const ownerOf = (key: PropertyKey): object => (key in sim && !(hasHooks && Object.hasOwn(context, key)) ? sim : context);
+    const isOfSim = (key: PropertyKey): boolean => assigned.has(key) || (key in sim && !(hasHooks && Object.hasOwn(context, key)));
     return new Proxy(sim, {
-      get: (_sim, key): unknown => Reflect.get(ownerOf(key), key),
-      set: (_sim, key, value) => Reflect.set(ownerOf(key), key, value),
+      get: (_sim, key): unknown => (isOfSim(key) ? ofSim(key) : Reflect.get(context, key)),
+      set: (_sim, key, value) => {
+        // A field such as `task` must not replace Vitest's.
+        if (!(key in context) && !(key in sim)) this.#added.add(key);
+        if (this.#added.has(key) || (hasHooks && Object.hasOwn(context, key) && !OF_VITEST.includes(key))) Reflect.set(context, key, value);
+        assigned.add(key);
+        return Reflect.set(sim, key, value);
+      },
     });
   }
 }

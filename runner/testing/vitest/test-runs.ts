@@ -1,6 +1,8 @@
 /** The runs of one test. It resets Vitest's state between them, and gives Vitest what the reported run has left. */
 import { dirname } from 'node:path';
 import { expect, type TestContext } from 'vitest';
+import { hasDefaultsOf } from '../../../src/core/defaults.js';
+import { shortDigest } from '../../../src/core/failure-identity.js';
 import type { Run } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { modeOf } from '../../../src/core/scenario-mode.js';
@@ -8,9 +10,13 @@ import { frozenValue } from '../../../src/node/assertions/frozen-value.js';
 import { simulation } from '../../../src/node/simulation.js';
 import { simulate } from '../../../src/sim/simulate.js';
 import type { Simulated } from '../../../src/sim/simulate-options.js';
-import { plainCase } from '../../../src/simulation-api/discovery.js';
+import { lateTurnOf, plainCase } from '../../../src/simulation-api/discovery.js';
 import type { Sim } from '../../../src/simulation-api/sim.js';
 import { surroundRuns, watched } from '../run-here.js';
+import type { SharedModules } from '../unrepeated.js';
+import { KeptState } from './kept-state.js';
+import { RunSnapshots } from './run-snapshots.js';
+import { RunTimeout, type TestTimeout } from './run-timeout.js';
 import { AssertionCounts } from './assertion-counts.js';
 import { RunHooks } from './run-hooks.js';
 import { watchMocks } from './run-mocks.js';
@@ -27,10 +33,21 @@ const HOOKS_RAN_ONCE =
   "The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or defaults: '0.7'.";
 const OWN_DISK = 'Each run has its own disk, without the files that an earlier simTest has written. Write such files in a hook.';
 
+let apart: Scenario | undefined;
+
 /** For a run that has ended before its cleanup. Outside of a simulation, that would reach the real disk and wait in real time. */
-async function cleanUpApart(cleanup: () => Promise<unknown>): Promise<void> {
-  const scenario = simulation('cleanup', async () => void (await cleanup()));
-  await watched((watching) => simulate(plainCase(scenario), { scenario, faults: [], ...watching }));
+async function cleanUpApart(cleanup: () => unknown): Promise<void> {
+  apart ??= simulation('cleanup', () => undefined);
+  const [scenario, parts] = [apart, { program: async () => void (await cleanup()) }];
+  await watched((watching) => simulate({ ...plainCase(scenario), ...lateTurnOf(scenario) }, { scenario, parts, faults: [], ...watching }));
+}
+
+/** Equal for no two tests that may share modules, nor for two tries of one. */
+function labelOf(task: Task): string {
+  const { suite, file, name, result } = task;
+  const path = (one: Task['suite']): readonly string[] => (one === undefined ? [] : [...path(one.suite), one.name]);
+  const namesakes = (suite ?? file).tasks.filter((other) => other.name === name);
+  return shortDigest([file.name, path(suite), name, namesakes.indexOf(task), result?.retryCount ?? 0, result?.repeatCount ?? 0]);
 }
 
 export class TestRuns {
@@ -39,14 +56,21 @@ export class TestRuns {
   readonly #suites: readonly SuiteHooks[];
   readonly #counts: AssertionCounts;
   readonly #files: TestFiles | undefined;
+  readonly #timeout: TestTimeout;
+  readonly #kept = new KeptState();
+  readonly #snapshots = new RunSnapshots();
   readonly #failed = new WeakMap<Run, TestRun>();
   /** The latest run, and in the end the reported one. */
   #current: TestRun | undefined;
+  /** The run before the seeds. */
+  #first: TestRun | undefined;
   #hasRunToItsEnd = false;
+  #hasUsedRandomness = false;
 
   /** @param body undefined for a simulation from a file. Its hooks run around each run, so that a command can replay its cases. */
-  constructor(task: Task, body: ((sim: Sim) => unknown) | undefined) {
+  constructor(task: Task, body: ((sim: Sim) => unknown) | undefined, timeout: TestTimeout) {
     this.#task = task;
+    this.#timeout = timeout;
     this.#body = body;
     this.#suites = hooksOf(task);
     this.#counts = new AssertionCounts(task.context);
@@ -55,28 +79,42 @@ export class TestRuns {
 
   adapt(scenario: Scenario): Scenario {
     const body = this.#body;
-    const client: Scenario['client'] = (platform, ...others) => {
-      const running = scenario.client(platform, ...others);
+    const client: Scenario['client'] = (platform, stage, operations) => {
+      const isLimited = body !== undefined && this.#timeout.ms > 0 && stage.hasDefaultsOf?.('0.8') === true;
+      if (isLimited && this.#current !== undefined) this.#current.timeout = new RunTimeout(this.#timeout, platform.clock, stage);
+      const running = scenario.client(platform, stage, operations);
       return this.#current?.finish(running, platform.clock) ?? running;
     };
     const servers = hasOwnHooks(this.#task) ? listeningServers() : [];
     const program = (sim: Sim): unknown => {
+      this.#kept.beginRun();
       serveInRun(servers);
       return body && this.#current?.start(sim, body);
     };
     const changed = {
       ...(modeOf(scenario).isDiscovered && { client }),
-      ...(body && { environment: testEnvironment(this.#files), parts: { program } }),
+      ...(body && { environment: testEnvironment(this.#files, this.#kept.open), parts: { program } }),
     };
     // Descriptors, because a simulation has getters for what its first run finds out.
     const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };
     const adapted = Object.create(Object.getPrototypeOf(scenario) as object, fields) as Scenario;
-    surroundRuns(adapted, (work) => this.#around(work));
+    surroundRuns(adapted, (work) => this.#around(work, hasDefaultsOf(scenario, '0.8')));
     return adapted;
   }
 
-  reported(run: Run): readonly string[] {
-    this.#current = this.#failed.get(run) ?? this.#current;
+  /** Undefined for a simulation from a file, whose cases a command may replay. */
+  get sharedModules(): SharedModules | undefined {
+    if (this.#body === undefined) return undefined;
+    return {
+      label: labelOf(this.#task),
+      hasUsedRandomness: () => this.#hasUsedRandomness,
+      hasPool: () => this.#kept.hasPool,
+      kept: () => this.#kept.named(),
+    };
+  }
+
+  reported(run: Run, isFirst: boolean): readonly string[] {
+    this.#current = this.#failed.get(run) ?? (isFirst ? this.#first : this.#current);
     if (this.#files?.isUsed === true) return ['', OWN_DISK];
     return hasOwnHooks(this.#task) || this.#suites.length === 0 ? [] : ['', HOOKS_RAN_ONCE];
   }
@@ -107,21 +145,28 @@ export class TestRuns {
     if (!this.#hasRunToItsEnd && this.#current?.skip !== undefined) throw this.#current.skip;
   }
 
-  async #around<T extends Simulated | void>(work: () => Promise<T>): Promise<T> {
+  async #around<T extends Simulated | void>(work: () => Promise<T>, firesTimers: boolean): Promise<T> {
     await progressReported();
     const task = this.#task;
+    // Vitest has gone on to the next test, which shrinking would disturb.
+    task.context.signal.throwIfAborted();
     const hooks = hasOwnHooks(task) ? new RunHooks(task, this.#suites) : undefined;
     const areHooksInside = this.#body !== undefined;
     const run = new TestRun(task, this.#counts, areHooksInside ? hooks : undefined);
     const callbacksBefore = task.onFailed?.length ?? 0;
     const undoMocks = hooks && watchMocks();
+    const unwatchSnapshots = hooks && this.#snapshots.watch();
     this.#current = run;
+    this.#first ??= run;
     this.#counts.beginRun();
     if (hooks !== undefined) expect.getState().snapshotState.clearTest(task.id);
     let isDiscarded = false;
+    let hasReturned = false;
     try {
       if (!areHooksInside) await hooks?.setUp();
       const result = await work();
+      this.#hasUsedRandomness = this.#kept.hasUsedRandomness;
+      hasReturned = run.isOver;
       if (result?.run.verdict !== 'pass') {
         isDiscarded = true;
         // Assertions that the run has left unfinished would never settle.
@@ -132,12 +177,24 @@ export class TestRuns {
     } finally {
       try {
         for (const cleanup of hooks?.cleanups() ?? []) await (areHooksInside ? cleanUpApart(cleanup) : cleanup());
+        await this.#close(run, firesTimers && hasReturned);
       } finally {
         if (isDiscarded) run.takeSoftErrors();
         run.onFailed = task.onFailed?.splice(callbacksBefore);
         this.#counts.endRun();
+        run.forgetFields();
+        unwatchSnapshots?.();
         undoMocks?.();
       }
     }
+  }
+
+  /** What the listeners and timers of the run do now is not judged. */
+  async #close(run: TestRun, firesTimers: boolean): Promise<void> {
+    const closing = this.#kept.closing(firesTimers);
+    if (closing === undefined) return;
+    const errorsBefore = this.#task.result?.errors?.length ?? 0;
+    await cleanUpApart(closing);
+    run.dropSoftErrors(errorsBefore);
   }
 }

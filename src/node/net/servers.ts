@@ -11,8 +11,10 @@ import { ownProcessOf } from '../process/own-process.js';
 import { canonical, machineAt } from './addresses.js';
 import { errorNumber, normalized, override, type SocketAddress, socketAddress } from './internals.js';
 import { createSocketFile, findSocketFile, removeSocketFile } from './socket-files.js';
+import type { Closable } from './left-open.js';
 import { SocketHandle, type SocketHost } from './socket-handle.js';
 import { simulateTls } from './tls.js';
+import { TEST_HOST } from '../../simulation-api/discovery.js';
 import { SYSTEM_ERRORS } from '../linux/system-errors.js';
 
 /** Flags of `uv_tcp_bind`. */
@@ -32,6 +34,9 @@ type SetUpHandle = (
 ) => void;
 
 const nodesSetUp = (net.Server.prototype as unknown as { readonly _listen2: SetUpHandle })._listen2;
+
+/** The server of another host may be one of this package, such as `postgres()`, which must not run after its run. */
+const leftOpenBy = ({ process, leftOpen }: SocketHost): SocketHost['leftOpen'] => (process.node === TEST_HOST ? leftOpen : undefined);
 
 /** The handle of a `net.Server`. */
 class ServerHandle {
@@ -67,6 +72,7 @@ class ServerHandle {
     return this.#context.runInAsyncScope(() => {
       const handle = new SocketHandle(this.#host);
       handle.accept(connection, isMapped);
+      leftOpenBy(this.#host)?.add(handle);
       this.onconnection?.(0, handle);
       return handle;
     });
@@ -141,7 +147,10 @@ export function listen(host: SocketHost, call: Call, listening: () => () => void
     }
     Reflect.set(server, '_handle', made);
     const stopped = listening();
+    const closable: Closable = { abandon: () => void server.close() };
+    leftOpenBy(host)?.add(closable);
     made.closed = () => {
+      host.leftOpen?.delete(closable);
       stopped();
       if (file !== undefined && found === undefined) removeSocketFile(host.files, file.name);
     };

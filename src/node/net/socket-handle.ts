@@ -15,8 +15,9 @@ import { systemError } from '../system-error.js';
 import { canonical, isLoopback, isWildcard, MAPPED, machineAt } from './addresses.js';
 import { AwaitedReplies, isRead } from './awaited-replies.js';
 import { errorNumber, inside, keyOf, override, type SocketAddress, socketAddress } from './internals.js';
+import type { LeftOpen } from './left-open.js';
 import { findSocketFile } from './socket-files.js';
-import { NOT_PROVIDED } from '../../sim/guard/gate.js';
+import { NOT_PROVIDED, running } from '../../sim/guard/gate.js';
 
 const SECOND = 1_000_000;
 /** What libuv sets besides the delay. */
@@ -40,6 +41,8 @@ export interface SocketHost {
   readonly process: RunningProcess;
   readonly program: Pick<ProgramOptions, 'ports'> | undefined;
   readonly files: typeof fs;
+  /** Only in a test runner, and not for a program, which has its own modules. */
+  readonly leftOpen?: LeftOpen | undefined;
 }
 
 /** Takes what arrives instead of the socket's stream. */
@@ -138,6 +141,7 @@ export class SocketHandle implements TcpHandler {
   /** Nothing more arrives. */
   #isOver = false;
   #isClosed = false;
+  #isAbandoned = false;
   #isReferenced = true;
   #release: (() => void) | undefined;
 
@@ -170,6 +174,12 @@ export class SocketHandle implements TcpHandler {
   /** Node resolves this name before it calls `connect`. */
   looksUp(to: string): void {
     this.#endLookup = this.process.work?.requests({ to, level: 'connection' });
+  }
+
+  abandon(): void {
+    this.#isAbandoned = true;
+    [this.#connection, this.#replies, this.#endLookup] = [undefined, undefined, undefined];
+    this.#socket?.destroy();
   }
 
   accept(connection: TcpConnection, isMapped: boolean): void {
@@ -324,6 +334,7 @@ export class SocketHandle implements TcpHandler {
     const to = port === undefined ? this.#findPath(given) : (this.#route(canonical(given), port) ?? 'EHOSTUNREACH');
     this.isPipe = port === undefined;
     this.#connecting = request;
+    this.#host.leftOpen?.add(this);
     this.#endLookup?.('withdrawn');
     this.#updateHold();
     if (typeof to === 'string') this.process.ambient.after(0, () => this.#opened(errorNumber(to)));
@@ -408,6 +419,7 @@ export class SocketHandle implements TcpHandler {
   #closed(closed: (() => void) | undefined): void {
     const writing = this.#writing;
     this.#isClosed = true;
+    this.#host.leftOpen?.delete(this);
     this.#endLookup?.('withdrawn');
     this.#replies?.closed();
     [this.#connecting, this.#writing, this.#rest, this.#isOver] = [undefined, undefined, undefined, true];
@@ -417,7 +429,7 @@ export class SocketHandle implements TcpHandler {
       writing?.(REPORTS_CANCELLED ? systemError('ECANCELED', 'write') : null);
       closed?.();
     };
-    this.process.ambient.after(0, () => this.#context.runInAsyncScope(finish), 'close');
+    (this.#isAbandoned ? running() : this.process.ambient)?.after(0, () => this.#context.runInAsyncScope(finish), 'close');
   }
 
   ref(): void {

@@ -58,7 +58,7 @@ function neverStarted({ machine: { node, process } }: AuditedHost): Gap | undefi
 function unfinished(host: AuditedHost): Gap | undefined {
   const { machine, account, baseline, outgoing } = host;
   const { node, process } = machine;
-  if (process === undefined || !machine.isUp || host.restart === 'always' || isServer(host)) return undefined;
+  if (process === undefined || process.hasReturned || !machine.isUp || host.restart === 'always' || isServer(host)) return undefined;
   const { failures, assertions } = account;
   const usual = baseline.clients.get(node);
   const progress = { steps: process.steps, assertions };

@@ -105,6 +105,7 @@ export class Ledger {
       // The error of a request that it has just cancelled will never come.
       if (request.level === 'request' && request.isAwaited?.() === false) this.#settle(request, 'failed');
       if (this.isUndisturbed(request) || isFromLastStep(request)) account.abandon(request);
+      if (request.process === process) account.open.delete(request);
     }
   }
 

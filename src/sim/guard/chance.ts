@@ -8,6 +8,17 @@ import type { Section } from './swap.js';
 import { asyncContext } from './timers.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
+import type { Random } from '../../core/ports.js';
+
+let listener: ((filledBytes: number) => void) | undefined;
+
+/** Tells of each use of randomness in this thread. `filledBytes` is 0 unless the program has passed a buffer, which it may keep. */
+export const listenForRandomness = (given: typeof listener): void => void (listener = given);
+
+function randomOf({ random }: Ambient, filledBytes = 0): Random {
+  listener?.(filledBytes);
+  return random;
+}
 
 const BYTES = 'use platform.random.bytes';
 const INTEGER = 'use platform.random.int';
@@ -19,7 +30,7 @@ const mathRandom: Rule = {
   kind: 'served',
   api: 'Math.random',
   remedy: `${INTEGER}, or platform.random.chance`,
-  serve: ({ ambient }) => ambient.random.int(FRACTION_BOUND) / 2 ** 53,
+  serve: ({ ambient }) => randomOf(ambient).int(FRACTION_BOUND) / 2 ** 53,
 };
 
 /** The bytes as a UUID of RFC 9562, with version and variant bits set. */
@@ -31,7 +42,7 @@ function uuid(bytes: Uint8Array, version: 4 | 7): string {
 }
 
 function uuidV7(ambient: Ambient): string {
-  const bytes = ambient.random.bytes(16);
+  const bytes = randomOf(ambient).bytes(16);
   let millis = wallMillis(ambient);
   for (let at = 5; at >= 0; at--) {
     bytes[at] = millis % 256;
@@ -54,14 +65,14 @@ function fillable(value: unknown): boolean {
 }
 
 function fill(ambient: Ambient, buffer: ArrayBufferLike, offset: number, length: number): void {
-  if (length > 0) new Uint8Array(buffer, offset, length).set(ambient.random.bytes(length));
+  if (length > 0) new Uint8Array(buffer, offset, length).set(randomOf(ambient, length).bytes(length));
 }
 
 /** Node itself rejects such options. */
 const areWrongForUuid = ([options = {}]: readonly unknown[]): boolean =>
   typeof options !== 'object' || options === null || typeof (Reflect.get(options, 'disableEntropyCache') ?? false) !== 'boolean';
 
-const randomUuid = served('crypto.randomUUID', BYTES, ({ ambient }) => uuid(ambient.random.bytes(16), 4), areWrongForUuid);
+const randomUuid = served('crypto.randomUUID', BYTES, ({ ambient }) => uuid(randomOf(ambient).bytes(16), 4), areWrongForUuid);
 
 const webCrypto: Record<string, Rule> = {
   getRandomValues: served(
@@ -99,7 +110,7 @@ const randomBytes = served(
   'crypto.randomBytes',
   BYTES,
   ({ ambient, args: [size, callback] }) => {
-    const bytes = ambient.random.bytes(size as number);
+    const bytes = randomOf(ambient).bytes(size as number);
     const made = (globalObject('Buffer') as unknown as BufferLike).from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     if (callback === undefined) return made;
     later(ambient, callback, null, made);
@@ -123,7 +134,7 @@ const randomInt = served(
   INTEGER,
   ({ ambient, args }) => {
     const { min, max, callback } = integerArguments(args);
-    const drawn = min + ambient.random.int(max - min);
+    const drawn = min + randomOf(ambient).int(max - min);
     if (callback === undefined) return drawn;
     later(ambient, callback, undefined, drawn);
     return undefined;

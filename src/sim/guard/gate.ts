@@ -159,6 +159,9 @@ export function actingFor<T>(ambient: Ambient, action: () => T): T {
 /** Ends the guarded run, if there is one. It then throws this error. */
 export const abortRun = (error: Error): void => guarding?.guard.abort?.(error);
 
+/** An object that stands for the guarded run, if there is one. */
+export const currentRun = (): object | undefined => guarding?.guard;
+
 export const isAdopting = (): boolean => guarding?.guard.mode === 'adopt';
 
 /** Whether code of a simulated process runs now. */

@@ -3,7 +3,7 @@ import type { Ambient, Callable, ProcessTimer } from '../../core/ambient.js';
 import { Attached } from '../../core/attached.js';
 import type { Random } from '../../core/ports.js';
 import { TIMER_MILLIS_MAX } from '../../core/time.js';
-import { builtin, memberOf } from './gate.js';
+import { builtin, currentRun, memberOf, running } from './gate.js';
 
 /** The first version of Node that warns of a delay that is negative or no number. */
 const WARNS_OF_ALL_SINCE = 22;
@@ -15,6 +15,8 @@ interface Timers {
   /** Active timers whose number was used. */
   readonly byNumber: Map<number, Timeout>;
   readonly warned: Set<string>;
+  /** See `watchTimers`. */
+  pending?: Set<Timeout>;
 }
 
 const byIncarnation = new Attached<Random, Timers>();
@@ -23,6 +25,11 @@ function timersOf(ambient: Ambient): Timers {
   const timers = byIncarnation.get(ambient.random) ?? { lastNumber: 0, byNumber: new Map(), warned: new Set() };
   byIncarnation.set(ambient.random, timers);
   return timers;
+}
+
+/** The timers of a process that it sets from now on, for as long as they are pending. */
+export function watchTimers(ambient: Ambient): ReadonlySet<Timeout> {
+  return (timersOf(ambient).pending ??= new Set());
 }
 
 export const timerWithNumber = (ambient: Ambient, number: number): Timeout | undefined => timersOf(ambient).byNumber.get(number);
@@ -85,7 +92,8 @@ abstract class Handle {
 export class Timeout extends Handle {
   _idleTimeout: number;
   _repeat: number | null;
-  readonly #ambient: Ambient;
+  #ambient: Ambient;
+  #setIn = currentRun();
   readonly #fire: (timer: Timeout) => void;
   #number: number | undefined;
   #isCleared = false;
@@ -101,6 +109,7 @@ export class Timeout extends Handle {
 
   #arm(micros: number): void {
     if (this.#number !== undefined) timersOf(this.#ambient).byNumber.set(this.#number, this);
+    byIncarnation.get(this.#ambient.random)?.pending?.add(this);
     this.begin(this.#ambient.after(micros, () => this.#run(), 'timers'));
   }
 
@@ -122,6 +131,7 @@ export class Timeout extends Handle {
   #forget(): void {
     this.pending?.cancel();
     this.pending = undefined;
+    byIncarnation.get(this.#ambient.random)?.pending?.delete(this);
     if (this.#number !== undefined) timersOf(this.#ambient).byNumber.delete(this.#number);
   }
 
@@ -135,9 +145,16 @@ export class Timeout extends Handle {
   /** Starts the wait again, even after the timer fired. As in Node, does nothing after it was cleared. */
   refresh(): this {
     if (this.#isCleared || this._idleTimeout < 0) return this;
-    this.pending?.cancel();
-    this.#arm(this._idleTimeout * 1_000);
+    this.rearm(this._idleTimeout * 1_000);
     return this;
+  }
+
+  /** A module may have kept it from an earlier run, whose time stands still. The running process then takes it over. */
+  rearm(micros: number): void {
+    this.pending?.cancel();
+    const taker = this.#setIn === currentRun() ? undefined : running();
+    if (taker !== undefined) [this.#ambient, this.#setIn, this.#number] = [taker, currentRun(), undefined];
+    this.#arm(micros);
   }
 
   get _destroyed(): boolean {

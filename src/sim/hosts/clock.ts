@@ -15,6 +15,8 @@ export class NodeClock {
   #since: Micros = 0;
   #runningThen: Micros = 0;
   #wallThen: Micros;
+  /** The true wall time at simulated time zero. */
+  #epoch = WALL_EPOCH_MICROS;
   #driftPpm = 0;
   #wallFrozen = false;
   /** The extremes of the wall clock's error until `#since`. */
@@ -47,8 +49,14 @@ export class NodeClock {
 
   /** The most that the wall clock has been ahead of true time so far, and behind it. The error is linear since the last change. */
   errorBounds(now: Micros): { readonly ahead: Micros; readonly behind: Micros } {
-    const errors = [this.#wallThen - WALL_EPOCH_MICROS - this.#since, this.wallMicros(now) - WALL_EPOCH_MICROS - now];
+    const errors = [this.#wallThen - this.#epoch - this.#since, this.wallMicros(now) - this.#epoch - now];
     return { ahead: Math.max(this.#aheadMax, ...errors), behind: Math.max(this.#behindMax, -Math.min(...errors)) };
+  }
+
+  /** Lets the run begin later than usual. Unlike a jump, that is no error of the clock. */
+  moveEpoch(micros: Micros): void {
+    this.#epoch += micros;
+    this.#wallThen += micros;
   }
 
   /** Moves the wall clock. The monotonic clock is not affected. */

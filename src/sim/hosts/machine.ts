@@ -44,6 +44,8 @@ export interface MachineOptions {
   readonly hasEventLoop: boolean;
   /** See `Case.clockReadMicros`. */
   readonly clockReadMicros: Micros;
+  /** See `Case.randomLabel`. */
+  readonly randomLabel?: string | undefined;
   readonly kernel: Kernel;
   readonly network: Network;
   readonly cluster: SimCluster;
@@ -325,7 +327,7 @@ export class Machine {
       hold: (resource) => process.hold(resource),
       onEnded: (callback) => void process.endings.push(callback),
       settings: { timeZone: undefined, originMicros: 0, warn: undefined },
-      random: random.fork(`ambient/${process.label}`),
+      random: random.fork(`ambient/${process.label}${this.#options.randomLabel ?? ''}`),
       inRealTime: (work) => kernel.inRealTime(process, work),
       unwatched: (work) => kernel.unwatched(work),
       ...(environment === undefined
@@ -366,6 +368,13 @@ export class Machine {
     process.alive = false;
     this.died(process, 'process');
     this.#options.ended(process, how);
+  }
+
+  /** Counts the function of a process as finished, but leaves the process running until `died`. */
+  outlive(process: Process): void {
+    process.hasReturned = true;
+    this.#options.kernel.emit(process, { type: 'exit' });
+    this.#options.ledger?.finishes(process);
   }
 
   #timersOf(process: Process): ProcessTimers {

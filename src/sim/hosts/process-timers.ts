@@ -25,6 +25,7 @@ export class ProcessTimers {
 
   /** Lets the time pass that a read of a clock takes. */
   readsClock(micros: Micros): void {
+    this.#process.beforeClockRead?.();
     if (this.#loop !== undefined) this.#loop.readsClock(micros);
     else if (micros > 0) this.#process.readUntil = this.#now() + micros;
   }

@@ -77,7 +77,7 @@ export class EffectFilter {
         const kill = this.mayLoseUnsynced(node) ? 'crash' : 'kill';
         return this.allows('shutdown', [node]) && world.stop(node, this.#allowsSideEffect('kill', [node]) ? kill : 'wait');
       },
-      pause: (node) => this.allows('pause', [node]) && world.pause(node),
+      pause: (node, resumesAfter) => this.allows('pause', [node]) && world.pause(node, resumesAfter),
       reconfigure: (node, variant) => this.allows('other-settings', [node]) && world.reconfigure(node, variant),
       clock: {
         jump: (node, micros) => onMachine('clock', node) && clock.jump(node, micros),

@@ -415,7 +415,11 @@ export class FaultPlan implements Judge {
       kill: (node, reason, lost) => fired(shared.kill(node, reason, lost)),
       stop: (node) => fired(shared.stop(node)),
       restart: (node) => shared.restart(node),
-      pause: (node) => fired(shared.pause(node)),
+      // A fault at a step must act at that step.
+      pause: (node, resumesAfter) => {
+        const leftMicros = instance.startedAt + draw.params.durationMicros - kernel.now();
+        return fired(shared.pause(node, draw.before === undefined && resumesAfter !== undefined ? Math.min(resumesAfter, leftMicros) : undefined));
+      },
       resume: (node) => shared.resume(node),
       // Nothing changes before the next boot.
       reconfigure: (node, variant) => shared.reconfigure(node, variant),

@@ -4,6 +4,7 @@
  */
 import type { Micros, NodeId } from '../../core/ports.js';
 import type { SimCluster } from '../database/cluster.js';
+import { endPause, pause, pauseBetweenReads } from './pauses.js';
 import type { SharedWorld } from './shared-world.js';
 import type { Hardware } from '../hosts/hardware.js';
 import type { Kernel } from '../kernel/kernel.js';
@@ -17,6 +18,10 @@ export interface WorldOptions {
   readonly network: Network;
   readonly cluster: SimCluster;
   readonly servers: readonly Machine[];
+  /** The machine of this name if it runs the function of a simulation. Faults may pause it, whatever else is down. */
+  readonly test: (node: NodeId) => Machine | undefined;
+  /** See `Case.pausesInCallbacks`. */
+  readonly pausesInCallbacks: boolean;
   /** See `HostControl.shared`. */
   readonly shared: ReadonlyMap<NodeId, Hardware>;
   readonly budget: Budget;
@@ -38,9 +43,9 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
   const { kernel, network, cluster, servers, budget, withinBudget, variants } = options;
   const server = (node: NodeId): Machine | undefined => servers.find((machine) => machine.node === node);
   const mayFell = (machine: Machine | undefined): machine is Machine => {
-    if (machine?.isUp !== true) return false;
+    if (machine?.isUp !== true || machine.process?.isPausing === true) return false;
     // A server that shuts down will be down without a further decision.
-    const isDown = (other: Machine): boolean => !other.isUp || (other !== machine && other.process?.stopping === true);
+    const isDown = (other: Machine): boolean => !other.isUp || other.process?.isPausing === true || (other !== machine && other.process?.stopping === true);
     const down = servers.filter((other) => isDown(other) && !options.isExcused(other));
     if (!withinBudget || down.length < budget.downMax) return true;
     const halted = down.filter(({ isHalted, isAbsent }) => isHalted && !isAbsent);
@@ -86,18 +91,17 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
       return mayFell(machine) && machine.stop(undefined, overrun);
     },
     restart: (node) => server(node)?.restart() ?? false,
-    pause: (node) => {
-      const machine = server(node);
-      if (!mayFell(machine) || machine.process === undefined) return false;
-      kernel.emit(machine.process, { type: 'pause' });
-      kernel.pause(machine.process);
+    pause: (node, resumesAfter) => {
+      const test = options.test(node);
+      const { process } = test ?? server(node) ?? {};
+      if (process === undefined || (test === undefined ? !mayFell(server(node)) : !test.isUp || process.isPausing)) return false;
+      if (options.pausesInCallbacks && resumesAfter !== undefined && process.loop !== undefined) pauseBetweenReads(kernel, process, resumesAfter);
+      else pause(kernel, process);
       return true;
     },
     resume: (node) => {
-      const machine = server(node);
-      if (machine?.process?.paused !== true) return false;
-      resume(kernel, machine);
-      return true;
+      const { process } = server(node) ?? options.test(node) ?? {};
+      return process !== undefined && endPause(kernel, process);
     },
     reconfigure: (node, variant) => {
       const machine = server(node);

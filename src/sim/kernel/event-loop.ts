@@ -34,7 +34,7 @@ const costOf = (count: number, { free, doublesEvery }: Spin): Micros =>
 export const turnCost = (count: number): Micros => costOf(count, TURNS);
 
 /** Names the event that ends a computation. */
-const COMPUTED = 'computed';
+export const COMPUTED = 'computed';
 const LATE_TIMER = 'late timer';
 const SHORTEST_TIMER_MICROS: Micros = 1_000;
 /** The default of UV_THREADPOOL_SIZE. */

@@ -7,6 +7,7 @@ import { Presences } from './presences.js';
 import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../../core/ports.js';
 import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../../core/trace.js';
 import { inPlaceDrain, macrotask } from './drain.js';
+import { COMPUTED } from './event-loop.js';
 import { EventQueue, queuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
@@ -348,7 +349,8 @@ export class Kernel implements Host {
   }
 
   hasEventsOf(process: Process): boolean {
-    const isOwn = (event: QueuedEvent): boolean => event.owner === process && event.callback !== undefined;
+    // The end of a computation, such as a read of a clock, continues nothing.
+    const isOwn = (event: QueuedEvent): boolean => event.owner === process && event.callback !== undefined && event.what !== COMPUTED;
     return this.#ready.some(isOwn) || this.#queue.some(isOwn);
   }
 

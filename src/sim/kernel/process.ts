@@ -32,6 +32,9 @@ export class Process implements Incarnation {
   /** Paused by SIGSTOP. Events wait in `parked` until it resumes. */
   paused = false;
   readonly parked: QueuedEvent[] = [];
+  /** A fault pauses it between two reads of a clock, or waits in `beforeClockRead` to do so. */
+  isPausing = false;
+  beforeClockRead: (() => void) | undefined;
   /** Number of steps so far. A step continues the program after it waited. */
   steps = 0;
   /** It was asked to stop (SIGTERM). */

@@ -11,6 +11,7 @@ export class SimCalendar implements Calendar {
   readonly #clocks = new Set<NodeClock>();
   readonly #listeners: TraceListener[] = [];
   #extendedMicros: Micros = 0;
+  #movedMicros: Micros = 0;
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel;
@@ -18,6 +19,7 @@ export class SimCalendar implements Calendar {
 
   /** A machine that starts after a skip has the same date as the others. */
   add(clock: NodeClock): void {
+    if (!this.#clocks.has(clock)) clock.moveEpoch(this.#movedMicros);
     if (this.skippedMicros !== 0 && !this.#clocks.has(clock)) clock.jumpWall(this.#kernel.now(), this.skippedMicros);
     this.#clocks.add(clock);
   }
@@ -33,6 +35,13 @@ export class SimCalendar implements Calendar {
   setBack(micros: Micros): void {
     this.skippedMicros -= micros;
     for (const clock of this.#clocks) clock.jumpWall(this.#kernel.now(), -micros);
+  }
+
+  /** Makes it this time of day now. Call it before any program has read a clock. */
+  setTimeOfDay(micros: Micros): void {
+    const change = micros - this.#kernel.now() - this.#movedMicros;
+    this.#movedMicros += change;
+    for (const clock of this.#clocks) clock.moveEpoch(change);
   }
 
   extendLimit(micros: Micros): void {

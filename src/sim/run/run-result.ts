@@ -1,5 +1,5 @@
 /** Assembles the result of a run. */
-import { type Case, type Caveat, type FaultReport, type Run, type Verdict } from '../../core/run.js';
+import { type Asked, type Case, type Caveat, type FaultReport, type Run, type Verdict } from '../../core/run.js';
 import type { InvariantChecker } from '../trace/invariant-checker.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { RunConformance } from '../simulate-options.js';
@@ -20,6 +20,7 @@ export interface ResultInput {
   readonly faults: readonly FaultReport[];
   readonly sometimes: Readonly<Record<string, number>>;
   readonly caveats: readonly Caveat[];
+  readonly asked: readonly Asked[];
   readonly files: ReadonlyMap<string, string>;
   readonly versions: Run['versions'];
   readonly outputHash: string | undefined;
@@ -81,6 +82,7 @@ export function resultOf(input: ResultInput): Run {
     ...(input.versions && { versions: input.versions }),
     ...(input.files.size === 0 ? {} : { files: Object.fromEntries(input.files) }),
     ...(input.caveats.length === 0 ? {} : { caveats: input.caveats.toSorted((a, b) => (a.id < b.id ? -1 : 1)) }),
+    ...(input.asked.length === 0 ? {} : { asked: input.asked }),
     ...(input.recorded ? { decisions: kernel.decisions } : {}),
   };
 }

@@ -3,7 +3,7 @@ import { withoutAbsences } from '../../core/absence-kinds.js';
 import type { GoalPredicate, RunnableScenario, Stage } from '../../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../../core/ports.js';
 import { ServersOfRun } from '../../core/real-servers.js';
-import type { Case, Caveat, Run, Verdict } from '../../core/run.js';
+import type { Asked, Case, Caveat, Run, Verdict } from '../../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../../core/trace.js';
 import { Audit } from '../audit/audit.js';
 import { SimCalendar } from './calendar.js';
@@ -24,6 +24,8 @@ import { InvariantChecker, messageMicrosOf } from '../trace/invariant-checker.js
 import { type Ending, Kernel } from '../kernel/kernel.js';
 import { Machine, type MachineOptions } from '../hosts/machine.js';
 import { Network } from '../network/network.js';
+import { askedFaults, noteAsked } from './asked.js';
+import { LateTurn } from './late-turn.js';
 import { Phases, phaseControl } from './phases.js';
 import { randomOf, redrawnRandomOf } from '../random.js';
 import { Recording } from '../trace/recording.js';
@@ -40,7 +42,7 @@ import { BuggifyPoints } from '../injection/buggify-points.js';
 import { listenForIgnored } from '../../core/ignored-input.js';
 import { hostsOf, modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
 import { checkIdentity, type FailedCheck, wentPast } from '../../core/failure-identity.js';
-import { ON_SINCE, optionOf, switchesIn } from '../../core/defaults.js';
+import { hasDefaultsOf, ON_SINCE, optionOf, switchesIn } from '../../core/defaults.js';
 import { Deployer, versionsRunBy } from '../hosts/deployer.js';
 
 export class Simulation<Parts> {
@@ -73,6 +75,8 @@ export class Simulation<Parts> {
   readonly #judge: TraceListener;
   readonly #endsAt: GoalPredicate | undefined;
   readonly #caveats = new Map<string, Caveat>();
+  readonly #asked = new Map<string, Asked>();
+  readonly #late: LateTurn;
   readonly #output = new OutputHash();
   readonly #realServers = new ServersOfRun(() => this.#kernel.stop());
   readonly #counts = new Map<string, number>();
@@ -129,6 +133,7 @@ export class Simulation<Parts> {
       onKill: (process) => this.#machines.get(process.node)?.died(process, 'machine'),
       ...(scenario.settled === undefined ? {} : { settled: () => scenario.settled?.(this.#stage) }),
     });
+    this.#late = new LateTurn(this.#kernel, run.lateMicros, hasDefaultsOf(run, '0.8'));
     this.#calendar = new SimCalendar(this.#kernel);
     this.#network = new Network(this.#kernel, run.network, scenario.topicOf?.bind(scenario));
     // V8 allocates a function literal that is assigned to a property among the old objects, where it would keep the run alive.
@@ -204,7 +209,9 @@ export class Simulation<Parts> {
           Array.from(this.#machines.values(), ({ clock }) => clock),
           this.#kernel.now(),
         ),
-      caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
+      caveat: (caveat) => void (this.#late.hasBegun || this.#caveats.set(caveat.id, caveat)),
+      asked: (asked) => noteAsked(this.#asked, asked),
+      hasDefaultsOf: (release) => hasDefaultsOf(run, release),
       evenOutNetwork: () => this.#network.evenOut(),
       pointName: (name, machine) => this.#names.add(name, machine),
       option: (name) => optionOf(switches, name),
@@ -257,6 +264,7 @@ export class Simulation<Parts> {
     for (const link of this.#options.heldLinks ?? []) this.#network.links.holdFor(link);
     let ending: Ending;
     let badInput: string | undefined;
+    let refusal: string | undefined;
     this.#rejections.install();
     listenForIgnored((input) => this.#failures.ignored(input));
     try {
@@ -266,6 +274,9 @@ export class Simulation<Parts> {
         ending = await this.#untilEnd();
         badInput = this.#failures.badInput(this.#options.learning !== undefined && this.#invariants.violations.length === 0);
         if (this.#audit !== undefined) await this.#auditWorkload(this.#audit);
+        refusal = this.#failures.refusal;
+        const late = this.#hasPassed() ? await this.#late.take(() => this.#untilEnd()) : undefined;
+        if (late?.kind === 'hung') ending = late;
       } finally {
         this.#kernel.presences.endRun();
         this.#guard.uninstall();
@@ -283,8 +294,12 @@ export class Simulation<Parts> {
       trace: correctCauses(this.#recording?.trace ?? []),
       ...(timeouts && { timeouts }),
       ...(badInput !== undefined && { badInput }),
-      ...(this.#failures.refusal !== undefined && { refusal: this.#failures.refusal }),
+      ...(refusal !== undefined && { refusal }),
     };
+  }
+
+  #hasPassed(): boolean {
+    return this.#phases.current === 'end' && this.#verdict === undefined && this.#invariants.violations.length === 0;
   }
 
   async #auditWorkload(audit: Audit): Promise<void> {
@@ -295,8 +310,15 @@ export class Simulation<Parts> {
     if (this.#phases.current !== 'end') return;
     if (learning !== undefined) {
       learning.ended();
-      return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, () => this.#untilEnd()));
+      const goOn = (): Promise<Ending> => {
+        learning.goesOn();
+        this.#late.drop();
+        return this.#untilEnd();
+      };
+      return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, goOn));
     }
+    const hasActed = this.#plan.hasFired || [...this.#counts.keys()].some((name) => name.startsWith('choice.'));
+    for (const asked of askedFaults(this.#case, hasActed)) this.#stage.asked?.(asked);
     const { caveats, failure } = audit.judge(baseline, this.#plan.hasFired || this.#deployer.hasRestartedHosts);
     for (const caveat of [...caveats, ...this.#deployer.caveats()]) this.#stage.caveat(caveat);
     if (failure !== undefined) this.#decide('crash', failure);
@@ -331,6 +353,8 @@ export class Simulation<Parts> {
       network: this.#network,
       cluster: this.#cluster,
       servers: this.#servers,
+      test: (node) => (this.#mode.isDiscovered && node === this.#scenario.clientName?.(1) ? this.#machines.get(node) : undefined),
+      pausesInCallbacks: this.#case.pausesInCallbacks === true,
       shared: this.#hosts.shared,
       budget: this.#budget,
       // Clients end by themselves, and a host that the scenario is just starting has not gone down.
@@ -345,6 +369,7 @@ export class Simulation<Parts> {
   }
 
   #observe(event: TraceEvent): void {
+    if (!this.#late.shows(event)) return;
     this.#isCut ||= this.#endsAt?.(event) === true;
     if (this.#isCut) return this.#kernel.stop();
     this.#convergence?.observe(event);
@@ -373,7 +398,13 @@ export class Simulation<Parts> {
   }
 
   #asClient(node: NodeId, what: string, program: (platform: Platform) => Promise<void>, done: () => void): void {
-    const machine = this.#machine(node, (platform) => program(platform).then(done), this.#random.fork(`machines/${what}`));
+    const { timeOfDayMicros, lateMicros } = this.#case;
+    const run = (platform: Platform): Promise<void> => {
+      if (timeOfDayMicros !== undefined && this.#machines.size === 1) this.#calendar.setTimeOfDay(timeOfDayMicros);
+      const ended = program(platform).then(done);
+      return lateMicros === undefined ? ended : ended.then(() => this.#late.keep(machine));
+    };
+    const machine = this.#machine(node, run, this.#random.fork(`machines/${what}`));
     machine.boot('start');
   }
 
@@ -389,6 +420,7 @@ export class Simulation<Parts> {
       hardware: on?.hardware,
       hasEventLoop: this.#mode.serversStartedBy === 'scenario',
       clockReadMicros: this.#case.clockReadMicros ?? 0,
+      randomLabel: this.#case.randomLabel,
       kernel: this.#kernel,
       network: this.#network,
       cluster: this.#cluster,
@@ -421,6 +453,7 @@ export class Simulation<Parts> {
   }
 
   #crash(reason: string, thrown?: Thrown): void {
+    if (this.#late.excuses(thrown)) return;
     this.#verdict ??= { verdict: 'crash', reason, thrown };
     this.#kernel.stop();
   }
@@ -453,6 +486,7 @@ export class Simulation<Parts> {
       faults: this.#plan.reports(),
       sometimes: this.#goals.counts(),
       caveats: [...this.#caveats.values(), ...this.#invariants.caveats(), ...this.#names.caveats(), ...this.#tcp.closedPorts.caveats()],
+      asked: [...this.#asked.values()],
       files: this.#recording?.files() ?? new Map(),
       versions: versionsRunBy(this.#machines.values()),
       outputHash: this.#output.digest(),

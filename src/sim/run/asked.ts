@@ -1,0 +1,14 @@
+/** What a simulation has asked for in one run, and whether it has happened. */
+import type { Asked, Case } from '../../core/run.js';
+
+const NO_FAULT =
+  "No fault acted in any run, although the option 'faults' asks for some. Run more seeds, or start the system with sim.host. Faults reach the function of a test only with defaults: '0.8'.";
+
+export const askedFaults = ({ profile }: Case, hasFired: boolean): readonly Asked[] =>
+  profile === 'none' ? [] : [{ id: 'faults', ...(!hasFired && { missing: NO_FAULT }) }];
+
+/** Notes it by its id. What has happened once stays so. */
+export function noteAsked(known: Map<string, Asked>, asked: Asked): void {
+  const before = known.get(asked.id);
+  if (before === undefined || before.missing !== undefined) known.set(asked.id, asked);
+}
