@@ -41,6 +41,8 @@ export interface FailureCause extends FailureRuns {
   readonly acceptedAs?: string;
   /** How many of the accepted runs did not go on to their later checks. */
   readonly cutShort?: number;
+  /** `acceptedAs` is an id of 0.7.0, which names only the place. */
+  readonly isLoose?: true;
 }
 
 /** Failures of one kind: the same system, check and place. */
@@ -197,10 +199,10 @@ export const causeLines = (group: ListedGroup): readonly string[] => [
 export function sharedIdCaveats(kinds: readonly FailureGroup[]): readonly (Caveat & { readonly runs: number })[] {
   const accepted = kinds.flatMap(({ causes = [], place }) => (place === undefined ? [] : causes.filter((cause) => !isOpen(cause))));
   return [...groupedBy(accepted, ({ acceptedAs = '' }) => acceptedAs)]
-    .filter(([, causes]) => causes.length > 1)
+    .filter(([, causes]) => causes.length > 1 || causes.some(({ isLoose }) => isLoose))
     .map(([id, causes]) => ({
       id: `shared-id/${id}`,
-      text: `The accepted id ${id} covers ${causes.length} places. Replace it with those that you accept: ${causes.map((one) => one.id).join(', ')}`,
+      text: `The accepted id ${id} covers ${causes.some(({ isLoose }) => isLoose) ? 'every message of its place' : `${causes.length} places`}. Replace it with those that you accept: ${causes.map((one) => one.id).join(', ')}`,
       runs: Math.max(...causes.map(({ count }) => count), new Set(causes.flatMap(({ seeds }) => seeds)).size),
     }));
 }

@@ -17,7 +17,18 @@ import { having } from './overview/sentences.js';
 import { overviewLines } from './overview/overview-text.js';
 import { plainFailure, plainLog } from './plain-log.js';
 import type { RunReporter, RunReportInput, SpecState } from './reporter.js';
-import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, folded, grouped, printable, timeOfDay } from './text.js';
+import {
+  clockTime,
+  counted,
+  describeFault,
+  describeNetwork,
+  describeStrategy,
+  duration,
+  folded,
+  grouped,
+  printable,
+  timeOfDay,
+} from './text.js';
 import type { Explanation, FaultImpact } from './explanation.js';
 import { describeRollout, upgradeSentence, versionsSentence } from './versions-text.js';
 import { verdictText } from './headline.js';

@@ -62,7 +62,8 @@ export function drawTestFaults(
   return candidates(own).flatMap((fault) => {
     if (!reachesTest(fault) || fault.chooseSteps !== undefined) return [];
     const ofFault = random.fork(fault.id);
-    const isIn = isNamed || profile === 'all' || ((fault.core || profile !== 'calm') && ofFault.fork('in').chance(1, fault.seam === 'disk' ? 8 : 3));
+    const isIn =
+      isNamed || profile === 'all' || ((fault.core || profile !== 'calm') && ofFault.fork('in').chance(1, fault.seam === 'disk' ? 8 : 3));
     if (!isIn) return [];
     // A short function would miss most episodes.
     const isThroughout = fault.seam !== undefined && ofFault.fork('throughout').chance(2, 3);

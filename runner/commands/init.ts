@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { dirname, join, relative, resolve } from 'node:path';
 import type { InferredOptionTypes } from 'yargs';
 import { decodeText, parseJson } from '../../src/text/text-file.js';
-import { unwritten } from '../files/write-whole.js';
+import { OWNER_ONLY, unwritten } from '../files/write-whole.js';
 import { printText } from '../output/print.js';
 import { EXIT } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -193,11 +193,20 @@ async function initRecorded(directory: string, entry: string, tests: string, isS
   const recording = toolCommand('init', ...flagWords('races', recorded.entry), ...flagWords('record', shown));
   const job = recordedRacesJob(recorded.pathInClone, recorded.binaries, recording);
   const next = `${RECORDED_ADVICE}${shown === tests ? '' : MASKED_ADVICE}\n\nTry it`;
-  return `${recorded.summary}\n${await initRaces(directory, recorded, job, next)}\n${recorded.proof}`;
+  return `${recorded.summary}\n${await initRaces(directory, recorded, job, next, OWNER_ONLY)}\n${recorded.proof}`;
 }
 
-/** @param next introduces the commands */
-async function initRaces(directory: string, { path, text, needsPglite, binaries }: FirstRaces, job: Job, next: string): Promise<string> {
+/**
+ * @param next introduces the commands
+ * @param mode of the description
+ */
+async function initRaces(
+  directory: string,
+  { path, text, needsPglite, binaries }: FirstRaces,
+  job: Job,
+  next: string,
+  mode?: number,
+): Promise<string> {
   const installed = packagesOf(directory);
   const project = resolve(directory);
   const advice = path.endsWith('.ts') ? buildAdvice(directory, JSON.stringify(path)) : '';
@@ -206,7 +215,9 @@ async function initRaces(directory: string, { path, text, needsPglite, binaries 
     { path, text },
     { ...workflow, path: relative(project, workflow.path) },
   ];
-  const lines = files.map((file) => `  ${write(join(directory, file.path), file.text)}  ${exact(file.path)}\n`);
+  const lines = files.map(
+    (file) => `  ${write(join(directory, file.path), file.text, file.path === path ? mode : undefined)}  ${exact(file.path)}\n`,
+  );
   const preparation = preparationOf(directory, job, workflow.path, []);
   const commands = [
     ...preparation.commands,
@@ -267,10 +278,10 @@ function manifestOf(folder: string): Manifest {
 }
 
 /** Never replaces a file. Throws UsageError where the folder cannot be written. */
-function write(path: string, text: string): 'written' | 'kept   ' {
+function write(path: string, text: string, mode?: number): 'written' | 'kept   ' {
   try {
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, text, { flag: 'wx' });
+    writeFileSync(path, text, { flag: 'wx', ...(mode !== undefined && { mode }) });
     return 'written';
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST' && existsSync(path)) return 'kept   ';

@@ -9,6 +9,9 @@ import { PLUG_AND_PLAY_TEXT } from '../../src/core/optional-package.js';
 
 export type FileContent = string | Uint8Array | Iterable<string | Uint8Array>;
 
+/** The mode of a file that may hold a password. */
+export const OWNER_ONLY = 0o600;
+
 /** Beside the file, because a rename is atomic only within one file system. */
 const temporaryFor = (path: string): string => join(dirname(path), `.${randomUUID()}.tmp`);
 
@@ -55,10 +58,10 @@ export async function writeWhole(path: string, content: FileContent): Promise<vo
 }
 
 /** Replaces a file of the tool's own, or throws and leaves it as it was. */
-export function writeWholeSync(path: string, text: string): void {
+export function writeWholeSync(path: string, text: string, mode?: number): void {
   const temporary = temporaryFor(path);
   try {
-    writeFileSync(temporary, text, { flush: true });
+    writeFileSync(temporary, text, { flush: true, ...(mode !== undefined && { mode }) });
     renameSync(temporary, path);
   } finally {
     rmSync(temporary, { force: true });

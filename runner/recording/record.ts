@@ -10,7 +10,7 @@ import { appOf, descriptionName, type FirstRaces } from '../commands/init-races.
 import { routesOf } from '../commands/read-routes.js';
 import { installedAt, servicePackages } from '../commands/service-packages.js';
 import { ignoredIn, ignoreInGit } from '../files/git-ignore.js';
-import { unwritten, writeWholeSync } from '../files/write-whole.js';
+import { OWNER_ONLY, unwritten, writeWholeSync } from '../files/write-whole.js';
 import { printText } from '../output/print.js';
 import { describe, type Recording } from './description.js';
 import { type Examples, examplesOf } from './examples.js';
@@ -69,7 +69,7 @@ function writeFiles({ project, target }: Recording, files: Iterable<readonly [pa
   for (const [path, text] of files) {
     try {
       mkdirSync(dirname(join(project, path)), { recursive: true });
-      writeWholeSync(join(project, path), text);
+      writeWholeSync(join(project, path), text, OWNER_ONLY);
     } catch (error) {
       throw unwritten(path, 'file', error);
     }

@@ -1,5 +1,5 @@
 /** A short result of a case, sufficient to decide whether two cases fail in the same way. */
-import { checkIdentity, type FailedCheck } from '../../src/core/failure-identity.js';
+import { checkIdentity, type FailedCheck, placeIdentity } from '../../src/core/failure-identity.js';
 import type { Run, Verdict } from '../../src/core/run.js';
 import { hostsOf } from '../../src/core/scenario-mode.js';
 import { placeOf } from '../../src/node/places/place.js';
@@ -12,6 +12,8 @@ export interface CaseVerdict {
   readonly invariant: string | null;
   /** See `identityOf`. Absent in the files of versions before 0.7.0. */
   readonly identity?: string | undefined;
+  /** The identity that 0.7.0 has stored for the failure, if that is another one. */
+  readonly formerIdentity?: string | undefined;
   readonly signature: string;
   /** Empty if the run did not complete. */
   readonly traceHash: string;
@@ -44,7 +46,18 @@ export function verdictOf(run: Judged, effects = ''): CaseVerdict {
   const { verdict, violations, traceHash, events, simMicros = 0, traceEvents = 0 } = run;
   const end = traceEvents === 0 ? {} : { end: { simMicros, traceEvents } };
   const invariant = violations[0]?.invariant ?? null;
-  return { verdict, invariant, identity: identityOf(run), signature: signatureOf(run), traceHash, events, effects, ...end };
+  const [identity, formerIdentity] = [identityOf(run), identityOf(run, placeIdentity)];
+  return {
+    verdict,
+    invariant,
+    identity,
+    ...(formerIdentity !== identity && { formerIdentity }),
+    signature: signatureOf(run),
+    traceHash,
+    events,
+    effects,
+    ...end,
+  };
 }
 
 /** The verdict of a run that had this horizon, if any. */
@@ -62,18 +75,19 @@ export function failedCheckOf({ verdict, violations: [first], reason = '', throw
 const UNNAMED: readonly string[] = ['assert', 'crash', 'unknown'];
 
 /** Undefined for a pass, and if only its message says what has failed, as for an error with none of the user's code on its stack. */
-export function identityOf(run: FailedRun): string | undefined {
+export function identityOf(run: FailedRun, of = checkIdentity): string | undefined {
   const check = failedCheckOf(run);
   if (run.verdict === 'pass' || (UNNAMED.includes(check.invariant) && (check.place ?? check.finding) === undefined)) return undefined;
-  return checkIdentity(check, run.case === undefined ? [] : hostsOf(run.case));
+  return of(check, run.case === undefined ? [] : hostsOf(run.case));
 }
 
-type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'identity' | 'signature'>;
+type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'identity' | 'formerIdentity' | 'signature'>;
 
 /** The one comparison of failures, for the needs of groups, shrinking, explanations and `replay`. */
 export function failsAlike(one: Failure, other: Failure): boolean {
   if (one.verdict === 'pass' || one.verdict !== other.verdict) return false;
-  if (one.identity !== undefined && other.identity !== undefined) return one.identity === other.identity;
+  if (one.identity !== undefined && other.identity !== undefined)
+    return one.identity === other.identity || one.identity === other.formerIdentity || one.formerIdentity === other.identity;
   const check = one.invariant ?? one.verdict;
   return one.invariant === other.invariant && (!UNNAMED.includes(check) || haveLikeSignatures(check, one.signature, other.signature));
 }

@@ -162,11 +162,20 @@ export async function checkSeeds(
   const { sharedModules } = context;
   const label = hasDefaultsOf(scenario, '0.8') ? sharedModules?.label : undefined;
   const ran: Run[] = [];
-  await prepareHere(scenario, { firstRun: { ...(label !== undefined && { randomLabel: `${label} first` }), ran: (run) => void ran.push(run) } });
+  await prepareHere(scenario, {
+    firstRun: { ...(label !== undefined && { randomLabel: `${label} first` }), ran: (run) => void ran.push(run) },
+  });
   const [first] = ran;
-  const failure = await firstFailingSeed(scenario, seeds, label, { ...options, isSingle: seedVariableOf(environment) !== undefined }, context);
+  const failure = await firstFailingSeed(
+    scenario,
+    seeds,
+    label,
+    { ...options, isSingle: seedVariableOf(environment) !== undefined },
+    context,
+  );
   if (failure !== undefined) {
-    if (first?.verdict !== 'pass' || sharedModules === undefined || ['hang', 'nondeterminism'].includes(failure.run.verdict)) return failure;
+    if (first?.verdict !== 'pass' || sharedModules === undefined || ['hang', 'nondeterminism'].includes(failure.run.verdict))
+      return failure;
     const { run: again } = await runHere(first.case, { scenario, faults: allFaults });
     const isPoisoned = failsAlike(verdictOf(again), verdictOf(failure.run));
     return isPoisoned ? { ...failure, keptState: passedAtFirst(sharedModules, label === undefined) } : failure;

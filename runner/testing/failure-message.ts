@@ -25,12 +25,7 @@ function whichRun({ seed, file, isNearby, isFirst, tried }: SeedFailure): string
  * @param again the command that runs this seed alone.
  * @param details replace those of its assertion.
  */
-export function failureMessage(
-  name: string,
-  failure: SeedFailure,
-  again: string,
-  details?: readonly string[],
-): string {
+export function failureMessage(name: string, failure: SeedFailure, again: string, details?: readonly string[]): string {
   const { run, unrepeated, keptState, trace, shrunk, explanation } = failure;
   const events = plainLog(run, trace, explanation && { explanation });
   const versions = versionsSentence(run);
@@ -38,7 +33,9 @@ export function failureMessage(
   return [
     `${name} fails ${whichRun(failure)} (${verdictText(run)})`,
     '',
-    ...(unrepeated === undefined ? plainFailure(run, details) : [...plainFailure(unrepeated, details), '', `That does not repeat: ${run.reason}.`]),
+    ...(unrepeated === undefined
+      ? plainFailure(run, details)
+      : [...plainFailure(unrepeated, details), '', `That does not repeat: ${run.reason}.`]),
     ...(keptState === undefined ? [] : ['', keptState]),
     ...(versions === undefined ? [] : [`  versions   ${versions}`]),
     ...(upgrade === undefined ? [] : [`  upgrade    ${upgrade}`]),

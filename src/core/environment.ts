@@ -135,12 +135,25 @@ export interface ProgramOptions {
   readonly ports?: Readonly<Record<number, string>>;
 }
 
+/** Learns what the processes of one program load. */
+export interface LoadWatch {
+  loaded(source: string | Uint8Array): void;
+  /** A key of the option `modules`, as the user wrote it. */
+  replaced(name: string): void;
+}
+
+export interface EntryProgram {
+  (process: RunningProcess, watch?: LoadWatch): Promise<number>;
+  /** The packages of which this program declares another release than `current`, and that both load from the same place. */
+  readonly sharedPackages?: (current: EntryProgram) => readonly string[];
+}
+
 export interface Environment {
   /**
    * The program of an entry module. Each process that it is called for runs it from the start, and resolves to its exit code. Throws UsageError for a module
    * that does not exist or compile. Paths are relative to the file that called `called`.
    */
-  program(path: string, options: ProgramOptions, called: (...args: never) => unknown): (process: RunningProcess) => Promise<number>;
+  program(path: string, options: ProgramOptions, called: (...args: never) => unknown): EntryProgram;
   /** Called at the first such use of each process. */
   attach(process: RunningProcess): Provide;
   /** See `Step.site`. */
@@ -154,6 +167,6 @@ export interface Environment {
   readonly placeOf?: (error: Pick<Error, 'stack'>, message?: string) => FailurePlace | undefined;
   /** Undefined unless the error is a failed assertion of a library. */
   readonly assertionOf?: (error: unknown) => FailedAssertion | undefined;
-  /** Call it before a check. The result says afterwards whether the check only makes assertions, so that returning nothing is its success. */
-  readonly watchAssertions?: (check: () => unknown) => (hasFailedBefore: boolean) => boolean;
+  /** Call it before a check. The result says afterwards what it means that the check has returned undefined. */
+  readonly watchAssertions?: (check: () => unknown) => (hasFailedBefore: boolean) => 'holds' | 'missing' | 'unclear';
 }

@@ -1,4 +1,4 @@
-/** The identity of a failure: its check and its place in the user's code. Users store it, so it never changes. */
+/** The identity of a failure: its check, its place in the user's code, and the variable words of its message. Users store it, so it never changes. */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import { messageForm, WORD } from './message-form.js';
@@ -15,10 +15,32 @@ export const withoutHosts = (check: string, hosts: readonly string[]): string =>
 
 export type FailedCheck = Pick<Violation, 'invariant' | 'finding' | 'place' | 'seen'>;
 
-/** A vague place may stand for many checks, as in a loop over rules. Only there does the message count. */
-export function checkIdentity({ invariant, finding, place, seen }: FailedCheck, hosts: readonly string[]): string {
-  const message = place?.isVague === true ? withoutSecrets(seen, () => '0') : '';
-  return shortDigest([withoutHosts(invariant, hosts), finding, place?.id, messageForm(invariant, message, hosts)]);
+const formOf = ({ invariant, seen }: FailedCheck, hosts: readonly string[]): readonly string[] =>
+  messageForm(
+    invariant,
+    withoutSecrets(seen, () => '0'),
+    hosts,
+  );
+
+const identityWith = ({ invariant, finding, place }: FailedCheck, hosts: readonly string[], words: readonly string[]): string =>
+  shortDigest([withoutHosts(invariant, hosts), finding, place?.id, words]);
+
+/** As in 0.7.0, where the message counted only if none of the code at the place had written it. */
+export const placeIdentity = (check: FailedCheck, hosts: readonly string[]): string =>
+  identityWith(check, hosts, check.place?.isVague === true ? formOf(check, hosts) : []);
+
+/** One place may stand for many checks, as in a loop. So the words of a message count, except those that are constant in its code. */
+export function checkIdentity(check: FailedCheck, hosts: readonly string[]): string {
+  const wording = check.place?.wording;
+  if (wording === undefined) return placeIdentity(check, hosts);
+  // An uncaught error has its host and its name before its message.
+  const around = check.invariant === 'crash' ? (/^.*? crashed: .*?: /.exec(check.seen)?.[0] ?? '') : '';
+  const constant = new Set(`${wording} ${around}`.match(WORD)?.flatMap((word) => messageForm('assert', word, hosts)));
+  return identityWith(
+    check,
+    hosts,
+    formOf(check, hosts).filter((word) => !constant.has(word)),
+  );
 }
 
 export const wentPast = (check: string): Caveat => ({

@@ -226,6 +226,8 @@ export interface FailurePlace {
   readonly lines: readonly string[];
   /** None of that code has written the message, so it may pass on those of several checks. */
   readonly isVague?: true;
+  /** The constant parts of the message. Other words in it tell the failures of one place apart. */
+  readonly wording?: string;
 }
 
 /** A value of a workload that a node lacks, has twice, or should not have. */

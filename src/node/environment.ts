@@ -6,7 +6,7 @@ import type tls from 'node:tls';
 import { promisify } from 'node:util';
 import type { Caveat } from '../core/run.js';
 import { Attached } from '../core/attached.js';
-import type { Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
+import type { EntryProgram, Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { NOT_PROVIDED } from '../sim/guard/guard.js';
 import { DISPATCHER } from '../sim/guard/dispatchers.js';
 import { REFUSAL, through } from '../sim/guard/gate.js';
@@ -15,7 +15,8 @@ import { placeOf } from './places/place.js';
 import { isFunctionInCheck } from './inline-arguments.js';
 import { CURRENT_PROCESS } from './process/current-process.js';
 import { NEW_KEYS } from './crypto/new-keys.js';
-import { entryFile } from './loader/entry-file.js';
+import { type EntryFile, entryFile } from './loader/entry-file.js';
+import { sharedPackages } from './loader/shared-packages.js';
 import type { TestFiles } from './fs/test-files.js';
 import { filesOf } from './fs/files.js';
 import { Agents, HTTP_REQUEST, limitRequests, logged, RequestLog, storeHeader, withAgent } from './http/http.js';
@@ -330,12 +331,17 @@ function ownOf(process: RunningProcess): NodeProcess {
   return own;
 }
 
+const entries = new Attached<EntryProgram, EntryFile>();
+
 const programStarter =
   (pinned: Pick<Program, 'version'>): Environment['program'] =>
   (path, options, called) => {
     const file = entryFile(path, options, called);
     const agentsOf = (process: RunningProcess): Agents => Object.assign(ownOf(process), { program: options }).agents;
-    return (process) => runProgram({ entry: file, options, agentsOf, ...pinned }, process);
+    const run: EntryProgram = (process, watch) => runProgram({ entry: file, options, agentsOf, watch, ...pinned }, process);
+    const sharedWith = (current: EntryProgram): readonly string[] => sharedPackages(file, entries.get(current) ?? file);
+    entries.set(run, file);
+    return Object.assign(run, { sharedPackages: sharedWith });
   };
 
 export const nodeEnvironment: Environment = {

@@ -3,7 +3,7 @@ import type http from 'node:http';
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
-import type { ProgramOptions, RunningProcess } from '../core/environment.js';
+import type { LoadWatch, ProgramOptions, RunningProcess } from '../core/environment.js';
 import type { HostOptions } from '../core/hosts.js';
 import { noteSecrets } from '../core/secrets/known-secrets.js';
 import { refuseIfUninstalled } from './broken-installation.js';
@@ -41,6 +41,7 @@ export interface Program {
   readonly options: ProgramOptions & Pick<HostOptions, 'callable'>;
   /** Replaces `process.version`. */
   readonly version?: string;
+  readonly watch?: LoadWatch | undefined;
   /** Called once for each process and thread. */
   readonly agentsOf: (running: RunningProcess) => Agents;
 }
@@ -108,7 +109,11 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
       // The root of a workspace is no package of the project.
       if (!isWithin(project.places.root, folder)) mount(running, project.places.seen(folder), project.files.package(folder));
     },
-    reads: (file, source) => noteRead(running, file, source),
+    reads(file, source) {
+      noteRead(running, file, source);
+      program.watch?.loaded(source);
+    },
+    replaces: (key) => program.watch?.replaced(entry.written.get(key) ?? key),
     evaluates() {
       countModule();
       patches.expectMore();

@@ -9,6 +9,7 @@ import { decodeText } from '../text/text-file.js';
 import type { RacesDefinition } from './definition.js';
 import type { RequestFacts } from './observation.js';
 import type { Store } from './stores/store.js';
+import { noteInput } from '../node/real-inputs.js';
 
 interface DataFile {
   readonly host: string;
@@ -67,6 +68,7 @@ export class RequestData {
       throw new UsageError(`'data' of '${name}': '${unknown}' is no host with postgres(), mysql() or mongodb(); name one from 'hosts'`);
     const read = (file: string): string => {
       try {
+        noteInput(resolve(this.#directory, file));
         return loading(() => decodeText(readFileSync(resolve(this.#directory, file))));
       } catch (error) {
         throw new UsageError(`'data' of '${name}': cannot read '${file}': ${messageOf(error)}; paths are relative to the description`);

@@ -26,6 +26,8 @@ export interface Discovery {
   readonly upgraded: readonly NodeId[];
   /** Whether the function calls `sim.rollOut`. */
   readonly callsRollOut: boolean;
+  /** When hosts with a previous version handled requests, from the start of the chaos phase. */
+  readonly requestMicros: readonly Micros[];
   readonly goals: readonly string[];
   readonly offers: readonly Capability[];
   /** Whether hosts send single messages, and not only bytes over connections. */
@@ -41,6 +43,7 @@ const ALWAYS_OFFERED: readonly Capability[] = ['schedule', 'clock', 'simulation'
 /** Which events show that a simulation uses something that faults can act on. */
 const SHOWN_BY: Readonly<Record<string, Capability>> = { send: 'network', disk: 'disk', database: 'database', service: 'service' };
 const LATENCY_MICROS: Micros = 500;
+const REQUESTS_MAX = 1_000;
 const CHAOS_MICROS: Micros = 3_600_000_000;
 
 /** Long enough for a few timers and requests. Longer timers are mostly timeouts, which a test runner would not live to see either. */
@@ -93,6 +96,8 @@ export async function discover(
   const outside = new Set<NodeId>();
   const ended = new Set<NodeId>();
   const stopped = new Set<NodeId>();
+  const versioned = new Set<NodeId>();
+  const requestMicros: Micros[] = [];
   const goals = new Set<string>();
   const offers = new Set<Capability>(ALWAYS_OFFERED);
   const timeoutMicros = simulation.convergenceMicros;
@@ -116,6 +121,8 @@ export async function discover(
     if (body.type === 'handle' && outside.has(node)) offers.add('service');
     if (body.type === 'send' && 'port' in body) offers.add('connections');
     if (body.type === 'handle' && 'pid' in body && 'transaction' in body) offers.add('postgres');
+    if (body.type === 'boot' && 'version' in body) versioned.add(node);
+    if (body.type === 'handle' && versioned.has(node) && requestMicros.length < REQUESTS_MAX) requestMicros.push(at - chaosAt);
     if (body.type === 'rollout.call') callsRollOut = true;
     if (body.type === 'stop') stopped.add(node);
     if (body.type === 'exit' && node !== TEST_HOST && !stopped.has(node) && !repeating.has(node)) ended.add(node);
@@ -156,6 +163,7 @@ export async function discover(
     outside: [...outside],
     upgraded: Object.entries(result.versions ?? {}).flatMap(([node, [first]]) => (first === 'current' ? [node] : [])),
     callsRollOut,
+    requestMicros,
     goals: [...goals].sort(),
     offers: [...offers],
     sendsDatagrams,

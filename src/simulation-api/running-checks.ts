@@ -61,6 +61,13 @@ const falsyResult = (name: string, seen: unknown): Caveat => ({
   text: `The invariant '${name}' returned ${String(seen)}, which counts as holding. To fail, return false or a string.`,
 });
 
+const ONLY_ASSERTS = 'If the function that it calls only makes assertions, do not return its result';
+
+const unclearResult = (name: string): Caveat => ({
+  id: `unclear-result/${name}`,
+  text: `The check '${name}' returned undefined after an assertion, which counts as holding. If it looks for a value, return a boolean. ${ONLY_ASSERTS}.`,
+});
+
 const EMPTY_HISTORY: Caveat = {
   id: 'empty-history',
   text: 'No operation of a history succeeded, so it checked nothing. If that is so in every run, find out why the clients fail.',
@@ -176,7 +183,7 @@ export class Checks {
     const isRetried = (error: unknown): boolean => error instanceof NotReadyError || library?.assertionOf?.(error) !== undefined;
     for (;;) {
       const [begun, since] = [clock.monotonicMicros(), this.#stage.quietSinceMicros()];
-      const onlyAsserts = library?.watchAssertions?.(check);
+      const meaningOfNothing = library?.watchAssertions?.(check);
       const result = attempt(check, isRetried);
       const returned = isPromise(result) ? await result : result;
       const error = returned instanceof Retried ? returned.error : undefined;
@@ -186,7 +193,10 @@ export class Checks {
       // Without an earlier complaint, undefined is more likely a misspelled field or a missing `return`.
       const hasNoComplaintLeft = hasComplained && (seen === undefined || seen === null);
       const isInline = (): boolean => String(check).includes(String(seen));
-      const haveAssertionsHeld = seen === undefined && onlyAsserts?.(hasAsserted) === true;
+      const meaning = seen === undefined ? meaningOfNothing?.(hasAsserted) : undefined;
+      const isTrusted = meaning === 'unclear' && this.#stage.hasDefaultsOf?.('0.8') !== true;
+      if (isTrusted) this.#stage.caveat(unclearResult(name));
+      const haveAssertionsHeld = meaning === 'holds' || isTrusted;
       if (hasNoComplaintLeft || haveAssertionsHeld || (typeof seen !== 'string' && this.#holds('eventually', name, seen, isInline))) {
         this.#waits.delete(wait);
         return this.#stage.held?.(name, 1);
@@ -199,7 +209,9 @@ export class Checks {
         this.#fail(
           name,
           message,
-          typeof seen === 'string' ? seen : `it did not happen${seen === false ? '' : `; the check returned ${String(seen)}`}`,
+          typeof seen === 'string'
+            ? seen
+            : `it did not happen${seen === false ? '' : `; the check returned ${String(seen)}`}${meaning === 'unclear' ? `. ${ONLY_ASSERTS}` : ''}`,
           { ...this.#located(assertion === undefined ? call : (error ?? call), seen), isTimeout: true },
         );
         throw new AssertionFailed(message);
@@ -321,8 +333,9 @@ export class Checks {
   /** Promises, functions and empty results of queries are truthy, whatever they say. */
   #holds(method: string, name: string, condition: unknown, isInline = this.#isFunctionInCheck): boolean {
     if (isPromise(condition)) this.#refuse(`sim.${method} got a promise for '${name}'; await it first`);
-    // A function from elsewhere may be tested for its existence, as the one that releases a lock is.
-    if (isPredicate(condition) && isInline()) this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
+    // With older defaults, a function from elsewhere may be tested for its existence, as the one that releases a lock is.
+    const isRefused = this.#stage.hasDefaultsOf?.('0.8') === true ? typeof condition === 'function' : isPredicate(condition) && isInline();
+    if (isRefused) this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
     if (typeof condition === 'function')
       this.#stage.caveat({
         id: `function/${method}`,

@@ -67,7 +67,11 @@ export interface SimHost<T> extends Omit<HostHandle<T>, 'restart'> {
    * Starts another program with the same name, address and disk, after a graceful shutdown if the host runs. Resolves when the old process
    * has ended. Later restarts keep the new program. Throws UsageError for a file that does not exist.
    */
-  restart(version: string | HostProgram<unknown> | HostVersion, options?: ProgramOptions): Promise<void>;
+  // The result is always a promise. As a conditional type, it lets a `HostHandle` stand for a `SimHost`.
+  restart<Version extends string | HostProgram<unknown> | HostVersion>(
+    version: Version,
+    options?: ProgramOptions,
+  ): Version extends undefined ? void : Promise<void>;
   /** Starts the program again. Does nothing while it runs. */
   restart(): void;
 }

@@ -12,7 +12,7 @@ import { statedChecks, statedGoal } from './checks.js';
 import { discover, type Discovery, firstLatencyOf } from './discovery.js';
 import { idOf } from './id.js';
 import { topicOfMessage } from './host-context.js';
-import { hostStarter } from './host-starter.js';
+import { hostStarter, type ProgramReports } from './host-starter.js';
 import { addedMicros, NO_PACE } from './pace.js';
 import { repeatingRandom } from './repeating-random.js';
 import { micros, type Sim, type SimulationOptions, type SimulationProgram } from './sim.js';
@@ -40,6 +40,8 @@ const UNSEEN_PREVIOUS: Caveat = {
   id: 'never-checked/previous',
   text: "No seed has a rollout, because no host with the option 'previous' ran in the first run without faults. Start one in every run.",
 };
+
+const NO_ROLLOUT = 'No seed has a rollout, since some test only the current version. Run more seeds.';
 
 const EVENTUALLY_OPTIONS: OptionNames<Parameters<Sim['eventually']>[2]> = { withinMs: true, intervalMs: true };
 
@@ -121,6 +123,7 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     outside: [],
     upgraded: [],
     callsRollOut: false,
+    requestMicros: [],
     goals: [],
     offers: [],
     sendsDatagrams: true,
@@ -152,7 +155,13 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
       started.set(node, { handle, options: given });
     };
     const onAssertion = stage.option?.('failsOnHandlerAssertion') === true ? (error: Error) => running.thrown(error) : undefined;
-    const host = hostStarter(stage.hosts, scenario.environment, callers, onStart, onAssertion);
+    const atEnd: (() => void)[] = [];
+    const reports: ProgramReports = {
+      asked: (asked) => stage.asked?.(asked),
+      caveat: (caveat) => stage.caveat(caveat),
+      atEnd: (callback) => void atEnd.push(callback),
+    };
+    const host = hostStarter(stage.hosts, scenario.environment, callers, onStart, onAssertion, reports);
     const sim = simOf(platform, stage, running, callers, host);
     const returned: unknown = await stage.parts.program(sim);
     if (driver !== undefined) await driver.run({ sim, checks: running, stage, started }, returned);
@@ -160,6 +169,9 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     if (discovery.upgraded.length === 0 && hasPrevious) stage.caveat(UNSEEN_PREVIOUS);
     if (discovery.upgraded.length === 0 && !hasPrevious && (discovery.callsRollOut || this?.rollouts !== undefined))
       reportIgnored([nothingToRollOut(owner, discovery.callsRollOut ? 'sim.rollOut()' : 'rollouts', "the option 'previous' of a host")]);
+    if (discovery.upgraded.length > 0 && this?.rollouts?.length !== 0)
+      stage.asked?.({ id: 'rollout', ...(stage.rollout === undefined && { missing: NO_ROLLOUT }) });
+    for (const callback of atEnd) callback();
     running.ended();
   }
 
@@ -184,7 +196,9 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
       return driver?.chaosMicros ?? chaosLengths(discovery.micros);
     },
     chaosMicrosOn(network, quantumMicros) {
-      return driver?.chaosMicros ?? chaosLengths(discovery.micros + addedMicros(discovery.pace, network, quantumMicros, firstLatencyOf(this)));
+      return (
+        driver?.chaosMicros ?? chaosLengths(discovery.micros + addedMicros(discovery.pace, network, quantumMicros, firstLatencyOf(this)))
+      );
     },
     parts: { program: program as SimulationProgram },
     ...(driver && { leadsPhases: true }),
@@ -214,7 +228,11 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
       const { upgraded: hosts, callsRollOut } = discovery;
       if (hosts.length === 0) return undefined;
       const workMicros = operations.length === 0 ? discovery.micros : Math.max(...operations.map(({ atMicros }) => atMicros));
-      const rollout = drawRollout(random.fork('upgrade'), { kinds: rolloutKindsIn(owner, this.rollouts), hosts, workMicros });
+      // A function may wait for most of its time, before or after its requests.
+      const followsRequests = operations.length === 0 && !callsRollOut && random.fork('after a request').chance(1, 2);
+      const requests = followsRequests ? discovery.requestMicros.map((atMicros) => ({ atMicros })) : [];
+      const kinds = rolloutKindsIn(owner, this.rollouts);
+      const rollout = drawRollout(random.fork('upgrade'), { kinds, hosts, workMicros, operations: requests });
       if (rollout === undefined || !callsRollOut) return rollout;
       return { ...rollout, awaitsCall: true, atMicros: random.fork('delay').between(0, Math.floor(rollout.gapMicros / 2)) };
     },

@@ -57,7 +57,7 @@ function codeIn(project: string, loaded: readonly string[] = []): readonly Sourc
   return [...new Set([...sources, ...loaded])].map((path) => (isWithin(path, project) ? textAt(project, path) : placeless(path)));
 }
 
-function withoutOwnVersion({ name, text }: SourceText): SourceText {
+export function withoutOwnVersion({ name, text }: SourceText): SourceText {
   if (basename(name) !== 'package.json') return { name, text };
   try {
     // Package managers also sort and indent the file.

@@ -131,7 +131,8 @@ function* world(run: Case, scenario: Scenario): Iterable<CasePart> {
   }
   if (clockReadMicros > 0)
     yield { kind: 'grid', what: `${duration(clockReadMicros)} for each read of a clock`, without: { ...run, clockReadMicros: 0 } };
-  if (timeOfDayMicros > 0) yield { kind: 'grid', what: `a start at ${timeOfDay(timeOfDayMicros)}`, without: { ...run, timeOfDayMicros: 0 } };
+  if (timeOfDayMicros > 0)
+    yield { kind: 'grid', what: `a start at ${timeOfDay(timeOfDayMicros)}`, without: { ...run, timeOfDayMicros: 0 } };
   if (quietMicros > 0) yield { kind: 'grid', what: `a quiet time of ${duration(quietMicros)}`, without: { ...run, quietMicros: 0 } };
   if (strategy.kind !== 'fifo')
     yield { kind: 'schedule', what: `schedule ${describeStrategy(strategy)}`, without: { ...run, strategy: { kind: 'fifo' } } };

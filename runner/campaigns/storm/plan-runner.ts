@@ -13,6 +13,7 @@ import { caseAt, isSampled, type Plan, runAt, runsOf } from './plan.js';
 import { afterCheck, resultOf, type SeedResult } from './seed-result.js';
 import type { BatchAnswer, BatchOrder } from './storm-worker.js';
 import type { StormOptions, Stopped } from './storm-options.js';
+import { adoptInputs } from '../../../src/node/real-inputs.js';
 
 /** Results of some runs of a batch, before their determinism checks. */
 interface Ran {
@@ -199,6 +200,7 @@ class PlanRunner {
     if (attempt.kind === 'died') return attempt;
     const { answer } = attempt;
     if (answer.kind === 'refused') throw new UsageError(answer.reason);
+    adoptInputs(answer.inputs);
     if (answer.codeCounts !== undefined) this.#options.onCodeCounts?.(answer.codeCounts);
     return { kind: 'answered', answer };
   }

@@ -10,6 +10,7 @@ import { goingPast } from '../../cases/case.js';
 import { CASE_SCHEMA } from '../../cases/case-file.js';
 import { caseAt, type Plan, SEED_SCHEMA } from './plan.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';
+import { placeIdentity } from '../../../src/core/failure-identity.js';
 import { failedCheckOf, identityOf } from '../../runs/case-verdict.js';
 import { messageOf, signatureOf } from '../../runs/signature.js';
 import { formKindOf, kindOfSignature } from './causes/kind.js';
@@ -33,7 +34,7 @@ export interface SeedResult {
   /** See `causes/kind.ts`. Absent before 0.6.0. */
   readonly kind?: string | undefined;
   /** Its kind in 0.6.0, and the lines of its place. Absent if it has no place. */
-  readonly placed?: { readonly formerKind: string; readonly lines: readonly string[] } | undefined;
+  readonly placed?: { readonly formerKind: string; readonly placeKind?: string | undefined; readonly lines: readonly string[] } | undefined;
   readonly identity?: string | undefined;
   /** See `Case.past`. Only a rerun has it. */
   readonly past?: readonly string[] | undefined;
@@ -78,7 +79,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   signature: z.string().nullable(),
   message: z.string().optional(),
   kind: z.string().optional(),
-  placed: z.strictObject({ formerKind: z.string(), lines: z.array(z.string()).readonly() }).optional(),
+  placed: z.strictObject({ formerKind: z.string(), placeKind: z.string().optional(), lines: z.array(z.string()).readonly() }).optional(),
   identity: z.string().optional(),
   past: z.array(z.string()).readonly().optional(),
   invariant: z
@@ -129,8 +130,9 @@ function failureOf(run: Run): Pick<SeedResult, 'message' | 'kind' | 'placed' | '
   const formerKind = formKindOf(run);
   const identity = identityOf(run);
   const { place } = failedCheckOf(run);
-  const placed = place && { formerKind, lines: place.lines };
-  const kind = place && identity ? formerKind.slice(0, -identity.length) + identity : formerKind;
+  const kindOf = (id: string | undefined): string => (place && id ? formerKind.slice(0, -id.length) + id : formerKind);
+  const [kind, placeKind] = [kindOf(identity), kindOf(identityOf(run, placeIdentity))];
+  const placed = place && { formerKind, ...(placeKind !== kind && { placeKind }), lines: place.lines };
   return { message: messageOf(run), kind, placed, identity };
 }
 

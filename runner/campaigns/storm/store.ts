@@ -21,6 +21,7 @@ import type { ProjectDigests } from '../queue/code.js';
 import type { Caveat } from '../../../src/core/run.js';
 import { restored } from '../../../src/core/secrets/references.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
+import { InputRecord } from '../../files/input-record.js';
 
 const VERSION = 2;
 const RESULTS = 'results.jsonl';
@@ -53,6 +54,8 @@ export class Store {
   origin: Origin | undefined;
   /** Of a resumed storm. */
   hashVersion: Plan['hashVersion'];
+  /** Undefined for built-in scenarios, and for a storm from before 0.8.0. */
+  #inputs: InputRecord | undefined;
   #descriptor: number | undefined;
 
   private constructor(folder: string) {
@@ -60,7 +63,7 @@ export class Store {
   }
 
   /** Begins a storm in a folder. Throws UsageError when the folder already has a storm or cannot be written. */
-  static async begin(folder: string, plan: Plan, digests: ProjectDigests): Promise<Store> {
+  static async begin(folder: string, plan: Plan, digests: ProjectDigests, project?: string): Promise<Store> {
     const store = new Store(folder);
     if (await exists(store.path('storm.json'))) {
       throw new UsageError(`--out: '${folder}' already has the results of a storm; continue it with --resume, or name another directory`);
@@ -70,6 +73,8 @@ export class Store {
     try {
       await mkdir(folder, { recursive: true });
       store.#descriptor = openSync(store.path(RESULTS), 'w');
+      store.#inputs = project === undefined ? undefined : new InputRecord(folder, project);
+      store.#inputs?.begin();
       // Last, because a folder with it counts as a storm.
       await writeWhole(store.path('storm.json'), `${JSON.stringify(header)}\n`);
     } catch (error) {
@@ -79,7 +84,13 @@ export class Store {
   }
 
   /** Continues a storm; `onBatch` gets each stored batch. Throws UsageError when plan or sources differ, or the folder is damaged. */
-  static async resume(folder: string, plan: Plan, digests: ProjectDigests, onBatch: (batch: StoredBatch) => void): Promise<Store> {
+  static async resume(
+    folder: string,
+    plan: Plan,
+    digests: ProjectDigests,
+    onBatch: (batch: StoredBatch) => void,
+    project?: string,
+  ): Promise<Store> {
     const store = new Store(folder);
     if (!(await exists(store.path('storm.json')))) {
       throw new UsageError(`--resume: '${folder}' has no storm; leave --resume out to begin one`);
@@ -93,7 +104,12 @@ export class Store {
     }
     store.origin = stored.origin;
     store.hashVersion = stored.plan.hashVersion;
-    store.caveat = changeOf(folder, stored, digests) ?? upgradeSince(stored.origin);
+    const inputs = project === undefined ? undefined : new InputRecord(folder, project);
+    store.#inputs = inputs?.exists === true ? inputs : undefined;
+    const upgrade = upgradeSince(stored.origin);
+    store.caveat =
+      (store.#inputs === undefined ? changeOf(folder, stored, digests) : changeOfInputs(folder, store.#inputs, upgrade !== undefined)) ??
+      upgrade;
     const whole = await readBatches(folder, plan, onBatch);
     const results = store.path(RESULTS);
     try {
@@ -127,6 +143,7 @@ export class Store {
   append(results: readonly SeedResult[], visits: readonly Visits[], examination?: Examination): void {
     const descriptor = this.#descriptor;
     if (descriptor === undefined) throw new Error('the store is closed');
+    this.#inputs?.update();
     const line = Buffer.from(`${JSON.stringify({ results: storedData(results), visits, examination })}\n`);
     const { size } = fstatSync(descriptor);
     try {
@@ -148,7 +165,22 @@ export class Store {
   }
 }
 
-/** Throws UsageError if the sources have changed. An upgrade of kelpie-dst may change any entry of a lock file, so that is only a caveat. */
+const changedPackages = (what: string): Caveat => ({
+  id: 'resumed-after-change',
+  text: `The project's ${what} have changed since the storm began. Unless you have only upgraded kelpie-dst, its earlier results are outdated: begin a new storm.`,
+});
+
+/** Throws UsageError if something has changed that an upgrade of kelpie-dst does not explain. */
+function changeOfInputs(folder: string, inputs: InputRecord, isUpgraded: boolean): Caveat | undefined {
+  const change = inputs.resume();
+  if (change === undefined) return undefined;
+  if (change.isOfPackages && isUpgraded) return changedPackages('packages');
+  throw new UsageError(
+    `--resume: ${change.what} has changed since the storm in '${folder}' began, so its results are outdated; begin a new storm in another directory`,
+  );
+}
+
+/** For a storm without a record of inputs. Throws UsageError if the sources have changed. An upgrade of kelpie-dst may change any entry of a lock file, so that is only a caveat. */
 function changeOf(folder: string, stored: ProjectDigests, now: ProjectDigests): Caveat | undefined {
   if (stored.sources !== undefined && stored.sources !== now.sources) {
     throw new UsageError(
@@ -156,11 +188,7 @@ function changeOf(folder: string, stored: ProjectDigests, now: ProjectDigests): 
     );
   }
   if (stored.code === undefined || stored.code === now.code) return undefined;
-  const what = stored.sources === undefined ? 'source or lock files' : 'packages';
-  return {
-    id: 'resumed-after-change',
-    text: `The project's ${what} have changed since the storm began. Unless you have only upgraded kelpie-dst, its earlier results are outdated: begin a new storm.`,
-  };
+  return changedPackages(stored.sources === undefined ? 'source or lock files' : 'packages');
 }
 
 function upgradeSince(begun: Origin | undefined): Caveat | undefined {

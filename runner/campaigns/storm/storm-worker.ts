@@ -15,6 +15,7 @@ import { StepWatch } from './step-coverage.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import { modeOf } from '../../../src/core/scenario-mode.js';
 import type { Counts } from '../../coverage/counts.js';
+import { type RealInputs, takeInputs } from '../../../src/node/real-inputs.js';
 
 export interface BatchOrder {
   readonly plan: Plan;
@@ -36,6 +37,7 @@ export type BatchAnswer =
       readonly visits: readonly PackedVisits[];
       readonly signals: ReadonlyMap<number, Signal>;
       readonly codeCounts: Counts | undefined;
+      readonly inputs: RealInputs;
     }
   /** The catalogue does not have all parts of the plan. */
   | { readonly kind: 'refused'; readonly reason: string };
@@ -95,5 +97,5 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
       tried: means.tried(simulated.run),
     });
   }
-  return { kind: 'done', results, visits: visits.packed(), signals, codeCounts: await coverage?.takeCounts() };
+  return { kind: 'done', results, visits: visits.packed(), signals, inputs: takeInputs(), codeCounts: await coverage?.takeCounts() };
 }

@@ -139,7 +139,12 @@ export class Tally {
     const untried = this.#tried.size === 0 ? undefined : untriedOf(scenarios, this.#tried);
     const goals = [...scenarios.flatMap((one) => Object.keys(one.sometimes ?? {})), ...this.#reached.keys(), ...this.#missed];
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
-    const caveats = [...this.#caveats.all(), ...this.#idle.caveats(scenarios), ...this.#unmet.caveats().map(({ id, text, runs }) => ({ id, text, runs })), ...sharedIdCaveats(kinds)];
+    const caveats = [
+      ...this.#caveats.all(),
+      ...this.#idle.caveats(scenarios),
+      ...this.#unmet.caveats().map(({ id, text, runs }) => ({ id, text, runs })),
+      ...sharedIdCaveats(kinds),
+    ];
     const steps = this.#steps.figures();
     const needsPass = (id: string): boolean => scenarios.some((one) => one.id === id && optionOf(one, 'needsPassingRun') === true);
     const withoutPass = ran.filter(({ id, seeds, failed }) => seeds > 0 && failed === seeds && needsPass(id)).map(({ id }) => id);

@@ -7,7 +7,7 @@ import { isRacesScenario } from '../../../src/races/scenario.js';
 import { redisAddress } from '../../campaigns/queue/redis-address.js';
 import { Reporting } from '../../campaigns/races/reporting.js';
 import { Resumable } from '../../campaigns/races/resuming/resumable.js';
-import { type Identity, identityOf } from '../../campaigns/races/sharing/identity.js';
+import { type Identity, identityOf, settingsOf } from '../../campaigns/races/sharing/identity.js';
 import type { QueuedSearch } from '../../campaigns/races/sharing/queued-search.js';
 import { removeShard } from '../../campaigns/races/sharing/shard-file.js';
 import { Shard } from '../../campaigns/races/sharing/shard.js';
@@ -43,7 +43,7 @@ export async function open(request: Request): Promise<Opened> {
 
 async function resumableOf({ args, settings, out }: Request, file: string): Promise<Resumable | undefined> {
   if (args.queue !== undefined || (args.budget === undefined && !args.resume)) return undefined;
-  const identity = { ...(await identityOf(file, settings)), '--shard': args.shard ?? 'unset', 'Node.js': process.version };
+  const identity = { ...(await settingsOf(file, settings)), '--shard': args.shard ?? 'unset', 'Node.js': process.version };
   return new Resumable({ file, out, identity, root: repositoryOf(projectFolder(dirname(resolve(file)))).installIn }, args.resume);
 }
 

@@ -66,8 +66,9 @@ export async function beginOrResume(joined: Joined): Promise<Begun> {
 
 async function storeOf(args: StormArguments, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<Store | undefined> {
   if (args.out !== undefined) {
-    const digests = plan.modules === undefined ? {} : projectDigests(projectFolder(process.cwd()));
-    return args.resume ? Store.resume(args.out, plan, digests, onBatch) : Store.begin(args.out, plan, digests);
+    const project = plan.modules === undefined ? undefined : projectFolder(process.cwd());
+    const digests = project === undefined ? {} : projectDigests(project);
+    return args.resume ? Store.resume(args.out, plan, digests, onBatch, project) : Store.begin(args.out, plan, digests, project);
   }
   if (args.resume) throw new UsageError('--resume continues the storm in a directory; name it with --out');
   return undefined;

@@ -75,6 +75,9 @@ export class KeptState {
 
   /** What is known to outlive runs. */
   named(): readonly string[] {
-    return [...pools, ...intervals, ...(this.#hasClosed ? ['sockets or servers, which were closed after their run'] : [])].slice(0, NAMED_MAX);
+    return [...pools, ...intervals, ...(this.#hasClosed ? ['sockets or servers, which were closed after their run'] : [])].slice(
+      0,
+      NAMED_MAX,
+    );
   }
 }

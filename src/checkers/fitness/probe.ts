@@ -22,7 +22,14 @@ export interface ProbeDesign {
 /** For operations that users have written, which may vary from round to round. */
 export const USER_PROBE: ProbeDesign = { name: 'an operation', roundsBefore: 3, margins: { micros: 10_000 }, recoveryMicros: 30 * SECOND };
 
-export type Round = () => Promise<Figures>;
+/** With the figures of each kind of operation, since slow writes would hide slower reads in one mean. */
+export type RoundFigures = Figures & { readonly kinds?: ReadonlyMap<string, Figures> };
+export type Round = () => Promise<RoundFigures>;
+
+type ProbeStage = Pick<Stage<unknown>, 'evenOutNetwork' | 'caveat' | 'asked' | 'hasDefaultsOf'>;
+
+/** One kind has fewer operations than a round, and so varies more. Older defaults allow it this many times the margin. */
+const OLDER_MARGINS = 5;
 
 const PAUSE_MICROS_FIRST: Micros = SECOND / 4;
 const PAUSE_MICROS_MAX: Micros = 4 * SECOND;
@@ -41,10 +48,12 @@ const isEmpty = (figures: Figures): boolean => Object.keys(figures).length === 0
 
 export class Probe {
   readonly #design: ProbeDesign;
-  readonly #stage: Pick<Stage<unknown>, 'evenOutNetwork' | 'caveat'>;
+  readonly #stage: ProbeStage;
   #before: Figures | undefined;
+  /** The time of each kind that has succeeded. */
+  readonly #kindsBefore = new Map<string, Figures>();
 
-  constructor(design: ProbeDesign, stage: Pick<Stage<unknown>, 'evenOutNetwork' | 'caveat'>) {
+  constructor(design: ProbeDesign, stage: ProbeStage) {
     this.#design = design;
     this.#stage = stage;
   }
@@ -53,8 +62,17 @@ export class Probe {
   async measureBefore(round: Round, warmUp?: () => Promise<unknown>): Promise<void> {
     const restore = this.#stage.evenOutNetwork?.();
     await warmUp?.();
-    let worst = await round();
-    for (let rounds = 1; rounds < this.#design.roundsBefore; rounds++) worst = worstFigures(worst, await round());
+    let worst: Figures = {};
+    for (let rounds = 0; rounds < this.#design.roundsBefore; rounds++) {
+      const { kinds = [], ...figures } = await round();
+      worst = rounds === 0 ? figures : worstFigures(worst, figures);
+      for (const [kind, { micros, successPercent }] of kinds) {
+        const missing = `The check 'as-good-as-before' never compared '${kind}', which failed before the faults. Find out why it fails.`;
+        const hasSucceeded = micros !== undefined && successPercent !== 0;
+        this.#stage.asked?.({ id: `as-good-as-before/${kind}`, ...(!hasSucceeded && { missing }) });
+        if (hasSucceeded) this.#kindsBefore.set(kind, worstFigures({ micros }, this.#kindsBefore.get(kind) ?? {}));
+      }
+    }
     restore?.();
     if (isEmpty(worst)) this.#stage.caveat(NO_CALLS);
     else if (worst.successPercent === 0) this.#stage.caveat(NOTHING_TO_COMPARE);
@@ -73,16 +91,34 @@ export class Probe {
     const limits = limitsAfter(before, margins);
     const restore = this.#stage.evenOutNetwork?.();
     const untilMicros = clock.monotonicMicros() + recoveryMicros;
+    const kindMargins = { micros: (margins.micros ?? 0) * (this.#stage.hasDefaultsOf?.('0.8') === true ? 1 : OLDER_MARGINS) };
+    /** The kinds that have been too slow in every round so far. */
+    const slow = new Map<string, Pick<MeasurementEvent, 'before' | 'after' | 'limits'>>();
+    const recovered = new Set<string>();
     let after: Figures | undefined;
     for (let pause = PAUSE_MICROS_FIRST; ; pause = Math.min(2 * pause, PAUSE_MICROS_MAX)) {
       const isLast = clock.monotonicMicros() >= untilMicros;
-      const figures = await round();
+      const { kinds = [], ...figures } = await round();
       if (!isEmpty(figures)) after = figures;
-      if (isLast || (after !== undefined && exceededFigure(after, limits) === undefined)) {
+      for (const [kind, { micros, successPercent }] of kinds) {
+        const first = this.#kindsBefore.get(kind);
+        if (first === undefined || micros === undefined || successPercent === 0 || recovered.has(kind)) continue;
+        const compared = { before: first, after: { micros }, limits: limitsAfter(first, kindMargins) };
+        if (exceededFigure(compared.after, compared.limits) !== undefined) slow.set(kind, compared);
+        else {
+          slow.delete(kind);
+          recovered.add(kind);
+        }
+      }
+      if (isLast || (after !== undefined && slow.size === 0 && exceededFigure(after, limits) === undefined)) {
         restore?.();
         if (after === undefined) return this.#stage.caveat(NO_CALLS);
         const when = typeof occasion === 'string' ? occasion : occasion();
-        return tracer.emit({ type: 'fitness.measured', probe: name, when, before, after, limits } satisfies MeasurementEvent);
+        tracer.emit({ type: 'fitness.measured', probe: name, when, before, after, limits } satisfies MeasurementEvent);
+        if (exceededFigure(after, limits) !== undefined) return;
+        for (const [kind, compared] of slow)
+          tracer.emit({ type: 'fitness.measured', probe: `'${kind}'`, when, ...compared } satisfies MeasurementEvent);
+        return;
       }
       await clock.sleep(pause);
     }
@@ -95,23 +131,38 @@ export class Tally {
   #operations = 0;
   #successes = 0;
   #totalMicros: Micros = 0;
+  readonly #kinds = new Map<string, Tally>();
   longestMicros: Micros = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  async count<T>(operation: () => Promise<T>, isSuccess: (result: T) => boolean): Promise<T> {
+  async count<T>(operation: () => Promise<T>, isSuccess: (result: T) => boolean, kind?: string): Promise<T> {
     const startMicros = this.#clock.monotonicMicros();
     const result = await operation();
     const micros = this.#clock.monotonicMicros() - startMicros;
+    const succeeded = isSuccess(result);
+    this.#add(micros, succeeded);
+    if (kind !== undefined) {
+      const own = this.#kinds.get(kind) ?? new Tally(this.#clock);
+      this.#kinds.set(kind, own);
+      own.#add(micros, succeeded);
+    }
+    return result;
+  }
+
+  #add(micros: Micros, succeeded: boolean): void {
     this.#operations += 1;
-    if (isSuccess(result)) {
+    if (succeeded) {
       this.#successes += 1;
       this.#totalMicros += micros;
     }
     this.longestMicros = Math.max(this.longestMicros, micros);
-    return result;
+  }
+
+  figuresByKind(): RoundFigures {
+    return { ...this.figures(), kinds: new Map([...this.#kinds].map(([kind, own]) => [kind, own.figures()])) };
   }
 
   /** With the mean time of those that succeeded, since one timeout would outweigh all others. A round without operations has no figures. */

@@ -5,6 +5,7 @@ import { noteSecrets } from '../../core/secrets/known-secrets.js';
 import type { LowerDirectory, LowerEntry } from '../../sim/disk/tree.js';
 import { loading } from '../../sim/guard/gate.js';
 import { isEnvFile, variablesIn } from '../env-files.js';
+import { noteAbsentInput, noteInput } from '../real-inputs.js';
 import { isWithin } from './places.js';
 import type { Manner } from './resolution.js';
 
@@ -42,6 +43,7 @@ export const noteLookup = (lookup: Lookup): void => void lookups?.push(lookup);
 
 export function readProjectFile(real: string): Buffer {
   filesRead.add(real);
+  noteInput(real);
   const content = readFileSync(real);
   if (isEnvFile(basename(real))) for (const [name, value] of variablesIn(content)) noteSecrets(name, value);
   return content;
@@ -61,6 +63,7 @@ class Folder implements LowerDirectory {
 
   names(): ReadonlySet<string> {
     pathsProbed?.add(this.#realPath());
+    noteInput(this.#path);
     return this.#shown();
   }
 
@@ -76,7 +79,11 @@ class Folder implements LowerDirectory {
   }
 
   entry(name: string): LowerEntry | undefined {
-    if (!this.#shown().has(name)) return void pathsProbed?.add(join(this.#realPath(), name));
+    if (!this.#shown().has(name)) {
+      // Caches are hidden, and change.
+      if (!name.startsWith('.') || !(holdsPackages(this.#path) || CHANGING.test(name))) noteAbsentInput(join(this.#path, name));
+      return void pathsProbed?.add(join(this.#realPath(), name));
+    }
     if (!this.#entries.has(name))
       this.#entries.set(
         name,

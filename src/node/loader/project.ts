@@ -6,6 +6,7 @@ import { Declarations } from './declarations.js';
 import { library } from './libraries.js';
 import { type ModuleFile, moduleFile } from './module-file.js';
 import { isWithin, Places } from './places.js';
+import { noteInput } from '../real-inputs.js';
 import { noteLookup, ProjectFiles, readProjectFile } from './project-files.js';
 import { type Failure, type Manner, Resolution } from './resolution.js';
 import { TransformCache } from './transform-cache.js';
@@ -187,6 +188,7 @@ export class Project {
     return once(this.#manifests, folder, () => {
       const file = join(folder, 'package.json');
       if (!existsSync(file)) return this.#above(folder);
+      noteInput(file);
       try {
         const { name, type } = JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, '')) as Omit<Manifest, 'folder'>;
         return { folder, name, type };

@@ -5,7 +5,7 @@ import type { FailurePlace } from '../../core/run.js';
 import { loading } from '../../sim/guard/gate.js';
 import { withRealPaths } from '../../sim/hosts/stack-paths.js';
 import { authorOfFile, FRAME, SINGLE_MODULE, USER } from '../call-sites.js';
-import { passesMessage, SourceFile } from './source-file.js';
+import { messageIn, SourceFile, wordingOf } from './source-file.js';
 
 const AWAITED_ELEMENT = /^at async Promise\.\w+ \(index (\d+)\)$/;
 /** Messages contain values, so nothing else bounds them. */
@@ -39,13 +39,13 @@ function placeOfLines(lines: readonly string[], message: string | undefined): Fa
   const [check] = frames;
   if (check === undefined) return undefined;
   const origin = message === undefined ? undefined : check.file.originOf(message, check.node);
-  const isExact = message === undefined || origin !== undefined || frames.some(({ node }) => passesMessage(node, message));
+  const written = message === undefined ? [] : [origin ?? [], frames.flatMap(({ node }) => messageIn(node, message) ?? [])].flat();
   // The depth of a recursion makes no other place.
   const names = new Set(frames.map(({ file, node }) => file.nameOf(node, node === check.node)));
   return {
     id: shortDigest([origin && check.file.nameOf(origin, true), ...names]),
     lines: [...new Set(frames.map(({ line }) => line))],
-    ...(!isExact && { isVague: true }),
+    ...(message !== undefined && (written.length === 0 ? { isVague: true } : { wording: written.map(wordingOf).join(' ') })),
   };
 }
 

@@ -29,9 +29,11 @@ function mayBuild(node: Node, message: string): boolean {
   return /\p{L}/u.test(parts.join('')) && parts.every((part) => message.includes(part));
 }
 
-/** The string before a callback is a name. */
-export const passesMessage = (call: Node, message: string): boolean =>
-  !argumentsOf(call).some(isFunction) && argumentsOf(call).some((argument) => mayBuild(argument, message));
+/** The argument that has built the message. The string before a callback is a name. */
+export const messageIn = (call: Node, message: string): Node | undefined =>
+  argumentsOf(call).some(isFunction) ? undefined : argumentsOf(call).find((argument) => mayBuild(argument, message));
+
+export const wordingOf = (node: Node): string => stringParts(node).join(' ');
 
 export class SourceFile {
   /** Relative to its project. */

@@ -1,6 +1,7 @@
 /** `process.env` of one process: its values are strings, and `TZ` sets its time zone. */
 import { noteSecrets } from '../../core/secrets/known-secrets.js';
 import { typeError } from '../fs/errors.js';
+import { noteVariable } from '../real-inputs.js';
 
 export type Env = Record<string, string | undefined>;
 
@@ -21,6 +22,11 @@ export function ownEnv(given: Readonly<Record<string, unknown>>, zoneChanged: (n
   };
   for (const name in given) if (given[name] !== undefined) set(name, given[name]);
   const env: Env = new Proxy(values, {
+    get(_values, key, receiver) {
+      const value: unknown = Reflect.get(values, key, receiver);
+      if (typeof key === 'string' && (value === undefined || typeof value === 'string')) noteVariable(key, value);
+      return value;
+    },
     // An object that inherits from it gets the property itself.
     set: (_values, key, value, receiver) => (receiver === env ? set(key, value) : Reflect.set({}, key, value, receiver)),
     defineProperty(_values, key, descriptor) {

@@ -8,6 +8,7 @@ import type { RaceRequest } from '../definition.js';
 import { mayHaveLongNumber, parseExactly } from './exact-numbers.js';
 import type { Needs } from './handed-values.js';
 import { parseYaml } from './yaml-values.js';
+import { noteInput } from '../../node/real-inputs.js';
 
 export interface Imported {
   readonly requests: readonly (readonly [name: string, request: RaceRequest])[];
@@ -44,6 +45,7 @@ const documents = new Map<string, unknown>();
 export function readDocument(path: string): unknown {
   if (documents.has(path)) return documents.get(path);
   try {
+    noteInput(path);
     const document = loading(() => parsed(decodeText(readFileSync(path))));
     documents.set(path, document);
     return document;

@@ -7,6 +7,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import type { Lookup } from '../../node/loader/project-files.js';
 import { type Manner, Resolution } from '../../node/loader/resolution.js';
+import { noteInput } from '../../node/real-inputs.js';
 
 /** `from` is the position of an earlier input. A path without it is relative to the project. */
 export type Input =
@@ -77,6 +78,7 @@ export function keyOfInputs(known: string, inputs: readonly Input[], project: st
     return 'path' in input ? resolve(dirname(from), input.path) : resolution.find(input.specifier, from, input.manner);
   };
   for (const input of inputs) reals.push(realOf(input));
+  for (const real of reals) if (real !== undefined) noteInput(real);
   const digests = new Map([...new Set(reals)].map((real) => [real, real === undefined ? '' : digestOf(real)]));
   const contents = reals.map((real) => digests.get(real));
   return createHash('sha256')

@@ -8,6 +8,7 @@ import { UsageError } from '../../core/usage-error.js';
 import { WALL_EPOCH_MICROS } from '../../sim/hosts/clock.js';
 import { SHAPES } from '../../simulation-api/host-options.js';
 import { scriptText } from './script-text.js';
+import { noteInput } from '../../node/real-inputs.js';
 
 export interface SchemaFiles {
   /**
@@ -101,6 +102,9 @@ export function checkSchema(schema: unknown, maker: string): readonly Ignored[] 
 export function existingPath(given: string, { maker, directory }: SchemaOwner): string {
   const path = resolve(directory, given);
   if (!existsSync(path)) throw new UsageError(`the schema '${given}' of ${maker}() does not exist: there is no ${path}`);
+  noteInput(path);
+  if (statSync(path).isDirectory())
+    for (const name of readdirSync(path, { recursive: true, encoding: 'utf8' })) noteInput(join(path, name));
   return path;
 }
 

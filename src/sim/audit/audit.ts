@@ -11,6 +11,7 @@ import type { Kernel } from '../kernel/kernel.js';
 import type { Machine } from '../hosts/machine.js';
 import { type AuditedHost, GAP_RULES, type Gap, hiddenCrashId, isAwaitedBy } from './gaps.js';
 import { Ledger, type OpenRequest } from './ledger.js';
+import { RolloutAudit } from './rollout-audit.js';
 
 /** Fifty clients with one mistake would fill the report. */
 const HOSTS_PER_RULE_MAX = 3;
@@ -35,11 +36,13 @@ export interface AuditResult {
 
 export class Audit {
   readonly ledger: Ledger;
+  readonly rollout: RolloutAudit;
   readonly #options: AuditOptions;
 
   constructor(options: AuditOptions) {
     this.#options = options;
     this.ledger = new Ledger(options.kernel, options.hosts, options.names);
+    this.rollout = new RolloutAudit(this.ledger);
   }
 
   judge(baseline: AuditBaseline, hadFaults: boolean): AuditResult {

@@ -33,6 +33,7 @@ export class Account {
   readonly received = { request: { served: 0, failed: 0 }, connection: { served: 0, failed: 0 } };
   handlesRequests = false;
   assertions = 0;
+  sentRequests = 0;
   /** The steps of its process, once that has ended by itself. */
   finishedAfterSteps: number | undefined;
   /** Its function returned without waiting at all, and left timers or I/O behind. */
@@ -84,6 +85,7 @@ export class Ledger {
         // A connection pool sends a query one tick after the call, when the function has returned.
         else if (process.hasReturned) account.abandon(request);
         if (given.level === 'request') account.knownServers.add(server);
+        if (given.level === 'request') account.sentRequests++;
         return (outcome) => {
           if (account.open.delete(request)) this.#settle(request, outcome);
         };

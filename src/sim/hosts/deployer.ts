@@ -1,15 +1,17 @@
 /** Carries out the rollout of a case, as a careful operator would: it shuts hosts down gracefully, and only while the others are up. */
 import { allowsEffect } from '../../core/effect-limits.js';
+import { hasDefaultsOf } from '../../core/defaults.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import { type RolloutStep, stepsOf, type Version } from '../../core/rollout.js';
-import type { Case, Caveat, Run } from '../../core/run.js';
+import type { Asked, Case, Caveat, Run } from '../../core/run.js';
 import { SECOND } from '../../core/time.js';
+import type { RolloutAudit } from '../audit/rollout-audit.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { Machine, Release } from './machine.js';
 
 export interface DeployerOptions {
   readonly kernel: Kernel;
-  readonly run: Pick<Case, 'rollout' | 'effectLimits'>;
+  readonly run: Pick<Case, 'rollout' | 'effectLimits' | 'defaults'>;
   /** Without `previous-version` or `current-version`, the same restarts keep the other one. Without `rollout`, there are none. */
   readonly disabled: readonly string[];
   /** Whether the hosts are programs of a simulation, which may well ignore SIGTERM. */
@@ -18,12 +20,15 @@ export interface DeployerOptions {
   readonly isInService: (machine: Machine) => boolean;
   /** See `Stage.quietSinceMicros`. */
   readonly faultsEndedMicros: () => Micros | undefined;
+  /** Only for a simulation. */
+  readonly audit: () => RolloutAudit | undefined;
+  readonly failRun: (reason: string) => void;
 }
 
 const LOOK_MICROS: Micros = 10_000;
 /** The time between SIGTERM and SIGKILL in Docker. */
 const USER_STOP_MICROS: Micros = 10 * SECOND;
-/** A host that is not up after this time without faults holds the rollout up no longer. The checks of the run judge it. */
+/** A host that is not up after this time without faults holds the rollout up no longer. */
 const START_MICROS_MAX: Micros = 30 * SECOND;
 
 const UNFINISHED: Caveat = {
@@ -111,6 +116,11 @@ export class Deployer {
     return this.isOver ? [] : [UNFINISHED];
   }
 
+  /** For a run that has reached its end. */
+  asked(): readonly Asked[] {
+    return this.#steps.length === 0 ? [] : (this.#options.audit()?.asked([...this.#releases.keys()]) ?? []);
+  }
+
   #waveOf(node: NodeId): number {
     const { waves = [], kept = [] } = this.#options.run.rollout ?? {};
     const named = waves.findIndex((wave) => wave.includes(node));
@@ -126,12 +136,23 @@ export class Deployer {
 
   #perform(position: number): void {
     const step = this.#steps[position] as RolloutStep; // the callers have checked that there is one
+    const isLast = position + 1 === this.#steps.length;
     const next = (): void => {
-      if (position + 1 === this.#steps.length) this.#end();
+      const failure = this.#failure(isLast);
+      if (failure !== undefined) this.#options.failRun(failure);
+      else if (isLast) this.#end();
       else this.#after(this.#options.run.rollout?.gapMicros ?? 0, () => this.#perform(position + 1));
     };
     this.#state = 'running';
     this.#whenAllUp(() => this.#restart(step, () => this.#whenAllUp(next)));
+  }
+
+  /** With older defaults, a test may expect a version to exit, or to come up only after a later wave. */
+  #failure(isLast: boolean): string | undefined {
+    const { run, audit, isInService } = this.#options;
+    const isStrict = hasDefaultsOf(run, '0.8');
+    if (!isStrict && !isLast) return undefined;
+    return audit()?.failure((machine) => (isInService(machine) ? !this.#isAwaited(machine) : !isStrict));
   }
 
   #restart(step: RolloutStep, then: () => void): void {
@@ -142,6 +163,7 @@ export class Deployer {
       for (const machine of this.#releases.keys()) {
         if (stopped.has(machine) || this.#waveOf(machine.node) !== step.wave || !isInService(machine)) continue;
         stopped.add(machine);
+        this.#options.audit()?.stops(machine);
         if (machine.isListening()) this.#listeners.add(machine);
         machine.awaitsRelease = true;
         machine.stop(isOfUser ? USER_STOP_MICROS : undefined, allowsEffect(run.effectLimits, 'kill', [machine.node]) ? 'kill' : 'wait');
@@ -149,6 +171,7 @@ export class Deployer {
       }
       if ([...stopped].some(({ isStopping }) => isStopping)) return this.#after(LOOK_MICROS, look);
       this.#switchVersion(step);
+      this.#options.audit()?.restarts(stopped, this.#releases.keys());
       for (const machine of stopped) {
         machine.awaitsRelease = false;
         machine.restart();

@@ -418,7 +418,9 @@ export class FaultPlan implements Judge {
       // A fault at a step must act at that step.
       pause: (node, resumesAfter) => {
         const leftMicros = instance.startedAt + draw.params.durationMicros - kernel.now();
-        return fired(shared.pause(node, draw.before === undefined && resumesAfter !== undefined ? Math.min(resumesAfter, leftMicros) : undefined));
+        return fired(
+          shared.pause(node, draw.before === undefined && resumesAfter !== undefined ? Math.min(resumesAfter, leftMicros) : undefined),
+        );
       },
       resume: (node) => shared.resume(node),
       // Nothing changes before the next boot.

@@ -45,7 +45,8 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
   const mayFell = (machine: Machine | undefined): machine is Machine => {
     if (machine?.isUp !== true || machine.process?.isPausing === true) return false;
     // A server that shuts down will be down without a further decision.
-    const isDown = (other: Machine): boolean => !other.isUp || other.process?.isPausing === true || (other !== machine && other.process?.stopping === true);
+    const isDown = (other: Machine): boolean =>
+      !other.isUp || other.process?.isPausing === true || (other !== machine && other.process?.stopping === true);
     const down = servers.filter((other) => isDown(other) && !options.isExcused(other));
     if (!withinBudget || down.length < budget.downMax) return true;
     const halted = down.filter(({ isHalted, isAbsent }) => isHalted && !isAbsent);
@@ -95,7 +96,8 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
       const test = options.test(node);
       const { process } = test ?? server(node) ?? {};
       if (process === undefined || (test === undefined ? !mayFell(server(node)) : !test.isUp || process.isPausing)) return false;
-      if (options.pausesInCallbacks && resumesAfter !== undefined && process.loop !== undefined) pauseBetweenReads(kernel, process, resumesAfter);
+      if (options.pausesInCallbacks && resumesAfter !== undefined && process.loop !== undefined)
+        pauseBetweenReads(kernel, process, resumesAfter);
       else pause(kernel, process);
       return true;
     },

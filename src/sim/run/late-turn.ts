@@ -45,7 +45,9 @@ export class LateTurn {
 
   /** Whether invariants and specs get the event. */
   shows({ node, body }: TraceEvent): boolean {
-    return !this.hasBegun || (node === this.#kept?.machine.node && body.type === 'check.failed' && 'check' in body && body.check === 'assert');
+    return (
+      !this.hasBegun || (node === this.#kept?.machine.node && body.type === 'check.failed' && 'check' in body && body.check === 'assert')
+    );
   }
 
   /** Undefined if nothing is pending. */

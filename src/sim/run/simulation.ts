@@ -41,7 +41,7 @@ import type { Watching } from '../../core/watching.js';
 import { BuggifyPoints } from '../injection/buggify-points.js';
 import { listenForIgnored } from '../../core/ignored-input.js';
 import { hostsOf, modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
-import { checkIdentity, type FailedCheck, wentPast } from '../../core/failure-identity.js';
+import { checkIdentity, type FailedCheck, placeIdentity, wentPast } from '../../core/failure-identity.js';
 import { hasDefaultsOf, ON_SINCE, optionOf, switchesIn } from '../../core/defaults.js';
 import { Deployer, versionsRunBy } from '../hosts/deployer.js';
 
@@ -170,6 +170,8 @@ export class Simulation<Parts> {
       isOfUser: this.#mode.isDiscovered,
       isInService: (machine) => this.#hosts.startsAgain(machine) && scenario.clientHosts?.includes(machine.node) !== true,
       faultsEndedMicros: () => this.#plan.quietSinceMicros,
+      audit: () => this.#audit?.rollout,
+      failRun: (reason) => this.#crash(reason),
     });
     this.#hosts = new HostControl({
       deployer: this.#deployer,
@@ -318,7 +320,7 @@ export class Simulation<Parts> {
       return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, goOn));
     }
     const hasActed = this.#plan.hasFired || [...this.#counts.keys()].some((name) => name.startsWith('choice.'));
-    for (const asked of askedFaults(this.#case, hasActed)) this.#stage.asked?.(asked);
+    for (const asked of [...askedFaults(this.#case, hasActed), ...this.#deployer.asked()]) this.#stage.asked?.(asked);
     const { caveats, failure } = audit.judge(baseline, this.#plan.hasFired || this.#deployer.hasRestartedHosts);
     for (const caveat of [...caveats, ...this.#deployer.caveats()]) this.#stage.caveat(caveat);
     if (failure !== undefined) this.#decide('crash', failure);
@@ -381,7 +383,8 @@ export class Simulation<Parts> {
   }
 
   #goesPast(failure: FailedCheck): boolean {
-    const isAccepted = this.#case.past?.includes(checkIdentity(failure, hostsOf(this.#case))) === true;
+    const { past } = this.#case;
+    const isAccepted = past !== undefined && [checkIdentity, placeIdentity].some((of) => past.includes(of(failure, hostsOf(this.#case))));
     if (isAccepted) this.#stage.caveat(wentPast(failure.invariant));
     return isAccepted;
   }

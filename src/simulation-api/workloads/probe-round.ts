@@ -1,6 +1,5 @@
 /** The round of operations that `asGoodAsBefore` measures: concurrent clients perform every kind of operation at every node. */
-import { Tally } from '../../checkers/fitness/probe.js';
-import type { Figures } from '../../core/measurement.js';
+import { type RoundFigures, Tally } from '../../checkers/fitness/probe.js';
 import type { HostContext } from '../sim.js';
 import type { Caller, Choice, Session } from './guarantee.js';
 import type { Recorder } from './recorder.js';
@@ -28,13 +27,14 @@ function counting(caller: Caller, tally: Tally): Caller {
       tally.count(
         () => caller.call(name, input, work),
         (result) => result !== undefined,
+        name,
       ),
     atNextNode: () => counting(caller.atNextNode(), tally),
     at: (node) => counting(caller.at(node), tally),
   };
 }
 
-export async function probeRound(host: HostContext, plan: ProbePlan, session: Session<unknown>, recorder: Recorder): Promise<Figures> {
+export async function probeRound(host: HostContext, plan: ProbePlan, session: Session<unknown>, recorder: Recorder): Promise<RoundFigures> {
   const tally = new Tally(host.clock);
   await Promise.all(
     plan.map(async (operations, client) => {
@@ -43,5 +43,5 @@ export async function probeRound(host: HostContext, plan: ProbePlan, session: Se
       for (const { node, choice } of operations) await session.perform(choice, counting(recorder.caller(own, 0, [node]), tally));
     }),
   );
-  return tally.figures();
+  return tally.figuresByKind();
 }

@@ -14,9 +14,12 @@ export class Journal {
   /** When this command got its first new result. Undefined while it only repeats the earlier ones. */
   newSinceMs: number | undefined;
   readonly file: JournalFile;
+  readonly #beforeResult: () => void;
   #looks = 0;
 
-  constructor(file: JournalFile) {
+  /** @param beforeResult called before a new result is stored */
+  constructor(file: JournalFile, beforeResult = (): void => undefined) {
+    this.#beforeResult = beforeResult;
     this.file = file;
   }
 
@@ -27,6 +30,7 @@ export class Journal {
       return known.value;
     }
     const value = await make();
+    this.#beforeResult();
     this.file.add(key, value);
     this.newSinceMs ??= performance.now();
     return value;

@@ -1,18 +1,19 @@
 /** Keeps the journal of a search with a budget, for `--resume`. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { UsageError } from '../../../../src/core/usage-error.js';
 import { messageOf } from '../../../../src/core/values.js';
+import { projectFolder } from '../../../../src/node/loader/project-folder.js';
 import { ignoreInGit } from '../../../files/git-ignore.js';
-import { writeWholeSync } from '../../../files/write-whole.js';
-import { digestOfData, type Identity } from '../sharing/identity.js';
-import { changeSince, filesIn, type Inputs, keyOf, withOutputs } from './inputs.js';
+import { InputRecord } from '../../../files/input-record.js';
+import { digestOfData, firstDifference, type Identity } from '../sharing/identity.js';
 import { JournalFile } from './journal-file.js';
+import { keyOf } from './journal-key.js';
 import { Journal } from './journal.js';
 
 /** Not with the results, which CI publishes. */
 const DIRECTORY = join('.kelpie-dst', 'resume');
-const INPUTS = 'inputs.json';
+const SETTINGS = 'settings.json';
 const RUNS = 'runs';
 /** Only the right secret finds this entry. */
 const MARK = 'mark';
@@ -30,13 +31,16 @@ export interface SearchPlace {
 export class Resumable {
   readonly journal: Journal | undefined;
   readonly #directory: string;
+  readonly #inputs: InputRecord;
   readonly #failure: string | undefined;
 
   /** Throws UsageError if there is nothing to resume. */
   constructor(place: SearchPlace, resumes: boolean) {
     this.#directory = join(DIRECTORY, digestOfData([resolve(place.file), resolve(place.out)]));
+    this.#inputs = new InputRecord(this.#directory, place.root);
     try {
-      this.journal = new Journal(resumes ? this.#reopen(place) : this.#create(place));
+      const file = resumes ? this.#reopen(place) : this.#create(place);
+      this.journal = new Journal(file, () => this.#noteInputs(file));
     } catch (error) {
       if (resumes) throw new UsageError(`--resume: ${messageOf(error)}; ${FROM_SCRATCH}`);
       this.#failure = messageOf(error);
@@ -54,27 +58,38 @@ export class Resumable {
     if (this.journal !== undefined) rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  #create({ root, out, identity }: SearchPlace): JournalFile {
-    const inputs = { identity, files: filesIn(root, out) };
+  /** A failure does not end the search, but no later result is kept. */
+  #noteInputs(file: JournalFile): void {
+    try {
+      this.#inputs.update();
+    } catch (error) {
+      file.failure ??= messageOf(error);
+    }
+  }
+
+  #open({ file, root }: SearchPlace): JournalFile {
+    const directory = dirname(resolve(file));
+    return new JournalFile(join(this.#directory, RUNS), keyOf([directory, projectFolder(directory), root]));
+  }
+
+  #create(place: SearchPlace): JournalFile {
     rmSync(this.#directory, { recursive: true, force: true });
     mkdirSync(this.#directory, { recursive: true });
     ignoreInGit(this.#directory, ['*']);
-    writeFileSync(join(this.#directory, INPUTS), JSON.stringify(inputs));
-    const file = new JournalFile(join(this.#directory, RUNS), keyOf(inputs));
+    this.#inputs.begin();
+    writeFileSync(join(this.#directory, SETTINGS), JSON.stringify(place.identity));
+    const file = this.#open(place);
     file.add(MARK, true);
     return file;
   }
 
-  #reopen({ file: description, root, out, identity }: SearchPlace): JournalFile {
-    const path = join(this.#directory, INPUTS);
-    if (!existsSync(path)) throw new Error(`no search of '${description}' with --budget and the same --out has stopped here`);
-    const inputs = JSON.parse(readFileSync(path, 'utf8')) as Inputs;
-    const now = { identity, files: filesIn(root, out) };
-    const change = changeSince(inputs, now);
+  #reopen(place: SearchPlace): JournalFile {
+    const path = join(this.#directory, SETTINGS);
+    if (!existsSync(path)) throw new Error(`no search of '${place.file}' with --budget and the same --out has stopped here`);
+    const change = this.#inputs.resume()?.what ?? firstDifference(JSON.parse(readFileSync(path, 'utf8')) as Identity, place.identity);
     if (change !== undefined) throw new Error(`${change} has changed since the search began`);
-    const file = new JournalFile(join(this.#directory, RUNS), keyOf(inputs));
-    if (file.get(MARK) === undefined) throw new Error('a variable that the description reads has changed since the search began');
-    writeWholeSync(path, JSON.stringify(withOutputs(inputs, now)));
+    const file = this.#open(place);
+    if (file.get(MARK) === undefined) throw new Error('a file of variables, such as .env, has changed since the search began');
     return file;
   }
 }

@@ -29,7 +29,7 @@ test('a stopped search goes on to the report of a whole one, unless its inputs h
   // The bug is in the first route, and all have had their turn before it is confirmed.
   expect(project.shell(`${SEARCH} --budget 10h --fail-fast`).output).toContain('has reached every writing route (5)');
   const stopped = report();
-  expect(project.shell(`APP_MODE=other ${SEARCH} --resume`)).toEqual(refused('a variable'));
+  expect(project.shell(`APP_MODE=other ${SEARCH} --resume`)).toEqual(refused('the variable APP_MODE'));
   project.shell(`${SEARCH} --resume --budget 1ms`);
   expect(report().tried.runs).toBeGreaterThan(stopped.tried.runs);
   expect(report().tried.runs).toBeLessThan(whole.tried.runs);

@@ -4,6 +4,7 @@ import type { BatchProgressBuffers } from '../../../runs/batch-progress.js';
 import { startOrder } from '../../../runs/pool-thread.js';
 import { loadCatalogue, progressReporter, type Refusal } from '../../../runs/simulate-case.js';
 import { carryOut, type Order, type Recorded } from './order.js';
+import { type RealInputs, takeInputs } from '../../../../src/node/real-inputs.js';
 
 export interface RacesOrder extends Order {
   readonly batchProgress: BatchProgressBuffers;
@@ -11,11 +12,17 @@ export interface RacesOrder extends Order {
   readonly catalogueUrl: string;
 }
 
-export default async function runOrder(order: RacesOrder): Promise<Recorded | Refusal> {
+export interface RacesAnswer {
+  readonly recorded: Recorded;
+  readonly inputs: RealInputs;
+}
+
+export default async function runOrder(order: RacesOrder): Promise<RacesAnswer | Refusal> {
   const batchProgress = startOrder(order.batchProgress);
   const catalogue = await loadCatalogue(order.catalogueUrl);
   if (typeof catalogue === 'string') return catalogue;
   keepStandIns();
   batchProgress.begin(0);
-  return carryOut(order, catalogue, { onProgress: progressReporter(batchProgress.progress) });
+  const recorded = await carryOut(order, catalogue, { onProgress: progressReporter(batchProgress.progress) });
+  return typeof recorded === 'string' ? recorded : { recorded, inputs: takeInputs() };
 }

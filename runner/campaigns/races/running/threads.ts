@@ -5,7 +5,8 @@ import { runCase } from '../../../runs/run-case.js';
 import type { Refusal } from '../../../runs/simulate-case.js';
 import { WatchedPool, type WatchedPoolOptions } from '../../../runs/watched-pool.js';
 import type { Order, Recorded } from './order.js';
-import type { RacesOrder } from './races-worker.js';
+import type { RacesAnswer, RacesOrder } from './races-worker.js';
+import { adoptInputs } from '../../../../src/node/real-inputs.js';
 
 const WORKER = new URL('races-worker.js', import.meta.url);
 
@@ -24,7 +25,7 @@ export class Threads {
   }
 
   async execute(order: Order, onBegin: () => void): Promise<Recorded> {
-    const attempt = await this.#pool.run<RacesOrder, Recorded | Refusal>(
+    const attempt = await this.#pool.run<RacesOrder, RacesAnswer | Refusal>(
       WORKER,
       { ...order, catalogueUrl: this.#options.catalogueUrl.href },
       onBegin,
@@ -35,7 +36,8 @@ export class Threads {
       return { ...NOT_PLAYED, run, mistake: undefined };
     }
     if (typeof attempt.answer === 'string') throw new Error(attempt.answer);
-    return attempt.answer;
+    adoptInputs(attempt.answer.inputs);
+    return attempt.answer.recorded;
   }
 
   end(): Promise<void> {

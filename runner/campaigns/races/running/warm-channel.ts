@@ -3,11 +3,17 @@ import { randomUUID } from 'node:crypto';
 import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Plan } from '../../../../src/races/plan.js';
 import type { NextPlan, Observed, WarmPlayed } from '../../../../src/races/scenario.js';
+import { adoptInputs, type RealInputs, takeInputs } from '../../../../src/node/real-inputs.js';
 
 export interface ChannelAddress {
   readonly name: string;
   /** Counts the messages of the search. */
   readonly posted: Int32Array;
+}
+
+interface Posted {
+  readonly played: WarmPlayed;
+  readonly inputs: RealInputs;
 }
 
 /** The end in the worker thread. */
@@ -16,7 +22,7 @@ export function answerOn({ name, posted }: ChannelAddress): { readonly next: Nex
   let received = 0;
   return {
     next(played) {
-      channel.postMessage(played);
+      channel.postMessage({ played, inputs: takeInputs() } satisfies Posted);
       while (Atomics.load(posted, 0) === received) Atomics.wait(posted, 0, received);
       received++;
       return (receiveMessageOnPort(channel as unknown as MessagePort)?.message ?? undefined) as Plan | undefined;
@@ -37,7 +43,11 @@ export class WarmRun {
 
   /** @param run makes the run on a thread that answers at this address */
   constructor(run: (address: ChannelAddress) => Promise<Observed>) {
-    this.#channel.onmessage = (event) => this.#deliver((event as MessageEvent).data as WarmPlayed);
+    this.#channel.onmessage = (event) => {
+      const { played, inputs } = (event as MessageEvent).data as Posted;
+      adoptInputs(inputs);
+      this.#deliver(played);
+    };
     this.#ended = run(this.#address).finally(() => {
       this.#hasEnded = true;
       this.#channel.close();

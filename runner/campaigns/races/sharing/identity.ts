@@ -13,8 +13,16 @@ export const SAME_SEARCH = 'use the same commit, flags and environment on all ma
 
 export const digestOfData = (data: unknown): string => digestOf([{ name: '', text: canonical(data) }]);
 
+type Flags = Pick<ExplorerOptions, 'seed' | 'only' | 'triples' | 'isCold'>;
+
 /** Call it after loading the description. */
-export async function identityOf(file: string, flags: Pick<ExplorerOptions, 'seed' | 'only' | 'triples' | 'isCold'>): Promise<Identity> {
+export const identityOf = async (file: string, flags: Flags): Promise<Identity> => ({
+  ...(await settingsOf(file, flags)),
+  'the code': projectDigests(projectFolder(process.cwd())).sources ?? 'unknown',
+});
+
+/** All but the user's code. */
+export async function settingsOf(file: string, flags: Flags): Promise<Identity> {
   const { release, digest } = await ownCode();
   return {
     'the description': file,
@@ -23,7 +31,6 @@ export async function identityOf(file: string, flags: Pick<ExplorerOptions, 'see
     '--triples': String(flags.triples),
     '--cold': String(flags.isCold),
     'kelpie-dst': `${release} (${digest})`,
-    'the code': projectDigests(projectFolder(process.cwd())).sources ?? 'unknown',
   };
 }
 

@@ -44,15 +44,19 @@ export async function readAcceptance(
 }
 
 const kindIdsOf = ({ scenario, kind, placed }: Failure, acceptance: Acceptance | undefined): readonly string[] =>
-  [kind, placed?.formerKind].flatMap((one) =>
+  [kind, placed?.formerKind, placed?.placeKind].flatMap((one) =>
     one === undefined ? [] : namesOf(scenario, acceptance?.fileOf(scenario)).map((name) => kindIdOf(name, one)),
   );
 
-/** The id that accepts the failure if it has these needs: its own, or else that of 0.6.0. */
+/** The id that accepts the failure if it has these needs: its own, or else that of 0.6.0 or 0.7.0. */
 export const acceptingId = (failure: Failure, needs: Needs, acceptance: Acceptance | undefined): string | undefined =>
   kindIdsOf(failure, acceptance)
     .map((kindId) => groupIdOf(kindId, needs))
     .find((id) => acceptance?.reasons.has(id));
+
+/** An id of 0.7.0 that accepts the failure would accept those with other words at the same place too. */
+export const isLooseId = (id: string, { placed }: Failure): boolean =>
+  placed?.placeKind !== undefined && id.includes(`/${placed.placeKind}`);
 
 /** Whether it is accepted shows only when it is examined, after the last seed. */
 export const mayBeAccepted = (failure: Failure, acceptance: Acceptance | undefined): boolean =>

@@ -152,7 +152,9 @@ async function goPast(failure: Failure, before: Examined | undefined, { plan, ca
   const past = [...(failure.past ?? []), identity];
   const { run } = await pool.runHere(caseOfFailure({ ...failure, past }, plan, catalogue));
   const next = FAILURE_SCHEMA.parse({ ...resultOf(run, position), seed, past });
-  const ending = run.verdict === 'pass' ? 'passes' : 'cut-short';
+  // The function of `sim.always` returns at its first complaint, so the rest of it has not run.
+  const mayHideMore = failure.placed !== undefined && failure.invariant !== 'assert';
+  const ending = run.verdict === 'pass' && !mayHideMore ? 'passes' : 'cut-short';
   const sequel = standsAlone(run) && !past.includes(next.identity ?? '') ? next : ending;
   return { position, depth: failure.past?.length, causes: [], isComplete: true, ...before, reruns: (before?.reruns ?? 0) + 1, sequel };
 }

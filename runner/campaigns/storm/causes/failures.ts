@@ -13,7 +13,7 @@ import type { Catalogue } from '../../../../src/core/catalogue.js';
 import { hostsOf } from '../../../../src/core/scenario-mode.js';
 import { caseAt, type Plan } from '../plan.js';
 import { type Failure, FAILURE_SCHEMA, type SeedResult } from '../seed-result.js';
-import { type Acceptance, acceptingId } from './acceptance.js';
+import { type Acceptance, acceptingId, isLooseId } from './acceptance.js';
 import { BUILT_IN, type Examination, type Examined, groupIdOf, kindIdOf, type Needs } from './causes.js';
 import { kindOfSignature } from './kind.js';
 import { effectsOf } from './needs.js';
@@ -131,7 +131,7 @@ export class Failures {
           id: needs === undefined ? null : groupIdOf(id, needs),
           needs: needs ?? null,
           faults: faultsBehind(own, needs ?? [], grouping.catalogue),
-          ...(accepted === undefined ? {} : { accepted, acceptedAs, cutShort }),
+          ...(accepted === undefined ? {} : { accepted, acceptedAs, cutShort, ...(isLooseId(acceptedAs, example) && { isLoose: true }) }),
           ...runsOf(own, example, reproduce),
         };
         examples.set(cause, example);
