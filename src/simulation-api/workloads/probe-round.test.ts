@@ -50,3 +50,19 @@ test.each([
 test('without the option, a slow server passes', async () => {
   expect(await outcomeOf(restartingSet('slow', {}))).toBe('pass');
 });
+
+test.each([
+  [2, /^pass$/],
+  [100, /^as-good-as-before: 'read': 2(?:\.0)? ms at first; 100 ms after healing$/],
+])('reads that take %i ms instead of 2 are compared apart from slow writes', async (readMs, expected) => {
+  const scenario = workload('w', { guarantee: 'counter', faults: ['crash/kill'], operations: 10, asGoodAsBefore: true }, (sim) => {
+    let [count, starts] = [0, 0];
+    sim.host('a', (host) => (starts++, host.handle(() => null)));
+    return {
+      nodes: ['a'],
+      add: (amount, { host }) => host.sleep(200).then(() => void (count += amount)),
+      read: ({ host }) => host.sleep(starts > 1 ? readMs : 2).then(() => count),
+    };
+  });
+  expect(await outcomeOf(scenario)).toMatch(expected);
+});
