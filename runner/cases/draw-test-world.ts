@@ -20,7 +20,9 @@ const TEST_EPISODES = 900;
 const OF_A_PAUSE: readonly Capability[] = ['process', 'schedule', 'simulation', 'clock'];
 
 function drawTimeOfDay(random: Random, chaosMicros: Micros): Micros {
-  if (random.chance(1, 2)) return random.int(DAY);
+  if (random.chance(1, 3)) return random.int(DAY);
+  // At the start of a millisecond, a timer that is early by any time shows in `Date.now()`.
+  if (random.chance(1, 4)) return SECOND * random.int(DAY / SECOND);
   const period = random.pick(PERIODS);
   const end = period * random.between(1, DAY / period);
   return Math.max(0, end - random.between(1, random.pick([...LEADS_MICROS, chaosMicros])));
@@ -46,6 +48,9 @@ function reachesTest({ seam, needs, effects = [] }: Fault): boolean {
   return effects.includes('pause') && seam === undefined && needs.every((need) => OF_A_PAUSE.includes(need));
 }
 
+/** Most faults of disks end a test that does not expect them, and most pauses miss a short one. */
+const oneInOf = ({ seam }: Fault): number => (seam === 'disk' ? 8 : seam === 'timer' ? 2 : 3);
+
 /** @param candidates the faults that the budget allows. With `isNamed`, each of them is wanted. */
 export function drawTestFaults(
   random: Random,
@@ -63,7 +68,7 @@ export function drawTestFaults(
     if (!reachesTest(fault) || fault.chooseSteps !== undefined) return [];
     const ofFault = random.fork(fault.id);
     const isIn =
-      isNamed || profile === 'all' || ((fault.core || profile !== 'calm') && ofFault.fork('in').chance(1, fault.seam === 'disk' ? 8 : 3));
+      isNamed || profile === 'all' || ((fault.core || profile !== 'calm') && ofFault.fork('in').chance(1, oneInOf(fault)));
     if (!isIn) return [];
     // A short function would miss most episodes.
     const isThroughout = fault.seam !== undefined && ofFault.fork('throughout').chance(2, 3);

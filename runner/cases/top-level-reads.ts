@@ -3,11 +3,9 @@
  * Node loaded it, whether it reads them synchronously, with a promise or with a callback, and before or after a top-level `await`.
  */
 import fs from 'node:fs';
-import { resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Call, Callable } from '../../src/core/ambient.js';
 import { NOT_PROVIDED, running, unguarded } from '../../src/sim/guard/gate.js';
-import { noteInput } from '../../src/node/real-inputs.js';
+import { noteGivenPath } from '../../src/node/real-inputs.js';
 
 const READ = /^fs(\/promises)?\.(readFile|readdir|readlink|realpath|stat|lstat|access|exists(?=Sync))(Sync)?$/;
 
@@ -16,8 +14,7 @@ function readReal(api: string, { ambient, args }: Call): unknown {
   const [, promises, name, sync] = READ.exec(api) ?? [];
   if (name === undefined || typeof args[0] === 'number') return NOT_PROVIDED;
   const hasCallback = promises === undefined && sync === undefined;
-  const [path] = args;
-  unguarded(() => noteInput(path instanceof URL ? fileURLToPath(path) : resolve(String(path))));
+  unguarded(() => noteGivenPath(args[0]));
   let value: unknown;
   try {
     value = unguarded(() => (Reflect.get(fs, `${name}Sync`) as Callable)(...(hasCallback ? args.slice(0, -1) : args)));

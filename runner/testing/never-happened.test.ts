@@ -1,16 +1,17 @@
 /** What a simulation has asked for happens in some run, or the result says that it has not. */
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import { projectWith } from '../../src/node/loader/fixtures/projects.js';
+import { afterAll, expect, test } from 'vitest';
 import { simulation } from '../../src/node/simulation.js';
 import type { HostContext, SimulationOptions, SimulationProgram } from '../../src/simulation-api/sim.js';
+import { UserProject } from '../fixtures/user-project.js';
 import { checkSeeds } from './check-seeds.js';
 
-const SERVER = `import { createServer } from 'node:http'; import { format } from './format.js';
+const SERVER = `import { existsSync, writeFileSync } from 'node:fs'; import { createServer } from 'node:http'; import { format } from './format.js';
   await new Promise((resolve) => setTimeout(resolve, 10));
-  if (process.env.BROKEN) process.exit(1);
+  if (process.env.BROKEN && existsSync('data')) process.exit(1);
+  writeFileSync('data', '');
   createServer((request, response) => response.end(format)).listen(80);`;
-const root = projectWith({
+const project = new UserProject({
   'package.json': '{ "type": "module", "dependencies": { "codec": "2" } }',
   'node_modules/codec/index.js': '',
   'server.js': SERVER,
@@ -23,7 +24,8 @@ const root = projectWith({
   'old/server.js': SERVER,
   'old/format.js': "export const format = 'old';",
 });
-const at = (name: string): string => join(root, name);
+afterAll(() => project.remove());
+const at = (name: string): string => join(project.directory, name);
 
 async function outcomeOf(program: SimulationProgram, options: SimulationOptions = {}): Promise<string> {
   const caveats = new Set<string>();

@@ -35,12 +35,12 @@ const readsTwice: SimulationProgram = async (sim) => {
 
 describe('faults reach the test', () => {
   test('with the new defaults, and otherwise the result says that none has acted', async () => {
-    expect(await outcomeOf({ defaults: '0.8', faults: 'swarm' }, measuresTimer)).toBe('early');
+    expect(await outcomeOf({ defaults: '0.8', faults: 'swarm' }, measuresTimer, 100)).toBe('early');
     expect(await outcomeOf({ defaults: '0.7', faults: 'swarm' }, measuresTimer)).toBe('pass never-happened/faults');
   });
 
   test('unless its effects are left out', async () => {
-    expect(await outcomeOf({ defaults: '0.8', faults: 'swarm', withoutEffects: { test: ['clock'] } }, measuresTimer)).toBe('pass');
+    expect(await outcomeOf({ defaults: '0.8', faults: 'swarm', withoutEffects: { test: ['clock'] } }, measuresTimer, 100)).toBe('pass');
   });
 
   test('on its disk', async () => {

@@ -1,4 +1,6 @@
 /** The real files and environment variables that the runs of this thread have depended on, for `--resume`. */
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 /** Programs may look for any number of files that do not exist. */
 const ABSENT_MAX = 10_000;
@@ -17,6 +19,12 @@ let absent = 0;
 export function noteInput(path: string): void {
   if (!paths.has(path)) untaken.paths.push(path);
   paths.add(path);
+}
+
+/** For the first argument of a function of `fs`, outside the guard. */
+export function noteGivenPath(given: unknown): void {
+  if (typeof given === 'string') noteInput(resolve(given));
+  else if (given instanceof URL && given.protocol === 'file:') noteInput(fileURLToPath(given));
 }
 
 export function noteAbsentInput(path: string): void {

@@ -5,10 +5,10 @@ import tls from 'node:tls';
 
 const HTTP_EVENTS = ['request', 'upgrade', 'connect', 'checkContinue', 'checkExpectation'];
 
-/** Those of this thread that listen on a port. */
+/** Those of this thread that listen on a port or a path. */
 export function listeningServers(): readonly net.Server[] {
   const handles = (process as { _getActiveHandles?(): readonly unknown[] })._getActiveHandles?.() ?? [];
-  return handles.filter((one): one is net.Server => one instanceof net.Server && one.listening && typeof one.address() === 'object');
+  return handles.filter((one): one is net.Server => one instanceof net.Server && one.listening);
 }
 
 function frontOf(real: net.Server): net.Server {
@@ -23,9 +23,14 @@ function frontOf(real: net.Server): net.Server {
   return front;
 }
 
+function placeOf(server: net.Server): number | string {
+  const address = server.address() as net.AddressInfo | string; // it listens
+  return typeof address === 'string' ? address : address.port;
+}
+
 /** Call it as the test, in a run. */
 export function serveInRun(servers: readonly net.Server[]): void {
   // Fastify listens on each address of localhost with one port.
-  const byPort = new Map(servers.filter(({ listening }) => listening).map((real) => [(real.address() as net.AddressInfo).port, real]));
-  for (const [port, real] of byPort) frontOf(real).listen(port);
+  const byPlace = new Map(servers.filter(({ listening }) => listening).map((real) => [placeOf(real), real]));
+  for (const [place, real] of byPlace) frontOf(real).listen(place);
 }

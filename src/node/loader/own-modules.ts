@@ -7,12 +7,14 @@ import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { actingAs, loading, NOT_PROVIDED, through, unguarded } from '../../sim/guard/gate.js';
+import { noteGivenPath } from '../real-inputs.js';
 import { type Bundle, MODULE_URL } from './bundling.js';
 import { compileMapped } from './mapped-function.js';
 
 const PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname', MODULE_URL] as const;
 /** Only what returns at once: time stands still for the others. */
 const FILE_FUNCTION = /^fs\.\w+Sync$/;
+const READ_FUNCTION = /^fs\.(?:readFile|readdir|exists|open)Sync$/;
 
 /** Each call evaluates all modules of the bundle again. */
 type CompiledBundle = (...scope: readonly unknown[]) => Promise<void> | void;
@@ -52,6 +54,7 @@ export class OwnModules {
         // Programs that draw nothing at their top level must have the same randomness afterwards.
         random: ambient.random.fork('modules'),
         provide: (api, call) => {
+          if (READ_FUNCTION.test(api)) unguarded(() => noteGivenPath(call.args[0]));
           if (FILE_FUNCTION.test(api)) return unguarded(() => through(call.original, call.receiver, call.args, call.newTarget));
           return provide === undefined ? NOT_PROVIDED : provide(api, call);
         },

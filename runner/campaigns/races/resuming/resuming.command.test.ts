@@ -30,6 +30,9 @@ test('a stopped search goes on to the report of a whole one, unless its inputs h
   expect(project.shell(`${SEARCH} --budget 10h --fail-fast`).output).toContain('has reached every writing route (5)');
   const stopped = report();
   expect(project.shell(`APP_MODE=other ${SEARCH} --resume`)).toEqual(refused('the variable APP_MODE'));
+  project.write({ 'app.js': `${FILES['app.js']};` });
+  expect(project.shell(`${SEARCH} --resume`)).toEqual(refused("'app.js' has changed"));
+  project.write(FILES);
   project.shell(`${SEARCH} --resume --budget 1ms`);
   expect(report().tried.runs).toBeGreaterThan(stopped.tried.runs);
   expect(report().tried.runs).toBeLessThan(whole.tried.runs);
@@ -37,6 +40,4 @@ test('a stopped search goes on to the report of a whole one, unless its inputs h
   expect(report()).toEqual(whole);
 
   expect(project.shell(`${SEARCH} --budget 1ms`)).toEqual({ code: 3, output: expect.stringContaining('has not reached any route') });
-  project.write({ 'app.js': `${FILES['app.js']};` });
-  expect(project.shell(`${SEARCH} --resume`)).toEqual(refused("'app.js' has changed"));
 });
