@@ -67,8 +67,7 @@ export function drawTestFaults(
   return candidates(own).flatMap((fault) => {
     if (!reachesTest(fault) || fault.chooseSteps !== undefined) return [];
     const ofFault = random.fork(fault.id);
-    const isIn =
-      isNamed || profile === 'all' || ((fault.core || profile !== 'calm') && ofFault.fork('in').chance(1, oneInOf(fault)));
+    const isIn = isNamed || profile === 'all' || ((fault.core || profile !== 'calm') && ofFault.fork('in').chance(1, oneInOf(fault)));
     if (!isIn) return [];
     // A short function would miss most episodes.
     const isThroughout = fault.seam !== undefined && ofFault.fork('throughout').chance(2, 3);

@@ -29,10 +29,15 @@ const at = (name: string): string => join(project.directory, name);
 
 async function outcomeOf(program: SimulationProgram, options: SimulationOptions = {}): Promise<string> {
   const caveats = new Set<string>();
-  const failure = await checkSeeds(simulation('test', options, program), { seeds: 8 }, {}, {
-    onRun: (run) => run.caveats?.forEach(({ id }) => caveats.add(id)),
-    onCaveat: ({ id }) => caveats.add(id),
-  });
+  const failure = await checkSeeds(
+    simulation('test', options, program),
+    { seeds: 8 },
+    {},
+    {
+      onRun: (run) => run.caveats?.forEach(({ id }) => caveats.add(id)),
+      onCaveat: ({ id }) => caveats.add(id),
+    },
+  );
   return failure === undefined ? [...caveats].join(' ') : (failure.run.violations[0]?.seen ?? String(failure.run.reason));
 }
 
@@ -53,7 +58,11 @@ test.each([
   ['no request after it', upgrading(OLD_FORMAT, ['before']), 'never-happened/upgrade-with-work'],
   ['a copy of the same code', upgrading({ previous: at('same/server.js') }), 'never-happened/previous/shop'],
   ['a checkout without its packages', upgrading({ previous: at('old/server.js') }), 'shared-packages/shop'],
-  ['an unused module of both versions', upgrading({ ...OLD_FORMAT, modules: { [at('unused.js')]: at('format.js') } }), `never-happened/modules/shop/${at('unused.js')}`],
+  [
+    'an unused module of both versions',
+    upgrading({ ...OLD_FORMAT, modules: { [at('unused.js')]: at('format.js') } }),
+    `never-happened/modules/shop/${at('unused.js')}`,
+  ],
 ])('an upgrade with %s', async (_name, program, caveats) => expect(await outcomeOf(program)).toBe(caveats));
 
 test('a previous version that only replaces an unused module is an error', async () => {
@@ -86,7 +95,8 @@ test('a host that has ended is not upgraded', async () => {
 test('seeds roll out after a request, however long the test waits before it', async () => {
   const program: SimulationProgram = async (sim) => {
     const row: Record<string, number> = {};
-    const version = (field: string) => (host: HostContext) => host.handle((what) => (what === 'write' ? (row[field] = 1) : (row[field] ?? 0)));
+    const version = (field: string) => (host: HostContext) =>
+      host.handle((what) => (what === 'write' ? (row[field] = 1) : (row[field] ?? 0)));
     const send = (host: HostContext): Promise<unknown> => host.request('shop', host.name).catch(() => send(host));
     sim.host('shop', version('amount'), { previous: version('price') });
     await sim.sleep(10_000);

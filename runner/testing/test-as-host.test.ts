@@ -11,10 +11,15 @@ const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 /** The message of the failure, or `pass` with the ids of the caveats. */
 async function outcomeOf(options: SimulationOptions, program: SimulationProgram, seeds = 30): Promise<string> {
   const caveats = new Set<string>();
-  const failure = await checkSeeds(simulation('test', options, program), { seeds }, {}, {
-    onRun: (run) => run.caveats?.forEach(({ id }) => caveats.add(id)),
-    onCaveat: ({ id }) => caveats.add(id),
-  });
+  const failure = await checkSeeds(
+    simulation('test', options, program),
+    { seeds },
+    {},
+    {
+      onRun: (run) => run.caveats?.forEach(({ id }) => caveats.add(id)),
+      onCaveat: ({ id }) => caveats.add(id),
+    },
+  );
   const run = failure?.unrepeated ?? failure?.run;
   return run === undefined ? ['pass', ...caveats].join(' ') : (run.violations[0]?.seen ?? String(run.reason));
 }
@@ -75,16 +80,23 @@ test('the seed chooses the time of day, which all hosts share', async () => {
 });
 
 describe('what the test leaves pending', () => {
-  const after = (ms: number, callback: () => void): SimulationProgram => async () => {
-    await sleep(1);
-    setTimeout(callback, ms);
-  };
+  const after =
+    (ms: number, callback: () => void): SimulationProgram =>
+    async () => {
+      await sleep(1);
+      setTimeout(callback, ms);
+    };
   const throws = (): never => {
     throw new Error('late');
   };
 
   test('fails it with an assertion, and with the new defaults with any error', async () => {
-    expect(await outcomeOf({}, after(20, () => assert.fail('late')))).toContain('late');
+    expect(
+      await outcomeOf(
+        {},
+        after(20, () => assert.fail('late')),
+      ),
+    ).toContain('late');
     expect(await outcomeOf({}, after(20, throws))).toBe('pass');
     expect(await outcomeOf({ defaults: '0.8' }, after(20, throws))).toContain('late');
   });
@@ -125,12 +137,13 @@ describe('the run before the seeds', () => {
 });
 
 test('sim.always has the clock of the test, and random numbers of its own', async () => {
-  const drawn = (hasCheck: boolean) => outcomeOf({}, async (sim) => {
-    const begun = Date.now();
-    if (hasCheck) sim.always('the clock', () => Math.random() < 1 && Math.abs(Date.now() - begun - sim.now()) <= 1);
-    await sim.sleep(5_000);
-    sim.assert(false, String(Math.random()));
-  });
+  const drawn = (hasCheck: boolean) =>
+    outcomeOf({}, async (sim) => {
+      const begun = Date.now();
+      if (hasCheck) sim.always('the clock', () => Math.random() < 1 && Math.abs(Date.now() - begun - sim.now()) <= 1);
+      await sim.sleep(5_000);
+      sim.assert(false, String(Math.random()));
+    });
   expect(await drawn(true)).toBe(await drawn(false));
 });
 
@@ -139,11 +152,18 @@ describe('sim.eventually with a result of undefined', () => {
   const listJobs = () => (assert(++attempts % 2 === 0), [{ state: 'stuck' }]);
   const findJob = () => listJobs().find(({ state }) => state === 'done');
   const outcome = (check: () => unknown, defaults: '0.7' | '0.8') =>
-    outcomeOf({ defaults }, (sim) => ((attempts = 0), sim.eventually('done', check, { withinMs: 100 })), 1);
+    outcomeOf(
+      { defaults },
+      (sim) => {
+        attempts = 0;
+        return sim.eventually('done', check, { withinMs: 100 });
+      },
+      1,
+    );
 
   test.each([
     [() => listJobs().find(({ state }) => state === 'done'), /^(?!pass)/],
-    [async () => (await listJobs())[1], /^(?!pass)/],
+    [async () => (await Promise.resolve(listJobs()))[1], /^(?!pass)/],
     [() => void listJobs(), /^pass$/],
     [() => assert.ok(true), /^pass$/],
     [

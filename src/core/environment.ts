@@ -167,6 +167,6 @@ export interface Environment {
   readonly placeOf?: (error: Pick<Error, 'stack'>, message?: string) => FailurePlace | undefined;
   /** Undefined unless the error is a failed assertion of a library. */
   readonly assertionOf?: (error: unknown) => FailedAssertion | undefined;
-  /** Call it before a check. The result says afterwards what it means that the check has returned undefined. */
-  readonly watchAssertions?: (check: () => unknown) => (hasFailedBefore: boolean) => 'holds' | 'missing' | 'unclear';
+  /** Call it before a check. The result says afterwards whether the check only makes assertions, so that returning nothing is its success. */
+  readonly watchAssertions?: (check: () => unknown) => (hasFailedBefore: boolean) => boolean | 'unclear';
 }

@@ -196,7 +196,7 @@ export class Checks {
       const meaning = seen === undefined ? meaningOfNothing?.(hasAsserted) : undefined;
       const isTrusted = meaning === 'unclear' && this.#stage.hasDefaultsOf?.('0.8') !== true;
       if (isTrusted) this.#stage.caveat(unclearResult(name));
-      const haveAssertionsHeld = meaning === 'holds' || isTrusted;
+      const haveAssertionsHeld = meaning === true || isTrusted;
       if (hasNoComplaintLeft || haveAssertionsHeld || (typeof seen !== 'string' && this.#holds('eventually', name, seen, isInline))) {
         this.#waits.delete(wait);
         return this.#stage.held?.(name, 1);

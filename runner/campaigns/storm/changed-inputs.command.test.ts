@@ -22,7 +22,8 @@ const FILES = {
 };
 const project = new UserProject(FILES);
 afterAll(() => project.remove());
-const storm = (file: string, flags = ''): string => `kelpie-dst storm --scenario ./${file}.sim.js --seeds 2 --workers 1 --no-shrink ${flags}`;
+const storm = (file: string, flags = ''): string =>
+  `kelpie-dst storm --scenario ./${file}.sim.js --seeds 2 --workers 1 --no-shrink ${flags}`;
 
 test('--resume is refused after a change of anything that runs have read, and of nothing else', () => {
   const resume = storm('app', '--out out --resume');

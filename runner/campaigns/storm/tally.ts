@@ -142,7 +142,7 @@ export class Tally {
     const caveats = [
       ...this.#caveats.all(),
       ...this.#idle.caveats(scenarios),
-      ...this.#unmet.caveats().map(({ id, text, runs }) => ({ id, text, runs })),
+      ...this.#unmet.caveats().map(({ isRequired: _ofTests, ...caveat }) => caveat),
       ...sharedIdCaveats(kinds),
     ];
     const steps = this.#steps.figures();

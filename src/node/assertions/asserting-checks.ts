@@ -76,7 +76,7 @@ export const watchAssertions: NonNullable<Environment['watchAssertions']> = (che
     const source = String(check);
     const shape = shapes.get(source) ?? loading(() => shapeOf(source));
     shapes.set(source, shape);
-    if (shape.result === 'value' || !(hasFailedBefore || assertionCalls() > before || shape.callsAssertion)) return 'missing';
-    return shape.result === 'none' ? 'holds' : 'unclear';
+    if (shape.result === 'value' || !(hasFailedBefore || assertionCalls() > before || shape.callsAssertion)) return false;
+    return shape.result === 'none' || 'unclear';
   };
 };
