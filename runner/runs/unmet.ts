@@ -1,20 +1,22 @@
 /** Finds what a simulation has asked for, and what has happened in none of its runs. */
-import type { Asked } from '../../src/core/run.js';
-import { noteAsked } from '../../src/sim/run/asked.js';
+import type { Asked, Verdict } from '../../src/core/run.js';
+import { FIRST_RUN_PASSES, noteAsked } from '../../src/sim/run/asked.js';
 import type { CountedCaveat } from './caveat-counts.js';
 
 interface Result {
   readonly scenario: string;
+  readonly verdict: Verdict;
   readonly asked?: readonly Asked[] | undefined;
 }
 
 export class Unmet {
   readonly #byScenario = new Map<string, { runs: number; readonly asked: Map<string, Asked> }>();
 
-  add({ scenario, asked = [] }: Result): void {
+  add({ scenario, verdict, asked = [] }: Result): void {
     const known = this.#byScenario.get(scenario) ?? { runs: 0, asked: new Map<string, Asked>() };
     this.#byScenario.set(scenario, known);
     known.runs++;
+    if (verdict !== 'pass') known.asked.set(FIRST_RUN_PASSES, { id: FIRST_RUN_PASSES });
     for (const one of asked) noteAsked(known.asked, one);
   }
 

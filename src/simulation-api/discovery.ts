@@ -36,6 +36,8 @@ export interface Discovery {
   readonly pace: Pace;
   readonly baseline: AuditBaseline;
   readonly serverAnswers?: ServerAnswers | undefined;
+  /** The first line of what has failed in that run. */
+  readonly failure?: string | undefined;
 }
 
 export const TEST_HOST: NodeId = 'test';
@@ -171,6 +173,8 @@ export async function discover(
     pace: meter.paceOf(hosts),
     baseline,
     serverAnswers: serverAnswers?.(),
+    failure:
+      hasGoneOn || ['pass', 'unknown'].includes(result.verdict) ? undefined : (result.violations[0]?.seen ?? result.reason)?.split('\n')[0],
   };
   return { discovery, run: hasGoneOn ? undefined : result };
 }

@@ -21,6 +21,7 @@ import { drawValue, FIRST_VALUE, type ValuePath } from './values.js';
 import { checkOptions, type OptionNames, unknownOptions } from '../core/options.js';
 import { lateOptions, SIMULATION_OPTIONS, withSettings } from './settings.js';
 import { ANY_POINT } from '../sim/injection/buggify-points.js';
+import { FIRST_RUN_PASSES } from '../sim/run/asked.js';
 import { linkControl } from './links.js';
 import { randomOf } from '../sim/random.js';
 import { type Ignored, keepIgnored, reportIgnored } from '../core/ignored-input.js';
@@ -40,6 +41,9 @@ const UNSEEN_PREVIOUS: Caveat = {
   id: 'never-checked/previous',
   text: "No seed has a rollout, because no host with the option 'previous' ran in the first run without faults. Start one in every run.",
 };
+
+const failedAtFirst = (failure: string): string =>
+  `No seed fails, but the run before them does, which has no faults: ${failure}. Run the simulation with check or simTest for its report.`;
 
 const NO_ROLLOUT = 'No seed has a rollout, since some test only the current version. Run more seeds.';
 
@@ -171,6 +175,7 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
       reportIgnored([nothingToRollOut(owner, discovery.callsRollOut ? 'sim.rollOut()' : 'rollouts', "the option 'previous' of a host")]);
     if (discovery.upgraded.length > 0 && this?.rollouts?.length !== 0)
       stage.asked?.({ id: 'rollout', ...(stage.rollout === undefined && { missing: NO_ROLLOUT }) });
+    if (discovery.failure !== undefined) stage.asked?.({ id: FIRST_RUN_PASSES, missing: failedAtFirst(discovery.failure) });
     for (const callback of atEnd) callback();
     running.ended();
   }

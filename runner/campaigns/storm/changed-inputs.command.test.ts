@@ -17,6 +17,12 @@ const FILES = {
     export default simulation('shop', (sim) => {
       for (const part of ['cache', 'orders']) sim.assert(!process.env.LOST.includes(part), 'the shop has lost its ' + part);
     });`,
+  'first.sim.js': `import { simulation } from 'kelpie-dst';
+    export default simulation('first', async (sim) => {
+      sim.host('server', (host) => host.handle(() => null));
+      const ms = await sim.host('client', async (host) => { const start = sim.now(); await host.request('server', 1); return sim.now() - start; }).finished;
+      sim.assert(Math.abs(ms - 1) > 1e-6, 'both messages took half a millisecond');
+    });`,
   'whole.sim.js': `import { simulation } from 'kelpie-dst';
     export default simulation('whole', (sim) => sim.always('the shop is whole', () => 'the cache is cold'));`,
 };
@@ -37,6 +43,10 @@ test('--resume is refused after a change of anything that runs have read, and of
     expect(project.shell(resume)).toEqual(refused(`'${name}'`));
     project.write(FILES);
   }
+});
+
+test('a storm says if only the run before its seeds fails', () => {
+  expect(project.shell(storm('first'))).toEqual({ code: 0, output: expect.stringMatching(/No seed fails, but[^]*half\s+a\s+millisecond/) });
 });
 
 function accept(command: string, file: string): void {

@@ -38,7 +38,7 @@ test('what fails in test fails in simTest', () => {
   const titles = plain.tests.map(({ title }) => title);
   const failsInVitest = plain.tests.filter(({ title, status }) => status === 'failed' || plain.output.includes(`Error: ${title}\n`));
   expect(failsInVitest.map(({ title }) => title)).toEqual(titles);
-  expect(titles).toHaveLength(18);
+  expect(titles).toHaveLength(19);
 
   const { tests } = resultsOf('KELPIE_SEEDS=2', 'wrong');
   expect(tests.filter(({ status }) => status === 'failed').map(({ title }) => title)).toEqual(titles);
@@ -52,7 +52,9 @@ test.each(['PLAIN=1', 'KELPIE_SEEDS=21'])('what modules keep fails no test with 
   const { code, output, tests } = resultsOf(variable, 'kept');
   expect(code, output).toBe(0);
   expect(tests).toHaveLength(8);
-  if (variable !== 'PLAIN=1') expect(output).toContain('Found: a pool of random bytes in kept.test.js');
+  if (variable === 'PLAIN=1') return;
+  expect(output).toContain('Found: a pool of random bytes in kept.test.js');
+  expect(output).toMatch(/fails an assertion later: .*too late/);
 });
 
 test('what only several runs can show is named', () => {

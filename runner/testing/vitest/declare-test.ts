@@ -83,8 +83,7 @@ function timeoutOf(options: SimTestOptions, last: unknown): number {
 /** What one run may take in simulated time, as `test` would in real time. */
 function runTimeoutOf({ timeout, timeoutMs }: SimTestOptions, last: unknown): TestTimeout {
   const usual = timeoutMs === undefined ? (timeout ?? collecting.getCurrentSuite().options?.timeout ?? runtimeConfig().testTimeout) : 0;
-  const ms = typeof last === 'number' ? last : usual;
-  return { ms: ms < TIMEOUT_MS_MAX ? ms : 0, isOwn: typeof last === 'number' };
+  return typeof last === 'number' ? { ms: last, isOwn: true } : { ms: usual, isOwn: false };
 }
 
 /** The config can be loaded only after the tests are declared. */

@@ -45,6 +45,7 @@ interface RuntimeConfig {
   readonly expect: { readonly requireAssertions?: boolean };
   readonly mockReset: boolean;
   readonly testTimeout: number;
+  readonly hookTimeout: number;
 }
 
 export const runtimeConfig = (): RuntimeConfig => memberOf(globalObject('__vitest_worker__'), 'config') as RuntimeConfig;
@@ -60,20 +61,29 @@ function safeTimers(): readonly object[] {
 
 const WAITING_TIMERS = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'];
 
+/** The timeout of the hook that was called last. */
+let cancelledMs: number | undefined;
+
 /** Lets `vi.waitFor`, `vi.waitUntil` and `expect.poll` wait in simulated time. @param guarded the timers with the guard's functions */
 export function simulateWaiting(guarded: object): void {
   for (const timers of safeTimers()) {
     for (const name of WAITING_TIMERS) {
       const real = memberOf(timers, name) as Callable;
       const simulated = memberOf(guarded, name) as Callable;
-      Reflect.set(timers, name, (...args: unknown[]) => (isSimulating() && !isCancellingTimeout() ? simulated : real)(...args));
+      Reflect.set(timers, name, (...args: unknown[]) => {
+        if (name === 'setTimeout' && isCancellingTimeout()) cancelledMs = Number(args[1]);
+        return (isSimulating() && !isCancellingTimeout() ? simulated : real)(...args);
+      });
     }
   }
 }
 
-/** A hook that times out would cancel all seeds. In a run, `timeoutMs` limits it instead. */
-export function callWithoutTimeout<Args extends unknown[]>(hook: (...args: Args) => unknown, ...args: Args): unknown {
-  return hook.name === 'runWithTimeout' && isSimulating() ? withoutFirstTimeout(() => hook(...args)) : hook(...args);
+/** A hook that times out would cancel all seeds. Returns its result, and its timeout or 0. */
+export function callWithoutTimeout<Args extends unknown[]>(hook: (...args: Args) => unknown, ...args: Args): readonly [unknown, number] {
+  if (hook.name !== 'runWithTimeout' || !isSimulating()) return [hook(...args), 0];
+  // A hook that was declared before this package was imported has the real `setTimeout`.
+  cancelledMs = undefined;
+  return [withoutFirstTimeout(() => hook(...args)), cancelledMs ?? runtimeConfig().hookTimeout];
 }
 
 const snapshotReaders = new WeakSet<object>();

@@ -63,7 +63,7 @@ export class KeptState {
     this.#timers = new Set();
     this.open.clear();
     for (const { _repeat: ms } of timers) if (ms !== null) intervals.add(`an interval of ${ms} ms, which stopped with its run`);
-    const due = firesTimers ? timers.filter(({ _repeat: ms }) => ms === null) : [];
+    const due = firesTimers ? timers.filter(({ _repeat: ms }) => ms === null).sort((a, b) => a._idleTimeout - b._idleTimeout) : [];
     if (open.length + due.length === 0) return undefined;
     this.#hasClosed ||= open.length > 0;
     return () => {

@@ -2,9 +2,20 @@
 import { AsyncResource } from 'node:async_hooks';
 import { callWithoutTimeout, type Task } from './internals.js';
 import { type Cleanup, RunFixtures, suspend } from './run-fixtures.js';
+import type { RunTimeout } from './run-timeout.js';
 import { inClosingOrder, inGroups, type SuiteHooks } from './suite-hooks.js';
 
+/** With `await`, so that the stack of the hook still shows that it is part of the test. */
+async function endingWith(result: unknown, end: () => void): Promise<unknown> {
+  try {
+    return await result;
+  } finally {
+    end();
+  }
+}
+
 export class RunHooks {
+  timeout: RunTimeout | undefined;
   readonly #task: Task;
   readonly #suites: readonly SuiteHooks[];
   readonly #fixtures: RunFixtures;
@@ -44,11 +55,11 @@ export class RunHooks {
     }
     this.#afterEach = this.#suites
       .toReversed()
-      .flatMap(({ suite, after }) => this.#grouped(after.map((hook) => () => callWithoutTimeout(hook, context, suite))));
+      .flatMap(({ suite, after }) => this.#grouped(after.map((hook) => () => this.#limited(hook, context, suite))));
     const returned: Cleanup[] = [];
     for (const { suite, before } of this.#suites) {
       const hooks = before.map((hook) => async () => {
-        const cleanup = await callWithoutTimeout(hook, context, suite);
+        const cleanup = await this.#limited(hook, context, suite);
         if (typeof cleanup === 'function') returned.push(cleanup as Cleanup);
         this.#returned = this.#grouped(inClosingOrder(returned));
       });
@@ -69,7 +80,13 @@ export class RunHooks {
 
   #onFinished(): Cleanup | undefined {
     const callback = this.#task.onFinished?.pop();
-    return callback && (() => callWithoutTimeout(callback, this.#task.context));
+    return callback && (() => this.#limited(callback, this.#task.context));
+  }
+
+  #limited<Args extends unknown[]>(hook: (...args: Args) => unknown, ...args: Args): unknown {
+    const [result, ms] = callWithoutTimeout(hook, ...args);
+    const cancel = this.timeout?.start('Hook', { ms, isOwn: false });
+    return cancel === undefined ? result : endingWith(result, cancel);
   }
 
   #grouped(hooks: readonly Cleanup[]): Cleanup[] {

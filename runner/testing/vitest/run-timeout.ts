@@ -1,6 +1,7 @@
-/** Vitest's timeout of a test, in the simulated time of one run. */
-import type { Clock, Timer } from '../../../src/core/ports.js';
+/** Vitest's timeouts of a test and its hooks, in the simulated time of one run. */
+import type { Clock } from '../../../src/core/ports.js';
 import type { Stage } from '../../../src/core/scenario.js';
+import { TIMER_MILLIS_MAX } from '../../../src/core/time.js';
 
 export interface TestTimeout {
   /** 0 for none. */
@@ -10,29 +11,37 @@ export interface TestTimeout {
 }
 
 export class RunTimeout {
-  /** Rejects when the time is over, and never resolves. */
-  readonly expired: Promise<never>;
   /** Set when the test or a hook has used `sim`. */
   usesSim = false;
-  readonly #start: () => Timer;
-  #timer: Timer | undefined;
+  readonly ofTest: TestTimeout;
+  readonly #clock: Clock;
+  readonly #stage: Stage<unknown>;
+  #reject: ((error: Error) => void) | undefined;
 
-  constructor({ ms, isOwn }: TestTimeout, clock: Clock, stage: Stage<unknown>) {
-    let reject: (error: Error) => void;
-    this.expired = new Promise((_resolve, given) => (reject = given));
-    const expire = (): void => {
+  constructor(ofTest: TestTimeout, clock: Clock, stage: Stage<unknown>) {
+    this.ofTest = ofTest;
+    this.#clock = clock;
+    this.#stage = stage;
+  }
+
+  /** Rejects if a timeout expires before the work ends. */
+  race<T>(work: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#reject = reject;
+      work.then(resolve, reject);
+    });
+  }
+
+  /** Returns the function that cancels it. */
+  start(what: 'Test' | 'Hook', { ms, isOwn }: TestTimeout): () => void {
+    if (!(ms > 0 && ms < TIMER_MILLIS_MAX)) return () => undefined;
+    const timer = this.#clock.after(ms * 1_000, () => {
       // Faults may hold a correct test up for any time.
-      if ((this.usesSim && !isOwn) || stage.quietSinceMicros() !== 0) return;
-      reject(new Error(`Test timed out in ${ms}ms of simulated time. If it is meant to take longer, pass a timeout as its last argument.`));
-    };
-    this.#start = () => clock.after(ms * 1_000, expire);
-  }
-
-  start(): void {
-    this.#timer = this.#start();
-  }
-
-  end(): void {
-    this.#timer?.cancel();
+      if ((this.usesSim && !isOwn) || this.#stage.quietSinceMicros() !== 0) return;
+      this.#reject?.(
+        new Error(`${what} timed out in ${ms}ms of simulated time. If it is meant to take longer, pass a timeout as its last argument.`),
+      );
+    });
+    return () => timer.cancel();
   }
 }

@@ -30,6 +30,9 @@ const SIM_PROPERTIES: PropertyDescriptorMap = {
   },
 };
 
+/** The fields that the latest run of a test has added to `sim`, and so to the context of its hooks. */
+const addedFields = new WeakMap<Task, ReadonlySet<PropertyKey>>();
+
 export class TestRun {
   readonly annotations: Parameters<TestContext['annotate']>[] = [];
   /** Failed soft assertions, except one that the run has failed with. */
@@ -41,16 +44,18 @@ export class TestRun {
   /** Whether the function of the test has ended. */
   isOver = false;
   readonly #task: Task;
-  /** The fields that the test has added to `sim`, and so to the context of its hooks. */
   readonly #added = new Set<PropertyKey>();
   readonly #counts: AssertionCounts;
   readonly #hooks: RunHooks | undefined;
   /** Of earlier retries, and of hooks outside the run. */
   readonly #errorsBefore: number;
   readonly #hadFailed: boolean;
+  #cancelTimeout: (() => void) | undefined;
 
   /** @param hooks those that run inside the simulation */
   constructor(task: Task, counts: AssertionCounts, hooks: RunHooks | undefined) {
+    for (const key of addedFields.get(task) ?? []) Reflect.deleteProperty(task.context, key);
+    addedFields.set(task, this.#added);
     this.#task = task;
     this.#counts = counts;
     this.#hooks = hooks;
@@ -61,9 +66,10 @@ export class TestRun {
   /** Calls the function of the test, at once if nothing comes before it. */
   start(sim: Sim, body: (sim: Sim) => unknown): unknown {
     const hooks = this.#hooks;
+    if (hooks !== undefined) hooks.timeout = this.timeout;
     const argument = this.#withContext(sim);
     const call = (): unknown => {
-      this.timeout?.start();
+      this.#cancelTimeout = this.timeout?.start('Test', this.timeout.ofTest);
       return body(argument);
     };
     return hooks?.hasSetup === true ? hooks.setUp().then(() => hooks.inScope(call)) : call();
@@ -78,21 +84,25 @@ export class TestRun {
       if (!this.#takesSkip(error)) errors.push(error);
     };
     try {
-      await (this.timeout === undefined ? client : Promise.race([client, this.timeout.expired]));
+      await this.#limited(client);
       if (this.#hooks !== undefined && this.#task.promises?.length) await Promise.all(this.#task.promises);
       this.#counts.check(this.#hooks !== undefined);
     } catch (error) {
       note(error);
     }
-    this.timeout?.end();
+    this.#cancelTimeout?.();
     this.isOver = true;
     // If a check has failed, the run ends in this step, and would cut a cleanup off.
     if (this.#hooks?.hasCleanups === true) await clock.sleep(0);
-    for (const cleanup of this.#hooks?.cleanups() ?? []) await cleanup().catch(note);
+    for (const cleanup of this.#hooks?.cleanups() ?? []) await this.#limited(cleanup()).catch(note);
     this.takeSoftErrors();
     if (errors.length > 0) throw errors[0];
     const soft = this.softErrors.shift();
     if (soft !== undefined) throw thrownAgain(soft);
+  }
+
+  #limited<T>(work: Promise<T>): Promise<T> {
+    return this.timeout?.race(work) ?? work;
   }
 
   /** Whether the error comes from `skip`, which then concerns only this run. */
@@ -118,11 +128,6 @@ export class TestRun {
     if (result?.errors === undefined || result.errors.length <= kept || context.signal.aborted) return;
     result.errors.length = kept;
     if (!this.#hadFailed && kept === this.#errorsBefore) result.state = 'run';
-  }
-
-  /** Call it after the last cleanup. */
-  forgetFields(): void {
-    for (const key of this.#added) Reflect.deleteProperty(this.#task.context, key);
   }
 
   /** `sim`, through which the context of the test shows. */

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { expect, type TestContext } from 'vitest';
 import { hasDefaultsOf } from '../../../src/core/defaults.js';
 import { shortDigest } from '../../../src/core/failure-identity.js';
-import type { Run } from '../../../src/core/run.js';
+import type { Caveat, Run } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { modeOf } from '../../../src/core/scenario-mode.js';
 import { frozenValue } from '../../../src/node/assertions/frozen-value.js';
@@ -36,10 +36,10 @@ const OWN_DISK = 'Each run has its own disk, without the files that an earlier s
 let apart: Scenario | undefined;
 
 /** For a run that has ended before its cleanup. Outside of a simulation, that would reach the real disk and wait in real time. */
-async function cleanUpApart(cleanup: () => unknown): Promise<void> {
+async function cleanUpApart(cleanup: () => unknown): Promise<Simulated> {
   apart ??= simulation('cleanup', () => undefined);
   const [scenario, parts] = [apart, { program: async () => void (await cleanup()) }];
-  await watched((watching) => simulate({ ...plainCase(scenario), ...lateTurnOf(scenario) }, { scenario, parts, faults: [], ...watching }));
+  return watched((watching) => simulate({ ...plainCase(scenario), ...lateTurnOf(scenario) }, { scenario, parts, faults: [], ...watching }));
 }
 
 /** Equal for no two tests that may share modules, nor for two tries of one. */
@@ -50,7 +50,14 @@ function labelOf(task: Task): string {
   return shortDigest([file.name, path(suite), name, namesakes.indexOf(task), result?.retryCount ?? 0, result?.repeatCount ?? 0]);
 }
 
+const failsLater = (summary: string): Caveat => ({
+  id: 'fails-later',
+  text: `A timer or socket that the test has left behind fails an assertion later: ${summary}. Await it, or cancel it.`,
+});
+
 export class TestRuns {
+  /** At most one for each run. */
+  readonly caveats: Caveat[] = [];
   readonly #task: Task;
   readonly #body: ((sim: Sim) => unknown) | undefined;
   readonly #suites: readonly SuiteHooks[];
@@ -80,7 +87,7 @@ export class TestRuns {
   adapt(scenario: Scenario): Scenario {
     const body = this.#body;
     const client: Scenario['client'] = (platform, stage, operations) => {
-      const isLimited = body !== undefined && this.#timeout.ms > 0 && stage.hasDefaultsOf?.('0.8') === true;
+      const isLimited = body !== undefined && stage.hasDefaultsOf?.('0.8') === true;
       if (isLimited && this.#current !== undefined) this.#current.timeout = new RunTimeout(this.#timeout, platform.clock, stage);
       const running = scenario.client(platform, stage, operations);
       return this.#current?.finish(running, platform.clock) ?? running;
@@ -182,19 +189,19 @@ export class TestRuns {
         if (isDiscarded) run.takeSoftErrors();
         run.onFailed = task.onFailed?.splice(callbacksBefore);
         this.#counts.endRun();
-        run.forgetFields();
         unwatchSnapshots?.();
         undoMocks?.();
       }
     }
   }
 
-  /** What the listeners and timers of the run do now is not judged. */
+  /** What the listeners and timers of the run do now fails no test: Vitest would see it only if the file ran long enough. */
   async #close(run: TestRun, firesTimers: boolean): Promise<void> {
     const closing = this.#kept.closing(firesTimers);
     if (closing === undefined) return;
     const errorsBefore = this.#task.result?.errors?.length ?? 0;
-    await cleanUpApart(closing);
+    const { assertion } = (await cleanUpApart(closing)).run;
+    if (assertion !== undefined) this.caveats.push(failsLater(assertion.summary));
     run.dropSoftErrors(errorsBefore);
   }
 }

@@ -7,6 +7,9 @@ const NO_FAULT =
 export const askedFaults = ({ profile }: Case, hasFired: boolean): readonly Asked[] =>
   profile === 'none' ? [] : [{ id: 'faults', ...(!hasFired && { missing: NO_FAULT }) }];
 
+/** The id of a passing run before the seeds. Commands report its failure only if no seed fails. */
+export const FIRST_RUN_PASSES = 'first-run-passes';
+
 /** Notes it by its id. What has happened once stays so. */
 export function noteAsked(known: Map<string, Asked>, asked: Asked): void {
   const before = known.get(asked.id);
