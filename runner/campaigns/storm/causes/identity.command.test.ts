@@ -42,9 +42,9 @@ test('an id of 0.6.0 matches with a warning, and a crash behind it only cuts the
   expect(report.caveats).toMatchObject([{ text: expect.stringContaining('covers 2 places') }]);
 });
 
-test('one assertion has a group for each message that it passes on, but not for each value of its own message', () => {
+test('one assertion has a group for each message that it passes on, but not for each number or quoted value in its own message', () => {
   write(`for (const text of ['the order was charged twice', 'the order was never shipped']) sim.assert(Math.random() > 0.3, text);
-    sim.assert(sim.now() < 0, sim.random.pick(['ann', 'bob', 'eve']) + ' is overdrawn');`);
+    sim.assert(sim.now() < 0, JSON.stringify(sim.random.pick(['ann', 'bob', 'eve'])) + ' is overdrawn by ' + sim.random.int(99));`);
   expect(storm(30).causes).toHaveLength(3);
 });
 
