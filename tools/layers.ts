@@ -3,6 +3,8 @@
 export interface Layer {
   /** A directory with `/` at its end, or a file. A file belongs to the layer with the longest matching path. */
   readonly path: string;
+  /** Further directories or files that belong to it. */
+  readonly alsoHas?: readonly string[];
   /** What it may import besides its own files and `src/core/`: layers that are listed before it, or parts of them. */
   readonly imports: readonly string[];
   /** Of these it may import only types. */
@@ -35,8 +37,20 @@ const FRAMEWORK = [CHECKERS, TEXT, WIRE, SIM, SIMULATION, REAL, NODE, SERVERS, R
 const ALL_OF_KELPIE = [KELPIE, INVARIANTS, SPECS, SCENARIOS];
 const EVERYTHING = [...FRAMEWORK, ...ALL_OF_KELPIE, RUNNER];
 
-/** The only import by which the framework knows Kelpie. */
-export const REGISTRATION = { path: 'runner/cases/built-in.ts', target: 'runner/real-node/built-in-catalogue.ts' } as const;
+/** The only imports that go upwards. */
+export const EXCEPTIONS: readonly { readonly path: string; readonly target: string }[] = [
+  // By this alone, the framework knows Kelpie.
+  { path: 'runner/cases/built-in.ts', target: 'runner/real-node/built-in-catalogue.ts' },
+  // Loading a project runs each of its simulations once.
+  { path: 'runner/cases/project-parts.ts', target: 'runner/testing/run-here.ts' },
+];
+
+/** A layer of `runner/`. It may import the framework, and the layers of `runner/` before it. */
+const ofRunner = (directory: string, ...alsoHas: readonly string[]): Layer => ({
+  path: RUNNER + directory,
+  alsoHas: alsoHas.map((path) => RUNNER + path),
+  imports: [...FRAMEWORK, RUNNER],
+});
 
 /** From the bottom up. */
 export const LAYERS: readonly Layer[] = [
@@ -64,7 +78,24 @@ export const LAYERS: readonly Layer[] = [
   { path: 'scenarios/user-actors/', imports: [KELPIE, INVARIANTS, SPECS, SCENARIOS, CHECKERS, SIMULATION], types: [SIM] },
   { path: 'scenarios/kelpie-catalogue.ts', imports: [...ALL_OF_KELPIE, FAULTS], isPure: true },
   { path: REPORTS, imports: [WIRE] },
-  { path: RUNNER, imports: FRAMEWORK },
+  ofRunner('files/', 'spec-checking/model-checkers/package-root.ts'),
+  ofRunner('output/'),
+  ofRunner('signals/'),
+  ofRunner('coverage/'),
+  ofRunner('histories/'),
+  ofRunner('spec-checking/'),
+  ofRunner('cases/'),
+  ofRunner('runs/'),
+  ofRunner('pages/'),
+  // With the parts of spec checking that make runs of their own.
+  ofRunner(
+    'campaigns/',
+    ...['cross-check/', 'counterexamples/', 'traces/saved-run.ts', 'traces/trace-secrets.ts'].map((path) => `spec-checking/${path}`),
+  ),
+  ofRunner('testing/'),
+  ofRunner('init/'),
+  ofRunner('commands/', 'cli.ts'),
+  ofRunner('compatibility/'),
   { path: 'runner/entries/', imports: EVERYTHING },
   { path: 'runner/real-node/', imports: EVERYTHING },
   { path: 'runner/kelpie-node.ts', imports: EVERYTHING },

@@ -149,6 +149,8 @@ describe('a planted violation is found:', () => {
     ['scenarios/ledger.ts', "import { simulate } from '../src/sim/simulate.js';"],
     ['reports/terminal.ts', "import { draw } from '../runner/cases/draw.js';"],
     ['reports/explain.ts', "import { SENTENCES } from '../src/kelpie/events/kelpie-events.js';"],
+    ['runner/runs/run-case.ts', "import type { Plan } from '../campaigns/storm/plan.js';"],
+    ['runner/init/workflow.ts', "import { once } from '../commands/flags.js';"],
     ['runner/commands/bugs.ts', "import { catalogue } from '../../scenarios/kelpie-catalogue.js';"],
     ['runner/cases/draw.ts', "import { simulate } from '../entries/library.js';"],
     ['runner/entries/index.ts', "export * from './library.test.js';"],

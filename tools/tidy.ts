@@ -4,7 +4,7 @@
  */
 import { posix } from 'node:path';
 import { importsOf, type SourceFile } from './imports.js';
-import { CORE, LAYERS, type Layer, REGISTRATION } from './layers.js';
+import { CORE, EXCEPTIONS, LAYERS, type Layer } from './layers.js';
 
 /** A sentence that names the file and the rule. */
 export type Finding = string;
@@ -42,7 +42,7 @@ export function directions(files: readonly SourceFile[]): Finding[] {
     const { imports, types = [] } = layer;
     const values = layer.path === 'examples/' ? imports : [CORE, ...imports];
     for (const { specifier, target, typesOnly } of importsOf(file)) {
-      if (target === undefined || (file.path === REGISTRATION.path && target === REGISTRATION.target)) continue;
+      if (target === undefined || EXCEPTIONS.some((one) => one.path === file.path && one.target === target)) continue;
       const other = layerOf(target);
       if (isTest(target) && layer.path !== 'bench/') {
         findings.push(`${file.path} imports the test support ${target}; move the shared code out of it`);
@@ -222,8 +222,12 @@ export function workplace(files: readonly SourceFile[]): Finding[] {
 const pure = (files: readonly SourceFile[]): SourceFile[] =>
   shipped(files).filter(({ path }) => layerOf(path)?.isPure === true && !isUnder(path, PURE_EXCEPTIONS));
 
-const layerOf = (path: string): Layer | undefined =>
-  LAYERS.filter((layer) => isUnder(path, [layer.path])).sort((a, b) => b.path.length - a.path.length)[0];
+/** The longest path first. */
+const PLACES = LAYERS.flatMap((layer) => [layer.path, ...(layer.alsoHas ?? [])].map((place) => ({ place, layer }))).sort(
+  (a, b) => b.place.length - a.place.length,
+);
+
+const layerOf = (path: string): Layer | undefined => PLACES.find(({ place }) => isUnder(path, [place]))?.layer;
 
 /** Replaces comments with spaces, but not text in strings that looks like a comment. */
 export const withoutComments = (text: string): string => text.replace(TOKENS, (token) => (token.startsWith('/') ? ' ' : token));

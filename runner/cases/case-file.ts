@@ -13,7 +13,7 @@ import { useSavedAnswers } from '../../src/servers/lockstep/saved-answers.js';
 import { writeResult } from '../files/write-whole.js';
 import type { CaseFile } from './case.js';
 import { currentOrigin } from '../files/current-origin.js';
-import { ORIGIN_SCHEMA, SEED_SCHEMA, HASH_VERSION_SCHEMA } from '../campaigns/storm/plan.js';
+import { ORIGIN_SCHEMA, SEED_SCHEMA, HASH_VERSION_SCHEMA } from './stored-fields.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
 import { RELEASES } from '../../src/core/defaults.js';
 import { ROLLOUT_KINDS } from '../../src/core/rollout.js';

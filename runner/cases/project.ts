@@ -11,7 +11,7 @@ import { find } from './catalogue.js';
 import { configFile } from './config-file.js';
 import { bundleProgram } from './program-bundle.js';
 import type { ProjectModules } from './project-parts.js';
-import { killable } from '../commands/interrupt.js';
+import { killable } from '../signals/interrupt.js';
 import { flagWords, shellCommand } from '../../reports/shell-command.js';
 import { simulationFiles, simulationFilesLike } from './simulation-files.js';
 import type { Catalogue } from '../../src/core/catalogue.js';

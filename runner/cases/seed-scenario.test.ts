@@ -4,7 +4,7 @@ import { catalogue } from '../real-node/built-in-catalogue.js';
 import { drawAsked } from './asked-case.js';
 import { openProject } from './project.js';
 import { seedAfter } from './seed.js';
-import { seedCase } from './seed-case.js';
+import { seedCase } from '../commands/seed-case.js';
 import { availableMix, mixOf, scenarioOfSeed } from './seed-scenario.js';
 
 const mix = mixOf(catalogue);

@@ -12,7 +12,7 @@ import { spreadOf } from '../campaigns/storm/plan.js';
 import { find } from '../cases/catalogue.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { RUNS_FLAG, runsAsked, WORKERS_FLAG, once, wholeNumber, workersOf } from './flags.js';
-import { interruptible } from './interrupt.js';
+import { interruptible } from '../signals/interrupt.js';
 import { parseSeed } from '../cases/seed.js';
 import { DEFAULT_SCENARIO } from '../cases/built-in.js';
 import { availableMix } from '../cases/seed-scenario.js';

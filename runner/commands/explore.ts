@@ -14,7 +14,7 @@ import { exploreCrashPoints } from './explore-crash-points.js';
 import { findingPathOf, findingText, keepFinding, progressPrinter } from './explore-finding.js';
 import { checkMode, EXPLORE_FLAGS, type ExploreArguments, numberOf } from './explore-flags.js';
 import { workersOf } from './flags.js';
-import { interruptible } from './interrupt.js';
+import { interruptible } from '../signals/interrupt.js';
 import { probeWritable } from '../files/write-whole.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';

@@ -5,7 +5,7 @@ import { remedyOf } from '../files/write-whole.js';
 import { printError } from '../output/print.js';
 import { withSourceFiles } from '../runs/source-frames.js';
 import { COMMANDS } from './commands.js';
-import { Interrupted } from './interrupt.js';
+import { Interrupted } from '../signals/interrupt.js';
 
 /** Returns the exit code. */
 export function reportFailure(error: unknown, [asked = '']: readonly string[]): number {

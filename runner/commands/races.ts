@@ -7,7 +7,7 @@ import { EXIT_OF_VERDICT } from '../campaigns/races/report-of.js';
 import { writeReport } from '../campaigns/races/reporting.js';
 import { printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
-import { interruptible } from './interrupt.js';
+import { interruptible } from '../signals/interrupt.js';
 import { RACES_FLAGS, RACES_HELP, type RacesArguments } from './races/flags.js';
 import { open, type Opened } from './races/open.js';
 import { requestOf } from './races/request.js';

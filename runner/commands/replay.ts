@@ -3,7 +3,7 @@ import { EXIT } from '../../src/core/run.js';
 import { optimiseLate } from '../../src/servers/postgres/engine/compiler-flags.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { Command } from './command.js';
-import { interruptible } from './interrupt.js';
+import { interruptible } from '../signals/interrupt.js';
 import { REPLAY_FLAGS, REPLAY_HELP, type ReplayArguments } from './replay/flags.js';
 import { recordSavedFailure } from './replay/recording.js';
 import { printReport, writePage } from './replay/report.js';

@@ -1,6 +1,6 @@
 /** `run`: one seed, one case, one verdict. */
 import type { Command } from './command.js';
-import { interruptible } from './interrupt.js';
+import { interruptible } from '../signals/interrupt.js';
 import { runOnce } from './run/first-run.js';
 import { RUN_FLAGS, RUN_HELP, type RunArguments } from './run/flags.js';
 import { report, writeTrace } from './run/report.js';

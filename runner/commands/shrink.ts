@@ -3,7 +3,7 @@ import { EXIT } from '../../src/core/run.js';
 import { CasePool } from '../runs/case-pool.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { Command } from './command.js';
-import { interruptible } from './interrupt.js';
+import { interruptible } from '../signals/interrupt.js';
 import { SHRINK_FLAGS, SHRINK_HELP, type ShrinkArguments } from './shrink/flags.js';
 import { report, save } from './shrink/report.js';
 import { requestOf } from './shrink/request.js';

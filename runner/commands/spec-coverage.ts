@@ -8,7 +8,7 @@ import { leastVisited, type VisitedWhere } from '../spec-checking/conformance/un
 import { VisitCounts } from '../spec-checking/conformance/visits.js';
 import type { Help, NamedCommand } from './command.js';
 import { JSON_FLAG, WORKERS_FLAG, once, wholeNumber, workersOf } from './flags.js';
-import { interruptible } from './interrupt.js';
+import { interruptible } from '../signals/interrupt.js';
 import { parseSeed } from '../cases/seed.js';
 import type { Plan } from '../campaigns/storm/plan.js';
 import { runStorm } from '../campaigns/storm/storm.js';
@@ -16,7 +16,7 @@ import { cachedGraph } from '../spec-checking/model-checkers/graph-cache.js';
 import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../spec-checking/model-checkers/state-graph.js';
 import { formatState } from '../spec-checking/model-checkers/tla-value.js';
-import { mappingsOf, projectWithSpecs, specsAsked, specsOfMappings } from './spec-names.js';
+import { mappingsOf, projectWithSpecs, specsAsked, specsOfMappings } from '../cases/spec-names.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import { printBuiltInNotice } from './built-in-notice.js';

@@ -5,7 +5,7 @@ import { counted } from '../../reports/text.js';
 import { nearest } from '../../src/core/nearest.js';
 import { counterexampleOf, knownBugOf, type ReplayedRun, replaySpec, type SpecReplay } from '../spec-checking/counterexamples/replay.js';
 import { searchRun } from '../spec-checking/counterexamples/search.js';
-import { interruptible } from './interrupt.js';
+import { interruptible } from '../signals/interrupt.js';
 import { shortName, specsNamed } from '../spec-checking/model-checkers/check-all.js';
 import { DEFAULT_BOUNDS } from '../spec-checking/model-checkers/model-checker.js';
 import { readSpecs, type Spec, type SpecConfig } from '../spec-checking/model-checkers/spec-catalogue.js';

@@ -3,7 +3,7 @@ import { EXIT } from '../../src/core/run.js';
 import { exitCodeOf } from '../campaigns/storm/tally.js';
 import { WatchedPool } from '../runs/watched-pool.js';
 import type { Command } from './command.js';
-import { interruptible } from './interrupt.js';
+import { interruptible } from '../signals/interrupt.js';
 import { beginOrResume, type Begun, joinIfShared } from './storm/begin.js';
 import { type Examined, examineIfNeeded } from './storm/examine.js';
 import { STORM_FLAGS, STORM_HELP, type StormArguments } from './storm/flags.js';

@@ -1,22 +1,15 @@
 /** A short result of a case, sufficient to decide whether two cases fail in the same way. */
 import { checkIdentity, type FailedCheck, placeIdentity } from '../../src/core/failure-identity.js';
-import type { Run, Verdict } from '../../src/core/run.js';
+import type { Run } from '../../src/core/run.js';
 import { hostsOf } from '../../src/core/scenario-mode.js';
 import { placeOf } from '../../src/node/places/place.js';
+import type { Expected } from '../cases/expected.js';
 import type { Horizon, Moment } from './horizon.js';
 import { haveLikeSignatures, signatureOf } from './signature.js';
 
-export interface CaseVerdict {
-  readonly verdict: Verdict;
-  /** The first violated invariant. */
-  readonly invariant: string | null;
-  /** See `identityOf`. Absent in the files of versions before 0.7.0. */
-  readonly identity?: string | undefined;
+export interface CaseVerdict extends Expected {
   /** The identity that 0.7.0 has stored for the failure, if that is another one. */
   readonly formerIdentity?: string | undefined;
-  readonly signature: string;
-  /** Empty if the run did not complete. */
-  readonly traceHash: string;
   readonly events: number;
   /** Digest of the effects, see `EffectsHash`. Empty if the run did not complete. */
   readonly effects: string;
@@ -28,8 +21,7 @@ export interface CaseVerdict {
   readonly isCut?: true;
 }
 
-/** The earlier result with which a later run of the same case is compared. */
-export type Expected = Pick<CaseVerdict, 'verdict' | 'invariant' | 'identity' | 'signature' | 'traceHash'>;
+export type { Expected };
 
 export const expectedOf = ({ verdict, invariant, identity, signature, traceHash }: Expected): Expected => ({
   verdict,

@@ -13,7 +13,7 @@ import { EXIT } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { exploreFirst } from '../../runner/spec-checking/conformance/explore-first.js';
-import { interruptible } from '../../runner/commands/interrupt.js';
+import { interruptible } from '../../runner/signals/interrupt.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { criticalFiles, SUBJECTS, testsOf } from './critical.js';
 import { parseSample } from './mutant.js';

@@ -8,6 +8,7 @@ import { scenarioOfSeed } from '../../cases/seed-scenario.js';
 import { flagWords, toolCommand } from '../../../reports/shell-command.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import { HASH_VERSION, type HashVersion } from '../../../src/core/trace.js';
+import { HASH_VERSION_SCHEMA, ORIGIN_SCHEMA, SEED_SCHEMA } from '../../cases/stored-fields.js';
 
 /** Is stored with the results. A storm can only be resumed with an equal plan. */
 export interface Plan {
@@ -32,19 +33,6 @@ export interface Plan {
   /** Of the trace hashes in its results; the latest by default. It is no setting: a resumed storm keeps its own. */
   readonly hashVersion?: HashVersion | undefined;
 }
-
-export const SEED_SCHEMA = z.union([z.int().min(0), z.string().regex(/^[0-9a-f]{40}$/)]);
-
-export const ORIGIN_SCHEMA = z.object({
-  version: z.string(),
-  commit: z.string().optional(),
-  modified: z.literal(true).optional(),
-  node: z.string().optional(),
-  platform: z.string().optional(),
-  arch: z.string().optional(),
-});
-
-export const HASH_VERSION_SCHEMA = z.literal([1, 2]).optional();
 
 export const GUIDED_MAX = 90;
 

@@ -13,7 +13,8 @@ import { UsageError } from '../../../src/core/usage-error.js';
 import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { type Origin, originText, storedOriginText } from '../../../reports/origin.js';
-import { areOf, ORIGIN_SCHEMA, PLAN_SCHEMA, type Plan, settingThatDiffers } from './plan.js';
+import { ORIGIN_SCHEMA } from '../../cases/stored-fields.js';
+import { areOf, PLAN_SCHEMA, type Plan, settingThatDiffers } from './plan.js';
 import { type Examination, EXAMINATION_SCHEMA } from './causes/causes.js';
 import { SEED_RESULT_SCHEMA, type SeedResult } from './seed-result.js';
 import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
@@ -21,7 +22,7 @@ import type { ProjectDigests } from '../queue/code.js';
 import type { Caveat } from '../../../src/core/run.js';
 import { restored } from '../../../src/core/secrets/references.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
-import { InputRecord } from '../../files/input-record.js';
+import { InputRecord } from '../input-record.js';
 
 const VERSION = 2;
 const RESULTS = 'results.jsonl';

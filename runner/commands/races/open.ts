@@ -14,7 +14,7 @@ import { Shard } from '../../campaigns/races/sharing/shard.js';
 import { isModulePath } from '../../cases/bundle.js';
 import { openProject, type Project } from '../../cases/project.js';
 import { workersOf } from '../flags.js';
-import { repositoryOf } from '../init-workflow.js';
+import { repositoryOf } from '../../init/workflow.js';
 import { QUEUE_NAME_DEFAULT, type RacesArguments } from './flags.js';
 import type { Request } from './request.js';
 

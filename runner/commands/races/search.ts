@@ -13,7 +13,7 @@ import { Threads } from '../../campaigns/races/running/threads.js';
 import { Explorer } from '../../campaigns/races/search/explorer.js';
 import { printError, printText } from '../../output/print.js';
 import { wantsColour } from '../flags.js';
-import { withInterruptWatch } from '../interrupt-watch.js';
+import { withInterruptWatch } from '../../signals/interrupt-watch.js';
 import type { Opened } from './open.js';
 
 const NOTHING_ACCEPTED = '--accept-all has accepted nothing';

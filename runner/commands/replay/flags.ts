@@ -1,6 +1,6 @@
 /** The flags of `replay`, and its help. */
 import type { InferredOptionTypes } from 'yargs';
-import { SEED_CASE_FLAGS } from '../../cases/seed-case.js';
+import { SEED_CASE_FLAGS } from '../seed-case.js';
 import type { Help } from '../command.js';
 import { DEBUG_FLAGS, LOGS_FLAG } from '../debug-flags.js';
 import { FAILURE_REPORT_FLAGS } from '../flags.js';

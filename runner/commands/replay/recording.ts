@@ -3,7 +3,7 @@
  * the program and start its servers. If the recording has the saved trace hash, the saved run is the other one.
  */
 import { Explainer, whenBudget } from '../../campaigns/explain/explain-run.js';
-import { judgeReplay } from '../../runs/replay.js';
+import { judgeReplay } from '../../campaigns/recheck/replay.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import type { Request } from './request.js';
 

@@ -10,7 +10,7 @@ import { currentOrigin } from '../../files/current-origin.js';
 import { printJson, printText } from '../../output/print.js';
 import { terminalReporter } from '../../output/printable-reporters.js';
 import { judgedRun } from '../../runs/judged-run.js';
-import type { FirstDifference, Replayed } from '../../runs/replay.js';
+import type { FirstDifference, Replayed } from '../../campaigns/recheck/replay.js';
 import { specStateOf } from '../../spec-checking/spec-state.js';
 import { pageText, wantsColour } from '../flags.js';
 import type { Request } from './request.js';

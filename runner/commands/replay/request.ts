@@ -5,7 +5,7 @@ import type { Commands } from '../../campaigns/recheck/recheck-case.js';
 import { type CaseFile, goingPast } from '../../cases/case.js';
 import { namedBy, type Project } from '../../cases/project.js';
 import { readSavedCase } from '../../cases/saved-case.js';
-import { refuseSeedFlags, seedCase, seedFlagsOf } from '../../cases/seed-case.js';
+import { refuseSeedFlags, seedCase, seedFlagsOf } from '../seed-case.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
 import { FailureFile } from '../../pages/failure-file.js';
 import { type Expected, expectedOf, verdictOf } from '../../runs/case-verdict.js';

@@ -58,7 +58,7 @@ async function runUnderDebugger(request: Request, debugging: Debugging): Promise
   const loaded = await project.get();
   const drawn = drawAsked(request.asked, loaded);
   printOpening(drawn, request);
-  const { debugRun } = await import('../../runs/debug-run.js');
+  const { debugRun } = await import('../debug-run.js');
   return { outcome: await debugRun(drawn, loaded.catalogue, debugging), project };
 }
 

@@ -1,6 +1,6 @@
 /** The flags of `shrink`, and its help. */
 import type { InferredOptionTypes } from 'yargs';
-import { SEED_CASE_FLAGS } from '../../cases/seed-case.js';
+import { SEED_CASE_FLAGS } from '../seed-case.js';
 import type { Help } from '../command.js';
 import { FAILURE_REPORT_FLAGS, once, WORKERS_FLAG } from '../flags.js';
 

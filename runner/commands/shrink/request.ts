@@ -8,7 +8,7 @@ import { goingPast } from '../../cases/case.js';
 import { find } from '../../cases/catalogue.js';
 import { namedBy, type Project } from '../../cases/project.js';
 import { readSavedCase } from '../../cases/saved-case.js';
-import { refuseSeedFlags, seedCase } from '../../cases/seed-case.js';
+import { refuseSeedFlags, seedCase } from '../seed-case.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { probeWritable } from '../../files/write-whole.js';

@@ -9,7 +9,7 @@ import type { TraceEvent } from '../../../src/core/trace.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { ranked } from '../../../reports/overview/checks.js';
 import { flagWords } from '../../../reports/shell-command.js';
-import { mappingsOf, specsOfMappings } from '../../commands/spec-names.js';
+import { mappingsOf, specsOfMappings } from '../../cases/spec-names.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import { findTlc, type TlcWish, tlcVersion } from '../model-checkers/tlc.js';
 import { checkTrace } from '../traces/check-trace.js';

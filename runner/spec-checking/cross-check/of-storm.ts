@@ -2,7 +2,7 @@
 import type { SampledRun, SpecCrossCheck, StormCrossCheck } from '../../../reports/cross-check.js';
 import { caseAt, type Plan, runCommandOf } from '../../campaigns/storm/plan.js';
 import type { Project } from '../../cases/project.js';
-import { mappingsOf } from '../../commands/spec-names.js';
+import { mappingsOf } from '../../cases/spec-names.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import { type CrossChecker, inParallel } from './cross-checker.js';
 import type { CrossCheckSample } from './sample.js';

@@ -1,7 +1,7 @@
 /** The cross-check in the `report.json` of a storm, from which `report` reads it back. */
 import { z } from 'zod';
 import { CROSS_CHECK_RESULTS, type StormCrossCheck } from '../../../reports/cross-check.js';
-import { SEED_SCHEMA } from '../../campaigns/storm/plan.js';
+import { SEED_SCHEMA } from '../../cases/stored-fields.js';
 
 const SPEC = z.object({
   module: z.string(),

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isEnvFile } from '../../../../src/node/env-files.js';
-import { namedVariables, ownModules } from '../../../files/input-record.js';
+import { namedVariables, ownModules } from '../../input-record.js';
 
 /** Made of all that can bring credentials into a run: the description, the variables that it names, and the files of variables. Call it after loading. */
 export function keyOf(directories: readonly string[]): Buffer {

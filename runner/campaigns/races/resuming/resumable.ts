@@ -5,7 +5,7 @@ import { UsageError } from '../../../../src/core/usage-error.js';
 import { messageOf } from '../../../../src/core/values.js';
 import { projectFolder } from '../../../../src/node/loader/project-folder.js';
 import { ignoreInGit } from '../../../files/git-ignore.js';
-import { InputRecord } from '../../../files/input-record.js';
+import { InputRecord } from '../../input-record.js';
 import { digestOfData, firstDifference, type Identity } from '../sharing/identity.js';
 import { JournalFile } from './journal-file.js';
 import { keyOf } from './journal-key.js';

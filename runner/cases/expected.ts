@@ -1,0 +1,13 @@
+/** The earlier result with which a later run of the same case is compared. */
+import type { Verdict } from '../../src/core/run.js';
+
+export interface Expected {
+  readonly verdict: Verdict;
+  /** The first violated invariant. */
+  readonly invariant: string | null;
+  /** See `identityOf`. Absent in the files of versions before 0.7.0. */
+  readonly identity?: string | undefined;
+  readonly signature: string;
+  /** Empty if the run did not complete. */
+  readonly traceHash: string;
+}
