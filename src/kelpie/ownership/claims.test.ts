@@ -94,6 +94,14 @@ describe('a claim', () => {
     }),
   );
 
+  test('that an earlier attempt has written reports no version, even beside one that is written now', () =>
+    registry(async ({ place, runtime, eventLog }) => {
+      await place('n1', 1, 'c');
+      await claimActors(runtime, [requestOf('a'), requestOf('b')]);
+      const versions = eventsOf(eventLog, 'claim.commit').map(({ body }) => [body.actor, Math.sign(body.version)]);
+      expect(Object.fromEntries(versions)).toEqual({ 'lab:a': -1, 'lab:b': 1 });
+    }));
+
   test('stamps a new term and one that a migration has written, and no other', () =>
     registry(async ({ runtime, read }) => {
       runtime.termStamps.enable();
