@@ -20,7 +20,11 @@ export type WalEvent =
       readonly nextId: number;
     }
   | { readonly type: 'wal.append'; readonly id: number; readonly key: string; readonly operation: string }
+  /** The operation of an entry begins, for the first time or again. */
+  | { readonly type: 'wal.apply'; readonly id: number; readonly key: string }
   | { readonly type: 'wal.replay'; readonly id: number; readonly key: string }
+  /** Every entry that was pending when the replay began has ended. */
+  | { readonly type: 'wal.replayed' }
   | { readonly type: 'wal.end'; readonly id: number; readonly key: string; readonly status: 'complete' | 'failed' }
   | {
       readonly type: 'wal.cleanup';
@@ -34,7 +38,9 @@ export type WalEvent =
 export const WAL_SENTENCES: Sentences<WalEvent> = {
   'wal.recover': ({ entries }) => `reads its log back: ${entries === 0 ? 'no entry' : entries === 1 ? '1 entry' : `${entries} entries`}`,
   'wal.append': ({ id, operation }) => `confirms that entry ${id} ('${operation}') is in its log`,
+  'wal.apply': ({ id }) => `begins the operation of log entry ${id}`,
   'wal.replay': ({ id }) => `repeats the operation of log entry ${id}`,
+  'wal.replayed': () => 'has replayed its log',
   'wal.end': ({ id, status }) => `marks log entry ${id} as ${status}`,
   'wal.cleanup': ({ dropped }) => `removes ${dropped} finished entries from its log`,
 };

@@ -7,7 +7,7 @@ import { KelpieError } from '../values/errors.js';
 import { failure } from '../fixtures/failure.js';
 import { echo, request, World } from '../fixtures/wal-world.js';
 import { encodeBatch, segmentName } from './segment-format.js';
-import { correctWalParts, type Apply, type Wal, type WalEntry, type WalOptions, type WalParts } from './wal.js';
+import { correctWalParts, type Apply, Wal, type WalEntry, type WalOptions, type WalParts } from './wal.js';
 
 describe('write-ahead log', () => {
   it('accepts no operation after `close`, and writes nothing more', async () => {
@@ -71,6 +71,34 @@ describe('write-ahead log', () => {
     const { result } = await world.boot(async ({ open }) => (await open(options)).pending().map(({ key }) => key));
     expect(result).toEqual([]);
     expect(world.events.filter(({ type }) => type === 'wal.end')).toHaveLength(2);
+  });
+
+  it('keeps an ended entry as long as a copy of it is on the disk, from which a restart would bring it back', async () => {
+    const world = new World();
+    const options = { segmentBytes: 200, keptMicros: 0 };
+    const later = () => Promise.reject(new KelpieError('overloaded', 'not now'));
+    await world.run(async ({ disk, clock, tracer }) => {
+      const remove = () => Promise.reject(new Error('EIO'));
+      const wal = await Wal.open(
+        new Proxy(disk, { get: (own, name) => (name === 'remove' ? remove : own[name].bind(own)) }),
+        clock,
+        tracer,
+        options,
+      );
+      await wal.execute(request('copied', 'x'.repeat(100)), later).catch(() => {});
+      await wal.execute(request('other'), later).catch(() => {});
+      await expect(wal.cleanup()).rejects.toThrow('EIO');
+      await wal.close();
+    });
+    const { result: known } = await world.boot(async ({ open }) => {
+      const wal = await open({ ...options, segmentBytes: 10_000 });
+      await wal.replay(echo);
+      await wal.cleanup();
+      await wal.close();
+      return wal.find('copied')?.status;
+    });
+    const { result: recovered } = await world.boot(async ({ open }) => (await open(options)).find('copied')?.status);
+    expect([known, recovered]).toEqual(['complete', 'complete']);
   });
 
   it('applies an operation once for its key and keeps the answer over restarts', async () => {
