@@ -1,5 +1,6 @@
 /** Reads configurations of TLC, and the tags that this project adds in comments. */
 import { ModelCheckError } from './model-check-error.js';
+import { TlaSyntaxError, withoutComments } from './tla/tokens.js';
 
 export interface TlaConfig {
   readonly specification?: string;
@@ -26,9 +27,18 @@ const WORD = /"[^"]*"|\w+/g;
 
 const ONLY_TLC = /^(?:SYMMETRY|VIEW|ALIAS|POSTCONDITIONS?|(?:ACTION_)?CONSTRAINTS?)$/;
 
+/** The configuration without its comments. Throws ModelCheckError for one that has no end. */
+export function bareConfig(text: string, name: string): string {
+  try {
+    return withoutComments(text);
+  } catch (error) {
+    throw error instanceof TlaSyntaxError ? new ModelCheckError('config', `${name} has a comment without an end; add its '*)'`) : error;
+  }
+}
+
 /** Reads a configuration. Throws ModelCheckError for a text without a keyword at its beginning. */
 export function parseConfig(text: string, name: string): TlaConfig {
-  const bare = text.replaceAll(/\(\*[\s\S]*?\*\)/g, ' ').replaceAll(/\\\*.*$/gm, '');
+  const bare = bareConfig(text, name);
   const sections = new Map<string, string[]>();
   let current: string[] | undefined;
   for (const line of bare.replaceAll(WORD, (word) => (SECTION.test(word) ? `\n${word}` : word)).split('\n')) {

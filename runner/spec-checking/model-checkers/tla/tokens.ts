@@ -58,11 +58,33 @@ export function tokensOf(source: string): Token[] {
   return tokens;
 }
 
+/** The text with a space for each character of its comments, except line ends. Throws for a comment that has no end. */
+export const withoutComments = (text: string): string => {
+  const marks = /"(?:[^"\\\n]|\\.)*"|\\\*|\(\*/g;
+  let bare = '';
+  for (let mark = marks.exec(text); mark !== null; mark = marks.exec(text)) {
+    if (mark[0].startsWith('"')) continue;
+    marks.lastIndex = afterSpace(text, mark.index);
+    bare += text.slice(bare.length, mark.index) + text.slice(mark.index, marks.lastIndex).replaceAll(/[^\n]/g, ' ');
+  }
+  return bare + text.slice(bare.length);
+};
+
+/** The module from its first line on, without comments. If one has no end, the comments stay, and a model checker reports the error. */
+export function codeOf(source: string): string {
+  const module = source.slice(MODULE_BEGIN.exec(source)?.index);
+  try {
+    return withoutComments(module);
+  } catch {
+    return module;
+  }
+}
+
 /** The end of the space or comment that begins here. */
 function afterSpace(source: string, from: number): number {
   if (source.startsWith('\\*', from)) {
-    const end = source.indexOf('\n', from);
-    return end < 0 ? source.length : end;
+    const end = source.slice(from).search(/[\r\n]/);
+    return end < 0 ? source.length : from + end;
   }
   if (!source.startsWith('(*', from)) return /\s/.test(source.charAt(from)) ? from + 1 : from;
   let depth = 0;
