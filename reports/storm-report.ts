@@ -254,7 +254,8 @@ export function whyUndecided(storm: StormReport): string | undefined {
     return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
   if (seeds === 0) return 'No run has finished, so nothing was tested.';
   if (wasSerialized(storm.caveats)) return 'Transactions of postgres() could not overlap, so their races were not tested.';
-  const unconfirmed = storm.tlc === undefined ? undefined : whyUnconfirmed(specsOf(storm.tlc));
+  const hasNoSample = storm.tlc?.followed !== undefined && storm.tlc.runs.length === 0;
+  const unconfirmed = storm.tlc === undefined || hasNoSample ? undefined : whyUnconfirmed(specsOf(storm.tlc));
   if (unconfirmed !== undefined) return unconfirmed;
   const hasOnlyAccepted = storm.failed > 0 && newFailuresOf(storm) === 0;
   if (hasOnlyAccepted && storm.withoutPass !== undefined)

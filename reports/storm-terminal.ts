@@ -247,7 +247,7 @@ function checkLines(checks: StormChecks): (readonly [string, string])[] {
 }
 
 const tlcLines = (tlc: StormCrossCheck): (readonly [string, string])[] => [
-  ['cross-check', stormCrossCheckLines(tlc).join('; ')],
+  ...stormCrossCheckLines(tlc).map((line, at) => [at === 0 ? 'cross-check' : '', line] as const),
   ...tlc.runs.map((run, at) => [at === 0 ? 'sample' : '', sampledRunText(run)] as const),
 ];
 

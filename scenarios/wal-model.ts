@@ -57,8 +57,6 @@ export const walModel: Scenario<KelpieParts> = {
   id: 'wal-model',
   summary: 'A write-ahead log is filled, cleaned up, reopened and damaged on a failing disk, and compared with a model',
   invariants: invariants.filter(({ id }) => id === 'answers-fit-requests' || id === 'monotonicity'),
-  // The spec replays every pending entry at once after a restart.
-  withoutSpecs: ['KelpieWAL'],
   sometimes: {
     ...goalsOf(
       walGoals,

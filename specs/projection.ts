@@ -4,7 +4,7 @@
  */
 import type { TraceEvent } from '../src/core/trace.js';
 import type { EventBody } from '../src/kelpie/events/kelpie-events.js';
-import type { Instances, Mapping, Observation, SpecState } from '../src/core/mapping.js';
+import type { Instances, LoggedStep, Observation, SpecState } from '../src/core/mapping.js';
 
 /** The bodies of events of these types. A mapping that handles a type which it does not list does not compile. */
 export type BodyOf<Type extends EventBody['type']> = Extract<EventBody, { readonly type: Type }>;
@@ -27,10 +27,10 @@ export interface Projection<Type extends EventBody['type']> {
 }
 
 /** The part of a mapping that passes events of these types, and the ends of processes, to a projection. */
-export const projectEvents = <Type extends Exclude<EventBody['type'], End>>(
+export const projectEvents = <Type extends Exclude<EventBody['type'], End>, Receiver = Instances>(
   types: readonly Type[],
-  start: (instances: Instances) => Projection<Type>,
-): Pick<Mapping<EventBody['type']>, 'eventTypes' | 'start'> => ({
+  start: (instances: Receiver) => Projection<Type>,
+): { readonly eventTypes: readonly EventBody['type'][]; start(instances: Receiver): { observe(event: TraceEvent): void } } => ({
   eventTypes: [...ENDS, ...types],
   start(instances) {
     const projection = start(instances);
@@ -130,7 +130,10 @@ const noSteps = (): Steps => ({ observation: undefined, further: new Map() });
 /** Bounded by the actions of the models. Making a key anew, and hashing it, would take longer than following the step. */
 const knownSteps = noSteps();
 
-/** The observation that this step of the model happened. */
+/** A step with its real values. */
+export const call = (action: string, ...args: readonly unknown[]): LoggedStep => ({ action, args });
+
+/** The observation that this step of the model happened, with any values for the arguments that it leaves out. */
 export function step(action: string, ...args: readonly Argument[]): Observation {
   let steps = getOrInsert(knownSteps.further, action, noSteps);
   for (const argument of args) steps = getOrInsert(steps.further, argument, noSteps);

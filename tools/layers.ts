@@ -71,7 +71,8 @@ export const LAYERS: readonly Layer[] = [
   { path: 'src/kelpie/hosting/', imports: [KELPIE, TEXT, REAL] },
   // Above all of `src/`, which can therefore import no fault.
   { path: FAULTS, imports: ['src/sim/random.ts'], isPure: true },
-  { path: SPECS, imports: [KELPIE_EVENTS], isPure: true },
+  // The witnesses read the store and the disks in Kelpie's own formats.
+  { path: SPECS, imports: [KELPIE, KELPIE_EVENTS, DATABASE_CLIENT], isPure: true },
   { path: INVARIANTS, imports: [KELPIE_EVENTS, CHECKERS], isPure: true },
   { path: SCENARIOS, imports: [KELPIE, INVARIANTS, CHECKERS, CHAT], types: [SIM], isPure: true },
   { path: 'scenarios/counterexamples/', imports: [KELPIE, INVARIANTS, SCENARIOS, CHECKERS, SIM], isPure: true },

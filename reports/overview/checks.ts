@@ -51,7 +51,8 @@ export function checksOf(run: Run, invariants: readonly Invariant[], mappings: r
     all.filter(({ module }) => module === name).map(({ checked }) => checked);
   const tlcInvariantsOf = (name: string): Pick<CheckedSpec, 'tlcInvariants'> => {
     const tlcInvariants = mappings.find(({ module }) => module === name)?.invariants ?? [];
-    return tlcInvariants.length === 0 ? {} : { tlcInvariants };
+    const isChecked = run.caveats?.some(({ id }) => id === `spec/${name}/properties`) !== true;
+    return isChecked || tlcInvariants.length === 0 ? {} : { tlcInvariants };
   };
   return {
     specs: ranked(Object.keys(run.spec), mappings).map((module) => ({

@@ -71,7 +71,7 @@ export interface CheckedSpec {
   /** Instances that were compared only up to a point, because the model is too small for them. */
   readonly instancesLeft: number;
   readonly invariants: readonly CheckedInvariant[];
-  /** Invariants in the configuration of a user's spec. TLC evaluates them, and the simulator does not. */
+  /** Invariants in the configuration of a user's spec, if a run may violate them and nothing has checked that. */
   readonly tlcInvariants?: readonly string[];
 }
 

@@ -57,6 +57,7 @@ export const CASE_SCHEMA = z.strictObject({
   profile: z.enum(PROFILES),
   bug: z.string().optional(),
   defaults: z.enum(RELEASES).optional(),
+  tlc: z.literal(true).optional(),
   strategy: STRATEGY,
   quantumMicros: z.int().min(1),
   clockReadMicros: MICROS.optional(),

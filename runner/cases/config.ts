@@ -5,7 +5,7 @@ import type { Invariant } from '../../src/core/invariant.js';
 import type { KnownBug } from '../../src/core/known-bug.js';
 import { checkShape, type OptionNames, unknownOptions } from '../../src/core/options.js';
 import type { Scenario } from '../../src/core/scenario.js';
-import type { SpecOptions } from '../../src/core/mapping.js';
+import type { LoggedSpec, SpecOptions } from '../../src/core/mapping.js';
 import { ignoredIn, isOn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
 import { ignoredInSpec } from '../../src/simulation-api/given-specs.js';
 import {
@@ -25,6 +25,9 @@ export interface ConfigSpec extends SpecOptions {
   readonly scenarios?: readonly string[];
 }
 
+/** The same for a spec that needs no mapping. */
+export interface LoggedConfigSpec extends LoggedSpec, Pick<ConfigSpec, 'scenarios'> {}
+
 /** The catalogue of a project, for commands. `check` and `simTest` apply only `defaults` and its options, and name the checks that they leave out. */
 export interface Config {
   /** Simulations and scenarios, or paths of modules that export them. A path with `*` or `**` selects among the `*.sim.*` files. */
@@ -34,7 +37,7 @@ export interface Config {
   /** Commands check them in every `simulation()`. A scenario from `defineScenario` names its own. */
   readonly invariants?: readonly Invariant[];
   /** Runs are checked against them. */
-  readonly specs?: readonly ConfigSpec[];
+  readonly specs?: readonly (ConfigSpec | LoggedConfigSpec)[];
   /** For `--bug` and `bugs`. Each replaces `parts` of a scenario. */
   readonly bugs?: readonly KnownBug[];
   /** Describes the events of the project for reports. */

@@ -12,6 +12,8 @@ import { interruptible } from '../signals/interrupt.js';
 import { parseSeed } from '../cases/seed.js';
 import type { Plan } from '../campaigns/storm/plan.js';
 import { runStorm } from '../campaigns/storm/storm.js';
+import { whyNoGraph } from '../spec-checking/conformance/trackers.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { cachedGraph } from '../spec-checking/model-checkers/graph-cache.js';
 import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../spec-checking/model-checkers/state-graph.js';
@@ -106,6 +108,10 @@ async function coverage(args: CoverageArguments, signal: AbortSignal): Promise<n
   };
   const workers = workersOf(args.workers);
   await exploreFirst(signal, catalogue);
+  for (const mapping of mappings.filter(({ module, written }) => written !== undefined && specs.some((spec) => spec.module === module))) {
+    const why = await whyNoGraph(mapping);
+    if (why !== '') throw new UsageError(`coverage is measured in a state graph, and ${mapping.module} has none: ${why}`);
+  }
   const visits = new VisitCounts();
   let runs = 0;
   let failed = 0;

@@ -1,4 +1,5 @@
 /** `spec trace`: checks a saved run against the specs, as TLA+ trace modules, with one model checker or both. */
+import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { InferredOptionTypes } from 'yargs';
@@ -10,7 +11,10 @@ import { nearest } from '../../src/core/nearest.js';
 import type { Help, NamedCommand } from './command.js';
 import { formerName, JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from '../signals/interrupt.js';
-import { checkTrace } from '../spec-checking/traces/check-trace.js';
+import { isFollowable } from '../spec-checking/follow/followers.js';
+import { StepRecorder } from '../spec-checking/follow/step-recorder.js';
+import { type CheckTraceOptions, checkTrace } from '../spec-checking/traces/check-trace.js';
+import { followTrace, waysOfTrace } from '../spec-checking/traces/follow-trace.js';
 import { type Rerun, rerunCase, savedCaseIn } from '../spec-checking/traces/saved-run.js';
 import { readStoredTrace, scenarioOfTrace } from '../spec-checking/traces/stored-trace.js';
 import { writeWhole } from '../files/write-whole.js';
@@ -105,24 +109,27 @@ async function trace(args: Arguments, signal: AbortSignal): Promise<number> {
 
 async function check(source: Source, engine: (typeof ENGINES)[number], args: Arguments, signal: AbortSignal): Promise<number> {
   const { file = '', instance, out } = args;
-  const { modules, rerun, violations } = await instancesOf(source, file, specsOf(source, args.module), instance);
+  const recorded = await instancesOf(source, file, specsOf(source, args.module), instance, engine !== 'embedded');
+  const { modules, rerun } = recorded;
   const { json } = args;
   if (rerun !== undefined && !json) printText(`${rerunText(rerun)}\n`);
   let isFirst = true;
-  const verdict = await checked(
-    checkTrace(modules, engine, {
-      ...(args['tlc-jar'] === undefined ? {} : { tlc: { jar: args['tlc-jar'] } }),
-      signal,
-      onModule: out === undefined ? undefined : (model) => write(out, model),
-      onRow: (row) => {
-        if (json) return;
-        if (isFirst) printText(line(HEADINGS));
-        isFirst = false;
-        printText(line(cells(row)));
-      },
-    }),
-  );
-  const { rows, rejections, disagreements } = verdict;
+  const options: CheckTraceOptions = {
+    signal,
+    onModule: out === undefined ? undefined : (model) => write(out, model),
+    onRow: (row) => {
+      if (json) return;
+      if (isFirst) printText(line(HEADINGS));
+      isFirst = false;
+      printText(line(cells(row)));
+    },
+  };
+  if (args['tlc-jar'] !== undefined) process.env['TLA2TOOLS_JAR'] = args['tlc-jar'];
+  const ways = await checked(waysOfTrace(modules, recorded.recorders, engine));
+  const { rows: ofGraphs, rejections, disagreements } = await checked(checkTrace(ways.throughGraphs, engine, options));
+  const followed = await followTrace(ways.withValues, instance, options);
+  const rows = [...ofGraphs, ...followed.rows];
+  const violations = [...recorded.violations, ...followed.violations];
   const violated = rows.filter((row) => row.violation !== undefined);
   const left = modules.flatMap(({ instances }) => instances.filter((one) => one.left !== undefined));
   if (json) {
@@ -139,14 +146,16 @@ async function check(source: Source, engine: (typeof ENGINES)[number], args: Arg
   } else {
     printText([...rejections.map(rejectionText), ...disagreements.map((one) => `✗ ${one}\n`), leftText(left)].join(''));
     const instances = modules.reduce((sum, one) => sum + one.instances.length, 0);
+    const rejected = Math.max(rejections.length, followed.rejected);
     const steps =
-      rejections.length === 0
+      rejected === 0
         ? `${counted(instances, 'instance')} checked, all ${violations.length + violated.length === 0 ? '' : 'steps '}allowed by their specs\n`
-        : `${rejections.length} of ${counted(instances, 'instance')} rejected\n`;
+        : `${rejected} of ${counted(instances, 'instance')} rejected\n`;
     printText([...new Set(violated.map(violatedText)), ...violations.map(violationText)].join(''));
-    printText(steps);
+    printText(rejected === 0 && followed.undecided !== undefined ? `undecided: ${printable(followed.undecided)}\n` : steps);
   }
-  return rejections.length + disagreements.length + violations.length + violated.length === 0 ? EXIT.clean : EXIT.bug;
+  if (rejections.length + disagreements.length + violations.length + violated.length > 0) return EXIT.bug;
+  return followed.undecided === undefined ? EXIT.clean : EXIT.undecided;
 }
 
 /** A saved run, and what judges it. */
@@ -235,23 +244,36 @@ const checkerOf = ({ invariants }: Source, specs: readonly Spec[]): InvariantChe
     {},
   );
 
+interface Recorded {
+  readonly modules: readonly ModuleInstances[];
+  /** Of the specs that TLC may have to follow. */
+  readonly recorders: readonly StepRecorder[];
+  readonly rerun: Rerun | undefined;
+  readonly violations: readonly Violation[];
+}
+
 /** Records the instances of the run. Rejects with UsageError when none has an observation. */
 async function instancesOf(
   source: Source,
   file: string,
   specs: readonly Spec[],
   name: string | undefined,
-): Promise<{ readonly modules: readonly ModuleInstances[]; readonly rerun: Rerun | undefined; readonly violations: readonly Violation[] }> {
+  usesTlc: boolean,
+): Promise<Recorded> {
   const recorders = specs.flatMap((spec) => {
     const mapping = source.mappings.find(({ module }) => module === spec.module);
     return mapping === undefined ? [] : [{ spec, mapping, recorder: new InstanceRecorder(mapping) }];
   });
+  const forTlc = recorders
+    .filter(({ mapping }) => mapping.written !== undefined || (usesTlc && isFollowable(mapping)))
+    .map(({ mapping }) => new StepRecorder(mapping, false));
   const invariants = checkerOf(source, specs);
   let events = 0;
   const take = (event: TraceEvent): void => {
     events++;
     // An invariant concerns the whole run.
     if (name === undefined) invariants.observe(event);
+    for (const recorder of forTlc) recorder.observe(event);
     for (const { recorder } of recorders) {
       try {
         recorder.observe(event);
@@ -268,7 +290,7 @@ async function instancesOf(
     instances: one.instances.filter((instance) => name === undefined || instance.name === name),
   }));
   if (modules.some(({ instances }) => instances.some(({ seen }) => seen.length > 0)))
-    return { modules, rerun, violations: invariants.violations };
+    return { modules, recorders: forTlc, rerun, violations: invariants.violations };
   const among = specs.map(shortName).join(', ');
   if (known.length === 0) {
     throw new UsageError(
@@ -302,11 +324,14 @@ async function checked<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-async function write(folder: string, { module, source, config }: Model): Promise<void> {
+async function write(folder: string, { module, source, config, others = [] }: Model): Promise<void> {
   try {
     await mkdir(folder, { recursive: true });
     await writeWhole(join(folder, `${module}.tla`), source);
     await writeWhole(join(folder, `${module}.cfg`), config);
+    // The directory may be that of the spec itself.
+    for (const other of others)
+      if (!existsSync(join(folder, `${other.module}.tla`))) await writeWhole(join(folder, `${other.module}.tla`), other.source);
   } catch (error) {
     throw new UsageError(`--out: the trace modules cannot be written to '${folder}': ${(error as Error).message}; name another directory`);
   }

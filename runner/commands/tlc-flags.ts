@@ -1,7 +1,7 @@
-/** `--tlc`, which `run`, `replay` and `storm` share. */
+/** `--tlc`, which `run`, `replay`, `shrink` and `storm` share. */
 import { type CrossCheck, whyUnconfirmed } from '../../reports/cross-check.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
-import { EXIT, type Run } from '../../src/core/run.js';
+import { type Case, EXIT, type Run } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { CaseOutcome } from '../runs/run-case.js';
 import type { CrossChecker } from '../spec-checking/cross-check/cross-checker.js';
@@ -33,10 +33,15 @@ export async function crossCheckerOf(
   signal: AbortSignal,
 ): Promise<CrossChecker | undefined> {
   if (!wantsTlc(args)) return undefined;
+  // Threads find the jar through the environment that they inherit.
+  if (args['tlc-jar'] !== undefined) process.env['TLA2TOOLS_JAR'] = args['tlc-jar'];
   // It takes long to load.
   const { CrossChecker } = await import('../spec-checking/cross-check/cross-checker.js');
   return CrossChecker.probe(catalogue, scenarios, args['tlc-jar'], signal);
 }
+
+/** The case that TLC follows, if there is a checker. */
+export const caseFor = (checker: CrossChecker | undefined, run: Case): Case => (checker === undefined ? run : { ...run, tlc: true });
 
 /** The outcome must have its trace. */
 export async function crossChecked(
@@ -47,7 +52,8 @@ export async function crossChecked(
   return (await import('../spec-checking/cross-check/of-run.js')).crossCheckRun(checker, outcome);
 }
 
-export function exitCodeOf({ verdict }: Run, tlc: CrossCheck | undefined): number {
-  if (verdict !== 'pass') return EXIT.bug;
+export function exitCodeOf({ verdict, spec }: Run, tlc: CrossCheck | undefined): number {
+  const isOnlyUndecided = verdict === 'unknown' && Object.values(spec).some((one) => one.tlc?.result === 'undecided') && tlc !== undefined;
+  if (verdict !== 'pass' && !isOnlyUndecided) return EXIT.bug;
   return tlc !== undefined && whyUnconfirmed(tlc.specs) !== undefined ? EXIT.undecided : EXIT.clean;
 }

@@ -1,7 +1,7 @@
 /** `--tlc` of `run`, `replay` and `storm`, with the real TLC and a spec of a user. */
 // @module-tag slow
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -11,9 +11,9 @@ import { tlcPlace } from '../fixtures/installed-tlc.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-tlc-flag-'));
 
-/** Java behind a script that first edits the trace module. TLC then reads another spec than the simulator did. */
+/** Java behind a script that first edits the spec. TLC then reads another one than the simulator did. */
 const editingJava = (edit: string): string => `#!/bin/sh
-if [ -f GateTrace1.tla ]; then sed '${edit}' GateTrace1.tla > edited && mv edited GateTrace1.tla; fi
+if [ -f TraceGate.tla ]; then sed '${edit}' Gate.tla > edited && mv edited Gate.tla; fi
 exec '${tlcPlace?.java}' "$@"
 `;
 
@@ -29,6 +29,9 @@ Next == Open \\/ Close \\/ Jam
 Movable == state # "jammed"
 ====`,
   'Gate.cfg': 'INIT Start\nNEXT Next\nINVARIANT Movable\n',
+  'Counter.tla':
+    "---- MODULE Counter ----\nEXTENDS Naturals\nVARIABLE n\nInit == n = 0\nAdd == n' = n + 1\nNext == Add\nSmall == n < 9\n====",
+  'Counter.cfg': 'INIT Init\nNEXT Next\nCONSTRAINT Small\n',
   'gate.js': 'for (const step of process.argv.slice(2)) console.log(step);',
   'gate.sim.js': `import { simulation } from 'kelpie-dst';
 const mapping = {
@@ -41,6 +44,12 @@ export const closes = simulation('closes', { specs }, printing('Open', 'Close'))
 export const jams = simulation('jams', { specs }, printing('Open', 'Jam'));
 export const twice = simulation('twice', { specs }, printing('Open', 'Open'));
 export const silent = simulation('silent', { specs }, printing());
+const counting = (chance) => (sim) =>
+  sim.host('counter', async () => {
+    for (let n = 1; n <= 3; n++) console.log(JSON.stringify({ action: 'Add', state: { n: n === 3 && Math.random() < chance ? 2 : n } }));
+  }).finished;
+export const counts = simulation('counts', { specs: [{ module: './Counter.tla' }] }, counting(0));
+export const miscounts = simulation('miscounts', { specs: [{ module: './Counter.tla' }] }, counting(0.2));
 export const plain = simulation('plain', printing('Open'));`,
   'stricter/bin/java': editingJava('s/^Close == /Close == FALSE \\/\\\\ /'),
   'broken/bin/java': editingJava('s/^Close == /Close = /'),
@@ -72,24 +81,40 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(kelpie('replay 1 --scenario jams')).toMatchObject({ status: 0, stdout: expect.stringContaining('only with --tlc: Movable') });
     const { status, stdout } = kelpie('replay 1 --scenario jams --tlc');
     expect(status).toBe(1);
-    expect(stdout).toMatch(/Movable violated at Jam.*replay 1 --scenario \S+ --tlc.*but TLC disagrees/s);
+    expect(stdout).toMatch(/TLC rejects Jam, because it violates Movable \(Gate.tla:8\)/);
   });
 
-  test('fails a run whose steps TLC rejects and the simulator accepts', { tags: 'full' }, () => {
+  test('fails a run whose steps TLC rejects and the graph accepts', { tags: 'full' }, () => {
     const stricter = { JAVA_HOME: join(folder, 'stricter') };
     const first = kelpie('run --scenario closes --seed 1 --tlc', stricter);
-    expect(first).toMatchObject({ status: 1, stdout: expect.stringContaining('TLC rejects steps that the simulator has accepted') });
-    expect(first.stdout).toMatch(/verdict spec-divergence.*confirms 0 steps of 0 of 1 spec/s);
+    expect(first).toMatchObject({ status: 1, stdout: expect.stringContaining('TLC rejects Close') });
     expect(kelpie(printedCommand(first.stdout), stricter).status).toBe(1);
   });
 
-  test('a disagreement in a storm fails it, replays, and stays in its directory', () => {
-    const storm = kelpie('storm --scenario closes --scenario jams --seeds 1 --workers 2 --tlc --out found');
+  test('a rejection in a storm is a failing seed, whose saved case fails without the flag', () => {
+    const storm = kelpie('storm --scenario closes --scenario jams --seeds 1 --workers 1 --tlc --out found');
     expect(storm).toMatchObject({ status: 1, stdout: expect.stringContaining('1 of 2 runs passed, 1 failed') });
-    expect(storm.stdout).toContain('TLC disagrees on Gate: TLC finds the invariant Movable violated at Jam');
-    expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8')).toContain('TLC disagrees on Gate');
-    expect(kelpie(printedCommand(storm.stdout))).toMatchObject({ status: 1, stdout: expect.stringContaining('Movable violated at Jam') });
-    expect(kelpie('report found')).toMatchObject({ status: 1, stdout: expect.stringContaining('TLC disagrees on Gate') });
+    expect(storm.stdout).toMatch(/has judged 2 runs and 4 actions/);
+    expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8')).toContain('violates Movable');
+    const saved = readdirSync(join(folder, 'found'), { recursive: true }).find((name) => name.endsWith('.case.json'));
+    expect(kelpie(`replay found/${saved}`)).toMatchObject({ status: 1, stdout: expect.stringMatching(/violates\s+Movable/) });
+  });
+
+  test('judges a spec without a graph unasked, and fails only the seeds with a wrong value', { tags: 'full' }, () => {
+    const storm = kelpie('storm --scenario counts --scenario miscounts --seeds 30 --workers 1 --no-shrink --out counted');
+    expect(storm.status).toBe(1);
+    expect(Number(/(\d+) failed/.exec(storm.stdout)?.[1])).toBeLessThan(15);
+    const again = kelpie(/kelpie-dst ((?:run|replay) .*)/.exec(storm.stdout)?.[1]?.replaceAll("'", '') ?? '');
+    expect(again).toMatchObject({ status: 1, stdout: expect.stringContaining('it has n = 2, and the spec n = 3') });
+    expect(kelpie('run --scenario counts --seed 1')).toMatchObject({ status: 0, stdout: expect.stringContaining('CONSTRAINT Small') });
+  });
+
+  test('a spec without a graph is wrong usage without Java', () => {
+    const result = kelpie('run --scenario counts --seed 1', { JAVA_HOME: join(folder, 'nowhere') });
+    expect(result).toMatchObject({
+      status: 2,
+      stderr: expect.stringMatching(/runs need TLC for the spec Counter.*install a Java runtime/s),
+    });
   });
 
   test('a storm that is interrupted while TLC runs is undecided until it is resumed', { tags: 'full' }, () => {
@@ -114,7 +139,7 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
         stdout: expect.stringContaining('TLC had nothing to check'),
       });
       const broken = kelpie(`${command} --scenario closes --tlc`, { JAVA_HOME: join(folder, 'broken') });
-      expect(broken).toMatchObject({ status: 3, stdout: expect.stringContaining('confirms 0 steps') });
+      expect(broken).toMatchObject({ status: 2, stderr: expect.stringContaining('TLC cannot follow runs through Gate') });
     },
   );
 

@@ -113,5 +113,5 @@ export type { Simulation } from '../../src/simulation-api/simulation.js';
 export type { ProgramOptions } from '../../src/core/environment.js';
 export type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 export { canonical, encodeEvent, type TraceEvent, type TraceListener, type WorldEvent } from '../../src/core/trace.js';
-export type { Instances, Observation, SpecMapping, SpecOptions, SpecState, Step } from '../../src/core/mapping.js';
+export type { Instances, LoggedSpec, LoggedStep, Observation, SpecMapping, SpecOptions, SpecState, Step } from '../../src/core/mapping.js';
 export { UsageError } from '../../src/core/usage-error.js';

@@ -3,7 +3,7 @@ import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
 import { type DrawableScenario, DRAWN_STRATEGIES, type DrawOptions, draw as drawCase } from '../cases/draw.js';
 import { ownPartsOf } from '../cases/built-in.js';
-import { conformanceOf, inTurn, watched } from '../testing/run-here.js';
+import { inTurn, specsOf, watched } from '../testing/run-here.js';
 import type { RunnableScenario, Scenario } from '../../src/core/scenario.js';
 import {
   type AcceptedFault,
@@ -123,10 +123,11 @@ export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Pro
       scenario: complete,
       faults: known.map((fault) => currentFault(fault)),
     }).then(warnOfIgnored);
-  if (!('specs' in scenario) || current.conformance !== undefined) return inTurn(() => watched(simulated));
   return inTurn(async () => {
-    const conformance = await conformanceOf((await ownPartsOf(scenario as Scenario)).mappings);
-    return watched((watching) => simulated({ ...watching, conformance }));
+    const hasOwn = 'specs' in scenario && current.conformance === undefined;
+    const conformance = hasOwn ? (await specsOf((await ownPartsOf(scenario as Scenario)).mappings, run)).conformance : current.conformance;
+    const result = await watched((watching) => simulated({ ...watching, ...(conformance && { conformance }) }));
+    return conformance?.conclude === undefined ? result : { ...result, run: await conformance.conclude(result.run) };
   });
 }
 

@@ -56,6 +56,9 @@ export function underNodeNames(judge: TraceListener): TraceListener {
     if (body.type === 'boot')
       hosts.set(node, Object.assign(hosts.get(node) ?? { name: node, incarnationsBefore: 0 }, { incarnation, isUp: true }));
     const host = hosts.get(node);
+    // The commit of a process that has died names its host.
+    const sender = body.type === 'database' && 'node' in body ? hosts.get(String(body.node)) : undefined;
+    if (sender !== undefined) return judge({ ...event, body: { ...body, node: sender.name } as ProgramEvent });
     if (host === undefined) return judge(event);
     if (body.type === 'probe.replaces' && host.name === node) {
       if (host.waiting === undefined) pass(event, host, { type: 'exit' });

@@ -54,6 +54,7 @@ export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
       ...(order.redraw === undefined ? {} : { redraw: order.redraw }),
       heldLinks: order.heldLinks,
       record: order.record === true,
+      tlc: order.wantsRun === true || order.record === true ? 'reasons' : 'verdict',
       ...(limit && { onProgress: limit.after(watching.onProgress) }),
       ...(horizon && { endsAt: horizon.endsAt }),
       ...(trail === undefined ? { listeners } : { judged: false, endsAt: trail.endsAt }),

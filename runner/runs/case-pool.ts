@@ -5,6 +5,7 @@
 import { setMaxListeners } from 'node:events';
 import { isServerError } from '../../src/core/real-servers.js';
 import type { Case } from '../../src/core/run.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { type CaseOutcome, runCase } from './run-case.js';
 import type { CaseAnswer, CaseOrder } from './case-pool-worker.js';
 import { type CaseVerdict, verdictOf } from './case-verdict.js';
@@ -108,7 +109,7 @@ export class CasePool {
   async #answer(order: Asked): Promise<Extract<CaseAnswer, { kind: 'done' }> | undefined> {
     const attempt = await this.#run(order);
     if (attempt.kind === 'died') return undefined;
-    if (attempt.answer.kind === 'refused') throw new Error(attempt.answer.reason);
+    if (attempt.answer.kind === 'refused') throw new UsageError(attempt.answer.reason);
     return attempt.answer;
   }
 

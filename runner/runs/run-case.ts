@@ -7,6 +7,7 @@ import type { Overview } from '../../reports/overview/overview.js';
 import { isServerError, serverError } from '../../src/core/real-servers.js';
 import type { Case, Run, Verdict } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import type { AskedCase } from '../cases/asked-case.js';
 import { adoptDiscoveries } from '../cases/discoveries.js';
 import { type Position, Progress } from './progress.js';
@@ -128,7 +129,7 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
         run = message.run;
         adoptDiscoveries(message.discoveries);
         onDrawn?.(run);
-      } else if (message.kind === 'refused') settle(() => reject(new Error(message.reason)));
+      } else if (message.kind === 'refused') settle(() => reject(new UsageError(message.reason)));
       else {
         const { kind: _, ...simulated } = message;
         settle(() => resolve({ ...simulated, wallMs: performance.now() - begun, completed: true }));

@@ -1,15 +1,17 @@
 /** Simulates a case in a worker thread, with its parts from the catalogue. */
-import type { Case } from '../../src/core/run.js';
+import type { Case, Run } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
-import { Conformance } from '../spec-checking/conformance/conformance.js';
-import type { LateTracker, Tracker } from '../spec-checking/conformance/tracker.js';
-import { trackersOf } from '../spec-checking/conformance/trackers.js';
+import type { Conformance } from '../spec-checking/conformance/conformance.js';
+import type { LateTracker } from '../spec-checking/conformance/tracker.js';
+import type { SpecSteps } from '../spec-checking/follow/follow.js';
+import { RunSpecs } from '../spec-checking/run-specs.js';
+import { waysOf } from '../spec-checking/spec-ways.js';
 import type { Progress } from './progress.js';
 import { recordingOf } from './recording/recording.js';
 import { withSourceFiles } from './source-frames.js';
 import type { Simulated, SimulateOptions, Tracking } from '../../src/sim/simulate-options.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
-import { withEmptyRunCheck } from '../spec-checking/conformance/empty-runs.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 /** Why a case cannot be run at all, in words. */
 export type Refusal = string;
@@ -47,6 +49,8 @@ export type Watching = Pick<
     readonly batched?: boolean;
     /** In place of the trackers that all runs of this thread share. */
     readonly trackers?: readonly LateTracker[];
+    /** What is wanted of TLC, if the run needs it. With `later`, the caller gets the `steps`, to have those of many runs judged at once. */
+    readonly tlc?: 'reasons' | 'verdict' | 'later';
   };
 
 /** Enough that the data of a checker is loaded into the processor cache once for many events. */
@@ -56,6 +60,7 @@ const BATCHED_MIN = 10;
 
 export interface SimulatedCase extends Simulated {
   readonly conformance: Conformance;
+  readonly steps?: readonly SpecSteps[];
 }
 
 /**
@@ -65,7 +70,7 @@ export interface SimulatedCase extends Simulated {
 export async function simulateCase(
   run: Case,
   catalogue: Catalogue,
-  { judged = true, batched = false, trackers: own, ...watching }: Watching,
+  { judged = true, batched = false, trackers: own, tlc = 'reasons', ...watching }: Watching,
 ): Promise<SimulatedCase | Refusal> {
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   if (scenario === undefined) return `there is no scenario '${run.scenario}'`;
@@ -75,28 +80,51 @@ export async function simulateCase(
   const mappings = (judged ? (catalogue.specified?.get(scenario.id) ?? catalogue.mappings ?? []) : []).filter(
     ({ module }) => scenario.withoutSpecs?.includes(module) !== true,
   );
-  const trackers: readonly (Tracker | LateTracker)[] =
-    own?.filter(({ mapping }) => mappings.includes(mapping)) ?? (await trackersOf(mappings));
-  const once = async (invariantBatch: number): Promise<SimulatedCase> => {
-    const conformance = new Conformance(trackers);
+  const ways =
+    own?.filter(({ mapping }) => mappings.includes(mapping)).map((tracker) => ({ mapping: tracker.mapping, tracker })) ??
+    (await waysOf(mappings, run));
+  const once = async (invariantBatch: number): Promise<Simulated & { readonly specs: RunSpecs }> => {
+    const specs = new RunSpecs(ways, run);
     const simulated = await simulate(run, {
       scenario: judged ? scenario : { ...scenario, invariants: [] },
       faults: catalogue.faults,
       ...(bug === undefined ? {} : { parts: bug.parts(scenario.parts) }),
       ...(watching.record === true ? recordingOf(scenario, catalogue) : {}),
       ...watching,
-      conformance: withEmptyRunCheck(conformance, mappings),
+      conformance: specs.conformance,
+      witnesses: specs.witnesses(watching.record === true),
       invariantBatch,
     });
     const { reason } = simulated.run;
-    return { ...simulated, ...(reason ? { run: { ...simulated.run, reason: withSourceFiles(reason) } } : {}), conformance };
+    return { ...simulated, ...(reason ? { run: { ...simulated.run, reason: withSourceFiles(reason) } } : {}), specs };
   };
-  if (!batched || !judged || scenario.invariants.length < BATCHED_MIN) return once(1);
-  const first = await once(INVARIANT_BATCH);
-  if (first.run.verdict === 'pass') return first;
-  const exact = await once(1);
+  const isBatched = batched && judged && scenario.invariants.length >= BATCHED_MIN;
+  const first = await once(isBatched ? INVARIANT_BATCH : 1);
+  const exact = isBatched && first.run.verdict !== 'pass' ? await once(1) : first;
   // A program that does not repeat itself must not hide its failure that way.
-  return exact.run.verdict === 'pass' ? first : exact;
+  const { specs, ...simulated } = exact.run.verdict === 'pass' ? first : exact;
+  const result = { ...simulated, conformance: specs.graphs };
+  if (tlc === 'later') return { ...result, run: specs.withCaveats(simulated.run), steps: specs.steps() };
+  try {
+    const concluding = specs.conclude(simulated.run, { explains: tlc === 'reasons' });
+    return { ...result, run: await showingLife(concluding, simulated.run, watching.onProgress) };
+  } catch (error) {
+    if (error instanceof UsageError) return error.message;
+    throw error;
+  }
+}
+
+const BEAT_MS = 500;
+
+/** TLC has bounds of its own, and the watchdog must not take the wait for a hang. */
+async function showingLife<T>(work: Promise<T>, { events, simMicros }: Run, onProgress: Watching['onProgress']): Promise<T> {
+  let beats = 0;
+  const beating = setInterval(() => onProgress?.(events + ++beats, simMicros, ''), BEAT_MS);
+  try {
+    return await work;
+  } finally {
+    clearInterval(beating);
+  }
 }
 
 /** Reports the position of the run to the watchdog in another thread. */

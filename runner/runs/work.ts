@@ -10,15 +10,20 @@ import { statementsSoFar } from '../../src/servers/statement-count.js';
 export const WORK_PER_SECOND = 50_000;
 const WORK_PER_RUN = 100;
 const WORK_PER_MODULE = 10;
+/** For a run that TLC follows. It takes a second to start, but many runs of a search have the same steps. */
+const WORK_PER_TLC = WORK_PER_SECOND / 4;
 export const WORK_PER_STATEMENT = 25;
 /** A program can compute for long without an event. This distant bound ends such a search. */
 const WALL_MS_MAX = 600_000;
 
 /** Call it before a run, and its result afterwards. No other run may use the thread in between. */
-export function startMeasuring(): (run: Pick<Run, 'events'>) => number {
+export function startMeasuring(): (run: Pick<Run, 'events'> & Partial<Pick<Run, 'spec'>>) => number {
   const besideEvents = (): number => WORK_PER_MODULE * modulesSoFar() + WORK_PER_STATEMENT * statementsSoFar();
   const before = besideEvents();
-  return ({ events }) => WORK_PER_RUN + events + besideEvents() - before;
+  return ({ events, spec = {} }) => {
+    const followed = Object.values(spec).filter(({ tlc }) => tlc !== undefined).length;
+    return WORK_PER_RUN + events + besideEvents() - before + followed * WORK_PER_TLC;
+  };
 }
 
 export class WorkBudget {

@@ -1,9 +1,10 @@
 /** Checks the runs of a user's scenario against a spec of their own, and exports the runs as TLA+ modules. */
-import type { Mapping, SpecOptions } from '../../src/core/mapping.js';
+import type { LoggedSpec, Mapping, SpecOptions } from '../../src/core/mapping.js';
 import type { ProgramEvent } from '../../src/core/ports.js';
-import { Conformance } from './conformance/conformance.js';
-import { trackerOf } from './conformance/trackers.js';
-import type { Tracker } from './conformance/tracker.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import { RunSpecs } from './run-specs.js';
+import { requireTlc, type SpecWay, waysOf } from './spec-ways.js';
+import { Tracker } from './conformance/tracker.js';
 import { graphDigest } from './model-checkers/graph-cache.js';
 import { specOf } from './model-checkers/model-file.js';
 import { traceModulesOf } from './traces/check-trace.js';
@@ -11,7 +12,6 @@ import { InstanceRecorder } from './traces/instance-recorder.js';
 import type { RunConformance } from '../../src/sim/simulate-options.js';
 import type { Model } from '../../src/core/tla.js';
 import { isSimulating, loading } from '../../src/sim/guard/gate.js';
-import { withEmptyRunCheck } from './conformance/empty-runs.js';
 import { loadedMappings, mappingOf } from './spec-mapping.js';
 import { reportIgnored } from '../../src/core/ignored-input.js';
 import { ignoredInSpec } from '../../src/simulation-api/given-specs.js';
@@ -34,7 +34,7 @@ export interface SpecRun extends RunConformance {
 
 export interface LoadedSpec {
   readonly module: string;
-  /** Number of reachable states. */
+  /** Number of reachable states. 0 for a spec that has no state graph, whose runs TLC follows after their end. */
   readonly states: number;
   /** Begins the check of a run. Each run needs its own. */
   run(): SpecRun;
@@ -46,30 +46,33 @@ const loaded = new Map<string, LoadedSpec>();
 /**
  * Reads a spec and explores its states, which are kept in the cache of the user. Invariants are not checked: `spec check` does that. Model
  * values become strings, so `Grant(c1)` is `{ action: 'Grant', args: ['c1'] }`. Rejects with UsageError when a file is missing, when the
- * spec cannot be explored, and when the mapping hides an action that it does not have. A `simulation()` takes the same options as `specs`.
+ * spec cannot be explored and TLC is missing, and when the mapping hides an action that it does not have. A `simulation()` takes the same options as `specs`.
  * @example
  * const spec = await loadSpec({ module: './Lock.tla', mapping });
  */
-export async function loadSpec<Body extends ProgramEvent = ProgramEvent>(options: SpecOptions<Body>): Promise<LoadedSpec> {
+export async function loadSpec<Body extends ProgramEvent = ProgramEvent>(options: SpecOptions<Body> | LoggedSpec): Promise<LoadedSpec> {
   const complete = loading(() => mappingOf('loadSpec', options));
   reportIgnored(ignoredInSpec('loadSpec', options));
   const digest = loading(() => graphDigest(complete.model));
   const known = isSimulating() ? loaded.get(digest) : undefined;
   if (known !== undefined) return known;
-  const spec = checkerOf(complete, await trackerOf(complete));
+  const ways = await waysOf([complete], {});
+  await requireTlc(ways);
+  const spec = checkerOf(complete, ways);
   loaded.set(digest, spec);
   loadedMappings.set(spec, complete);
   return spec;
 }
 
-function checkerOf(complete: Mapping & { readonly model: Model }, tracker: Tracker): LoadedSpec {
+function checkerOf(complete: Mapping & { readonly model: Model }, ways: readonly SpecWay[]): LoadedSpec {
   const spec = specOf(complete.model);
   const { module } = spec;
+  const tracker = ways[0]?.tracker instanceof Tracker ? ways[0].tracker : undefined;
   return {
     module,
-    states: tracker.graph.size,
+    states: tracker?.graph.size ?? 0,
     run() {
-      const conformance = withEmptyRunCheck(new Conformance([tracker]), [complete]);
+      const { conformance } = new RunSpecs(ways, {});
       const recorder = new InstanceRecorder(complete);
       return {
         observe(event) {
@@ -79,13 +82,19 @@ function checkerOf(complete: Mapping & { readonly model: Model }, tracker: Track
         violations: () => conformance.violations(),
         unexercised: () => conformance.unexercised?.() ?? [],
         report: () => conformance.report(),
-        traces: () =>
-          traceModulesOf({ spec, mapping: complete, instances: recorder.instances() }, tracker).modules.map(({ model, expected }) => ({
-            name: model.module,
-            source: model.source,
-            config: model.config,
-            isAllowed: expected === 'matched',
-          })),
+        conclude: (run) => conformance.conclude?.(run) ?? Promise.resolve(run),
+        traces() {
+          if (tracker === undefined)
+            throw new UsageError(`${module} has no state graph, which traces() needs; use 'spec trace --out' instead`);
+          return traceModulesOf({ spec, mapping: complete, instances: recorder.instances() }, tracker).modules.map(
+            ({ model, expected }) => ({
+              name: model.module,
+              source: model.source,
+              config: model.config,
+              isAllowed: expected === 'matched',
+            }),
+          );
+        },
       };
     },
   };

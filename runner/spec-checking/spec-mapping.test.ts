@@ -64,7 +64,7 @@ describe('the option specs', () => {
     [{ module: LAMP, mapping }, 'specs must be an array'],
     [[{ module: 'Lamp', mapping }], 'module must be the path of a TLA+ module'],
     [[{ module: LAMP, mapping: {} }], 'needs a function start'],
-    [[{ module: LAMP, maping: mapping }], 'the mapping of a spec'],
+    [[{ module: LAMP, maping: mapping }], 'maping'],
   ])('is refused: %#', (wrong, message) => expect(() => printing([], { specs: wrong as never })).toThrow(message));
 });
 

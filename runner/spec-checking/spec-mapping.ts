@@ -1,12 +1,15 @@
 /** Turns the specs that users name, by paths and a mapping, into the mappings that runs are checked with. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { Mapping, SpecMapping, SpecOptions } from '../../src/core/mapping.js';
+import type { LoggedSpec, Mapping, SpecMapping, SpecOptions } from '../../src/core/mapping.js';
 import type { ProgramEvent } from '../../src/core/ports.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import type { Model } from '../../src/core/tla.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { checkSpec } from '../../src/simulation-api/given-specs.js';
+import { definitionsOf } from './follow/definitions.js';
+import { MODEL_VALUE } from './follow/followed-spec.js';
+import { loggedSteps, withoutForeignState } from './logged-steps.js';
 import { joinedModel } from './model-checkers/joined-model.js';
 import { ModelCheckError } from './model-checkers/model-check-error.js';
 import { readModel } from './model-checkers/model-file.js';
@@ -16,24 +19,32 @@ import { parseConfig } from './model-checkers/tla-config.js';
 export const loadedMappings = new WeakMap<object, Mapping>();
 
 /** Trackers are kept for each mapping, so a spec must always give the same one. */
-const named = new WeakMap<SpecOptions, Mapping>();
+const named = new WeakMap<object, Mapping>();
 
 /** Reads the files of a spec. Throws UsageError when one is missing. @param caller names the options in errors. */
-export function mappingOf<Body extends ProgramEvent>(caller: string, options: SpecOptions<Body>): Mapping & { readonly model: Model } {
+export function mappingOf<Body extends ProgramEvent>(
+  caller: string,
+  options: SpecOptions<Body> | LoggedSpec,
+): Mapping & { readonly model: Model } {
   checkSpec(caller, options);
-  const { module: path, config, mapping, allowEmptyRuns = false } = options;
+  const { module: path, config, allowEmptyRuns = false } = options;
   try {
-    const whole = joinedModel(readModel(path, config));
+    const written = readModel(path, config);
+    const whole = joinedModel(written);
     const { invariants } = parseConfig(whole.config, whole.configName);
     const model = withStrings(whole);
-    return { module: model.module, hidden: [], ...(mapping as SpecMapping), model, invariants, mustObserve: !allowEmptyRuns };
+    const mapping =
+      options.mapping === undefined
+        ? { ...loggedSteps(model.module), hidden: options.hidden ?? [], readsLog: true }
+        : withoutForeignState(options.mapping as SpecMapping, definitionsOf(written).variables);
+    return { module: model.module, hidden: [], ...mapping, model, written, invariants, mustObserve: !allowEmptyRuns };
   } catch (error) {
     throw error instanceof ModelCheckError ? new UsageError(error.message) : error;
   }
 }
 
 /** The spec with absolute paths. They start beside the first of these files that has the module, or else in the working directory. */
-export function located(spec: SpecOptions, files: readonly (string | undefined)[]): SpecOptions {
+export function located<Spec extends SpecOptions | LoggedSpec>(spec: Spec, files: readonly (string | undefined)[]): Spec {
   const directories = [...files.flatMap((file) => (file === undefined ? [] : dirname(file))), process.cwd()];
   const directory = directories.find((one) => existsSync(resolve(one, spec.module))) ?? directories[0] ?? '';
   const config = spec.config === undefined ? {} : { config: resolve(directory, spec.config) };
@@ -47,9 +58,6 @@ export const namedMappings = ({ summary, specs = [], declaredIn }: Scenario, fil
     named.set(spec, mapping);
     return mapping;
   });
-
-/** Captures a model value among the constants of a configuration. Strings and replaced definitions are skipped. */
-const MODEL_VALUE = /"[^"]*"|\w+\s*<-\s*\w+|\b(?!TRUE\b|FALSE\b)([A-Za-z_]\w*)\b(?!\s*=)/g;
 
 /** The model with strings for model values, because states and arguments are plain JSON, and without invariants, which could end the search. */
 function withStrings(model: Model): Model {

@@ -20,7 +20,10 @@ test('a violated invariant of a spec comes with the state of its latest instance
   const [violation] = run.violations;
   expect(violation?.spec).toMatch(/^KelpieActorState!/);
   const { specState } = await specStateOf({ run, trace }, catalogue);
-  expect(specState).toMatchObject({ module: 'KelpieActorState', instance: expect.stringMatching(/^ledger:\S+ on n\d$/) as string });
+  expect(specState).toMatchObject({
+    module: 'KelpieActorState',
+    instance: expect.stringMatching(/^ledger:\S+ with token \d+ on n\d$/) as string,
+  });
   expect(specState?.states).toBeGreaterThan(0);
   // The violation happens during a commit.
   expect(specState?.variables.find(({ name }) => name === 'phase')).toEqual({ name: 'phase', values: ['"Committing"'], count: 1 });

@@ -4,7 +4,7 @@ import type { Run, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { summaryOf } from './conformance/state-summary.js';
 import type { CandidateStates, Tracker } from './conformance/tracker.js';
-import { trackerOf } from './conformance/trackers.js';
+import { trackerOf, whyNoGraph } from './conformance/trackers.js';
 import { InstanceRecorder } from './traces/instance-recorder.js';
 import type { RecordedInstance } from './traces/trace.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
@@ -21,6 +21,9 @@ export async function specStateOf(
   const [module = ''] = violation?.spec?.split('!') ?? [];
   const mapping = (specified?.get(run.scenario) ?? mappings).find((one) => one.module === module);
   if (violation === undefined || mapping === undefined || trace.length === 0) return {};
+  // TLC has named the state in the violation itself.
+  if (violation.invariant === module && run.spec[module]?.tlc?.result === 'rejected') return {};
+  if (mapping.written !== undefined && (await whyNoGraph(mapping)) !== '') return {};
   const recorder = new InstanceRecorder(mapping);
   for (const event of trace) {
     if (event.index > violation.event) break;

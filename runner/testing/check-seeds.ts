@@ -21,6 +21,7 @@ import { cpuMs } from '../runs/stall.js';
 import { prepareHere, rerunHere, runHere } from './run-here.js';
 import { differedTwice, passedAtFirst, passedTwice, type SharedModules } from './unrepeated.js';
 import { Unmet } from '../runs/unmet.js';
+import { WaitingRuns } from './waiting-runs.js';
 import { WORK_PER_SECOND, WorkBudget } from '../runs/work.js';
 import { differenceOf } from '../../src/core/printed-output.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
@@ -200,12 +201,14 @@ async function firstFailingSeed(
   const asleep = new Set(modeOf(scenario).isDiscovered && typeof named === 'object' ? named : []);
   // Reading it for each seed would slow small ones down.
   const begunMs = cpuMs();
+  const waiting = new WaitingRuns();
   for (const [index, entry] of seeds.entries()) {
     signal?.throwIfAborted();
     const file = isCaseFile(entry) ? entry : undefined;
     const kept = file === undefined ? undefined : await (await keptCases()).readKeptCase(file, directory, scenario);
     const run = kept?.case ?? { ...draw(entry, scenario, drawing), ...(randomLabel !== undefined && { randomLabel }) };
-    const own = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1 })).run;
+    const own = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1, forTlc: kept ? undefined : waiting.add }))
+      .run;
     const first = kept === undefined ? own : await (await import('./around-kept-case.js')).searchAround(kept, own, scenario, signal);
     onRun?.(first);
     unmet.add(first);
@@ -217,6 +220,9 @@ async function firstFailingSeed(
     if (failure !== undefined)
       return { seed: run.seed, tried: index + 1, ...(file === undefined ? {} : { file, isNearby: first.case !== own.case }), ...failure };
     if (file !== undefined) (await keptCases()).checkKeptPass(file, run, first);
+    const rejected = waiting.isFull || index === seeds.length - 1 ? await waiting.firstRejected(signal) : undefined;
+    if (rejected !== undefined)
+      return { seed: rejected.seed, tried: seeds.indexOf(rejected.seed) + 1, ...(await rejectionOf(rejected, scenario, context)) };
   }
   // A single seed is run to look at it, and may well lack what others have.
   if (options.isSingle === true) return undefined;
@@ -230,6 +236,14 @@ async function firstFailingSeed(
     onCaveat?.(caveat, caveat.runs);
   }
   return undefined;
+}
+
+/** Explains a run whose steps TLC has not accepted. */
+async function rejectionOf(run: Case, scenario: Scenario, context: TestContext): Promise<Omit<SeedFailure, 'seed' | 'tried'>> {
+  const again = (await runHere(run, { scenario, faults: allFaults })).run;
+  const reason = 'TLC has not accepted the steps of this seed, and accepts those of a second run of it';
+  const failure = await failureOf(again, scenario, false, true, context);
+  return failure ?? { run: { ...again, verdict: 'nondeterminism', reason }, trace: [], shrunk: undefined };
 }
 
 /** Repeats a run that failed or `isChecked`, and explains what is wrong with it. Undefined if nothing is. */
@@ -246,7 +260,7 @@ async function failureOf(
   const isLikeTest = shared !== undefined && hasDefaultsOf(scenario, '0.8');
   // A module that has kept the random ids of the run would reject them the second time.
   if (passed && (!isChecked || (isLikeTest && shared.hasUsedRandomness()))) return undefined;
-  const second = await runHere(first.case, { scenario, faults: allFaults, record: !passed });
+  const second = await runHere(first.case, { scenario, faults: allFaults, record: !passed, forTlc: passed ? () => {} : undefined });
   if (differenceOf(first, second.run) !== undefined) {
     const isHarmless = passed && second.run.verdict === 'pass' && shared !== undefined && (isLikeTest || shared.hasPool());
     if (!isHarmless) return { ...nondeterministic(first, second.run, shared), trace: second.trace, shrunk: undefined };

@@ -1,7 +1,7 @@
 /** Runs cases in this thread, one after the other, for test runners: a user's functions cannot be sent to another one. */
 import type { RunnableFault } from '../../src/core/fault.js';
 import type { Discovered, Scenario } from '../../src/core/scenario.js';
-import type { Case } from '../../src/core/run.js';
+import type { Case, Run } from '../../src/core/run.js';
 import { isSimulating } from '../../src/sim/guard/gate.js';
 import { simulate } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -13,7 +13,9 @@ import { LimitWatch, type RunLimit } from '../runs/run-limit.js';
 import { startMeasuring } from '../runs/work.js';
 import { HangWatch } from './hang-watch.js';
 import { guardVitestImports } from './vitest-imports.js';
-import type { RunConformance, Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
+import type { SpecSteps } from '../spec-checking/follow/follow.js';
+import type { RunSpecs } from '../spec-checking/run-specs.js';
+import type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 import type { Watching } from '../../src/core/watching.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Rerun, Variation } from '../runs/reruns.js';
@@ -33,6 +35,8 @@ export interface HereOptions extends Variation, Pick<SimulateOptions, 'listeners
   /** Keeps the trace, with the line of the user's code that emitted each event. */
   readonly record?: boolean;
   readonly prints?: boolean;
+  /** Takes the steps that TLC has to judge, to start it once for many runs. The verdict of the run is then without TLC's. */
+  readonly forTlc?: ((run: Run, steps: readonly SpecSteps[], mappings: readonly Mapping[]) => void) | undefined;
   readonly endsAt?: NonNullable<SimulateOptions['endsAt']>;
 }
 
@@ -102,25 +106,27 @@ export async function watched<T>(work: (options: Watching) => Promise<T>): Promi
   }
 }
 
-/** Loaded only here: most simulations have no spec. */
-export async function conformanceOf(mappings: readonly Mapping[]): Promise<RunConformance> {
-  const [{ Conformance }, { trackersOf }, { withEmptyRunCheck }] = await Promise.all([
-    import('../spec-checking/conformance/conformance.js'),
-    import('../spec-checking/conformance/trackers.js'),
-    import('../spec-checking/conformance/empty-runs.js'),
+/** Loaded only here: most simulations have no spec. Rejects with UsageError if one needs TLC, and the machine lacks it. */
+export async function specsOf(mappings: readonly Mapping[], run: Case): Promise<RunSpecs> {
+  const [{ RunSpecs }, { requireTlc, waysOf }] = await Promise.all([
+    import('../spec-checking/run-specs.js'),
+    import('../spec-checking/spec-ways.js'),
   ]);
-  return withEmptyRunCheck(new Conformance(await trackersOf(mappings)), mappings);
+  const ways = await waysOf(mappings, run);
+  await requireTlc(ways, run.tlc);
+  return new RunSpecs(ways, run);
 }
 
 async function simulateHere(
   run: Case,
-  { scenario, faults, record = false, prints = false, ...variation }: HereOptions,
+  { scenario, faults, record = false, prints = false, forTlc, ...variation }: HereOptions,
   limit?: LimitWatch,
 ): Promise<Simulated> {
   const { mappings, events } = await ownPartsOf(scenario);
-  const conformance = mappings.length === 0 ? {} : { conformance: await conformanceOf(mappings) };
+  const specs = mappings.length === 0 ? undefined : await specsOf(mappings, run);
+  const conformance = specs && { conformance: specs.conformance, witnesses: specs.witnesses(record) };
   const recording = record ? { record, ...recordingOf(scenario, { events }) } : {};
-  return surrounded(scenario, (watching) =>
+  const simulated = await surrounded(scenario, (watching) =>
     simulate(run, {
       scenario,
       faults,
@@ -132,4 +138,8 @@ async function simulateHere(
       ...recording,
     }),
   );
+  if (specs === undefined) return simulated;
+  if (forTlc === undefined) return { ...simulated, run: await specs.conclude(simulated.run, { explains: limit === undefined }) };
+  forTlc(simulated.run, specs.steps(), mappings);
+  return { ...simulated, run: specs.withCaveats(simulated.run) };
 }

@@ -42,6 +42,10 @@ class ActorStatePlayback implements Playback {
     const { action } = step;
     const director = this.#director;
     switch (action.name) {
+      case 'Claim':
+        return 'nothing is stored of the actor';
+      case 'Activated':
+        return 'the actor has no hook';
       case 'Activate': {
         const turns = nextInvocation(ahead);
         if (turns === undefined) this.#caller.look();
@@ -124,11 +128,6 @@ class ActorStatePlayback implements Playback {
       case 'Crash':
         director.world.kill(NODE, 'counterexample');
         return `${NODE} is killed`;
-      case 'Restart':
-        director.gate(NODE, 'open');
-        director.world.restart(NODE);
-        await this.#until('node.register');
-        return `${NODE} starts again`;
       default:
         throw new Error(`the player lists ${action.label} among its actions, and does not play it`);
     }
@@ -192,14 +191,17 @@ function nextInvocation(ahead: readonly CounterexampleStep[]): readonly Turn[] |
   const rest = ahead.slice(begin + 1).map(({ action }) => action.name);
   const end = rest.findIndex((name) => ENDS.has(name));
   const turns = rest.slice(0, end < 0 ? undefined : end).filter((name): name is Turn => (TURNS as readonly string[]).includes(name));
-  return end < 0 || rest[end] === 'Fail' ? [...turns, 'Fail'] : turns;
+  // The actor counts its changes in both, so one that commits changes both.
+  return end < 0 || rest[end] === 'Fail' ? [...turns, 'Fail'] : [...new Set<Turn>([...turns, 'SetState', 'PutKv'])];
 }
 
 export const actorStatePlayer: Player = {
   module: 'KelpieActorState',
   nodes: 2,
   actions: [
+    'Claim',
     'Activate',
+    'Activated',
     'InvokeStart',
     'SetState',
     'PutKv',
@@ -216,7 +218,6 @@ export const actorStatePlayer: Player = {
     'DeactivateStart',
     'DeactivateDone',
     'Crash',
-    'Restart',
   ],
   serve: (platform: Platform, parts) => new KelpieNode(platform, { config: CONFIG, parts, actors: directedActors }).run(),
   begin() {

@@ -19,9 +19,6 @@ const IMPOSSIBLE = 'impossible';
 const LOOK = 'look';
 const LOG = 'log';
 
-/** Type of the event that the node emits when it has replayed all pending entries. */
-export const RECOVERED = 'directed.recovered';
-
 type Execute = { readonly key: string; readonly times: number; readonly fails: boolean };
 type Look = { readonly effects: Readonly<Record<string, number>> };
 
@@ -55,7 +52,7 @@ export async function serveLog(platform: Platform, parts: WalParts): Promise<voi
   });
   rpc.handle(LOOK, () => effects(database));
   rpc.listen();
-  const replayed = wal.replay(apply).then(() => tracer.emit({ type: RECOVERED }));
+  const replayed = wal.replay(apply);
   const stopped = new Promise<void>((resolve) => {
     lifecycle.onStop(() => {
       resolve();

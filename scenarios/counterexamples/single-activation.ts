@@ -58,8 +58,9 @@ class SingleActivationPlayback implements Playback {
     });
   }
 
-  async take({ action }: CounterexampleStep, ahead: readonly CounterexampleStep[]): Promise<string> {
+  async take(step: CounterexampleStep, ahead: readonly CounterexampleStep[]): Promise<string> {
     const director = this.#director;
+    const { action } = step;
     const node = named(action.args[0]);
     switch (action.name) {
       case 'ClaimRead': {
@@ -70,7 +71,7 @@ class SingleActivationPlayback implements Playback {
         return `a call reaches ${node}, which reads placement and lease; its next commit is held`;
       }
       case 'ClaimCommit': {
-        const next = ahead.find((step) => step.action.args[0] === node)?.action.name;
+        const next = ahead.find((later) => later.action.args[0] === node && later.action.name !== 'Claimed')?.action.name;
         director.gate(node, 'closed');
         if (next === 'ActivateFail') {
           director.failReads(node, databaseErrorCode.ioError);
@@ -78,7 +79,7 @@ class SingleActivationPlayback implements Playback {
             director.failReads(node, undefined);
             director.gate(node, 'closed');
             // Otherwise the client would repeat its call, and the activation would succeed.
-            if (!ahead.some((step) => step.action.name === 'ClaimRead')) director.isolate(callerOf(node));
+            if (!ahead.some((later) => later.action.name === 'ClaimRead')) director.isolate(callerOf(node));
           });
         }
         director.release(node, 'commit');
@@ -87,6 +88,8 @@ class SingleActivationPlayback implements Playback {
         this.#holderFailed = false;
         return `the claim of ${node} is released`;
       }
+      case 'Claimed':
+        return `${node} learns of its grant`;
       case 'Activate': {
         director.gate(node, 'reads');
         await director.until({
@@ -109,16 +112,10 @@ class SingleActivationPlayback implements Playback {
         await director.until({ node, sees: emits('lease.expire-local', 'deactivate.start', 'activate.drop') });
         return `renewals of ${node} are held until it stops by its own clock`;
       }
-      case 'LeaseEnds': {
-        this.#watch(ahead);
-        const expires = ahead.find((step) => step.action.name === 'LeaseExpires');
-        // A holder that still serves also renews. The step then tests that nobody takes its lease for expired.
-        if (expires === undefined || !this.#serves(expires)) return `all renewals of ${this.#holder} are held`;
-        director.gate(this.#holder, 'open');
-        return `time passes while ${this.#holder} serves and renews its lease`;
-      }
       case 'LeaseExpires': {
         const challenger = this.#watch(ahead);
+        // A holder that still serves also renews. The step then tests that nobody takes its lease for expired.
+        if (this.#serves(step)) director.gate(this.#holder, 'open');
         const otherwise = `${challenger} does not consider the lease of ${this.#holder} expired`;
         const sees = (body: EventBody): boolean => body.type === 'lease.judge-expired';
         await director.until({ node: challenger, sees, withinMicros: CLAIM_MICROS, otherwise });
@@ -128,15 +125,6 @@ class SingleActivationPlayback implements Playback {
         if (!director.release(node, 'commit')) throw new Departure(`${node} has no held commit`);
         await director.until({ node, sees: commits, departs: refusal });
         return `the held commit of ${node} is released`;
-      }
-      case 'WriteDone': {
-        await director.until({ node, sees: emits('commit.done') });
-        return `${node} learns that its commit succeeded`;
-      }
-      case 'WriteFenced': {
-        director.gate(node, 'open');
-        await director.until({ node, sees: emits('commit.fenced') });
-        return `${node} tries to commit`;
       }
       case 'Renew': {
         director.gate(node, 'open');
@@ -149,26 +137,10 @@ class SingleActivationPlayback implements Playback {
         const found = body.type === 'claim.release' ? 'takes effect' : 'finds another claim and changes nothing';
         return `${node} gives the actor back: this ${found}`;
       }
-      case 'ClaimLost': {
-        director.gate(node, 'open');
-        await director.until({ node, sees: emits('claim.lost') });
-        return `the claim of ${node} ends without the actor`;
-      }
-      case 'Pause':
-        director.world.pause(node);
-        return `the process of ${node} is paused`;
-      case 'Resume':
-        director.world.resume(node);
-        return `the process of ${node} continues`;
       case 'Crash':
         director.world.kill(node, 'counterexample');
         this.#called.delete(node);
         return `${node} is killed`;
-      case 'Restart':
-        director.gate(node, 'open');
-        director.world.restart(node);
-        await director.until({ node, sees: emits('node.register') });
-        return `${node} starts again`;
       default:
         throw new Error(`the player lists ${action.label} among its actions, and does not play it`);
     }
@@ -240,20 +212,14 @@ export const singleActivationPlayer: Player = {
   actions: [
     'ClaimRead',
     'ClaimCommit',
-    'ClaimLost',
+    'Claimed',
     'Activate',
     'ActivateFail',
     'Renew',
     'WriteApply',
-    'WriteDone',
-    'WriteFenced',
     'StopServing',
     'Release',
-    'Pause',
-    'Resume',
     'Crash',
-    'Restart',
-    'LeaseEnds',
     'LeaseExpires',
   ],
   serve: (platform: Platform, parts) => new KelpieNode(platform, { config: CONFIG, parts, actors: directedActors }).run(),

@@ -1,11 +1,11 @@
 /** Plays counterexamples of KelpieWAL: one node with a log and one client. The syncs and commits of the node are released one by one. */
 import type { Micros, NodeId, Platform } from '../../src/core/ports.js';
-import { LogCaller, RECOVERED, serveLog } from './directed-log.js';
+import { LogCaller, serveLog } from './directed-log.js';
 import { commits, Departure, type Director, named, type EventBody } from './director.js';
 import type { Playback, Player } from './counterexample.js';
 import { nodeNames } from './stage.js';
 import { SECOND } from '../../src/core/time.js';
-import type { TlaState } from '../../src/core/tla.js';
+import type { TlaSet, TlaState } from '../../src/core/tla.js';
 import type { CounterexampleStep } from '../../src/core/counterexample.js';
 
 const [NODE] = nodeNames(1) as readonly [NodeId];
@@ -13,19 +13,14 @@ const [NODE] = nodeNames(1) as readonly [NodeId];
 const AFTERWARDS = 'k3';
 const KEYS = ['k1', 'k2', AFTERWARDS] as const;
 
-interface Entry {
-  readonly key: string;
-  readonly status: string;
-}
-
 /** Number of durable log entries with this key. */
 const durable = (state: TlaState, key: string): number =>
-  (state['log'] as unknown as readonly Entry[]).filter((entry) => entry.key === key && entry.status !== 'Buffered').length;
+  (state['synced'] as TlaSet).$set.filter((entry) => Array.isArray(entry) && entry[1] === key).length;
 
 class WalPlayback implements Playback {
   readonly #director: Director;
   readonly #caller: LogCaller;
-  #before: TlaState = { log: [] };
+  #before: TlaState = { synced: { $set: [] } };
   /** Number of requests with each key that were sent together with an earlier one. */
   readonly #together = new Map<string, number>();
   #hasSegment = false;
@@ -64,9 +59,9 @@ class WalPlayback implements Playback {
         const before = synced ? 'earlier entries are synced, ' : '';
         return `a request with key ${key} arrives, ${before}and its entry is written; the sync of the disk is held`;
       }
-      case 'Retry':
-        return `the client repeats the request with key ${key}`;
       case 'Ack': {
+        if (director.hasEmitted(NODE, (body) => body.type === 'wal.append' && body.key === key))
+          return `${NODE} has acknowledged the request`;
         await director.until({
           node: NODE,
           sees: (body) => body.type === 'wal.append' && body.key === key,
@@ -134,7 +129,7 @@ class WalPlayback implements Playback {
         director.gate(NODE, 'open');
         await director.until({
           node: NODE,
-          sees: (body) => (body.type as string) === RECOVERED,
+          sees: (body) => body.type === 'wal.replayed',
           departs: (body) => (body.type === 'wal.replay' ? `${NODE} replays ${body.key} first` : undefined),
         });
         return `${NODE} finishes its replay`;
@@ -217,21 +212,7 @@ function takenUntil(ahead: readonly CounterexampleStep[], ...names: readonly str
 export const walPlayer: Player = {
   module: 'KelpieWAL',
   nodes: 1,
-  actions: [
-    'AppendEntry',
-    'Retry',
-    'Ack',
-    'Sync',
-    'Apply',
-    'Complete',
-    'Fail',
-    'MarkDurable',
-    'Crash',
-    'Tear',
-    'Restart',
-    'Replay',
-    'Recovered',
-  ],
+  actions: ['AppendEntry', 'Ack', 'Sync', 'Apply', 'Complete', 'Fail', 'MarkDurable', 'Crash', 'Tear', 'Restart', 'Replay', 'Recovered'],
   serve: (platform: Platform, parts) => serveLog(platform, parts.wal),
   begin() {
     const caller = new LogCaller(NODE);

@@ -3,265 +3,328 @@
 (* One activation of one actor: the state in memory, the buffer of its     *)
 (* key-value writes, and the transaction that commits both.                *)
 (*                                                                         *)
-(* An invocation that commits writes the next version number to both       *)
-(* parts, the state and the key-value space.  Versions alternate between 0 *)
-(* and 1, because only equality matters.  An invocation that writes only   *)
-(* one part counts as writing both.                                        *)
+(* A value is a number, and 0 is the absence of a state or a key.  The     *)
+(* version counts the commits of the actor, up to Limit.                   *)
 (*                                                                         *)
-(* A commit takes effect in the store before the node learns of it.  If    *)
-(* the response is lost, the node has to look the commit up.  The node may *)
-(* lose the actor at any time.  Then the store rejects its commits and     *)
-(* accepts those of others.                                                *)
+(* A commit takes effect in the store before the node learns of it, and    *)
+(* even after the activation has ended.  If the response is lost, the node *)
+(* has to look the commit up.  The node may lose the actor at any time.    *)
+(* Then the store rejects its commits, and its reads may show anything.    *)
 (*                                                                         *)
-(* Steps and their events, for one actor on one node:                      *)
-(*   Activate        activate.load                                         *)
-(*   InvokeStart     invoke.start; for a hook its first commit.start or    *)
-(*                   rollback                                              *)
-(*   InvokeEnd       invoke.end without a commit and with outcome ok       *)
-(*   CommitSend      commit.start                                          *)
-(*   CommitDone      commit.done, unless commit.resolved came before       *)
-(*   CommitFailed    commit.conflict, commit.fenced; also before a         *)
-(*                   rollback because of a duplicate                       *)
-(*   CommitUnknown   commit.unknown                                        *)
+(* Steps of the store, from what the simulated database has applied:       *)
+(*   Claim         the grant, with what earlier activations have stored    *)
+(*   CommitApply   any write of the state or the keys                      *)
+(*   Depose        the end of the grant                                    *)
+(* Steps of the node, and their events:                                    *)
+(*   Activate, Activated      activate.load, activate.done                 *)
+(*   InvokeStart, InvokeEnd   invoke.start, invoke.end                     *)
+(*   Get, List, PutKv, ClearKv   kv.read, kv.list, kv.write, kv.clear      *)
+(*   SetState, CommitSend     commit.start                                 *)
+(*   CommitDone, CommitUnknown   commit.done, commit.unknown               *)
+(*   CommitFailed             commit.conflict, commit.fenced               *)
 (*   ResolvedApplied, ResolvedLost   commit.resolved                       *)
-(*   Rollback        rollback                                              *)
+(*   Fail, Rollback           rollback                                     *)
 (*   DeactivateStart, DeactivateDone   deactivate.start, deactivate.done   *)
-(*   Drop            activate.drop; activate.fail after activate.load      *)
-(*   Crash, Restart  the end and the start of the node's process           *)
-(* Hidden: SetState, PutKv, Fail (the actor throws or times out),          *)
-(*   CommitApply, Depose, OtherCommit.  Events with the token of an        *)
-(*   activation that has ended are no steps.                               *)
+(*   Drop                     activate.drop, activate.fail                 *)
+(*   Crash                    the end of the node's process                *)
 (***************************************************************************)
 EXTENDS Naturals
 
-CONSTANT Bug     \* "None", or the defect of this configuration
+CONSTANTS
+    Keys,     \* names in the key-value space
+    Values,   \* with 0
+    Limit,    \* the highest version
+    Bug       \* "None", or the defect of this configuration
 
 VARIABLES
-    phase,    \* phase of the activation
-    leaving,  \* the activation is being deactivated
-    owner,    \* its fencing token is the newest in the store
-    mem,      \* version of the state in memory
-    snap,     \* version of the state in memory before the invocation
-    buffer,   \* key-value writes wait in the buffer
+    stage,    \* stage of the activation
+    phase,    \* phase of its invocation or hook
+    owner,    \* its fencing token is the one of the placement
+    mem,      \* the state in memory
+    snap,     \* the state in memory as it was last committed
+    buffer,   \* the writes of the invocation, as pairs of a key and a value
+    cleared,  \* the invocation has deleted all keys before these writes
     applied,  \* the store has applied the current commit
-    state,    \* version of the state in the store
-    kv,       \* version of the key-value space in the store
-    last      \* version that the last commit had to write to both
+    state,    \* the state in the store
+    kv,       \* the keys in the store, with their values
+    version,  \* the number of commits in the store
+    last      \* what the last commit had to leave of both
 
-vars == <<phase, leaving, owner, mem, snap, buffer, applied, state, kv, last>>
+vars == <<stage, phase, owner, mem, snap, buffer, cleared, applied, state, kv, version, last>>
+store == <<state, kv, version, last>>
+memory == <<mem, snap, buffer, cleared>>
 
-Phases == {"Inactive", "Idle", "Running", "Committing", "Unknown", "RollingBack", "Down"}
-Versions == 0..1
+Stages == {"Unclaimed", "Claimed", "Starting", "Serving", "Leaving", "Ended", "Crashed"}
+Living == {"Starting", "Serving", "Leaving"}
+Phases == {"Idle", "Running", "Committing", "Unknown", "RollingBack"}
+Versions == 0..Limit
+Writes == {w \in SUBSET (Keys \X Values) : \A p \in w, q \in w : p[1] = q[1] => p = q}
+Contents == {c \in Writes : \A p \in c : p[2] # 0}
 
 TypeOK ==
+    /\ stage \in Stages
     /\ phase \in Phases
-    /\ leaving \in BOOLEAN
     /\ owner \in BOOLEAN
-    /\ mem \in Versions
-    /\ snap \in Versions
-    /\ buffer \in BOOLEAN
+    /\ mem \in Values
+    /\ snap \in Values
+    /\ buffer \in Writes
+    /\ cleared \in BOOLEAN
     /\ applied \in BOOLEAN
-    /\ state \in Versions
-    /\ kv \in Versions
-    /\ last \in Versions
+    /\ state \in Values
+    /\ kv \in Contents
+    /\ version \in Versions
+    /\ last \in [state : Values, kv : Contents]
 
 Init ==
-    /\ phase = "Inactive"
-    /\ leaving = FALSE
+    /\ stage = "Unclaimed"
+    /\ phase = "Idle"
     /\ owner = FALSE
     /\ mem = 0
     /\ snap = 0
-    /\ buffer = FALSE
+    /\ buffer = {}
+    /\ cleared = FALSE
     /\ applied = FALSE
     /\ state = 0
-    /\ kv = 0
-    /\ last = 0
+    /\ kv = {}
+    /\ version = 0
+    /\ last = [state |-> 0, kv |-> {}]
 
-store == <<state, kv, last>>
-memory == <<mem, snap, buffer>>
+After(number) == IF number < Limit THEN number + 1 ELSE number
+KeysOf(pairs) == {p[1] : p \in pairs}
 
-\* The node claims the actor and reads its state.
-Activate ==
-    /\ phase = "Inactive"
-    /\ phase' = "Idle"
+\* The stored keys after these writes.
+Overlaid(writes, clears) ==
+    LET written == KeysOf(writes)
+    IN  (IF clears THEN {} ELSE IF writes = {} THEN kv ELSE {p \in kv : p[1] \notin written}) \cup {p \in writes : p[2] # 0}
+
+\* Code of the actor may run. A hook has no step that starts it.
+CodeRuns == stage \in Living /\ (phase = "Running" \/ (phase = "Idle" /\ stage # "Serving"))
+
+\* The defects are in calls, and not in hooks.
+InCall == stage = "Serving"
+
+-----------------------------------------------------------------------------
+\* The store grants the actor, with whatever earlier activations have committed.
+Claim(s, content, v) ==
+    /\ stage = "Unclaimed"
+    /\ stage' = "Claimed"
     /\ owner' = TRUE
-    /\ mem' = state
-    /\ snap' = state
-    /\ UNCHANGED <<leaving, buffer, applied, store>>
+    /\ state' = s
+    /\ kv' = content
+    /\ version' = v
+    /\ last' = [state |-> s, kv |-> content]
+    /\ UNCHANGED <<phase, memory, applied>>
 
+\* The node reads the state.
+Activate(s, v) ==
+    /\ stage = "Claimed"
+    /\ owner => s = state
+    /\ owner => v = version
+    /\ stage' = "Starting"
+    /\ mem' = s
+    /\ snap' = s
+    /\ UNCHANGED <<phase, owner, buffer, cleared, applied, store>>
+
+\* The hook of the activation has committed.
+Activated ==
+    /\ stage = "Starting"
+    /\ phase = "Idle"
+    /\ stage' = "Serving"
+    /\ UNCHANGED <<phase, owner, memory, applied, store>>
+
+\* Calls that were accepted before a deactivation are still served.
 InvokeStart ==
+    /\ stage \in {"Serving", "Leaving"}
     /\ phase = "Idle"
     /\ phase' = "Running"
-    /\ snap' = mem
-    /\ UNCHANGED <<leaving, owner, mem, buffer, applied, store>>
+    /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
-SetState ==
-    /\ phase = "Running"
-    /\ mem = snap
-    /\ mem' = 1 - snap
-    /\ UNCHANGED <<phase, leaving, owner, snap, buffer, applied, store>>
+SetState(s) ==
+    /\ CodeRuns
+    /\ phase' = "Running"
+    /\ mem' = s
+    /\ UNCHANGED <<stage, owner, snap, buffer, cleared, applied, store>>
 
 \* A key-value write goes to the buffer.
-PutKv ==
-    /\ phase = "Running"
-    /\ ~buffer
-    /\ buffer' = TRUE
-    /\ kv' = IF Bug = "WriteThrough" THEN 1 - kv ELSE kv
-    /\ UNCHANGED <<phase, leaving, owner, mem, snap, applied, state, last>>
+PutKv(k, x) ==
+    /\ CodeRuns
+    /\ phase' = "Running"
+    /\ buffer' = {p \in buffer : p[1] # k} \cup {<<k, x>>}
+    /\ kv' = IF Bug = "WriteThrough" /\ InCall THEN Overlaid({<<k, x>>}, FALSE) ELSE kv
+    /\ UNCHANGED <<stage, owner, mem, snap, cleared, applied, state, version, last>>
 
-\* Nothing was written, so there is nothing to commit.
-InvokeEnd ==
-    /\ phase = "Running"
-    /\ mem = snap
-    /\ ~buffer
-    /\ phase' = "Idle"
-    /\ UNCHANGED <<leaving, owner, memory, applied, store>>
+ClearKv ==
+    /\ CodeRuns
+    /\ phase' = "Running"
+    /\ buffer' = {}
+    /\ cleared' = TRUE
+    /\ UNCHANGED <<stage, owner, mem, snap, applied, store>>
 
-\* The actor throws an error, or the invocation times out.
+\* A read of a key that is not in the buffer.
+Get(k, x) ==
+    /\ CodeRuns
+    /\ owner => IF x = 0 THEN k \notin KeysOf(kv) ELSE <<k, x>> \in kv
+    /\ UNCHANGED vars
+
+\* A list shows the stored keys of its range as the buffer changes them. A limit may leave some out.
+List(range, shown, isLimited) ==
+    /\ CodeRuns
+    /\ LET expected == KeysOf(Overlaid(buffer, cleared)) \cap range
+       IN  /\ owner => shown \subseteq expected
+           /\ owner => (isLimited \/ expected \subseteq shown)
+    /\ UNCHANGED vars
+
+\* The actor throws, the invocation times out, or its commit is not sent.
 Fail ==
-    /\ phase = "Running"
+    /\ stage \in Living \cup {"Ended"}
+    /\ phase # "Unknown"
+    /\ ~applied
     /\ phase' = "RollingBack"
-    /\ UNCHANGED <<leaving, owner, memory, applied, store>>
+    /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
-CommitSend ==
-    /\ phase = "Running"
-    /\ mem # snap
-    /\ buffer
+\* A commit has exactly the keys that its invocation wrote, and the next version. The runtime also commits by itself, to postpone a reminder.
+CommitSend(keys, v) ==
+    /\ stage \in Living
+    /\ phase \in {"Idle", "Running"}
+    /\ keys = KeysOf(buffer)
+    /\ owner => v = After(version)
     /\ phase' = "Committing"
-    /\ UNCHANGED <<leaving, owner, memory, applied, store>>
+    /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
-\* The store applies the transaction, but only with the newest token.
-CommitApply ==
+\* The store applies the transaction, but only under the token of the placement.
+CommitApply(s, writes, clears, v) ==
     /\ phase \in {"Committing", "Unknown"}
     /\ ~applied
     /\ owner
+    /\ v = After(version)
+    /\ s = mem
+    /\ LET meant == Overlaid(buffer, cleared)
+           stored == IF writes = buffer /\ clears = cleared THEN meant ELSE Overlaid(writes, clears)
+       IN  /\ stored = IF Bug = "StateOnlyCommit" /\ InCall THEN kv ELSE meant
+           /\ kv' = stored
+           /\ last' = [state |-> mem, kv |-> meant]
+    /\ state' = s
+    /\ version' = v
     /\ applied' = TRUE
-    /\ state' = mem
-    /\ kv' = IF Bug \in {"StateOnlyCommit", "WriteThrough"} THEN kv ELSE 1 - kv
-    /\ last' = 1 - last
-    /\ UNCHANGED <<phase, leaving, owner, memory>>
+    /\ UNCHANGED <<stage, phase, owner, memory>>
 
 \* After the commit the snapshot is the state in memory, and the buffer is empty.
-Committed ==
+CommitDone(v) ==
+    /\ stage # "Crashed"
+    /\ phase = "Committing"
+    /\ applied
+    /\ v = version
     /\ phase' = "Idle"
     /\ snap' = mem
-    /\ buffer' = FALSE
+    /\ buffer' = {}
+    /\ cleared' = FALSE
     /\ applied' = FALSE
-    /\ UNCHANGED <<leaving, owner, mem, store>>
-
-CommitDone ==
-    /\ phase = "Committing"
-    /\ applied
-    /\ Committed
+    /\ UNCHANGED <<stage, owner, mem, store>>
 
 CommitFailed ==
+    /\ stage # "Crashed"
     /\ phase = "Committing"
     /\ ~applied
     /\ phase' = "RollingBack"
-    /\ UNCHANGED <<leaving, owner, memory, applied, store>>
+    /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
 CommitUnknown ==
+    /\ stage # "Crashed"
     /\ phase = "Committing"
-    /\ phase' = IF Bug = "UnknownAsFailure" THEN "RollingBack" ELSE "Unknown"
-    /\ UNCHANGED <<leaving, owner, memory, applied, store>>
+    /\ phase' = IF Bug = "UnknownAsFailure" /\ InCall THEN "RollingBack" ELSE "Unknown"
+    /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
-\* The node looks for the commit id. A commit that is not in the store by now will never be.
+\* The node looks for its commit. One that is not in the store by now will never be.
 ResolvedApplied ==
+    /\ stage # "Crashed"
     /\ phase = "Unknown"
     /\ applied
-    /\ Committed
+    /\ phase' = "Committing"
+    /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
 ResolvedLost ==
+    /\ stage # "Crashed"
     /\ phase = "Unknown"
     /\ ~applied
     /\ phase' = "RollingBack"
-    /\ UNCHANGED <<leaving, owner, memory, applied, store>>
+    /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
-Rollback ==
+\* s is the state in memory afterwards.
+Rollback(s) ==
+    /\ stage # "Crashed"
     /\ phase = "RollingBack"
+    /\ s = IF Bug \in {"NoRollback", "DeactivateHeals"} /\ InCall THEN mem ELSE snap
     /\ phase' = "Idle"
-    /\ mem' = IF Bug \in {"NoRollback", "DeactivateHeals"} THEN mem ELSE snap
-    /\ buffer' = (buffer /\ Bug = "KeptBuffer")
+    /\ mem' = s
+    /\ buffer' = IF Bug = "KeptBuffer" /\ InCall THEN buffer ELSE {}
+    /\ cleared' = FALSE
     /\ applied' = FALSE
-    /\ UNCHANGED <<leaving, owner, snap, store>>
+    /\ UNCHANGED <<stage, owner, snap, store>>
 
-\* The actor accepts no more calls. An invocation may still run, and accepted calls are still served.
+\* The invocation has committed, was rolled back or has changed nothing, unless the activation has ended meanwhile.
+InvokeEnd ==
+    /\ stage \in {"Serving", "Leaving", "Ended"}
+    /\ stage # "Ended" => phase \in {"Idle", "Running"}
+    /\ stage # "Ended" => (mem = snap /\ buffer = {} /\ ~cleared)
+    /\ phase' = IF stage = "Ended" THEN phase ELSE "Idle"
+    /\ UNCHANGED <<stage, owner, memory, applied, store>>
+
+\* The actor accepts no more calls. An invocation may still run.
 DeactivateStart ==
-    /\ phase \in {"Idle", "Running", "Committing", "Unknown", "RollingBack"}
-    /\ ~leaving
-    /\ leaving' = TRUE
+    /\ stage = "Serving"
+    /\ stage' = "Leaving"
     /\ UNCHANGED <<phase, owner, memory, applied, store>>
-
-\* Everything that the activation had in memory is lost.
-Gone ==
-    /\ leaving' = FALSE
-    /\ owner' = FALSE
-    /\ mem' = 0
-    /\ snap' = 0
-    /\ buffer' = FALSE
-    /\ applied' = FALSE
 
 \* The writes of the hook are already committed, so this step writes nothing.
 DeactivateDone ==
+    /\ stage = "Leaving"
     /\ phase = "Idle"
-    /\ leaving
-    /\ phase' = "Inactive"
+    /\ stage' = "Ended"
     /\ state' = IF Bug = "DeactivateHeals" /\ owner THEN mem ELSE state
-    /\ Gone
-    /\ UNCHANGED <<kv, last>>
+    /\ UNCHANGED <<phase, owner, memory, applied, kv, version, last>>
 
+\* The activation ends early. A commit that is on its way is still resolved.
 Drop ==
-    /\ phase \in {"Idle", "Running", "Committing", "Unknown", "RollingBack"}
-    /\ phase' = "Inactive"
-    /\ Gone
-    /\ UNCHANGED store
+    /\ stage \notin {"Unclaimed", "Crashed"}
+    /\ stage' = "Ended"
+    /\ UNCHANGED <<phase, owner, memory, applied, store>>
 
-\* Another node takes the actor over.
+\* The actor is released, moved or taken over.
 Depose ==
     /\ owner
     /\ owner' = FALSE
-    /\ UNCHANGED <<phase, leaving, memory, applied, store>>
-
-OtherCommit ==
-    /\ ~owner
-    /\ state' = 1 - state
-    /\ kv' = 1 - kv
-    /\ last' = 1 - last
-    /\ UNCHANGED <<phase, leaving, owner, memory, applied>>
+    /\ UNCHANGED <<stage, phase, memory, applied, store>>
 
 Crash ==
-    /\ phase # "Down"
-    /\ phase' = "Down"
-    /\ Gone
-    /\ UNCHANGED store
-
-Restart ==
-    /\ phase = "Down"
-    /\ phase' = "Inactive"
-    /\ UNCHANGED <<leaving, owner, memory, applied, store>>
+    /\ stage # "Unclaimed"
+    /\ stage' = "Crashed"
+    /\ UNCHANGED <<phase, owner, memory, applied, store>>
 
 Next ==
-    \/ Activate
+    \/ \E s \in Values, content \in Contents, v \in Versions : Claim(s, content, v)
+    \/ \E s \in Values, v \in Versions : Activate(s, v)
+    \/ Activated
     \/ InvokeStart
-    \/ SetState
-    \/ PutKv
+    \/ \E s \in Values : SetState(s)
+    \/ \E k \in Keys, x \in Values : PutKv(k, x)
+    \/ ClearKv
+    \/ \E k \in Keys, x \in Values : Get(k, x)
+    \/ \E range \in SUBSET Keys, shown \in SUBSET Keys, isLimited \in BOOLEAN : List(range, shown, isLimited)
     \/ InvokeEnd
     \/ Fail
-    \/ CommitSend
-    \/ CommitApply
-    \/ CommitDone
+    \/ \E keys \in SUBSET Keys, v \in Versions : CommitSend(keys, v)
+    \/ \E s \in Values, writes \in Writes, clears \in BOOLEAN, v \in Versions : CommitApply(s, writes, clears, v)
+    \/ \E v \in Versions : CommitDone(v)
     \/ CommitFailed
     \/ CommitUnknown
     \/ ResolvedApplied
     \/ ResolvedLost
-    \/ Rollback
+    \/ \E s \in Values : Rollback(s)
     \/ DeactivateStart
     \/ DeactivateDone
     \/ Drop
     \/ Depose
-    \/ OtherCommit
     \/ Crash
-    \/ Restart
 
 Spec == Init /\ [][Next]_vars
 
@@ -270,28 +333,30 @@ Spec == Init /\ [][Next]_vars
 RollbackCorrectness == phase = "Idle" => mem = snap
 
 \* State and key-value space in the store come from the same commit.
-TransactionAtomicity == state = kv
+TransactionAtomicity == (state = last.state) <=> (kv = last.kv)
 
 \* Between invocations the holder has the same state in memory as the store.
-StateConsistency == (phase = "Idle" /\ owner) => mem = state
+StateConsistency == (stage \in Living /\ phase = "Idle" /\ owner) => mem = state
 
 \* The buffer has writes only during an invocation and its commit.
-BufferEmptyWhenIdle == phase \in {"Idle", "Inactive", "Down"} => ~buffer
+BufferEmptyWhenIdle == phase = "Idle" => (buffer = {} /\ ~cleared)
 
 \* The store has what the last commit wrote, and nothing of an invocation that did not commit.
-NoPartialState == state = last /\ kv = last
+NoPartialState == state = last.state /\ kv = last.kv
 
 -----------------------------------------------------------------------------
 Fairness ==
-    /\ WF_vars(Restart) /\ WF_vars(Rollback) /\ WF_vars(DeactivateDone)
-    /\ WF_vars(Fail \/ CommitSend \/ InvokeEnd)
-    /\ WF_vars(CommitDone \/ CommitFailed \/ CommitUnknown)
+    /\ WF_vars(\E s \in Values : Rollback(s))
+    /\ WF_vars(phase = "Running" /\ Fail)
+    /\ SF_vars(CommitDone(version) \/ CommitFailed)
     /\ WF_vars(ResolvedApplied \/ ResolvedLost)
+    /\ SF_vars(DeactivateDone)
 
 LiveSpec == Spec /\ Fairness
 
 \* Every invocation ends.
-EventualCompletion == phase \in {"Running", "Committing", "Unknown", "RollingBack"} ~> phase \in {"Idle", "Inactive", "Down"}
+EventualCompletion == phase # "Idle" ~> (phase = "Idle" \/ stage = "Crashed")
 
-EventualRecovery == phase = "Down" ~> phase = "Inactive"
+\* Every deactivation ends.
+EventualEnd == stage = "Leaving" ~> stage \in {"Ended", "Crashed"}
 =============================================================================

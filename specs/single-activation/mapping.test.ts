@@ -30,6 +30,7 @@ const renewed = (node: string, token: number, leaseVersion: number): Line => [
   node,
   { type: 'lease.renew', actor, token, leaseVersion, untilMicros: 1, version: leaseVersion },
 ];
+const released = (node: string, token: number): Line => [node, { type: 'claim.release', actor, token, version: 9, count: 0 }];
 const kill = (node: string): Line => [node, { type: 'kill', reason: 'a fault' }];
 const boot = (node: string): Line => [node, { type: 'boot', reason: 'restart' }];
 
@@ -63,9 +64,7 @@ describe('events of an actor that the spec allows:', () => {
   ])('%s', (_, lines) => expect(judge(lines)).toBe('accepted'));
 
   test('instances that the model cannot represent are not judged', () => {
-    expect(judge(['a', 'b', 'c', 'd'].map((node, at) => claimed(node, at + 1)))).toBe(
-      'left: more than three nodes are involved with one actor',
-    );
+    expect(judge(['a', 'b', 'c'].map((node, at) => claimed(node, at + 1)))).toBe('left: more than two nodes run one actor');
   });
 });
 
@@ -74,9 +73,9 @@ describe('events of an actor that the spec rejects:', () => {
     [
       'an activation between the activation and the call of another node',
       [claimed('a', 1), claimed('b', 2), active('b', 2), active('a', 1), invoke('b', 2)],
-      /^invoke\.start: n\d serves$/,
+      /^invoke\.start: Invoke n\d$/,
     ],
-    ['a call of a former holder', [...serving('a', 1), ...serving('b', 2), invoke('a', 1)], /^invoke\.start: n\d serves$/],
+    ['a call of a former holder', [...serving('a', 1), ...serving('b', 2), invoke('a', 1)], /^invoke\.start: Invoke n\d$/],
     [
       'a call under an outdated claim of a node that got the place of another one',
       [
@@ -85,13 +84,17 @@ describe('events of an actor that the spec rejects:', () => {
         ...serving('d', 4),
         invoke('c', 5),
       ],
-      /^invoke\.start: n\d serves$/,
+      /^invoke\.start: Invoke n\d$/,
     ],
     [
       'a failed activation that keeps its claim',
       [claimed('a', 1), failed('a'), renewed('a', 1, 2), renewed('a', 1, 3)],
       /^lease\.renew: n\d keeps an actor that it does not run$/,
     ],
-    ['a call after the deactivation', [...serving('a', 1), left('a', 1), invoke('a', 1)], /^invoke\.start: n\d serves$/],
+    ['a call on a node that never claimed the actor', [...serving('a', 1), invoke('b', 1)], /^invoke\.start: a node works under a token/],
+    ['a call under a token that was never granted', [...serving('a', 1), invoke('a', 2)], /^invoke\.start: a node works under a token/],
+    ['a call after the release', [...serving('a', 1), left('a', 1), released('a', 1), invoke('a', 1)], /^invoke\.start: Invoke n\d$/],
+    ['a call after a crash', [...serving('a', 1), kill('a'), boot('a'), invoke('a', 1)], /^invoke\.start: Invoke n\d$/],
+    ['a call after the deactivation', [...serving('a', 1), left('a', 1), invoke('a', 1)], /^invoke\.start: Invoke n\d$/],
   ])('%s', (_, lines, expected) => expect(judge(lines)).toMatch(expected));
 });

@@ -1,300 +1,294 @@
 ------------------------------ MODULE KelpieWAL ------------------------------
 (***************************************************************************)
-(* The write-ahead log of one node, with two operations.  Each is appended *)
-(* under an idempotency key, made durable, acknowledged, applied and       *)
-(* marked complete, and a crash may come between any two of these steps.   *)
-(* After a restart the log is replayed, while new operations are already   *)
-(* accepted.                                                               *)
+(* The write-ahead log of one node.  An operation is appended under an     *)
+(* idempotency key, made durable, acknowledged, applied and marked, and a  *)
+(* crash may come between any two of these steps.  After a restart the log *)
+(* is replayed, while new operations are already accepted.                 *)
 (*                                                                         *)
-(* A key represents one operation and its retries.  After clean-up it is   *)
-(* used for the next operation.  Ids do not grow forever: the clean-up of  *)
-(* an entry decreases the ids above it, because only their order matters.  *)
-(* If an entry is not durable when the node crashes, it survives or is     *)
-(* torn off from the end of the log.  A mark that is not durable is lost,  *)
-(* unless the operating system has written it by then.                     *)
+(* An entry is the pair of its id and its key.  After clean-up, a key is   *)
+(* used for the next operation.  Ids grow up to Limit, which stands for    *)
+(* all higher ones.  So a small Limit gives a finite model, and a large    *)
+(* one the real ids of a run.                                              *)
 (*                                                                         *)
-(* Steps and their events, for the log of one node and two of its keys:    *)
-(*   Sync          wal.append: the log is durable up to the entry          *)
-(*   Replay        wal.replay: a pending entry is taken up after a restart *)
-(*   MarkDurable   wal.end                                                 *)
-(*   Cleanup       wal.cleanup, if it drops the entry                      *)
-(*   Crash, Restart  the end of the process; wal.recover                   *)
-(* Hidden: all others.                                                     *)
+(* A write or a sync may fail, and may have reached the disk all the same. *)
+(* So an entry or a mark may vanish until the node has learned that it is  *)
+(* durable.                                                                *)
+(*                                                                         *)
+(* Steps of the disk, from what a power loss would leave on it:            *)
+(*   AppendEntry, Sync, Tear, Complete, Fail, Unmark, Cleanup              *)
+(* Steps of the node, and their events:                                    *)
+(*   Ack            wal.append                                             *)
+(*   Apply          wal.apply                                              *)
+(*   MarkDurable    wal.end                                                *)
+(*   Cleaned        wal.cleanup                                            *)
+(*   Crash, Restart, Found    wal.recover                                  *)
+(*   Replay, Recovered        wal.replay, wal.replayed                     *)
+(*   Send           peer.call                                              *)
+(*   Abandon        journal.unusable, the end of the process               *)
 (***************************************************************************)
-EXTENDS Naturals, Sequences, FiniteSets
+EXTENDS Naturals, FiniteSets
 
 CONSTANTS
     Keys,    \* idempotency keys
+    Limit,   \* the highest id
     Bug      \* "None", or the defect of this configuration
 
 VARIABLES
     phase,     \* phase of the node
-    log,       \* the entries in the order in which they were written
-    effect,    \* how many times the operation of each key took effect
-    finished,  \* a durable mark has ended the operation of the key
-    client     \* what the caller of each key knows
+    usable,    \* the node relies on its log
+    entries,   \* the log
+    synced,    \* the entries that are durable
+    acked,     \* those that the node takes for durable
+    applied,   \* those whose operation was begun
+    complete,  \* those with this mark on the disk
+    failed,    \* likewise
+    ended,     \* those whose mark the node takes for durable
+    waiting,   \* those that were pending at the restart, and still are
+    top,       \* the highest id that the node takes for durable
+    reused     \* an entry has got an id that was not above it
 
-vars == <<phase, log, effect, finished, client>>
+vars == <<phase, usable, entries, synced, acked, applied, complete, failed, ended, waiting, top, reused>>
+marks == <<complete, failed>>
+ids == <<top, reused>>
+node == <<phase, usable>>
 
-MaxEntries == 3
-Statuses == {"Buffered", "Pending", "Completing", "Complete", "Failing", "Failed"}
-
-\* live: the node has started the operation since its last restart. applied: the store knows the id.
-Entries == [id : 1..MaxEntries, key : Keys, status : Statuses, live : BOOLEAN, applied : BOOLEAN]
+Ids == 1..Limit
+Counts == 0..Limit
+Marked == complete \cup failed
 
 TypeOK ==
-    /\ phase \in {"Running", "Down", "Recovering"}
-    /\ Len(log) <= MaxEntries
-    /\ \A i \in DOMAIN log : log[i] \in Entries
-    /\ effect \in [Keys -> 0..2]
-    /\ finished \in [Keys -> BOOLEAN]
-    /\ client \in [Keys -> {"Idle", "Waiting", "Retrying", "Acked"}]
+    /\ phase \in {"Running", "Down", "Recovering", "Replaying"}
+    /\ usable \in BOOLEAN
+    /\ entries \subseteq Ids \X Keys
+    /\ \A some \in {synced, acked, applied, complete, failed, ended, waiting} : some \subseteq entries
+    /\ top \in Counts
+    /\ reused \in BOOLEAN
 
 Init ==
     /\ phase = "Running"
-    /\ log = <<>>
-    /\ effect = [k \in Keys |-> 0]
-    /\ finished = [k \in Keys |-> FALSE]
-    /\ client = [k \in Keys |-> "Idle"]
+    /\ usable = FALSE
+    /\ entries = {}
+    /\ synced = {}
+    /\ acked = {}
+    /\ applied = {}
+    /\ complete = {}
+    /\ failed = {}
+    /\ ended = {}
+    /\ waiting = {}
+    /\ top = 0
+    /\ reused = FALSE
 
-Durable(e) == e.status # "Buffered"
-Has(k) == \E i \in DOMAIN log : log[i].key = k
-HasDurable(k) == \E i \in DOMAIN log : log[i].key = k /\ Durable(log[i])
-ToReplay(e) == e.status = "Pending" /\ ~e.live
+KeysOf(some) == {e[2] : e \in some}
 
-\* Ids continue after the last entry. The defect counts from 1 again after every restart.
-NextId == 1 + (IF Bug = "ReusedId" THEN Cardinality({i \in DOMAIN log : log[i].live}) ELSE Len(log))
+\* The highest of `top` and the ids of these entries. It stays below Limit, so that there always is a higher id.
+TopWith(some) ==
+    LET all == {top} \cup {e[1] : e \in {one \in some : one[1] > top}}
+        highest == CHOOSE i \in all : \A j \in all : j <= i
+    IN  IF highest < Limit THEN highest ELSE Limit - 1
 
-\* Status and effect are looked up by id, so two entries with the same id are confused.
-Appended(k) ==
-    LET id == NextId
-        known == \E i \in DOMAIN log : log[i].id = id /\ log[i].applied
-        older == [i \in DOMAIN log |-> IF log[i].id = id THEN [log[i] EXCEPT !.status = "Buffered"] ELSE log[i]]
-    IN  Append(older, [id |-> id, key |-> k, status |-> "Buffered", live |-> TRUE, applied |-> known])
+Remove(e) ==
+    /\ entries' = entries \ {e}
+    /\ synced' = synced \ {e}
+    /\ acked' = acked \ {e}
+    /\ applied' = applied \ {e}
+    /\ complete' = complete \ {e}
+    /\ failed' = failed \ {e}
+    /\ ended' = ended \ {e}
+    /\ UNCHANGED <<node, waiting, ids>>
 
-\* The look-up of the key and the append are one step. With the defect a retry has looked the key up before the first request was appended.
-AppendEntry(k) ==
+-----------------------------------------------------------------------------
+\* The look-up of the key and the append are one step. One defect does not find entries that are still being written. The other counts from 1
+\* after a restart, and the new entry then hides the marks of the old one with its id.
+AppendEntry(k, i) ==
     /\ phase # "Down"
-    /\ client[k] \in {"Idle", "Waiting", "Retrying"}
-    /\ ~Has(k) \/ (client[k] = "Retrying" /\ Bug = "DuplicateIdempotency")
-    /\ Len(log) < MaxEntries
-    /\ log' = Appended(k)
-    /\ client' = [client EXCEPT ![k] = "Waiting"]
-    /\ UNCHANGED <<phase, effect, finished>>
+    /\ k \notin KeysOf(IF Bug = "DuplicateIdempotency" THEN synced ELSE entries)
+    /\ i > top \/ (Bug = "ReusedId" /\ phase = "Recovering")
+    /\ entries' = entries \cup {<<i, k>>}
+    /\ complete' = IF i > top THEN complete ELSE {e \in complete : e[1] # i}
+    /\ reused' = (reused \/ i <= top)
+    /\ UNCHANGED <<node, synced, acked, applied, failed, ended, waiting, top>>
 
-\* The caller retries because it got no response.
-Retry(k) ==
+Sync(k, i) ==
     /\ phase # "Down"
-    /\ client[k] = "Waiting"
-    /\ client' = [client EXCEPT ![k] = "Retrying"]
-    /\ UNCHANGED <<phase, log, effect, finished>>
+    /\ <<i, k>> \in entries \ synced
+    /\ synced' = synced \cup {<<i, k>>}
+    /\ UNCHANGED <<node, entries, acked, applied, marks, ended, waiting, ids>>
 
-\* The key is in the log. If its operation was not started since the restart, it is started now.
-Dedup(k) ==
-    /\ phase # "Down"
-    /\ client[k] = "Retrying"
-    /\ Has(k)
-    /\ client' = [client EXCEPT ![k] = "Waiting"]
-    /\ log' = [i \in DOMAIN log |-> IF log[i].key = k /\ ToReplay(log[i]) THEN [log[i] EXCEPT !.live = TRUE] ELSE log[i]]
-    /\ UNCHANGED <<phase, effect, finished>>
-
-\* The log becomes durable up to an entry of the key.
-Sync(k) ==
-    /\ phase # "Down"
-    /\ \E i \in DOMAIN log :
-        /\ log[i].key = k
-        /\ ~Durable(log[i])
-        /\ log' = [j \in DOMAIN log |-> IF j <= i /\ ~Durable(log[j]) THEN [log[j] EXCEPT !.status = "Pending"] ELSE log[j]]
-    /\ UNCHANGED <<phase, effect, finished, client>>
-
-\* The batch cannot be written. Its entries are removed, and the callers get an error.
-AppendFail(k) ==
-    /\ phase # "Down"
-    /\ log # <<>>
-    /\ log[Len(log)].key = k
-    /\ ~Durable(log[Len(log)])
-    /\ log' = SubSeq(log, 1, Len(log) - 1)
-    /\ UNCHANGED <<phase, effect, finished, client>>
+\* The write has failed, or the entry did not reach the disk before a crash.
+Tear(k, i) ==
+    /\ <<i, k>> \in entries
+    /\ <<i, k>> \notin acked
+    /\ Remove(<<i, k>>)
 
 \* The caller learns that its operation will take effect.
-Ack(k) ==
+Ack(k, i) ==
     /\ phase # "Down"
-    /\ client[k] = "Waiting"
-    /\ HasDurable(k) \/ (Has(k) /\ Bug = "AckBeforeSync")
-    /\ client' = [client EXCEPT ![k] = "Acked"]
-    /\ UNCHANGED <<phase, log, effect, finished>>
+    /\ <<i, k>> \in IF Bug = "AckBeforeSync" THEN entries ELSE synced
+    /\ <<i, k>> \notin acked
+    /\ acked' = acked \cup {<<i, k>>}
+    /\ top' = TopWith({<<i, k>>})
+    /\ UNCHANGED <<node, entries, synced, applied, marks, ended, waiting, reused>>
 
-\* The store applies an operation once for each id.
-AppliedAt(i) == [j \in DOMAIN log |-> IF log[j].id = log[i].id THEN [log[j] EXCEPT !.applied = TRUE] ELSE log[j]]
-Counted(i) == [effect EXCEPT ![log[i].key] = IF log[i].applied \/ @ = 2 THEN @ ELSE @ + 1]
-
-Apply(k) ==
+\* The operation begins, or begins again after a failure or a crash.
+Apply(k, i) ==
     /\ phase # "Down"
-    /\ \E i \in DOMAIN log :
-        /\ log[i].key = k
-        /\ log[i].live
-        /\ log[i].status = "Pending" \/ (log[i].status = "Buffered" /\ Bug = "ApplyBeforeSync")
-        /\ ~log[i].applied
-        /\ log' = AppliedAt(i)
-        /\ effect' = Counted(i)
-    /\ UNCHANGED <<phase, finished, client>>
+    /\ <<i, k>> \in IF Bug = "ApplyBeforeSync" THEN entries ELSE acked
+    /\ <<i, k>> \notin ended
+    /\ applied' = applied \cup {<<i, k>>}
+    /\ UNCHANGED <<node, entries, synced, acked, marks, ended, waiting, ids>>
 
-Complete(k) ==
+Complete(k, i) ==
     /\ phase # "Down"
-    /\ \E i \in DOMAIN log :
-        /\ log[i].key = k
-        /\ log[i].live
-        /\ log[i].status = "Pending"
-        /\ log[i].applied \/ Bug = "PrematureComplete"
-        /\ log' = [log EXCEPT ![i].status = "Completing"]
-    /\ UNCHANGED <<phase, effect, finished, client>>
+    /\ <<i, k>> \in IF Bug = "PrematureComplete" THEN synced ELSE applied
+    /\ <<i, k>> \notin Marked
+    /\ complete' = complete \cup {<<i, k>>}
+    /\ UNCHANGED <<node, entries, synced, acked, applied, failed, ended, waiting, ids>>
 
 \* The operation cannot be applied. It is marked failed, so it is not tried again.
-Fail(k) ==
+Fail(k, i) ==
     /\ phase # "Down"
-    /\ \E i \in DOMAIN log :
-        /\ log[i].key = k
-        /\ log[i].live
-        /\ log[i].status = "Pending"
-        /\ ~log[i].applied
-        /\ log' = [log EXCEPT ![i].status = "Failing"]
-    /\ UNCHANGED <<phase, effect, finished, client>>
+    /\ <<i, k>> \in applied
+    /\ <<i, k>> \notin Marked
+    /\ failed' = failed \cup {<<i, k>>}
+    /\ UNCHANGED <<node, entries, synced, acked, applied, complete, ended, waiting, ids>>
 
-MarkDurable(k) ==
+\* The write of a mark has failed, and is undone.
+Unmark(k, i) ==
+    /\ <<i, k>> \in Marked
+    /\ <<i, k>> \notin ended
+    /\ complete' = complete \ {<<i, k>>}
+    /\ failed' = failed \ {<<i, k>>}
+    /\ UNCHANGED <<node, entries, synced, acked, applied, ended, waiting, ids>>
+
+\* The node learns that a mark is durable.
+MarkDurable(k, i, status) ==
     /\ phase # "Down"
-    /\ \E i \in DOMAIN log :
-        /\ log[i].key = k
-        /\ log[i].status \in {"Completing", "Failing"}
-        /\ log' = [log EXCEPT ![i].status = IF @ = "Completing" THEN "Complete" ELSE "Failed"]
-    /\ finished' = [finished EXCEPT ![k] = TRUE]
-    /\ UNCHANGED <<phase, effect, client>>
+    /\ <<i, k>> \in IF status = "complete" THEN complete ELSE failed
+    /\ <<i, k>> \notin ended
+    /\ ended' = ended \cup {<<i, k>>}
+    /\ waiting' = waiting \ {<<i, k>>}
+    /\ UNCHANGED <<node, entries, synced, acked, applied, marks, ids>>
 
 \* The time for retries is over. The entry is removed, and the key is free for the next operation.
-Cleanup(k) ==
+Cleanup(k, i) ==
     /\ phase # "Down"
-    /\ \E i \in DOMAIN log :
-        /\ log[i].key = k
-        /\ log[i].status \in {"Complete", "Failed"}
-        /\ log' = [j \in 1..(Len(log) - 1) |->
-                    LET e == IF j < i THEN log[j] ELSE log[j + 1]
-                    IN  IF e.id > log[i].id THEN [e EXCEPT !.id = @ - 1] ELSE e]
-    /\ effect' = [effect EXCEPT ![k] = 0]
-    /\ finished' = [finished EXCEPT ![k] = FALSE]
-    /\ client' = [client EXCEPT ![k] = "Idle"]
-    /\ UNCHANGED phase
+    /\ <<i, k>> \in ended
+    /\ Remove(<<i, k>>)
 
+\* The node reports a clean-up.
+Cleaned(k) ==
+    /\ k \notin KeysOf(entries)
+    /\ UNCHANGED vars
+
+\* The node calls a peer for an operation.
+Send(k) ==
+    /\ usable => k \in KeysOf(acked)
+    /\ UNCHANGED vars
+
+\* The node goes on without its log.
+Abandon ==
+    /\ usable' = FALSE
+    /\ UNCHANGED <<phase, entries, synced, acked, applied, marks, ended, waiting, ids>>
+
+\* The process ends, or closes its log.
 Crash ==
     /\ phase # "Down"
     /\ phase' = "Down"
-    /\ log' = [i \in DOMAIN log |->
-                [log[i] EXCEPT !.live = FALSE, !.status = IF @ \in {"Completing", "Failing"} THEN "Pending" ELSE @]]
-    /\ client' = [k \in Keys |-> IF client[k] = "Retrying" THEN "Waiting" ELSE client[k]]
-    /\ UNCHANGED <<effect, finished>>
+    /\ usable' = FALSE
+    /\ UNCHANGED <<entries, synced, acked, applied, marks, ended, waiting, ids>>
 
-\* The last entry did not reach the disk.
-Tear ==
-    /\ phase = "Down"
-    /\ log # <<>>
-    /\ ~Durable(log[Len(log)])
-    /\ log' = SubSeq(log, 1, Len(log) - 1)
-    /\ UNCHANGED <<phase, effect, finished, client>>
-
-\* Entries that are read back after a crash are durable.
+\* The node reads the log back, and makes durable what it finds.
 Restart ==
     /\ phase = "Down"
     /\ phase' = "Recovering"
-    /\ log' = [i \in DOMAIN log |-> IF Durable(log[i]) THEN log[i] ELSE [log[i] EXCEPT !.status = "Pending"]]
-    /\ UNCHANGED <<effect, finished, client>>
+    /\ usable' = TRUE
+    /\ synced' = entries
+    /\ acked' = entries
+    /\ ended' = Marked
+    /\ waiting' = entries \ Marked
+    /\ top' = TopWith(entries)
+    /\ UNCHANGED <<entries, applied, marks, reused>>
+
+\* The node reports how many entries it has found, how many of them are pending, and its next id.
+Found(count, pending, next) ==
+    /\ phase = "Recovering"
+    /\ count = Cardinality(entries)
+    /\ pending = Cardinality(waiting)
+    /\ next > top
+    /\ UNCHANGED vars
 
 \* Pending entries are replayed in order, each after all entries before it have ended.
-Replay(k) ==
-    /\ phase = "Recovering"
-    /\ \E i \in DOMAIN log :
-        /\ log[i].key = k
-        /\ ToReplay(log[i])
-        /\ \A j \in 1..(i - 1) : log[j].status # "Pending"
-        /\ log' = [log EXCEPT ![i].live = TRUE]
-    /\ UNCHANGED <<phase, effect, finished, client>>
-
-\* The operation cannot be applied now. Its replay will start again.
-PutBack(k) ==
-    /\ phase = "Recovering"
-    /\ \E i \in DOMAIN log :
-        /\ log[i].key = k
-        /\ log[i].status = "Pending"
-        /\ log[i].live
-        /\ log' = [log EXCEPT ![i].live = FALSE]
-    /\ UNCHANGED <<phase, effect, finished, client>>
+Replay(k, i) ==
+    /\ phase # "Down"
+    /\ <<i, k>> \in acked
+    /\ <<i, k>> \notin ended
+    /\ \A e \in waiting : e[1] >= i
+    /\ phase' = IF phase = "Recovering" THEN "Replaying" ELSE phase
+    /\ UNCHANGED <<usable, entries, synced, acked, applied, marks, ended, waiting, ids>>
 
 \* The replay is over.
 Recovered ==
-    /\ phase = "Recovering"
-    /\ \/ \A i \in DOMAIN log : ~ToReplay(log[i])
-       \/ Bug = "NoReplay"
-       \/ Bug = "PartialRecovery" /\ log # <<>> /\ log[1].live
+    /\ phase # "Down"
+    /\ waiting = {} \/ Bug = "NoReplay" \/ (Bug = "PartialRecovery" /\ phase = "Replaying" /\ Cardinality(waiting) > 1)
     /\ phase' = "Running"
-    /\ UNCHANGED <<log, effect, finished, client>>
+    /\ UNCHANGED <<usable, entries, synced, acked, applied, marks, ended, waiting, ids>>
 
 Next ==
-    \/ \E k \in Keys : AppendEntry(k)
-    \/ \E k \in Keys : Retry(k)
-    \/ \E k \in Keys : Dedup(k)
-    \/ \E k \in Keys : Sync(k)
-    \/ \E k \in Keys : AppendFail(k)
-    \/ \E k \in Keys : Ack(k)
-    \/ \E k \in Keys : Apply(k)
-    \/ \E k \in Keys : Complete(k)
-    \/ \E k \in Keys : Fail(k)
-    \/ \E k \in Keys : MarkDurable(k)
-    \/ \E k \in Keys : Cleanup(k)
+    \/ \E k \in Keys, i \in Ids : AppendEntry(k, i)
+    \/ \E k \in Keys, i \in Ids : Sync(k, i)
+    \/ \E k \in Keys, i \in Ids : Ack(k, i)
+    \/ \E k \in Keys, i \in Ids : Apply(k, i)
+    \/ \E k \in Keys, i \in Ids : Complete(k, i)
+    \/ \E k \in Keys, i \in Ids : Fail(k, i)
+    \/ \E k \in Keys, i \in Ids, status \in {"complete", "failed"} : MarkDurable(k, i, status)
+    \/ \E k \in Keys, i \in Ids : Cleanup(k, i)
     \/ Crash
-    \/ Tear
+    \/ \E k \in Keys, i \in Ids : Tear(k, i)
+    \/ \E k \in Keys, i \in Ids : Unmark(k, i)
     \/ Restart
-    \/ \E k \in Keys : Replay(k)
-    \/ \E k \in Keys : PutBack(k)
+    \/ \E count \in Counts, pending \in Counts, next \in Ids : Found(count, pending, next)
+    \/ \E k \in Keys, i \in Ids : Replay(k, i)
     \/ Recovered
+    \/ \E k \in Keys : Cleaned(k)
+    \/ \E k \in Keys : Send(k)
+    \/ Abandon
 
 Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
 \* Every acknowledged operation has a durable entry.
-Durability == \A k \in Keys : client[k] = "Acked" => HasDurable(k)
+Durability == acked \subseteq synced
 
-\* An operation takes effect at most once, however many times its key is sent.
-Idempotency == \A k \in Keys : effect[k] <= 1
+\* The log has one entry for each key, however many times it is sent.
+Idempotency == Cardinality(KeysOf(entries)) = Cardinality(entries)
 
-\* An operation takes effect only after its entry is durable, so a crash cannot undo it.
-AtomicVisibility == \A k \in Keys : effect[k] > 0 => HasDurable(k)
+\* An operation begins only after its entry is durable, so a crash cannot undo it.
+AtomicVisibility == applied \subseteq synced
 
-\* When the replay is over, it has started every pending entry.
-RecoveryCompleteness == phase = "Running" => \A i \in DOMAIN log : ~ToReplay(log[i])
+\* When the replay is over, every entry that was pending has ended.
+RecoveryCompleteness == phase = "Running" => waiting = {}
 
-\* An entry is marked complete only if its operation took effect, and failed only if it did not.
-StatusConsistency ==
-    \A i \in DOMAIN log :
-        /\ log[i].status \in {"Completing", "Complete"} => effect[log[i].key] > 0
-        /\ log[i].status \in {"Failing", "Failed"} => effect[log[i].key] = 0
+\* An entry is marked only after its operation was carried out, and has one status.
+StatusConsistency == complete \subseteq applied /\ failed \subseteq applied /\ failed \cap complete = {}
 
 \* An operation that a durable mark has ended never becomes pending again.
-NoZombieComplete == \A i \in DOMAIN log : finished[log[i].key] => log[i].status \in {"Complete", "Failed"}
+NoZombieComplete == ended \subseteq Marked
 
-\* Ids increase along the log.
-Monotonicity == \A i, j \in DOMAIN log : i < j => log[i].id < log[j].id
+\* Each new id is above all that the node has taken for durable.
+Monotonicity == ~reused
 
 -----------------------------------------------------------------------------
-\* The node restarts and works, and callers retry until they get a response.
+\* The node restarts and works.
 Fairness ==
     /\ WF_vars(Restart) /\ SF_vars(Recovered)
-    /\ \A k \in Keys :
-        /\ SF_vars(Replay(k)) /\ SF_vars(Sync(k)) /\ SF_vars(Dedup(k)) /\ SF_vars(Ack(k)) /\ SF_vars(Complete(k))
-        /\ SF_vars(Apply(k)) /\ SF_vars(client[k] = "Waiting" /\ AppendEntry(k)) /\ SF_vars(MarkDurable(k))
+    /\ \A k \in Keys, i \in Ids : SF_vars(Apply(k, i)) /\ SF_vars(Complete(k, i)) /\ SF_vars(MarkDurable(k, i, "complete"))
+    /\ \A k \in Keys, i \in Ids : SF_vars(MarkDurable(k, i, "failed"))
 
 LiveSpec == Spec /\ Fairness
 
 \* The node recovers from every crash.
 EventualRecovery == phase = "Down" ~> phase = "Running"
 
-\* Every acknowledged operation takes effect or is marked failed.
-EventualCompletion ==
-    \A k \in Keys : client[k] = "Acked" ~> (client[k] = "Idle" \/ \E i \in DOMAIN log : log[i].key = k /\ log[i].status \in {"Complete", "Failed"})
+\* Every acknowledged operation ends.
+EventualCompletion == \A k \in Keys, i \in Ids : <<i, k>> \in acked ~> <<i, k>> \in ended
 =============================================================================

@@ -13,8 +13,8 @@ const open: Line = ['n1', { type: 'wal.recover', segments: 1, entries: 0, pendin
 const kill: Line = ['n1', { type: 'kill', reason: 'a fault' }];
 const recover: Line = ['n1', { type: 'wal.recover', segments: 1, entries: 1, pending: 1, cutBytes: 0, nextId: 2 }];
 
-/** More than a second in which the process works. Each event takes a millisecond. */
-const works = Array.from({ length: 1_002 }, (): Line => ['n1', { type: 'checkpoint.save', sequence: 1 }]);
+const apply = (key: string, id = 1): Line => ['n1', { type: 'wal.apply', id, key }];
+const replayed: Line = ['n1', { type: 'wal.replayed' }];
 
 const stale: Line = ['n1', { type: 'disk', operation: 'read', path: '/log/1', outcome: 'stale' }];
 const wipedDisk = (disk: string): Line => ['', { type: 'disk', operation: 'wipe', path: '/', outcome: 'damaged', disk }];
@@ -34,7 +34,8 @@ describe('events of a log that the spec allows:', () => {
     ['two crashes before the log is opened again', [append('a'), kill, kill, recover, replay('a')]],
     ['a mark without an event before the crash', [append('a'), kill, recover, cleanup('a'), append('a')]],
     ['an operation that is replayed although its mark may be durable', [append('a'), kill, recover, replay('a'), end('a'), cleanup('a')]],
-    ['an operation that takes long during the replay', [append('a'), append('b', 2), kill, recover, replay('a'), ...works]],
+    ['a replay to its end', [append('a'), kill, recover, replay('a'), apply('a'), end('a'), replayed]],
+    ['a clean-up without an event before the crash', [append('a'), end('a'), kill, recover, append('a', 2)]],
     ['a key used again after clean-up', [append('a'), end('a'), cleanup('a', 'unknown'), append('a'), end('a')]],
     ['another key in the place of a removed one', [append('a'), append('b'), end('a'), cleanup('a'), append('c'), end('b'), end('c')]],
     ['more keys than an instance has', [append('a'), append('b'), append('c'), end('c'), end('b'), end('a')]],
@@ -49,13 +50,13 @@ describe('events of a log that the spec allows:', () => {
   });
 
   test('is judged on a node with a reliable disk', () => {
-    expect(judge([append('a'), kill, wipedElsewhere, recover, append('a')])).toMatch(/^wal\.append: Sync k\d$/);
+    expect(judge([append('a'), kill, wipedElsewhere, recover, append('a')])).toMatch(/^wal\.append: Ack k\d$/);
   });
 });
 
 describe('events of a log that the spec rejects:', () => {
   test.each<[string, Line[], RegExp]>([
-    ['an operation that is appended twice', [append('a'), append('a')], /^wal\.append: Sync k\d$/],
+    ['an operation that is appended twice', [append('a'), append('a')], /^wal\.append: Ack k\d$/],
     [
       'an operation that begins after its end',
       [open, append('a'), end('a'), call('a')],
@@ -65,14 +66,11 @@ describe('events of a log that the spec rejects:', () => {
     ['an operation that ends twice', [append('a'), end('a'), end('a')], /^wal\.end: MarkDurable k\d$/],
     [
       'a pending operation that is not replayed',
-      [append('a'), kill, recover, ...works],
-      /^checkpoint\.save: the replay is over, and an entry is still pending$/,
+      [append('a'), kill, recover, replayed],
+      /^wal\.replayed: the replay is over, and an entry is still pending$/,
     ],
-    [
-      'the same without an event before the crash',
-      [kill, recover, ...works],
-      /^checkpoint\.save: the replay is over, and an entry is still pending$/,
-    ],
+    ['an operation that is applied after its end', [open, append('a'), end('a'), apply('a')], /^wal\.apply: k\d is durable/],
+    ['an operation that is applied before it is durable', [open, apply('a')], /^wal\.apply: k\d is durable/],
     ['the replay of an ended operation', [append('a'), end('a'), kill, recover, replay('a')], /^wal\.replay: Replay k\d$/],
     ['the clean-up of a pending operation', [append('a'), cleanup('a')], /^wal\.cleanup: Cleanup k\d$/],
     [
@@ -80,6 +78,6 @@ describe('events of a log that the spec rejects:', () => {
       [append('a'), kill, recover, replay('a'), cleanup('a')],
       /^wal\.cleanup: Cleanup k\d$/,
     ],
-    ['an appended operation that is missing after a crash', [append('a'), kill, recover, append('a')], /^wal\.append: Sync k\d$/],
+    ['an appended operation that is missing after a crash', [append('a'), kill, recover, append('a')], /^wal\.append: Ack k\d$/],
   ])('%s', (_, lines, expected) => expect(judge(lines)).toMatch(expected));
 });

@@ -5,58 +5,33 @@
  */
 import { DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 import type { NodeId } from '../../src/core/ports.js';
-import { REPLAY_TYPES, ReplayProgress } from '../../src/kelpie/events/replay-progress.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
+import type { Mapping, Observation, Instances, SpecState } from '../../src/core/mapping.js';
 import { getOrInsert, type Projection, projectEvents, hashOf, type BodyOf, stateIs, step } from '../projection.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { LOG_TYPES, LOST_DATA, withValues } from './values.js';
 
-const EVENT_TYPES = [
-  'disk',
-  'wal.cleanup',
-  'journal.unusable',
-  'drive.takeover',
-  'peer.call',
-  ...REPLAY_TYPES.filter((type): type is Exclude<(typeof REPLAY_TYPES)[number], 'kill' | 'exit'> => type !== 'kill' && type !== 'exit'),
-] as const;
+const EVENT_TYPES = [...LOG_TYPES, 'drive.takeover'] as const;
 type Type = (typeof EVENT_TYPES)[number];
 
 const PLACES = ['k1', 'k2'] as const;
 type Place = (typeof PLACES)[number];
 
-interface Entry {
-  readonly key: string;
-  readonly live: boolean;
-  readonly status: string;
-}
+const has = (state: SpecState, variable: string, place: Place): boolean =>
+  (state[variable] as { readonly $set: readonly (readonly [id: number, key: string])[] }).$set.some(([, key]) => key === place);
 
-/** A repeated request may take up a pending operation before replay does. */
-const replay = (place: Place): Observation => ({
-  key: `Replay ${place}`,
-  steps: [{ action: 'Replay', args: [place] }],
-  still: (state) => (state['log'] as readonly Entry[]).some(({ key, live }) => key === place && live),
-});
-
-/** The process may have died after writing a mark and before its event. A mark that was not synced may be durable too. */
-const maybeMarked = (place: Place): Observation => ({
-  key: `maybe MarkDurable ${place}`,
-  steps: [{ action: 'MarkDurable', args: [place] }],
-  still: () => true,
-});
-
-/** The first request to a peer shows that the operation begins. */
 const begins = (place: Place): Observation =>
-  stateIs(`${place} is durable and takes effect now`, (state) =>
-    (state['log'] as readonly Entry[]).some(({ key, live, status }) => key === place && live && status === 'Pending'),
-  );
+  stateIs(`${place} is durable and takes effect now`, (state) => has(state, 'acked', place) && !has(state, 'ended', place));
+const BEGINS = { k1: begins('k1'), k2: begins('k2') } as const;
 
 /** Impossible in the correct model. The events tell how many entries are left, and not always which. */
-const UNREPLAYED = stateIs('the replay is over, and an entry is still pending', ({ phase, log }) => {
-  return phase === 'Running' && (log as readonly Entry[]).some(({ live, status }) => !live && status === 'Pending');
+const UNREPLAYED = stateIs('the replay is over, and an entry is still pending', (state) => {
+  return state['phase'] === 'Running' && PLACES.some((place) => has(state, 'waiting', place));
 });
 
 const CRASH = step('Crash');
 const RESTART = step('Restart');
+const RECOVERED = step('Recovered');
 
 /** The two places of one instance. */
 interface Pair {
@@ -70,6 +45,8 @@ interface Slot {
   readonly place: Place;
   /** The operation was appended by the running process and has not begun, and nothing else drives it. */
   awaited: boolean;
+  /** The id of its entry, and the number of crashes of the log when that was first seen. */
+  entry?: { readonly id: number; readonly crashes: number };
 }
 
 interface Log {
@@ -80,13 +57,15 @@ interface Log {
   down: boolean;
   /** Each pending operation has an event: the process appends all to a log that had none pending. */
   complete: boolean;
+  /** How many of the entries below `nextId` were pending at the last start, and have not ended. */
+  waiting: number;
+  nextId: number;
 }
 
 class Logs implements Projection<Type> {
   readonly #instances: Instances;
   readonly #logs = new Map<NodeId, Log>();
   readonly #disks = new DiskTrust();
-  readonly #replays = new ReplayProgress();
 
   constructor(instances: Instances) {
     this.#instances = instances;
@@ -95,23 +74,29 @@ class Logs implements Projection<Type> {
   observe(body: BodyOf<Type>, event: TraceEvent): void {
     if (body.type === 'disk') return this.#onDisk(event);
     if (!this.#disks.trusts(event.node)) return;
-    if (this.#replays.observe(event) !== undefined) {
-      const log = this.#log(event.node);
-      const { instance } = log.pairs[0] ?? this.#newPair(log, 'old');
-      this.#instances.see(instance, UNREPLAYED);
-    }
     switch (body.type) {
       case 'wal.recover':
-        return this.#recovered(this.#log(event.node), body.pending);
+        return this.#recovered(this.#log(event.node), body);
       case 'wal.append': {
-        const slot = this.#slot(this.#log(event.node), body.key, 'new');
+        const slot = this.#slotOfEntry(this.#log(event.node), body, 'new');
         slot.awaited = true;
-        return this.#instances.see(slot.pair.instance, step('Sync', slot.place));
+        return this.#instances.see(slot.pair.instance, step('Ack', slot.place));
       }
       case 'wal.replay': {
-        const slot = this.#slot(this.#log(event.node), body.key, 'old');
+        const slot = this.#slotOfEntry(this.#log(event.node), body, 'old');
         slot.awaited = false;
-        return this.#instances.see(slot.pair.instance, replay(slot.place));
+        return this.#instances.see(slot.pair.instance, step('Replay', slot.place));
+      }
+      case 'wal.replayed': {
+        const log = this.#log(event.node);
+        for (const { instance } of log.pairs) this.#instances.see(instance, RECOVERED);
+        if (log.waiting > 0) this.#instances.see((log.pairs[0] ?? this.#newPair(log, 'old')).instance, UNREPLAYED);
+        return;
+      }
+      case 'wal.apply': {
+        const log = this.#log(event.node);
+        const { pair, place } = this.#slotOfEntry(log, body, log.complete ? 'new' : 'old');
+        return this.#instances.see(pair.instance, BEGINS[place]);
       }
       case 'peer.call':
         return this.#called(this.#log(event.node), body.key);
@@ -123,7 +108,9 @@ class Logs implements Projection<Type> {
         if (body.what === 'journal') this.#log(event.node).complete = false;
         return;
       case 'wal.end': {
-        const { pair, place } = this.#slot(this.#log(event.node), body.key, 'old');
+        const log = this.#log(event.node);
+        const { pair, place } = this.#slotOfEntry(log, body, 'old');
+        if (body.id < log.nextId) log.waiting--;
         return this.#instances.see(pair.instance, step('MarkDurable', place));
       }
       case 'wal.cleanup':
@@ -143,12 +130,30 @@ class Logs implements Projection<Type> {
   }
 
   #lost(node: NodeId): void {
-    for (const { instance } of this.#logs.get(node)?.pairs ?? []) this.#instances.leave(instance, 'the disk has lost durable data');
+    for (const { instance } of this.#logs.get(node)?.pairs ?? []) this.#instances.leave(instance, LOST_DATA);
     this.#logs.delete(node);
   }
 
   #log(node: NodeId): Log {
-    return getOrInsert(this.#logs, node, () => ({ node, pairs: [], slots: new Map(), crashes: 0, down: false, complete: false }));
+    return getOrInsert(this.#logs, node, () => ({
+      node,
+      pairs: [],
+      slots: new Map(),
+      crashes: 0,
+      down: false,
+      complete: false,
+      waiting: 0,
+      nextId: 0,
+    }));
+  }
+
+  /** A key that has another id after a crash was cleaned up by a process that died before its event. */
+  #slotOfEntry(log: Log, { key, id }: { readonly key: string; readonly id: number }, age: 'new' | 'old'): Slot {
+    const former = log.slots.get(key)?.entry;
+    if (former !== undefined && former.id !== id && former.crashes < log.crashes) this.#cleanedUp(log, [key]);
+    const slot = this.#slot(log, key, age);
+    slot.entry ??= { id, crashes: log.crashes };
+    return slot;
   }
 
   /** The slot of a key. An `old` key was in the log before the last crash, so its place must have been free then. */
@@ -186,7 +191,7 @@ class Logs implements Projection<Type> {
     const slot = known ?? this.#slot(log, key, 'new');
     if (known !== undefined && !known.awaited) return;
     slot.awaited = false;
-    this.#instances.see(slot.pair.instance, begins(slot.place));
+    this.#instances.see(slot.pair.instance, BEGINS[slot.place]);
   }
 
   #crashed(log: Log | undefined): void {
@@ -194,15 +199,16 @@ class Logs implements Projection<Type> {
     for (const slot of log.slots.values()) slot.awaited = false;
     log.down = true;
     log.crashes++;
-    for (const { pair, place } of log.slots.values()) this.#instances.see(pair.instance, maybeMarked(place));
     for (const { instance } of log.pairs) this.#instances.see(instance, CRASH);
   }
 
-  #recovered(log: Log, pending: number): void {
+  #recovered(log: Log, { pending, nextId }: BodyOf<'wal.recover'>): void {
     // One process may close and reopen its log.
     this.#crashed(log);
     log.down = false;
     log.complete = pending === 0;
+    log.waiting = pending;
+    log.nextId = nextId;
     for (const { instance } of log.pairs) this.#instances.see(instance, RESTART);
   }
 
@@ -220,6 +226,7 @@ class Logs implements Projection<Type> {
 export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieWAL',
   rank: 1,
-  hidden: ['AppendEntry', 'Retry', 'Dedup', 'AppendFail', 'Ack', 'Apply', 'Complete', 'Fail', 'Tear', 'PutBack', 'Recovered'],
-  ...projectEvents(EVENT_TYPES, (instances) => new Logs(instances)),
+  hidden: ['AppendEntry', 'Sync', 'Tear', 'Apply', 'Complete', 'Fail'],
+  withValues,
+  ...projectEvents(EVENT_TYPES, (instances: Instances) => new Logs(instances)),
 };

@@ -135,6 +135,8 @@ export interface Case {
   /** The final reads begin no sooner than this after healing, so that the deadlines of checks can expire. */
   readonly quietMicros?: Micros;
   readonly limits: Limits;
+  /** TLC follows the run, as with `--tlc`. The events are the same without it. */
+  readonly tlc?: true;
   /** Identities of failures that do not end the run, because a team has accepted them. */
   readonly past?: readonly string[];
 }
@@ -278,8 +280,12 @@ export interface FaultReport {
  * migration.
  */
 export interface SpecReport extends FormerSpecReportFields {
-  /** Events of the spec's protocol that were checked. */
+  /** The actions of the spec that the run was seen to take. */
   readonly steps: number;
+  /** Observations that only checked the state. Absent if there are none. */
+  readonly conditions?: number;
+  /** Present if TLC has followed the run. */
+  readonly tlc?: FollowedByTlc;
   /** Number of distinct states of the spec in all executions that are consistent with the run. */
   readonly states: number;
   /** Instances whose events the spec does not allow. */
@@ -288,6 +294,15 @@ export interface SpecReport extends FormerSpecReportFields {
   readonly instances: number;
   /** Instances that were not checked completely, by reason. */
   readonly left: Readonly<Record<string, number>>;
+}
+
+/** What TLC says about the steps of one spec in one run, with their values. */
+export interface FollowedByTlc {
+  readonly result: 'accepted' | 'rejected' | 'undecided';
+  /** The steps that name an action. */
+  readonly actions: number;
+  /** Why they are not accepted. */
+  readonly reason?: string;
 }
 
 /** A way in which a run differed from the real system, so a pass may miss bugs. */

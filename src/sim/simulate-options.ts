@@ -9,6 +9,7 @@ import type { Step } from '../core/steps.js';
 import type { TraceEvent, TraceListener } from '../core/trace.js';
 import type { Explorer } from './kernel/explorer.js';
 import type { Watching } from '../core/watching.js';
+import type { Witness } from '../core/witness.js';
 import type { AuditBaseline } from '../core/workload-audit.js';
 
 /** Checks the events of a run against specs. It only reads, so the trace is the same with and without it. */
@@ -20,6 +21,8 @@ export interface RunConformance {
   /** Called at the end of a run that would pass: why that would say nothing, if the run had to exercise a spec and did not. */
   unexercised?(): readonly Violation[];
   report(): Readonly<Record<string, SpecReport>>;
+  /** Called after the simulation, with real time and processes: the run with the verdict of TLC. */
+  conclude?(run: Run): Promise<Run>;
 }
 
 /**
@@ -71,6 +74,8 @@ export interface Tracking {
   /** Follows the user's code across asynchronous calls, for the `source` of steps and events. */
   readonly calls?: CallTracker;
   readonly heldLinks?: readonly HeldLink[] | undefined;
+  /** With any, events have their `details` even if the run is not recorded. */
+  readonly witnesses?: readonly Witness[];
   /** Goes on after a violation, so that the result has the first violation of every invariant. */
   readonly outlastsViolations?: boolean;
   /** Only for the run without faults, from which the audit of the workload learns. */

@@ -3,7 +3,7 @@ import type { HostEffects } from '../core/effect-limits.js';
 import type { Arbitrary } from 'fast-check';
 import type { HistoryModelName } from '../checkers/histories/history-models.js';
 import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
-import type { SpecOptions } from '../core/mapping.js';
+import type { LoggedSpec, SpecOptions } from '../core/mapping.js';
 import type { DescribeMessage } from '../core/observed.js';
 import type { Invariant } from '../core/invariant.js';
 import type { Micros, Platform, Random } from '../core/ports.js';
@@ -212,7 +212,7 @@ export interface SimulationOptions {
   /** Invariants that read the events of every run: groups of 'kelpie-dst/invariants', or your own. */
   readonly invariants?: readonly (Invariant | readonly Invariant[])[];
   /** TLA+ specs that must allow every step of a run. Their paths are relative to the file that names them. */
-  readonly specs?: readonly SpecOptions[];
+  readonly specs?: readonly (SpecOptions | LoggedSpec)[];
   /** Turns on the stricter defaults of a release, such as `strict` with `'0.7'`. A single option overrides it. By default, the project's config decides. */
   readonly defaults?: Defaults;
   /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */

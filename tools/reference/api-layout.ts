@@ -55,7 +55,7 @@ const LIBRARY: readonly Section[] = [
       ['callExport'],
       ['OperationFailed'],
       ['defineInvariant', 'Invariant', 'Checker'],
-      ['loadSpec', 'SpecOptions', 'SpecMapping'],
+      ['loadSpec', 'SpecOptions', 'LoggedSpec', 'LoggedStep', 'SpecMapping'],
     ],
   },
   {

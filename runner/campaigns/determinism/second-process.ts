@@ -41,6 +41,7 @@ async function answer({ id, run, judged, want, discoveries }: SecondRunOrder): P
   };
   const options: Watching = {
     judged,
+    tlc: judged ? 'verdict' : 'later',
     record: want === 'trace',
     ...(wantsDetails ? { recorder } : {}),
     ...(settings.different ? { drain: 'fallback' } : {}),

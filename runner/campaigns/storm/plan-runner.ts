@@ -4,6 +4,7 @@
  */
 import { UsageError } from '../../../src/core/usage-error.js';
 import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
+import type { SpecSteps } from '../../spec-checking/follow/follow.js';
 import { runCase } from '../../runs/run-case.js';
 import { DeterminismCheck } from '../determinism/determinism-check.js';
 import type { Signal } from '../guided/signal.js';
@@ -11,6 +12,7 @@ import { type Attempt, WatchedPool } from '../../runs/watched-pool.js';
 import { type Batch, batchSize, type BatchSource, CountedBatches } from './batches.js';
 import { caseAt, isSampled, type Plan, runAt, runsOf } from './plan.js';
 import { afterCheck, resultOf, type SeedResult } from './seed-result.js';
+import { TlcQueue } from './tlc-queue.js';
 import type { BatchAnswer, BatchOrder } from './storm-worker.js';
 import type { StormOptions, Stopped } from './storm-options.js';
 import { adoptInputs } from '../../../src/node/real-inputs.js';
@@ -20,6 +22,7 @@ interface Ran {
   readonly results: readonly SeedResult[];
   readonly visits: readonly PackedVisits[];
   readonly signals?: ReadonlyMap<number, Signal>;
+  readonly steps?: ReadonlyMap<number, readonly SpecSteps[]>;
 }
 
 /** A batch of which no more runs begin. */
@@ -43,6 +46,11 @@ export async function runStorm(plan: Plan, options: StormOptions): Promise<Stopp
   return new PlanRunner(plan, options).run();
 }
 
+/** Rejects with the first error, after both have ended. */
+async function bothEnded(first: Promise<void>, second: Promise<void>): Promise<void> {
+  for (const ended of await Promise.allSettled([first, second])) if (ended.status === 'rejected') throw ended.reason;
+}
+
 class PlanRunner {
   readonly #plan: Plan;
   readonly #options: StormOptions;
@@ -50,6 +58,7 @@ class PlanRunner {
   readonly #pool: WatchedPool;
   readonly #source: BatchSource;
   readonly #determinismCheck: DeterminismCheck;
+  readonly #tlc: TlcQueue;
   readonly #reported = new VisitCounts();
   readonly #begunMs = performance.now();
   #stopped: Stopped | undefined;
@@ -63,6 +72,7 @@ class PlanRunner {
     this.#catalogueUrl = options.catalogueUrl;
     const { signal } = options;
     this.#determinismCheck = new DeterminismCheck({ catalogueUrl: this.#catalogueUrl, ...(signal === undefined ? {} : { signal }) });
+    this.#tlc = new TlcQueue(plan, options);
     this.#pool = options.pool ?? new WatchedPool(options);
     this.#source =
       options.source ?? new CountedBatches(runsOf(plan), batchSize(options.failFast === true), options.done ?? new Set<number>());
@@ -87,9 +97,14 @@ class PlanRunner {
       for (let batch = await this.#take(); batch !== undefined; batch = await this.#take()) {
         const played = await this.#play(batch);
         const before = finishing;
-        finishing = this.#finish(batch, played);
+        finishing = bothEnded(before, this.#finish(batch, played));
         // It is awaited below. Without this handler, a rejection before that would end the process.
         finishing.catch(() => undefined);
+        // Results that wait for TLC are final only after many more runs.
+        if (this.#tlc.isUsed) {
+          await this.#tlc.room();
+          continue;
+        }
         await before;
         // No batch may begin before the verdicts of this one are known.
         if (this.#options.failFast === true) await finishing;
@@ -124,7 +139,7 @@ class PlanRunner {
     let left = batch.positions;
     try {
       do {
-        const ran = await this.#runSome(left, batch.cases);
+        const ran = await this.#tlc.during(this.#runSome(left, batch.cases));
         const delivery = this.#failedDelivery ?? this.#deliver(batch, ran);
         // `#finish` throws the error.
         delivery.catch(() => {
@@ -157,7 +172,11 @@ class PlanRunner {
   }
 
   async #deliver(batch: Batch, ran: Ran): Promise<void> {
-    const results = await Promise.all(ran.results.map((result) => this.#checked(this.#withCase(result, batch))));
+    const final = async (result: SeedResult): Promise<SeedResult> => {
+      const [checked, judged] = await Promise.all([this.#checked(result), this.#tlc.judge(result, ran.steps?.get(result.position))]);
+      return checked.verdict === 'nondeterminism' ? checked : { ...judged, twin: checked.twin };
+    };
+    const results = await Promise.all(ran.results.map((result) => final(this.#withCase(result, batch))));
     const { failFast = false, isNew = () => true } = this.#options;
     if (failFast && results.some((result) => result.verdict !== 'pass' && isNew(result))) this.#stopped ??= 'fail-fast';
     await this.#options.onResults(results, this.#reported.addPacked(ran.visits));
@@ -196,6 +215,7 @@ class PlanRunner {
       cases,
       catalogueUrl: this.#catalogueUrl.href,
       countsCode: this.#options.onCodeCounts !== undefined,
+      tlc: this.#options.tlc === true,
     });
     if (attempt.kind === 'died') return attempt;
     const { answer } = attempt;

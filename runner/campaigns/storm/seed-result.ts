@@ -55,6 +55,10 @@ export interface SeedResult {
   readonly undecided?: readonly string[] | undefined;
   /** The steps that were compared with each spec, for specs that had any. */
   readonly specSteps?: Readonly<Record<string, number>> | undefined;
+  /** The actions of each spec through which TLC has followed the run, with their values. */
+  readonly followed?: Readonly<Record<string, number>> | undefined;
+  /** It fails only with `--tlc`. */
+  readonly tlc?: true | undefined;
   readonly idleInvariants?: Run['idleInvariants'] | undefined;
   readonly asked?: Run['asked'] | undefined;
   readonly eventTypes?: Run['eventTypes'] | undefined;
@@ -95,6 +99,8 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   exercised: z.array(z.string()).optional(),
   undecided: z.array(z.string()).optional(),
   specSteps: z.record(z.string(), z.int().min(0)).optional(),
+  followed: z.record(z.string(), z.int().min(0)).optional(),
+  tlc: z.literal(true).optional(),
   idleInvariants: z.array(z.string()).optional(),
   asked: z.array(z.strictObject({ id: z.string(), missing: z.string().optional(), isRequired: z.literal(true).optional() })).optional(),
   eventTypes: z.array(z.string()).optional(),
@@ -119,6 +125,7 @@ export const FAILURE_SCHEMA = z.object(SEED_RESULT_SCHEMA.shape).pick({
   placed: true,
   identity: true,
   past: true,
+  tlc: true,
   invariant: true,
   fired: true,
   absences: true,
@@ -127,7 +134,9 @@ export const FAILURE_SCHEMA = z.object(SEED_RESULT_SCHEMA.shape).pick({
 
 export type Failure = Pick<SeedResult, keyof typeof FAILURE_SCHEMA.shape | 'case'>;
 
-function failureOf(run: Run): Pick<SeedResult, 'message' | 'kind' | 'placed' | 'identity'> {
+function failureOf(
+  run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown' | 'assertion' | 'case'>,
+): Pick<SeedResult, 'message' | 'kind' | 'placed' | 'identity'> {
   const formerKind = formKindOf(run);
   const identity = identityOf(run);
   const { place } = failedCheckOf(run);
@@ -174,6 +183,21 @@ function checkedIn(run: Run): Pick<SeedResult, 'exercised' | 'undecided' | 'spec
   };
 }
 
+/** The result of a run that had passed, after TLC has not accepted its steps. */
+export function afterObjection(result: SeedResult, run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'case'>): SeedResult {
+  const absences = plannedNeedsOf(run.case);
+  return {
+    ...result,
+    verdict: run.verdict,
+    signature: signatureOf(run),
+    ...failureOf(run),
+    invariant: run.violations[0]?.invariant ?? null,
+    ...(absences.length === 0 ? {} : { absences }),
+    ...(run.case.tlc && { tlc: true }),
+    ...(result.case && { case: run.case }),
+  };
+}
+
 /** The result after a determinism check. A difference replaces the verdict of the first run. */
 export function afterCheck(result: SeedResult, outcome: DeterminismOutcome): SeedResult {
   if (outcome.kind === 'equal') return { ...result, twin: '' };
@@ -190,6 +214,7 @@ export function afterCheck(result: SeedResult, outcome: DeterminismOutcome): See
   };
 }
 
-export function caseOfFailure({ case: guided, position, past }: Failure, plan: Plan, catalogue: Catalogue): Case {
-  return goingPast(past, guided === undefined ? caseAt(plan, position, catalogue) : withoutReferences(guided, 'a case of the storm'));
+export function caseOfFailure({ case: guided, position, past, tlc }: Failure, plan: Plan, catalogue: Catalogue): Case {
+  const run = guided === undefined ? caseAt(plan, position, catalogue) : withoutReferences(guided, 'a case of the storm');
+  return goingPast(past, tlc ? { ...run, tlc } : run);
 }

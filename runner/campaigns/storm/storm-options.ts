@@ -16,6 +16,10 @@ export interface StormOptions extends WatchedPoolOptions {
   readonly budgetMs?: number;
   /** Every n-th run of each scenario is repeated in another process, where it must do the same. Never when absent. */
   readonly checkedOneIn?: number;
+  /** TLC follows the runs through every spec that it can. Some specs of users need it even without this. */
+  readonly tlc?: boolean;
+  /** Takes the number of runs that have ended and wait for TLC. */
+  readonly onWaiting?: (runs: number) => void;
   /** Begins no more runs after the first failure. */
   readonly failFast?: boolean;
   /** The failures that count for `failFast`. All when absent. */
@@ -28,7 +32,7 @@ export interface StormOptions extends WatchedPoolOptions {
   readonly source?: BatchSource;
   /**
    * Takes results as they arrive, and what their runs add to the visits of specs. Until it resolves, that worker runs at most one
-   * more batch. A run that ended its worker shows no visits.
+   * more batch, unless its runs wait for TLC. A run that ended its worker shows no visits.
    */
   readonly onResults: (results: readonly SeedResult[], visits: readonly Visits[]) => void | Promise<void>;
 }

@@ -6,6 +6,7 @@ import { MeansWatch } from './means.js';
 import { refusedRunText } from '../../runs/refused-run.js';
 import { find } from '../../cases/catalogue.js';
 import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
+import type { SpecSteps } from '../../spec-checking/follow/follow.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from '../../runs/simulate-case.js';
 import { caseAt, type Plan } from './plan.js';
@@ -27,6 +28,7 @@ export interface BatchOrder {
   readonly catalogueUrl: string;
   /** Whether the response says how often the user's code ran. */
   readonly countsCode?: boolean;
+  readonly tlc?: boolean;
 }
 
 export type BatchAnswer =
@@ -36,6 +38,8 @@ export type BatchAnswer =
       readonly results: readonly SeedResult[];
       readonly visits: readonly PackedVisits[];
       readonly signals: ReadonlyMap<number, Signal>;
+      /** What TLC has to judge before a result is final, by position. */
+      readonly steps: ReadonlyMap<number, readonly SpecSteps[]>;
       readonly codeCounts: Counts | undefined;
       readonly inputs: RealInputs;
     }
@@ -60,6 +64,7 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
   const results: SeedResult[] = [];
   const visits = new VisitCounts();
   const signals = new Map<number, Signal>();
+  const forTlc = new Map<number, readonly SpecSteps[]>();
   const stepWatch = new StepWatch();
   const onProgress = progressReporter(batchProgress.progress);
   const begunMs = performance.now();
@@ -73,29 +78,40 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
     const observers =
       atSteps === undefined ? { listeners: [means.listener] } : { onStep: atSteps.onStep, listeners: [means.listener, atSteps.listener] };
     const guide = order.plan.guided === undefined ? undefined : new SignalWatch(scenario, run);
-    const simulated = await simulateCase(run, catalogue, {
+    const simulated = await simulateCase(order.tlc === true ? { ...run, tlc: true } : run, catalogue, {
       ...(guide?.beside(observers) ?? observers),
       onProgress,
       keepAlive,
       batched: !failed,
+      tlc: 'later',
     });
     if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
     if (simulated.refusal !== undefined) return { kind: 'refused', reason: refusedRunText(simulated.run, simulated.refusal) };
     failed = simulated.run.verdict !== 'pass';
     const signal = guide?.signalOf(simulated.run);
     if (signal !== undefined) signals.set(position, signal);
+    if (simulated.steps?.length) forTlc.set(position, simulated.steps);
     visits.addRun(position, simulated.conformance.coverage());
     const { sometimes } = simulated.run;
     const missed = modeOf(scenario).learnsGoals ? { missed: Object.keys(sometimes).filter((name) => sometimes[name] === 0) } : {};
+    const { tlc: _, ...own } = simulated.run.case;
     const steps = stepWatch.sightings(simulated.run.case);
     results.push({
       ...resultOf(simulated.run, position),
       ...missed,
       // With the faults that it placed at steps, so that they shrink one by one.
-      ...(order.cases?.has(position) === true ? { case: simulated.run.case } : {}),
+      ...(order.cases?.has(position) === true ? { case: own } : {}),
       ...(steps === undefined ? {} : { steps }),
       tried: means.tried(simulated.run),
     });
   }
-  return { kind: 'done', results, visits: visits.packed(), signals, inputs: takeInputs(), codeCounts: await coverage?.takeCounts() };
+  return {
+    kind: 'done',
+    results,
+    visits: visits.packed(),
+    signals,
+    steps: forTlc,
+    inputs: takeInputs(),
+    codeCounts: await coverage?.takeCounts(),
+  };
 }

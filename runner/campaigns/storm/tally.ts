@@ -6,6 +6,7 @@ import { EXIT } from '../../../src/core/run.js';
 import { sharedIdCaveats } from '../../../reports/failure-groups.js';
 import { failsCoverage, type FaultFigures, newFailuresOf, type StormReport, whyUndecided } from '../../../reports/storm-report.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
+import { FollowedTally } from '../../spec-checking/cross-check/followed-tally.js';
 import { CrossCheckSample } from '../../spec-checking/cross-check/sample.js';
 import { CheckTally } from './check-tally.js';
 import { coverageRule } from './coverage-rule.js';
@@ -68,6 +69,7 @@ export class Tally {
   readonly #faultsWithGoals = new Sightings();
   readonly #failures = new Sightings();
   readonly failures = new Failures();
+  readonly followed = new FollowedTally();
   readonly sample = new CrossCheckSample();
   runs = 0;
   failed = 0;
@@ -96,6 +98,7 @@ export class Tally {
     this.#unmet.add(result);
     this.#checked.add(result);
     this.sample.add(result);
+    this.followed.add(result);
     for (const name of result.tried ?? []) this.#tried.add(name);
     this.#steps.add(result.steps, this.#scenarios.size > 1 ? `${result.scenario}, ` : '');
     if (result.case !== undefined) this.#guidedRuns++;
@@ -243,8 +246,12 @@ export function exitCodeOf(report: StormReport): number {
 }
 
 /** A single run cannot show nondeterminism. `replay`, which repeats a guided run, checks for it by itself. */
-export function reproduceOf({ scenario, seed, verdict, case: guided, past }: Failure, commandOf: Session['commandOf']): string {
-  const command = [commandOf(scenario, seed, guided !== undefined), ...flagWords('past', past?.join())].join(' ');
+export function reproduceOf({ scenario, seed, verdict, case: guided, past, tlc }: Failure, commandOf: Session['commandOf']): string {
+  const command = [
+    commandOf(scenario, seed, guided !== undefined),
+    ...flagWords('past', past?.join()),
+    ...(tlc && guided === undefined ? ['--tlc'] : []),
+  ].join(' ');
   return verdict === 'nondeterminism' && guided === undefined ? `${command} --check-determinism` : command;
 }
 

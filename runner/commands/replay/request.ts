@@ -14,7 +14,7 @@ import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
 import type { CrossChecker } from '../../spec-checking/cross-check/cross-checker.js';
 import { openOneWithNotice } from '../built-in-notice.js';
 import { type Debugging, debuggingOf } from '../debug-flags.js';
-import { crossCheckerOf, wantsTlc } from '../tlc-flags.js';
+import { caseFor, crossCheckerOf, wantsTlc } from '../tlc-flags.js';
 import type { ReplayArguments } from './flags.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 
@@ -33,8 +33,7 @@ export async function requestOf(args: ReplayArguments, signal: AbortSignal): Pro
   const debugging = debuggingOf(args);
   const usesTlc = wantsTlc(args, debugging !== undefined);
   const page = html === undefined ? undefined : await FailureFile.probe(html);
-  const before = await beforeOf(what, args, signal);
-  const checker = usesTlc ? await crossCheckerOf(args, before.project.catalogue, [before.run.scenario], signal) : undefined;
+  const { checker, ...before } = await beforeOf(what, { ...args, tlc: usesTlc }, signal);
   return { args, signal, before, debugging, checker, page };
 }
 
@@ -47,15 +46,16 @@ interface Before {
   readonly file?: CaseFile;
 }
 
-async function beforeOf(what: string, flags: ReplayArguments, signal: AbortSignal): Promise<Before> {
+async function beforeOf(what: string, flags: ReplayArguments, signal: AbortSignal): Promise<Before & Pick<Request, 'checker'>> {
   /** Nothing is saved for such a case: what it does first is what it must do again. */
-  async function unsaved(project: Project, given: Case, words: readonly string[]): Promise<Before> {
-    const run = goingPast(flags.past, given);
+  async function unsaved(project: Project, given: Case, words: readonly string[]): Promise<Before & Pick<Request, 'checker'>> {
+    const checker = await crossCheckerOf(flags, project.catalogue, [given.scenario], signal);
+    const run = caseFor(checker, goingPast(flags.past, given));
     await exploreFirst(signal, project.catalogue);
     const { run: first } = await runCase(run, { ...project.workers, signal });
     const same = [...words, ...flagWords('past', flags.past?.join())];
     const commands = { reproduce: toolCommand('replay', ...same), shrink: toolCommand('shrink', ...same) };
-    return { project, run, expected: expectedOf(verdictOf(first)), commands };
+    return { project, run, expected: expectedOf(verdictOf(first)), commands, checker };
   }
 
   if (isWrittenAsSeed(what)) {
@@ -70,10 +70,12 @@ async function beforeOf(what: string, flags: ReplayArguments, signal: AbortSigna
   const { case: run, expected } = file;
   const same = [pathWord(what), ...flagWords('scenario', flags.scenario)];
   if (flags.past !== undefined) return unsaved(project, run, same);
+  const checker = await crossCheckerOf(flags, project.catalogue, [run.scenario], signal);
   const isSmall = what.endsWith('.min.json');
   return {
     project,
-    run,
+    run: caseFor(checker, run),
+    checker,
     expected,
     file,
     commands: { reproduce: toolCommand('replay', ...same), ...(isSmall ? {} : { shrink: toolCommand('shrink', ...same) }) },

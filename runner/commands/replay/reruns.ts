@@ -138,9 +138,11 @@ async function savedCommands(nearby: CaseOutcome, { args, before }: Request): Pr
 }
 
 function withTlc(plain: Commands, checker: CrossChecker | undefined, tlcDisagrees: boolean): Commands {
-  const reproduce = checker === undefined ? plain.reproduce : `${plain.reproduce} ${shellCommand(checker.flags)}`;
-  // `shrink` does not start TLC.
-  return tlcDisagrees ? { reproduce } : { ...plain, reproduce };
+  if (checker === undefined) return plain;
+  const flags = shellCommand(checker.flags);
+  const reproduce = `${plain.reproduce} ${flags}`;
+  // `shrink` does not repeat the replay of a path through a graph.
+  return tlcDisagrees || plain.shrink === undefined ? { reproduce } : { reproduce, shrink: `${plain.shrink} ${flags}` };
 }
 
 /** How the run of the given case differs from the saved one. */

@@ -8,7 +8,7 @@ import { type CaseOutcome, drawAndRun, runCase } from '../../runs/run-case.js';
 import type { CrossChecker } from '../../spec-checking/cross-check/cross-checker.js';
 import { placeOfOne } from '../built-in-notice.js';
 import { type Debugging, printLogs } from '../debug-flags.js';
-import { crossCheckerOf } from '../tlc-flags.js';
+import { caseFor, crossCheckerOf } from '../tlc-flags.js';
 import type { Request } from './request.js';
 
 /** Loads the project when it is first needed: a run that passes needs it only in its own thread. */
@@ -77,5 +77,5 @@ async function runInWorker(request: Request): Promise<FirstRun> {
   const checker = await crossCheckerOf(args, loaded.catalogue, [drawn.scenario], bounds.signal);
   printOpening(drawn, request);
   const project = new LazyProject(placed, bounds.signal);
-  return { outcome: await runCase(drawn, { ...(await project.get()).workers, ...running }), project, checker };
+  return { outcome: await runCase(caseFor(checker, drawn), { ...(await project.get()).workers, ...running }), project, checker };
 }

@@ -21,9 +21,9 @@ export function commandOf(args: RunArguments, drawn: Case, ofTlc: readonly strin
 }
 
 /** Only what `shrink` can draw by itself; what differs elsewhere is not in the case. */
-export function shrinkCommandOf(args: RunArguments, { verdict, seed }: Run): { readonly shrink?: string } {
+export function shrinkCommandOf(args: RunArguments, { verdict, seed }: Run, ofTlc: readonly string[] = []): { readonly shrink?: string } {
   const drawnOtherwise = [args.profile, args.fault, args.strategy, args['sim-time']].some((flag) => flag !== undefined);
   if (drawnOtherwise || verdict === 'pass' || verdict === 'nondeterminism') return {};
   const flags = [...flagWords('scenario', args.scenario), ...flagWords('bug', args.bug), ...flagWords('past', args.past?.join())];
-  return { shrink: toolCommand('shrink', String(seed), ...flags) };
+  return { shrink: toolCommand('shrink', String(seed), ...flags, ...ofTlc) };
 }

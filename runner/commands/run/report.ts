@@ -32,7 +32,7 @@ export async function report(result: Result, { args, traceFile, page, reporter, 
     ...(tlc && { tlc }),
     ...(isFailure && explanation !== undefined ? { explanation } : {}),
     reproduce,
-    ...shrinkCommandOf(args, simulated.run),
+    ...shrinkCommandOf(args, simulated.run, first.checker?.flags),
   };
   const withoutPage = page === undefined ? undefined : await errorOf(page.write({ outcome, ...shown }, await first.project.get()));
   print(

@@ -3,6 +3,7 @@ import type { InferredOptionTypes } from 'yargs';
 import { SEED_CASE_FLAGS } from '../seed-case.js';
 import type { Help } from '../command.js';
 import { FAILURE_REPORT_FLAGS, once, WORKERS_FLAG } from '../flags.js';
+import { tlcFlags } from '../tlc-flags.js';
 
 export const RUNS_DEFAULT = 1_500;
 
@@ -15,6 +16,7 @@ export const SHRINK_FLAGS = {
     coerce: once('budget'),
   },
   workers: WORKERS_FLAG,
+  ...tlcFlags('Shrink a seed whose steps only TLC rejects; needs Java'),
   out: {
     type: 'string',
     describe: 'File for the small case; by default beside the input, or in this directory',
@@ -29,7 +31,7 @@ export const SHRINK_HELP: Help<keyof typeof SHRINK_FLAGS> = {
   needs: "a case file of 'storm --out', or a seed that fails",
   groups: {
     'With a seed': ['scenario', 'bug'],
-    Checks: ['past'],
+    Checks: ['tlc', 'tlc-jar', 'past'],
     Time: ['budget', 'runs', 'workers'],
     Output: ['out', 'html', 'when', 'verbose', 'json', 'color'],
   },

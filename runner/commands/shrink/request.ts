@@ -17,6 +17,7 @@ import { openOneWithNotice } from '../built-in-notice.js';
 import { parseDuration } from '../duration.js';
 import { wholeNumber, workersOf } from '../flags.js';
 import { RUNS_DEFAULT, type ShrinkArguments } from './flags.js';
+import { caseFor, crossCheckerOf } from '../tlc-flags.js';
 
 const RUNS_MAX = 1_000_000;
 
@@ -38,7 +39,8 @@ export async function requestOf(args: ShrinkArguments, signal: AbortSignal): Pro
   const budgetMs = args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000;
   await probeWritable(given.path, 'small case');
   const page = args.html === undefined ? undefined : await FailureFile.probe(args.html);
-  return { ...given, run: goingPast(args.past, given.run), args, signal, scenario, workers, runsMax, budgetMs, page };
+  const checker = await crossCheckerOf(args, given.project.catalogue, [given.run.scenario], signal);
+  return { ...given, run: caseFor(checker, goingPast(args.past, given.run)), args, signal, scenario, workers, runsMax, budgetMs, page };
 }
 
 interface Given {
@@ -75,11 +77,12 @@ async function givenOf({ what, scenario, bug, out, json }: ShrinkArguments): Pro
   };
 }
 
-export const commandOf = (name: 'shrink' | 'replay', { what, scenario, bug, past }: ShrinkArguments): string =>
+export const commandOf = (name: 'shrink' | 'replay', { what, scenario, bug, past, tlc }: ShrinkArguments): string =>
   toolCommand(
     name,
     isWrittenAsSeed(what) ? what : pathWord(what),
     ...flagWords('scenario', scenario),
     ...flagWords('bug', bug),
     ...flagWords('past', past?.join()),
+    ...(tlc ? ['--tlc'] : []),
   );

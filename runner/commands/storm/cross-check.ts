@@ -1,4 +1,4 @@
-/** `storm --tlc`: has TLC check a sample of the runs, and shows its progress. */
+/** `storm --tlc`: has TLC check a sample of the runs against the specs that it has not followed in all, and shows its progress. */
 import type { SpecCrossCheck, StormCrossCheck } from '../../../reports/cross-check.js';
 import { progressView } from '../../campaigns/storm/progress-view.js';
 import { CasePool } from '../../runs/case-pool.js';
@@ -21,7 +21,7 @@ export async function crossCheckIfAsked(storm: Begun, threads: WatchedPool): Pro
   // The loss of a queue has ended the storm's threads.
   const pool = new CasePool({ ...project.workers, workers, signal, ...(storm.ends.aborted ? {} : { pool: threads }) });
   try {
-    return await crossCheckStorm(checker, { plan, project, sample, pool, onChecked, signal });
+    return await crossCheckStorm(checker, { plan, project, sample, followed: gathered.tally.followed.figures(), pool, onChecked, signal });
   } finally {
     view.end();
     await pool.end();

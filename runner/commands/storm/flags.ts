@@ -58,7 +58,7 @@ export const STORM_FLAGS = {
   },
   shrink: { type: 'boolean', default: true, describe: 'Shrink up to five failures in --out; --no-shrink saves that time' },
   resume: { type: 'boolean', default: false, describe: 'Continue the interrupted storm in --out' },
-  ...tlcFlags('Have TLC confirm a sample of the runs that covers the TLA+ specs; needs Java'),
+  ...tlcFlags('Have TLC judge the runs against the TLA+ specs; needs Java'),
   'check-determinism': {
     alias: formerName('twin'),
     type: 'boolean',
@@ -94,7 +94,7 @@ export const STORM_HELP: Help<keyof typeof STORM_FLAGS> = {
   },
   common: ['scenario', 'seeds', 'budget', 'fail-fast', 'shrink', 'tlc', 'out', 'json'],
   examples: [
-    ['storm --seeds 1000 --tlc', 'all of Kelpie, and TLC on a sample of the runs'],
+    ['storm --seeds 1000 --tlc', 'all of Kelpie, judged by TLC too'],
     ['storm --seeds 200 --out found', 'keep and shrink the failures'],
     ['storm --scenario ./bank.sim.ts', 'your simulation'],
     ['storm --from-git', 'other seeds for each commit'],

@@ -6,7 +6,7 @@ import { stoppedOf } from '../../campaigns/shared-storm/sharing.js';
 import { batchSize } from '../../campaigns/storm/batches.js';
 import { mayBeAccepted } from '../../campaigns/storm/causes/acceptance.js';
 import { runsOf } from '../../campaigns/storm/plan.js';
-import { type ProgressView, progressView } from '../../campaigns/storm/progress-view.js';
+import { progressView } from '../../campaigns/storm/progress-view.js';
 import type { Failure, SeedResult } from '../../campaigns/storm/seed-result.js';
 import type { Stopped, StormOptions } from '../../campaigns/storm/storm-options.js';
 import { runStorm } from '../../campaigns/storm/storm.js';
@@ -33,10 +33,14 @@ export async function runSeeds(storm: Begun, pool: WatchedPool): Promise<Ran> {
   const { tally } = gathered;
   const view = progressView(runsOf(plan), storm.runsBefore, process.stderr, args.json);
   const coverage = args.coverage ? new (await import('../../coverage/storm-coverage.js')).StormCoverage() : undefined;
-  const showing = setInterval(() => view.update(tally.runs, tally.failed), SHOW_EVERY_MS);
+  // Runs that wait for TLC count as done, or the count would stand still for minutes.
+  let waiting = 0;
+  const show = (): void => view.update(tally.runs + waiting, tally.failed);
+  const onWaiting = (runs: number): void => void (waiting = runs);
+  const showing = setInterval(show, SHOW_EVERY_MS);
   try {
     // A resumed storm may already have its first failure.
-    const own = mustStop(storm) ? 'fail-fast' : await runStorm(plan, optionsOf(storm, pool, view, coverage));
+    const own = mustStop(storm) ? 'fail-fast' : await runStorm(plan, { ...optionsOf(storm, pool, show, coverage), onWaiting });
     const stopped = shared === undefined ? own : await stoppedOf(shared, own, plan, gathered, signal);
     return { stopped, unwritten: undefined, coverage };
   } catch (error) {
@@ -54,7 +58,7 @@ const isNew = (failure: Failure, { acceptance }: Begun): boolean => !mayBeAccept
 const mustStop = (storm: Begun): boolean =>
   storm.args['fail-fast'] && storm.gathered.tally.failures.some((failure) => isNew(failure, storm));
 
-function optionsOf(storm: Begun, pool: WatchedPool, view: ProgressView, coverage: StormCoverage | undefined): StormOptions {
+function optionsOf(storm: Begun, pool: WatchedPool, show: () => void, coverage: StormCoverage | undefined): StormOptions {
   const { args, plan, project, gathered, shared, workers, budgetMs } = storm;
   const { catalogue } = project;
   const { done } = gathered;
@@ -66,6 +70,7 @@ function optionsOf(storm: Begun, pool: WatchedPool, view: ProgressView, coverage
     pool,
     signal: storm.ends,
     failFast,
+    tlc: storm.checker !== undefined,
     isNew: (failure) => isNew(failure, storm),
     checkedOneIn: args['check-determinism'] ? 1 : CHECKED_ONE_IN,
     done,
@@ -74,13 +79,12 @@ function optionsOf(storm: Begun, pool: WatchedPool, view: ProgressView, coverage
     ...(plan.guided === undefined ? {} : { source: new GuidedBatches(plan, catalogue, done, batchSize(failFast)) }),
     ...(budgetMs === undefined ? {} : { budgetMs }),
     ...(coverage === undefined ? {} : { onCodeCounts: (counts) => coverage.add(counts) }),
-    onResults: (batch, visits) => gather(batch, visits, storm, view),
+    onResults: (batch, visits) => gather(batch, visits, storm, show),
   };
 }
 
-async function gather(batch: readonly SeedResult[], visits: readonly Visits[], storm: Begun, view: ProgressView): Promise<void> {
+async function gather(batch: readonly SeedResult[], visits: readonly Visits[], storm: Begun, show: () => void): Promise<void> {
   const { args, plan, project, gathered, shared } = storm;
-  const { tally } = gathered;
   const caveat = storm.store?.caveat;
   const results = caveat === undefined ? batch : batch.map((one) => ({ ...one, caveats: [...(one.caveats ?? []), caveat] }));
   try {
@@ -93,7 +97,7 @@ async function gather(batch: readonly SeedResult[], visits: readonly Visits[], s
     // Before they go to the Redis, so that losing it loses no results.
     gathered.add(results, visits);
   }
-  view.update(tally.runs, tally.failed);
+  show();
   if (shared === undefined) return;
   try {
     await shared.put(results, visits);

@@ -96,7 +96,7 @@ describe('a run', () => {
     };
     const conformance = new Conformance([new Tracker(lamp, absent)]);
     conformance.observe({ index: 0, at: 0, node: 'n1', incarnation: 1, life: 1, cause: -1, body: on });
-    expect(() => conformance.report()).toThrow('the mapping of Lamp reports the step Burn(), which the module does not have');
+    expect(() => conformance.report()).toThrow('the mapping of Lamp reports the step Burn, which the module does not have');
   });
 
   test('passes only events of the chosen types to a mapping', () => {

@@ -1,9 +1,10 @@
 /** Checks a run against every spec while it runs. A divergence ends the check of that instance, and never the run. */
-import type { Mapping, Observation, Instances } from '../../../src/core/mapping.js';
+import type { LoggedStep, Mapping, Observation, Instances } from '../../../src/core/mapping.js';
 import type { SpecReport, Violation } from '../../../src/core/run.js';
 import { EventBatch } from '../../../src/sim/trace/event-batch.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { Bits } from './bits.js';
+import { BeyondGraph } from './graph-steps.js';
 import { summaryOf, summaryText } from './state-summary.js';
 import { addIds, type Answer, type CandidateStates, type LateTracker, type Tracker } from './tracker.js';
 import type { Coverage, Divergence } from './findings.js';
@@ -66,6 +67,12 @@ export class Conformance {
     return Object.fromEntries(this.#parts.map((part) => [part.module, part.report()]));
   }
 
+  /** Whether the run has taken an action below those of `Next`, so that only TLC can judge it. */
+  isBeyondGraph(module: string): boolean {
+    this.#catchUp();
+    return this.#parts.some((part) => part.module === module && part.isBeyondGraph);
+  }
+
   /** By module. */
   coverage(): ReadonlyMap<string, Coverage> {
     this.#catchUp();
@@ -93,6 +100,8 @@ class Part implements Instances {
   readonly eventTypes: Mapping['eventTypes'];
   /** What a mapping of a user threw. It reads no further event then. */
   mistake: Violation | undefined;
+  /** That mistake is an action which the graph does not name. */
+  isBeyondGraph = false;
   readonly #follower: { observe(event: TraceEvent): void };
   readonly #diverged: (found: Found) => void;
   readonly #source: Tracker | LateTracker;
@@ -103,7 +112,8 @@ class Part implements Instances {
   #run = 0;
   #event: TraceEvent | undefined;
   #coverage: { readonly steps: number; readonly coverage: Coverage } | undefined;
-  #steps = 0;
+  #observations = 0;
+  #actions = 0;
   #divergences = 0;
 
   constructor(source: Tracker | LateTracker, diverged: (found: Found) => void) {
@@ -132,15 +142,17 @@ class Part implements Instances {
       }
     } catch (error) {
       if (this.#source.mapping.model === undefined || this.#event === undefined) throw error;
+      this.isBeyondGraph = error instanceof BeyondGraph;
       this.mistake = mistakeOf(this.module, this.#event, error);
     }
   }
 
-  see(name: string, observation: Observation): void {
+  see(name: string, observation: Observation<LoggedStep>): void {
     const instance = this.#instances.get(name) ?? this.#begin(name);
     if (instance.candidates === undefined) return;
     const answer = this.#tracker.step(instance.candidates, observation);
-    this.#steps++;
+    this.#observations++;
+    if (observation.steps[0]?.action !== undefined) this.#actions++;
     if (answer.run !== this.#run) {
       answer.run = this.#run;
       this.#answers.push(answer);
@@ -160,8 +172,9 @@ class Part implements Instances {
 
   report(): SpecReport {
     return {
-      steps: this.#steps,
-      states: this.#steps === 0 ? 0 : this.coverage().states.count(),
+      steps: this.#actions,
+      ...(this.#observations > this.#actions && { conditions: this.#observations - this.#actions }),
+      states: this.#observations === 0 ? 0 : this.coverage().states.count(),
       divergences: this.#divergences,
       instances: this.#instances.size,
       walks: this.#instances.size,
@@ -172,9 +185,9 @@ class Part implements Instances {
   /** The coverage so far. It is cached until the next step, because adding it up takes time. */
   coverage(): Coverage {
     const known = this.#coverage;
-    if (known?.steps === this.#steps) return known.coverage;
+    if (known?.steps === this.#observations) return known.coverage;
     const coverage = this.#addUp();
-    this.#coverage = { steps: this.#steps, coverage };
+    this.#coverage = { steps: this.#observations, coverage };
     return coverage;
   }
 
@@ -198,7 +211,7 @@ class Part implements Instances {
     return instance;
   }
 
-  #diverge({ name, steps, after }: InstanceTrace, candidates: CandidateStates, observation: Observation): void {
+  #diverge({ name, steps, after }: InstanceTrace, candidates: CandidateStates, observation: Observation<LoggedStep>): void {
     this.#divergences++;
     const event = this.#event;
     if (event === undefined) throw new Error(`the mapping of ${this.module} reported a step before its first event`);
@@ -217,7 +230,7 @@ class Part implements Instances {
   }
 }
 
-function mistakeOf(module: string, { body, text, at, node, index }: TraceEvent, error: unknown): Violation {
+export function mistakeOf(module: string, { body, text, at, node, index }: TraceEvent, error: unknown): Violation {
   const statement = `The mapping translates every event that it reads into steps of the spec ${module}.`;
   return {
     invariant: module,

@@ -1,12 +1,13 @@
 /** A mapping that observes nothing allows every run. This fails such a run instead. */
 import type { Mapping } from '../../../src/core/mapping.js';
-import type { Violation } from '../../../src/core/run.js';
+import type { SpecReport, Violation } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { RunConformance } from '../../../src/sim/simulate-options.js';
 
-function unexercised({ module, eventTypes }: Mapping, types: ReadonlySet<string>, last: TraceEvent | undefined): Violation {
-  const why =
-    eventTypes?.every((type) => !types.has(type)) === true
+function unexercised({ module, eventTypes, readsLog }: Mapping, types: ReadonlySet<string>, last: TraceEvent | undefined): Violation {
+  const why = readsLog
+    ? `no event or printed line of JSON has the field action or state; log each step as in {"action":"Grant","args":["ann"]}`
+    : eventTypes?.every((type) => !types.has(type)) === true
       ? `the run has no event of the types [${eventTypes.join(', ')}], only of ${[...types].sort().join(', ')}; correct eventTypes`
       : 'it never called instances.see; correct the mapping';
   const statement = `A run takes at least one step of the spec ${module}.`;
@@ -22,6 +23,8 @@ function unexercised({ module, eventTypes }: Mapping, types: ReadonlySet<string>
   };
 }
 
+export const observationsIn = (report: SpecReport | undefined): number => (report?.steps ?? 0) + (report?.conditions ?? 0);
+
 /** The check of one run, which also reports each mapping with `mustObserve` that took no step. */
 export function withEmptyRunCheck(conformance: RunConformance, mappings: readonly Mapping[]): RunConformance {
   const required = mappings.filter(({ mustObserve }) => mustObserve === true);
@@ -36,7 +39,10 @@ export function withEmptyRunCheck(conformance: RunConformance, mappings: readonl
     },
     violations: () => conformance.violations(),
     report: () => conformance.report(),
+    conclude: (run) => conformance.conclude?.(run) ?? Promise.resolve(run),
     unexercised: () =>
-      required.filter(({ module }) => (conformance.report()[module]?.steps ?? 0) === 0).map((mapping) => unexercised(mapping, types, last)),
+      required
+        .filter(({ module }) => observationsIn(conformance.report()[module]) === 0)
+        .map((mapping) => unexercised(mapping, types, last)),
   };
 }

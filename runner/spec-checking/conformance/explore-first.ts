@@ -1,14 +1,15 @@
 /** Explores specs without a graph before a command starts its threads, and shows the user why it takes time. */
-import { prepareGraphs, trackersOf } from './trackers.js';
+import { requireTlc, waysOf } from '../spec-ways.js';
+import { prepareGraphs } from './trackers.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { printError } from '../../output/print.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 
-/** Rejects with UsageError for a spec that cannot be explored, and for a mapping of a user that does not fit its spec. */
+/** Rejects with UsageError for a spec that cannot be checked on this machine, and for a mapping of a user that does not fit its spec. */
 export async function exploreFirst(
   signal: AbortSignal,
-  { mappings = [], specified }: Pick<Catalogue, 'mappings' | 'specified'>,
+  { mappings = [], specified, scenarios = [] }: Partial<Pick<Catalogue, 'mappings' | 'specified' | 'scenarios'>>,
 ): Promise<void> {
   const onExplore = (module: string): void => printError(`exploring the spec ${module}`);
   let warned = false;
@@ -25,5 +26,8 @@ export async function exploreFirst(
     throw error instanceof ModelCheckError ? new UsageError(`runs cannot be checked against a spec: ${error.message}`) : error;
   }
   // In a thread, the error would look like a crash of the run.
-  for (const own of specified?.values() ?? []) await trackersOf(own.filter(({ model }) => model !== undefined));
+  for (const [id, all] of specified ?? []) {
+    const own = all.filter(({ model }) => model !== undefined);
+    await requireTlc(await waysOf(own, scenarios.find((scenario) => scenario.id === id) ?? {}));
+  }
 }

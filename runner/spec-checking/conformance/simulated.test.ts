@@ -70,7 +70,7 @@ const MUTANTS = [
     scenario: 'single-activation-race',
     module: 'KelpieSingleActivation',
     // Two nodes have the actor, which the transactions of the spec do not allow.
-    seen: /^n\d (serves|has claimed) by [a-z]+\.[a-z]+, in the instance \S+ after \d+ steps, the last one /,
+    seen: /^((Invoke|WriteSend|Activate) n\d|n\d has claimed) by [a-z]+\.[a-z]+, in the instance \S+ after \d+ steps, the last one /,
     expected: /^one of .*\("n\d"\).*, in (the state|one of the \d+ possible states) with .*phase/,
   },
   {
@@ -78,8 +78,8 @@ const MUTANTS = [
     scenario: 'wal-recovery',
     module: 'KelpieWAL',
     // The log already has the key, so a second request should get the stored result.
-    seen: /^Sync k\d by wal\.append, in the instance \S+ pair \d after /,
-    expected: /^one of .*\bCrash\b.*, in (the state|one of the \d+ possible states) with .*log/,
+    seen: /^Ack k\d by wal\.append, in the instance \S+ pair \d after /,
+    expected: /^one of .*\bCrash\b.*, in (the state|one of the \d+ possible states) with .*entries/,
   },
 ] as const;
 /** Not every seed makes the calls that show a bug. */

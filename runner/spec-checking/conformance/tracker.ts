@@ -3,11 +3,12 @@
  * are consistent with its observations. The result of an observation on a candidate set is cached for all runs of this thread. The cache is
  * bounded, and never changes a result.
  */
-import type { Mapping, Observation, SpecState } from '../../../src/core/mapping.js';
+import type { LoggedStep, Mapping, Observation } from '../../../src/core/mapping.js';
 import { canonical } from '../../../src/core/trace.js';
+import { lineOf } from '../follow/follow.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
-import { valueText } from '../model-checkers/tla-value.js';
 import { Bits } from './bits.js';
+import { type GraphSteps, graphStepsOf } from './graph-steps.js';
 import { type HiddenSteps, hiddenSteps, NO_HIDDEN_STEPS } from './hidden-steps.js';
 import { NumberList } from './number-list.js';
 import { NumberStore } from './number-store.js';
@@ -36,12 +37,8 @@ export interface Answer {
 type Ids = Uint32Array | Bits;
 
 /** What an observation means in this graph. */
-interface Meaning {
-  /** Canonical text of its steps, to detect a key that is used for two observations. */
-  readonly text: string;
-  readonly actions: readonly number[];
-  readonly still: ((state: SpecState) => boolean) | undefined;
-  /** For each state: 0 unknown, 1 false, 2 true. */
+interface Meaning extends GraphSteps {
+  /** For each state whether it is `still`: 0 unknown, 1 false, 2 true. Empty for a user's mapping. */
   readonly stillAt: Uint8Array;
 }
 
@@ -83,6 +80,8 @@ export class Tracker {
   #runs = 0;
   readonly #candidateSets = new Map<number, CandidateStates[]>();
   readonly #meanings = new Map<string, Meaning>();
+  /** The steps behind each key of a user's mapping. */
+  readonly #texts = new Map<string, string>();
   readonly #numbers = new NumberStore();
 
   /** Throws RangeError when the mapping belongs to another module, or hides an action that the module does not have. */
@@ -124,14 +123,25 @@ export class Tracker {
   }
 
   /** Throws RangeError when the observation names a hidden step, or one that the module does not have. The mapping is wrong then. */
-  step(candidates: CandidateStates, observation: Observation): Answer {
-    // A user's mapping may reuse a key for other steps, which a cached answer would hide. Built-in mappings skip this for speed.
-    if (this.mapping.model !== undefined) this.#meaningOf(observation);
-    if (candidates.generation === this.#generation) {
-      const known = candidates.answers.get(observation.key);
+  step(candidates: CandidateStates, observation: Observation<LoggedStep>): Answer {
+    // For speed, the keys of built-in mappings are checked only when an answer is not cached.
+    const key = this.mapping.model === undefined ? observation.key : this.#cacheKeyOf(observation);
+    if (key !== undefined && candidates.generation === this.#generation) {
+      const known = candidates.answers.get(key);
       if (known !== undefined) return known;
     }
-    return this.#answer(candidates.states, observation);
+    return this.#answer(candidates.states, observation, key);
+  }
+
+  /** Undefined for an observation with a function, which cannot be compared. Throws RangeError for a key with other steps than before. */
+  #cacheKeyOf({ key, steps, still }: Observation<LoggedStep>): string | undefined {
+    const text = canonical(steps.map(({ action = null, args = [] }) => [action, args]));
+    const known = this.#texts.get(key) ?? text;
+    if (known !== text)
+      throw new RangeError(`the mapping of ${this.module} uses the key ${key} for two observations: ${known} and ${text}`);
+    if (!this.#texts.has(key)) this.#bytes += BYTES_PER_ENTRY;
+    this.#texts.set(key, text);
+    return still === undefined ? lineOf(steps) : undefined;
   }
 
   /** Labels of the observable steps that are possible, also after hidden steps; in order. */
@@ -144,13 +154,13 @@ export class Tracker {
     return [...ids].sort((a, b) => a - b).map((id) => this.graph.actions[id]?.label ?? '');
   }
 
-  #answer(states: Uint32Array, observation: Observation): Answer {
+  #answer(states: Uint32Array, observation: Observation<LoggedStep>, key: string | undefined): Answer {
     if (this.#bytes > this.#bytesMax) this.#forget();
     const candidates = this.#intern(states);
-    const known = candidates.answers.get(observation.key);
+    const known = key === undefined ? undefined : candidates.answers.get(key);
     if (known !== undefined) return known;
     const { graph } = this;
-    const meaning = this.#meaningOf(observation);
+    const meaning = this.#meaningOf(observation, key);
     this.#close(states);
     const search = this.#search;
     const targets = this.#targets;
@@ -171,7 +181,7 @@ export class Tracker {
       for (const action of meaning.actions) {
         // The steps of a state are sorted by action.
         for (let step = graph.firstStep(state), end = graph.endStep(state); step < end && graph.actionOf(step) <= action; step++) {
-          if (graph.actionOf(step) !== action) continue;
+          if (graph.actionOf(step) !== action || meaning.allows?.(action, graph.targetOf(step)) === false) continue;
           explains = true;
           visitedSteps.push(step);
           lead(graph.targetOf(step));
@@ -203,7 +213,7 @@ export class Tracker {
       run: 0,
     };
     this.#bytes += BYTES_PER_ENTRY + bytesOf(answer.states) + bytesOf(answer.steps);
-    candidates.answers.set(observation.key, answer);
+    if (key !== undefined) candidates.answers.set(key, answer);
     return answer;
   }
 
@@ -216,6 +226,7 @@ export class Tracker {
 
   #isStill({ still, stillAt }: Meaning, state: number): boolean {
     if (still === undefined) return false;
+    if (stillAt.length === 0) return still(this.graph.state(state));
     if (stillAt[state] === 0) stillAt[state] = still(this.graph.state(state)) ? 2 : 1;
     return stillAt[state] === 2;
   }
@@ -248,29 +259,15 @@ export class Tracker {
     }
   }
 
-  #meaningOf({ key, steps, still }: Observation): Meaning {
-    const text = canonical(steps.map(({ action, args = [] }) => [action, args]));
-    const known = this.#meanings.get(key);
-    if (known !== undefined) {
-      if (known.text === text) return known;
-      throw new RangeError(`the mapping of ${this.module} uses the key ${key} for two observations: ${known.text} and ${text}`);
-    }
-    const ids = steps.map(({ action, args = [] }) => {
-      const id = this.graph.actionIdOf(action, args);
-      if (id === undefined) {
-        throw new RangeError(
-          `the mapping of ${this.module} reports the step ${action}(${args.map(valueText).join(', ')}), which the module does not have`,
-        );
-      }
-      if (this.#hidden[id] !== 0)
-        throw new RangeError(`the mapping of ${this.module} reports the step ${action}, and also lists it as hidden`);
-      return id;
-    });
-    // Without duplicates, because the list of visited steps has room for each step once.
-    const actions = [...new Set(ids)];
-    const meaning: Meaning = { text, actions, still, stillAt: new Uint8Array(still === undefined ? 0 : this.graph.size) };
+  #meaningOf(observation: Observation<LoggedStep>, key: string | undefined): Meaning {
+    if (this.mapping.model === undefined) this.#cacheKeyOf(observation);
+    const known = key === undefined ? undefined : this.#meanings.get(key);
+    if (known !== undefined) return known;
+    const steps = graphStepsOf(observation, this.graph, this.mapping);
+    const isCached = steps.still !== undefined && this.mapping.model === undefined;
+    const meaning: Meaning = { ...steps, stillAt: new Uint8Array(isCached ? this.graph.size : 0) };
     this.#bytes += BYTES_PER_ENTRY + meaning.stillAt.byteLength;
-    this.#meanings.set(key, meaning);
+    if (key !== undefined) this.#meanings.set(key, meaning);
     return meaning;
   }
 
@@ -297,6 +294,7 @@ export class Tracker {
     this.#numbers.clear();
     this.#candidateSets.clear();
     this.#meanings.clear();
+    this.#texts.clear();
   }
 }
 

@@ -4,9 +4,10 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Mapping } from '../../../src/core/mapping.js';
 import { loading } from '../../../src/sim/guard/gate.js';
-import { type CacheOptions, cachedGraph, graphFile, hasGraph, packagedGraphs } from '../model-checkers/graph-cache.js';
+import { type CacheOptions, cachedFinding, cachedGraph, graphFile, hasGraph, packagedGraphs } from '../model-checkers/graph-cache.js';
 import { decodeGraph } from '../model-checkers/graph-file.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
+import { DEFAULT_BOUNDS } from '../model-checkers/model-checker.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { readMainSpecs, type Spec } from '../model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
@@ -14,17 +15,6 @@ import { type LateTracker, Tracker } from './tracker.js';
 import type { Model } from '../../../src/core/tla.js';
 
 const made = new WeakMap<Mapping, Promise<Tracker>>();
-
-/** The trackers of this thread for the mappings of one run, in their order. Rejects when `trackerOf` does, and for a module that is named twice. */
-export async function trackersOf(mappings: readonly Mapping[]): Promise<readonly Tracker[]> {
-  const trackers: Tracker[] = [];
-  for (const mapping of mappings) {
-    if (trackers.some(({ module }) => module === mapping.module))
-      throw new UsageError(`a scenario has the spec ${mapping.module} twice; name it only once, in the simulation, its test or the config`);
-    trackers.push(await trackerOf(mapping));
-  }
-  return trackers;
-}
 
 /** The tracker of this thread. Rejects with UsageError when the spec has no graph, and when the mapping does not fit it. */
 export function trackerOf(mapping: Mapping): Promise<Tracker> {
@@ -45,28 +35,49 @@ async function makeTracker(mapping: Mapping): Promise<Tracker> {
   }
 }
 
+export type PrepareOptions = { readonly onExplore?: (module: string) => void } & Pick<
+  CacheOptions,
+  'checker' | 'folder' | 'packaged' | 'onUnstored' | 'signal'
+>;
+
+/** Why the embedded engine gives a user's spec no graph. It may take minutes to find that out, so the reason is kept. Empty if it has one. */
+export async function whyNoGraph(mapping: Mapping, { onExplore, ...cache }: PrepareOptions = {}): Promise<string> {
+  const model = modelOf(mapping);
+  if (await hasGraph(model, cache)) return '';
+  // Only a mapping can have a condition that TLC cannot evaluate.
+  const bounds = mapping.readsLog === true ? { ...DEFAULT_BOUNDS, states: LOGGED_STATES_MAX } : DEFAULT_BOUNDS;
+  return cachedFinding(model, `refusal-${bounds.states}`, async () => {
+    onExplore?.(model.module);
+    try {
+      await cachedGraph(model, { ...cache, bounds });
+      return '';
+    } catch (error) {
+      if (error instanceof ModelCheckError && error.code !== 'engine-failed') return error.message;
+      throw error;
+    }
+  });
+}
+
+/** Exploring them takes seconds. */
+const LOGGED_STATES_MAX = 50_000;
+
 /**
  * Explores the state graphs that neither the package nor this machine has, one on each processor. A command calls this before it starts threads, so
- * that they do not all explore the same graphs. `onExplore` is called before each. Rejects when `ModelChecker.graph` does, after all have
- * ended.
+ * that they do not all explore the same graphs. `onExplore` is called before each. Rejects when `ModelChecker.graph` does for a spec of
+ * the package, after all have ended.
  */
-export async function prepareGraphs(
-  mappings: readonly Mapping[],
-  {
-    onExplore,
-    signal,
-    ...cache
-  }: { readonly onExplore: (module: string) => void } & Pick<CacheOptions, 'checker' | 'folder' | 'packaged' | 'onUnstored' | 'signal'>,
-): Promise<void> {
+export async function prepareGraphs(mappings: readonly Mapping[], { signal, ...options }: PrepareOptions): Promise<void> {
   const failing = new AbortController();
   const ends = signal === undefined ? failing.signal : AbortSignal.any([signal, failing.signal]);
-  const models = new Map(mappings.map(modelOf).map((model) => [model.module, model])).values();
+  const distinct = new Map(mappings.map((mapping) => [mapping.module, mapping])).values();
   const explore = async (): Promise<void> => {
-    for (const model of models) {
+    for (const mapping of distinct) {
       ends.throwIfAborted();
-      if (await hasGraph(model, cache)) continue;
-      onExplore(model.module);
-      await cachedGraph(model, { ...cache, signal: ends });
+      if (mapping.written !== undefined) await whyNoGraph(mapping, { ...options, signal: ends });
+      else if (!(await hasGraph(modelOf(mapping), options))) {
+        options.onExplore?.(mapping.module);
+        await cachedGraph(modelOf(mapping), { ...options, signal: ends });
+      }
     }
   };
   const workers = Array.from({ length: availableParallelism() }, () => explore());

@@ -1,6 +1,6 @@
 /**
- * Has TLC check the steps of a recorded run. The simulator follows a run through a state graph that another engine has explored, so TLC is an
- * independent opinion. It also evaluates the invariants of each spec on the way.
+ * What `--tlc` reports about each spec of a recorded run. Most verdicts are those of `follow/`, where TLC has had the real values. For the other
+ * specs, TLC replays the path that the run took through the state graph, and evaluates the invariants on the way.
  */
 import type { SpecCrossCheck } from '../../../reports/cross-check.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
@@ -15,7 +15,8 @@ import { findTlc, type TlcWish, tlcVersion } from '../model-checkers/tlc.js';
 import { checkTrace } from '../traces/check-trace.js';
 import { InstanceRecorder } from '../traces/instance-recorder.js';
 import type { ModuleInstances } from '../traces/trace.js';
-import { judged } from './judged.js';
+import { observationsIn } from '../conformance/empty-runs.js';
+import { judged, withValues } from './judged.js';
 import { onlyJudgedEvents } from '../traces/judged-events.js';
 
 export interface RecordedRun {
@@ -64,13 +65,15 @@ export class CrossChecker {
 
   /** The specs of which a run had a step, in the order of reports. */
   modulesOf({ scenario, spec }: Run): readonly string[] {
-    const modules = Object.keys(spec).filter((module) => (spec[module]?.steps ?? 0) > 0);
+    const modules = Object.keys(spec).filter((module) => observationsIn(spec[module]) + (spec[module]?.tlc?.actions ?? 0) > 0);
     return ranked(modules, mappingsOf(this.#catalogue, scenario));
   }
 
   /** Starts one process of TLC at a time. Rejects only when it is interrupted. */
   async check(recorded: RecordedRun, module: string): Promise<SpecCrossCheck> {
     const { run } = recorded;
+    const followed = run.spec[module]?.tlc;
+    if (followed !== undefined) return withValues(module, followed);
     try {
       const verdict = await checkTrace([this.#instancesOf(recorded, module)], 'tlc', { tlc: this.#tlc, signal: this.#signal });
       return judged(module, run, verdict);

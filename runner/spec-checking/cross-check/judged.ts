@@ -1,14 +1,25 @@
 /** Compares what TLC says about the steps of one spec with what the simulator said during the run. */
 import type { SpecCrossCheck } from '../../../reports/cross-check.js';
-import type { Run } from '../../../src/core/run.js';
+import type { FollowedByTlc, Run } from '../../../src/core/run.js';
 import type { TraceVerdict } from '../traces/trace.js';
+
+const RESULTS = { accepted: 'confirmed', rejected: 'rejected', undecided: 'undecided' } as const;
+
+/** For a spec through which TLC has followed the run itself. */
+export const withValues = (module: string, { result, actions, reason }: FollowedByTlc): SpecCrossCheck => ({
+  module,
+  result: RESULTS[result],
+  steps: actions,
+  hasValues: true,
+  ...(reason !== undefined && { reason }),
+});
 
 export function judged(
   module: string,
   run: Pick<Run, 'verdict' | 'spec'>,
   { rows, rejections, disagreements }: TraceVerdict,
 ): SpecCrossCheck {
-  const { steps = 0, divergences = 0 } = run.spec[module] ?? {};
+  const { steps = 0, conditions = 0, divergences = 0 } = run.spec[module] ?? {};
   const objects = run.verdict === 'pass' ? 'disagrees' : 'rejected';
   if (disagreements.length > 0) {
     const isStricter = rows.some(({ verdict }) => verdict === 'rejected') && divergences === 0;
@@ -30,7 +41,7 @@ export function judged(
     return { module, result: objects, steps, reason, event: event.index };
   }
   const checked = rows.reduce((sum, { observations }) => sum + observations, 0);
-  if (checked === steps && steps > 0 && divergences === 0) return { module, result: 'confirmed', steps };
-  const reason = `the mapping made ${steps} steps during the run, and ${checked} or other ones from its trace; it must depend only on the events`;
+  if (checked === steps + conditions && checked > 0 && divergences === 0) return { module, result: 'confirmed', steps };
+  const reason = `the mapping made ${steps + conditions} steps during the run, and ${checked} or other ones from its trace; it must depend only on the events`;
   return { module, result: 'undecided', steps, reason };
 }

@@ -1,5 +1,5 @@
 /** `storm --tlc`: repeats a sample of the runs with recording, and has TLC check each against the specs for which it was chosen. */
-import type { SampledRun, SpecCrossCheck, StormCrossCheck } from '../../../reports/cross-check.js';
+import type { FollowedRuns, SampledRun, SpecCrossCheck, StormCrossCheck } from '../../../reports/cross-check.js';
 import { caseAt, type Plan, runCommandOf } from '../../campaigns/storm/plan.js';
 import type { Project } from '../../cases/project.js';
 import { mappingsOf } from '../../cases/spec-names.js';
@@ -11,6 +11,7 @@ export interface StormToCheck {
   readonly plan: Plan;
   readonly project: Project;
   readonly sample: CrossCheckSample;
+  readonly followed: FollowedRuns | undefined;
   readonly pool: CasePool;
   /** Called after each pair of a run and a spec. */
   readonly onChecked: (check: SpecCrossCheck) => void;
@@ -21,7 +22,7 @@ const INTERRUPTED = 'the storm was interrupted; continue it with --resume and --
 
 /** A spec that an interruption has kept TLC from checking is undecided. */
 export async function crossCheckStorm(checker: CrossChecker, storm: StormToCheck): Promise<StormCrossCheck> {
-  const { plan, project, sample, pool, onChecked, signal } = storm;
+  const { plan, project, sample, followed, pool, onChecked, signal } = storm;
   const begunMs = performance.now();
   const { catalogue } = project;
   const chosen = sample.chosen();
@@ -57,8 +58,10 @@ export async function crossCheckStorm(checker: CrossChecker, storm: StormToCheck
   };
   const runs = await inParallel(chosen, pool.workers, checkRun);
   const all = new Set(plan.scenarios.flatMap((id) => mappingsOf(catalogue, id).map(({ module }) => module)));
+  for (const { module } of followed?.specs ?? []) all.delete(module);
   return {
     version: checker.version,
+    ...(followed && { followed }),
     wallMs: Math.round(performance.now() - begunMs),
     runs,
     unchecked: [...all].filter((name) => !chosen.some(({ modules }) => modules.includes(name))).sort(),

@@ -1,5 +1,5 @@
 /**
- * Chooses the runs of a storm that TLC checks: for each spec, the passing runs with the most steps of it. The choice depends neither on the
+ * Chooses the runs of a storm that TLC checks against the specs through which it has not followed them all: for each, the passing runs with the most steps of it. The choice depends neither on the
  * order of the results nor on the workers.
  */
 import type { SeedResult } from '../../campaigns/storm/seed-result.js';
@@ -25,11 +25,12 @@ const better = (a: Ranked, b: Ranked): number =>
 export class CrossCheckSample {
   readonly #best = new Map<string, readonly Ranked[]>();
 
-  add({ position, scenario, seed, events, traceHash, verdict, fired, specSteps = {}, case: guided }: SeedResult): void {
+  add({ position, scenario, seed, events, traceHash, verdict, fired, specSteps = {}, followed = {}, case: guided }: SeedResult): void {
     // No seed repeats a guided run.
     if (verdict !== 'pass' || guided !== undefined) return;
     const candidate = { position, scenario, seed, events, traceHash };
     for (const [module, steps] of Object.entries(specSteps)) {
+      if (Object.hasOwn(followed, module)) continue;
       const all = [...(this.#best.get(module) ?? []), { candidate, hadFault: fired.length > 0, steps }];
       this.#best.set(module, all.sort(better).slice(0, CHECKS));
     }

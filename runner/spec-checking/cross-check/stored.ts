@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { CROSS_CHECK_RESULTS, type StormCrossCheck } from '../../../reports/cross-check.js';
 import { SEED_SCHEMA } from '../../cases/stored-fields.js';
+import { FollowedTally } from './followed-tally.js';
 
 const SPEC = z.object({
   module: z.string(),
@@ -9,6 +10,7 @@ const SPEC = z.object({
   steps: z.int().min(0),
   reason: z.string().optional(),
   event: z.int().optional(),
+  hasValues: z.literal(true).optional(),
 });
 
 export const CROSS_CHECK_SCHEMA = z.object({
@@ -25,15 +27,22 @@ export const CROSS_CHECK_SCHEMA = z.object({
     }),
   ),
   unchecked: z.array(z.string()),
+  followed: z
+    .object({ runs: z.int().min(0), specs: z.array(z.object({ module: z.string(), runs: z.int().min(0), actions: z.int().min(0) })) })
+    .optional(),
 });
 
 /** The cross-checks of shards as one. Undefined if there is none. */
 export function joinedCrossChecks(checks: readonly StormCrossCheck[]): StormCrossCheck | undefined {
   const [first] = checks;
   if (first === undefined) return undefined;
+  const tally = new FollowedTally();
+  for (const check of checks) tally.addFigures(check.followed);
+  const followed = tally.figures();
   return {
     version: first.version,
     ...(first.wallMs === undefined ? {} : { wallMs: checks.reduce((sum, { wallMs = 0 }) => sum + wallMs, 0) }),
+    ...(followed && { followed }),
     runs: checks.flatMap(({ runs }) => runs),
     unchecked: first.unchecked.filter((module) => checks.every(({ unchecked }) => unchecked.includes(module))),
   };

@@ -56,6 +56,19 @@ export async function cachedGraph(model: Model, options: CacheOptions = {}): Pro
   return graph;
 }
 
+/** What `find` says about a model, which takes an exploration. It is kept like a graph, under the name `subject`. */
+export async function cachedFinding(model: Model, subject: string, find: () => Promise<string>): Promise<string> {
+  const file = `${graphDigest(model)}.${subject}`;
+  const known = getEnvironmentData(file) ?? (await readFile(join(ownFolder({}), file), 'utf8').catch(() => undefined));
+  if (typeof known === 'string') return known;
+  const finding = await find();
+  setEnvironmentData(file, finding);
+  await mkdir(ownFolder({}), { recursive: true })
+    .then(() => writeWhole(join(ownFolder({}), file), finding))
+    .catch(() => undefined);
+  return finding;
+}
+
 const ownFolder = ({ folder }: Pick<CacheOptions, 'folder'>): string => folder ?? join(cacheFolder(), 'graphs');
 
 /** The first readable copy. */

@@ -5,6 +5,7 @@
  */
 import { ModelCheckError } from './model-check-error.js';
 import { actionsOf, type Disjunct, type Parameter } from './tla/action-list.js';
+import { codeOf } from './tla/tokens.js';
 import { parseConfig, type TlaConfig } from './tla-config.js';
 import { formatValue, isSet, parseValue } from './tla-value.js';
 import type { TlaValue, ActionCall, Model } from '../../../src/core/tla.js';
@@ -92,7 +93,7 @@ export function initAndNext(
   if (init !== undefined && next !== undefined) return { init, next };
   if (specification === undefined)
     throw new ModelCheckError('config', `${model.configName} has neither SPECIFICATION nor INIT and NEXT; add one of them`);
-  const text = model.source.replaceAll(/\(\*[\s\S]*?\*\)|\\\*.*$/gm, ' ');
+  const text = codeOf(model.source);
   const found = new RegExp(String.raw`^[ \t]*${specification}\s*==\s*(?:/\\\s*)?(\w+)\s*/\\\s*\[\]\s*\[\s*(\w+)\s*\]_`, 'm').exec(text);
   return found?.[1] === undefined || found[2] === undefined ? undefined : { init: found[1], next: found[2] };
 }

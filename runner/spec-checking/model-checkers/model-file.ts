@@ -2,7 +2,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UsageError } from '../../../src/core/usage-error.js';
+import { decodeText } from '../../../src/text/text-file.js';
 import type { Spec } from './spec-catalogue.js';
+import { codeOf } from './tla/tokens.js';
 import { parseConfig } from './tla-config.js';
 import type { Model } from '../../../src/core/tla.js';
 
@@ -10,7 +12,7 @@ import type { Model } from '../../../src/core/tla.js';
 export function readModel(path: string, configPath: string = path.replace(/\.tla$/, '.cfg')): Model {
   const source = read(path, 'a TLA+ module');
   const module = basename(path, '.tla');
-  const named = /^-{4,}[ \t]*MODULE[ \t]+(\w+)/m.exec(source)?.[1];
+  const named = /-{4,}[ \t]*MODULE[ \t]+(\w+)/m.exec(source)?.[1];
   if (named !== module)
     throw new UsageError(
       named === undefined
@@ -29,9 +31,18 @@ export function specOf(model: Model): Spec {
   return { module: model.module, folder: '', summary: '', source: model.source, good, bugs: [], liveness: [] };
 }
 
+/** TLC accepts other encodings in comments. */
+function textOf(bytes: Buffer): string {
+  try {
+    return decodeText(bytes);
+  } catch {
+    return bytes.toString('utf8');
+  }
+}
+
 function read(path: string, what: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    return textOf(readFileSync(path));
   } catch (error) {
     throw new UsageError(`'${path}' cannot be read as ${what}: ${(error as Error).message}`);
   }
@@ -39,9 +50,9 @@ function read(path: string, what: string): string {
 
 /** The modules in this folder that the source extends or instantiates, directly or through others. The rest belongs to TLC. */
 function usedBy(source: string, folder: string, known: Set<string>): readonly { readonly module: string; readonly source: string }[] {
-  const text = source.replaceAll(/\(\*[\s\S]*?\*\)|\\\*.*$/gm, ' ');
+  const text = codeOf(source);
   const names = [
-    ...(/^\s*EXTENDS\s+(\w+(?:\s*,\s*\w+)*)/m.exec(text)?.[1] ?? '').split(/[\s,]+/),
+    ...(/\bEXTENDS\s+(\w+(?:\s*,\s*\w+)*)/.exec(text)?.[1] ?? '').split(/[\s,]+/),
     ...[...text.matchAll(/\bINSTANCE\s+(\w+)/g)].map(([, name = '']) => name),
   ];
   return names.flatMap((module) => {

@@ -28,6 +28,8 @@ export interface Spec {
   readonly bugs: readonly SpecConfig[];
   /** Configurations with temporal properties that must hold. */
   readonly liveness: readonly SpecConfig[];
+  /** The configuration with which TLC follows runs with their real values. Its state space is infinite. */
+  readonly runs?: SpecConfig | undefined;
 }
 
 /**
@@ -71,7 +73,8 @@ function readSpec(path: string, folder: string, withVariants: boolean): Spec | u
   }
   const good = configs.find(({ variant }) => variant === '');
   if (good === undefined) throw new UsageError(`specs/${folder} has no ${module}.cfg; add this configuration, whose invariants must hold`);
-  const variants = configs.filter((config) => config !== good);
+  const runs = configs.find(({ variant }) => variant === 'Runs');
+  const variants = configs.filter((config) => config !== good && config !== runs);
   const liveness = variants.filter(({ parsed }) => parsed.properties.length > 0);
   const bugs = variants.filter((config) => !liveness.includes(config));
   for (const { model, parsed } of bugs) {
@@ -80,7 +83,7 @@ function readSpec(path: string, folder: string, withVariants: boolean): Spec | u
         `specs/${folder}/${model.configName} does not name the invariant that it violates; add the line '\\* expects: <Invariant>'`,
       );
   }
-  return { module, folder, summary: summaryOf(source), source, good, bugs, liveness };
+  return { module, folder, summary: summaryOf(source), source, good, bugs, liveness, runs };
 }
 
 /** The first sentence of the header, which has one comment for each line. */

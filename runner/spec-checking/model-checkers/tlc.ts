@@ -18,7 +18,7 @@ import { fallbacksOf, type LibraryEntry } from './tla-library.js';
 import { admit } from './tla/admit.js';
 import { TlaSyntaxError } from './tla/tokens.js';
 import { TlaValueError } from './tla-value.js';
-import { parseConfig } from './tla-config.js';
+import { bareConfig, parseConfig } from './tla-config.js';
 import { loopOf, messageOf, oneLine, parseFailure, parseOutput, parseState, TLC_CODE, type TlcOutput, traceOf } from './tlc-output.js';
 import type { TlaState, ActionCall, Model } from '../../../src/core/tla.js';
 
@@ -60,6 +60,21 @@ export async function findTlc({ jar, environment = process.env, library = [] }: 
   return { jar: absolute(path), java, ...(library.length === 0 ? {} : { library }) };
 }
 
+/** What the machine lacks for TLC, with the remedy. Undefined if it lacks nothing. */
+export async function whyNoTlc(): Promise<string | undefined> {
+  try {
+    const place = await findTlc();
+    await new Promise<void>((resolve, reject) => {
+      const java = spawn(place.java, ['-version'], { stdio: 'ignore' });
+      java.on('error', (error) => reject(startError(place, error))).on('close', () => resolve());
+    });
+    return undefined;
+  } catch (error) {
+    if (error instanceof ModelCheckError) return error.message;
+    throw error;
+  }
+}
+
 const ENTRY = 'tlc2/TLC.class';
 const JAR_BYTES_MAX = 100_000_000;
 
@@ -88,6 +103,10 @@ export async function tlcVersion(place: TlcPlace, options: CheckOptions = {}): P
   const version = messageOf(output, TLC_CODE.version)?.text ?? '';
   return /Version (\S+)/.exec(version)?.[1] ?? oneLine(version);
 }
+
+/** Runs TLC once, for a caller that reads its output. Rejects with ModelCheckError if it does not start, or reaches a bound. */
+export const tlcOutput = (place: TlcPlace, model: Model, options: CheckOptions): Promise<TlcOutput> =>
+  inFolder((folder) => run(place, folder, model, options, []));
 
 /** TLC at this place. */
 export function tlcChecker(place: TlcPlace): ModelChecker {
@@ -277,7 +296,7 @@ async function runOnce(
   signal?.throwIfAborted();
   for (const { module, source } of [...(model.others ?? []), model]) await writeFile(join(folder, `${module}.tla`), source);
   // The first releases of 2.15 do not know CHECK_DEADLOCK. All releases know the flag.
-  await writeFile(join(folder, `${model.module}.cfg`), model.config.replace(DEADLOCK, '').replace(ALIAS, ''));
+  await writeFile(join(folder, `${model.module}.cfg`), bareConfig(model.config, model.configName).replace(DEADLOCK, '').replace(ALIAS, ''));
   const deadlock = parseConfig(model.config, model.configName).checkDeadlock ? [] : ['-deadlock'];
   const { library = [] } = place;
   const paths = (isJar: boolean): readonly string[] => library.filter((entry) => entry.isJar === isJar).map(({ path }) => path);
@@ -293,6 +312,7 @@ async function runOnce(
         '-XX:-UsePerfData',
       ],
       `-Xmx${bounds.megabytes}m`,
+      '-Dfile.encoding=UTF-8',
       // TLC unpacks its standard modules there and does not delete them.
       `-Djava.io.tmpdir=${folder}`,
       ...(paths(false).length === 0 ? [] : [`-DTLA-Library=${paths(false).join(delimiter)}`]),
@@ -366,7 +386,7 @@ function noTlc({ jar, java }: TlcPlace, text: string): ModelCheckError {
 }
 
 /** Converts the error messages of TLC. */
-function errorOf(output: TlcOutput, model: Model): ModelCheckError {
+export function errorOf(output: TlcOutput, model: Model): ModelCheckError {
   const all = output.messages.filter(({ isError }) => isError);
   // This message only says that there was an exception. Another one says which.
   const specific = all.filter(({ code }) => code !== TLC_CODE.unexpected);

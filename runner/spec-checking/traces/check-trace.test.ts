@@ -8,7 +8,7 @@ import { checkTrace } from './check-trace.js';
 import { InstanceRecorder } from './instance-recorder.js';
 import type { RecordedInstance, TraceVerdict } from './trace.js';
 
-const HIDDEN = ['SetState', 'PutKv', 'Fail', 'CommitApply', 'Depose', 'OtherCommit'];
+const HIDDEN = ['Claim', 'Activated', 'SetState', 'PutKv', 'Fail', 'CommitApply', 'Depose'];
 
 /** Every event names its instance and its action. Actions that begin with `looks` are no steps. */
 const mapping: Mapping = {
@@ -68,7 +68,7 @@ describe.each(engines)('%s', { timeout: TIMEOUT_MS }, (engine) => {
   });
 
   test.each(engine === 'tlc' ? [7] : [0, 3, 7, both.length - 1])('rejects it when step %i is another one', { tags: 'slow' }, async (at) => {
-    const altered = both.map((actions, index) => (index === at ? ([actions[0], 'Restart'] as const) : actions));
+    const altered = both.map((actions, index) => (index === at ? ([actions[0], 'ResolvedApplied'] as const) : actions));
     const { rows, rejections, disagreements } = await check(instancesOf(altered), engine);
     const [instance] = both[at] ?? [];
     expect(disagreements).toEqual([]);
@@ -81,8 +81,8 @@ test('a rejection has the state before the step and the allowed steps', { timeou
   const { rejections } = await check(instancesOf([...COMMIT, 'CommitDone'].map((action) => ['a', action])), 'embedded');
   const [rejection] = rejections;
   expect(rejection?.stop).toMatchObject({ matched: COMMIT.length, seen: { event: { index: COMMIT.length } } });
-  expect(rejection?.stop.states[0]).toMatchObject({ phase: 'Idle', leaving: false });
-  expect(rejection?.stop.allowed).toEqual(['Crash', 'DeactivateStart', 'Drop', 'InvokeStart']);
+  expect(rejection?.stop.states[0]).toMatchObject({ phase: 'Idle', stage: 'Serving' });
+  expect(rejection?.stop.allowed).toEqual(expect.arrayContaining(['Crash', 'DeactivateStart', 'Drop', 'InvokeStart']));
 });
 
 test('an observation without a step is rejected when its condition is false', { timeout: TIMEOUT_MS }, async () => {

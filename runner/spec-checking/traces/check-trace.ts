@@ -92,7 +92,7 @@ export function traceModulesOf(
   const modules = grouped(followed).map((group, at): TracedModule => {
     const isRejected = group.some(({ execution }) => execution === undefined);
     // The search for an execution of a rejected instance must prove that the steps alone allow none.
-    const options = { good: spec.good, graph, formulas, hidden: mapping.hidden, invariants: isRejected ? [] : invariants };
+    const options = { good: spec.good, graph, formulas, mapping, invariants: isRejected ? [] : invariants };
     const write = (some: readonly TracedInstance[]): TraceModule => traceModule(some, { ...options, suffix: String(at + 1) });
     return {
       model: write(group),

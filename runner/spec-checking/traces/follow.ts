@@ -1,5 +1,6 @@
 /** Follows one recorded instance through the state graph. Finds an execution, or the first observation that is not allowed. */
-import type { Observation } from '../../../src/core/mapping.js';
+import type { LoggedStep, Observation } from '../../../src/core/mapping.js';
+import { graphStepsOf } from '../conformance/graph-steps.js';
 import type { CandidateStates, Tracker } from '../conformance/tracker.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
 import type { RecordedInstance, Stop } from './trace.js';
@@ -30,7 +31,8 @@ export function follow(instance: RecordedInstance, tracker: Tracker): Followed {
 }
 
 /** One of the possible executions. It is built from its end, because every candidate was reached from an earlier one. */
-function executionOf(instance: RecordedInstance, candidateSteps: readonly CandidateStates[], { graph, mapping }: Tracker): Execution {
+function executionOf(instance: RecordedInstance, candidateSteps: readonly CandidateStates[], tracker: Tracker): Execution {
+  const { graph, mapping } = tracker;
   const hidden = Uint8Array.from(graph.actions, ({ name }) => (mapping.hidden.includes(name) ? 1 : 0));
   const execution: (readonly number[])[] = [];
   let target = candidateSteps.at(-1)?.states[0] ?? 0;
@@ -38,7 +40,7 @@ function executionOf(instance: RecordedInstance, candidateSteps: readonly Candid
     const observation = instance.seen[at]?.observation;
     const from = candidateSteps[at]?.states;
     if (observation === undefined || from === undefined) break;
-    const path = pathTo(target, from, observation, graph, hidden);
+    const path = pathTo(target, from, observation, tracker, hidden);
     execution.unshift(path.actions);
     target = path.source;
   }
@@ -49,15 +51,16 @@ function executionOf(instance: RecordedInstance, candidateSteps: readonly Candid
 function pathTo(
   target: number,
   from: Uint32Array,
-  observation: Observation,
-  graph: StateGraph,
+  observation: Observation<LoggedStep>,
+  { graph, mapping }: Tracker,
   hidden: Uint8Array,
 ): { readonly source: number; readonly actions: readonly number[] } {
-  const actions = observation.steps.map(({ action, args }) => graph.actionIdOf(action, args)).filter((id) => id !== undefined);
+  const { actions: named, allows, still } = graphStepsOf(observation, graph, mapping);
+  const actions = named.filter((action) => allows?.(action, target) !== false);
   /** The step that reached each state; -1 for the first states. */
   const cameBy = new Map<number, number>([...from].map((state) => [state, -1]));
   for (const state of cameBy.keys()) {
-    const isStill = state === target && observation.still?.(graph.state(state)) === true;
+    const isStill = state === target && still?.(graph.state(state)) === true;
     if (isStill || actions.some((action) => graph.stepsOf(state, action).some((step) => graph.targetOf(step) === target))) {
       return backFrom(state, cameBy, graph);
     }

@@ -39,9 +39,14 @@ export class StateFormulas {
     this.#graph = graph;
   }
 
-  /** The formula in one line. */
-  of(predicate: (state: SpecState) => boolean): string {
-    const truths = Uint8Array.from(this.#graph.states, (state) => (predicate(state) ? 1 : 0));
+  /** The formula in one line. With a prime, it concerns the next state. */
+  of(predicate: (state: SpecState, id: number) => boolean, prime: '' | "'" = ''): string {
+    const formula = this.#formulaOf(Uint8Array.from(this.#graph.states, (state, id) => (predicate(state, id) ? 1 : 0)));
+    const [variables = {}] = this.#graph.states;
+    return formula.replaceAll(/"(?:[^"\\]|\\.)*"|\w+\b(?! \|->)/g, (word) => (Object.hasOwn(variables, word) ? word + prime : word));
+  }
+
+  #formulaOf(truths: Uint8Array): string {
     if (!truths.includes(1)) return 'FALSE';
     if (!truths.includes(0)) return 'TRUE';
     const columns = this.#deciding(truths);

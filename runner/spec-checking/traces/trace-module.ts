@@ -1,5 +1,5 @@
 /**
- * Writes recorded instances as a TLA+ module: the spec with a trace at its end. After the last observation of an instance, the next
+ * Writes the path of recorded instances through a state graph as a TLA+ module that extends the spec. After the last observation of an instance, the next
  * instance begins in an initial state.
  *
  * The model checker checks the invariant `TraceIncomplete`. A violation means that some behaviour of the spec matches the whole trace. An
@@ -10,12 +10,14 @@
  *
  * On a known execution, the checker also evaluates the invariants of the spec. A search can be limited to states that satisfy them.
  */
-import type { Step } from '../../../src/core/mapping.js';
+import type { LoggedStep, Mapping, Observation } from '../../../src/core/mapping.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import type { SpecConfig } from '../model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
 import { initAndNext } from '../model-checkers/labelled-model.js';
-import { type Outline, outlineOf } from '../model-checkers/tla/outline.js';
+import { joinedModel } from '../model-checkers/joined-model.js';
+import { graphStepsOf } from '../conformance/graph-steps.js';
+import { outlineOf } from '../model-checkers/tla/outline.js';
 import { formatValue } from '../model-checkers/tla-value.js';
 import type { Execution } from './follow.js';
 import type { StateFormulas } from './state-formula.js';
@@ -36,7 +38,7 @@ export interface TraceModuleOptions {
   readonly good: SpecConfig;
   readonly graph: StateGraph;
   readonly formulas: StateFormulas;
-  readonly hidden: readonly string[];
+  readonly mapping: Mapping;
   /** Evaluated on a known execution. A search matches only an execution on which they hold. */
   readonly invariants: readonly string[];
   /** Distinguishes the modules of one run. */
@@ -67,7 +69,7 @@ class StepNumbers {
 
   definitions(own: OwnName): string[] {
     return [...this.#numbers].flatMap(([step, { number, lines }]) => [
-      `\\* ${commentText(step)}`,
+      `\\* ${commentText(step.split('\0')[0] ?? '')}`,
       `${own(`Trace${number}`)} ==`,
       ...lines,
       '',
@@ -81,7 +83,7 @@ class StepNumbers {
 
 /** Throws ModelCheckError when no instance has an observation, because nothing would be checked. */
 export function traceModule(instances: readonly TracedInstance[], options: TraceModuleOptions): TraceModule {
-  const { good, graph, formulas, hidden, invariants, suffix } = options;
+  const { good, graph, mapping, invariants, suffix } = options;
   const { module, source, configName } = good.model;
   const name = `${module}Trace${suffix}`;
   const outline = outlineOf(source);
@@ -102,22 +104,22 @@ export function traceModule(instances: readonly TracedInstance[], options: Trace
         const { label = '' } = graph.actions[action] ?? {};
         numbers.push(stepNumbers.number(`hidden: ${label}`, () => [`    ${label}`]));
       }
-      const { key, steps, still } = observation;
-      const cases = (): readonly string[] => [
-        ...steps.map((step) => `    \\/ ${stepText(step)}`),
-        ...(still === undefined ? [] : [`    \\/ (${formulas.of(still)}) /\\ UNCHANGED ${own('specVars')}`]),
-      ];
+      const cases = (): readonly string[] => casesOf(observation, options, own('specVars'));
+      // Only in Kelpie's mappings does a key stand for one observation.
+      const key = mapping.model === undefined ? observation.key : `${observation.key}\0${cases().join()}`;
       numbers.push(stepNumbers.number(key, cases));
     }
     rows.push(`    \\* ${commentText(instance.name)}`, `    ${numbers.join(', ')}`);
   }
   if (places.length === 0) throw new ModelCheckError('config', `no instance of ${module} has an observation, so there is nothing to check`);
   const isSearched = instances.some(({ execution }) => execution === undefined);
-  const search = graph.actions.filter((action) => hidden.includes(action.name)).map(({ label }) => `    \\/ ${label}`);
+  const search = graph.actions.filter((action) => mapping.hidden.includes(action.name)).map(({ label }) => `    \\/ ${label}`);
   const required = isSearched ? invariants : [];
   const text = [
-    specText(good.model, name, outline, own),
-    SEPARATOR,
+    `---- MODULE ${name} ----`,
+    `EXTENDS ${module}, Naturals`,
+    `VARIABLES ${traceAt}, ${traceNext}`,
+    `\\* ${traceAt} is the number of matched steps of the trace. ${traceNext} is its next step, or 0 after its end.`,
     '\\* The observations of a run, as a trace of the spec above. Each number is one of the steps below; 0 begins the next instance.',
     `${own('specVars')} == <<${variables.join(', ')}>>`,
     '',
@@ -154,11 +156,13 @@ export function traceModule(instances: readonly TracedInstance[], options: Trace
     '',
     '\\* Violated by a behaviour that matches the whole trace: only then does the run follow the spec.',
     `${TRACE_INCOMPLETE} == ${[`${traceAt} < ${length}`, ...required.map((invariant) => `~${invariant}`)].join(' \\/ ')}`,
-    source.slice(outline.end),
+    '====',
   ].join('\n');
+  // The embedded engine reads only one module.
+  const joined = joinedModel({ module: name, source: text, configName, config: '', others: [{ module, source }] });
   return {
     module: name,
-    source: text,
+    source: joined.source,
     configName: `${configName.slice(0, -'.cfg'.length)}Trace${suffix}.cfg`,
     config: `\\* expects: ${TRACE_INCOMPLETE}\n${configText(good, [...(isSearched ? [] : invariants), TRACE_INCOMPLETE], own)}`,
     depthConfig: isSearched ? undefined : configText(good, invariants, own),
@@ -166,35 +170,25 @@ export function traceModule(instances: readonly TracedInstance[], options: Trace
   };
 }
 
-/** Modules that define `<` and `+`. */
-const ARITHMETIC: ReadonlySet<string> = new Set(['Naturals', 'Integers', 'Reals']);
-
-/** The spec without its last line, renamed, and with the arithmetic and the variables of a trace. */
-function specText({ source }: Model, name: string, { begin, end, extended, variables }: Outline, own: OwnName): string {
-  const afterExtends = extended?.to ?? begin;
-  const naturals = extended === undefined ? '\nEXTENDS Naturals' : extended.names.some((one) => ARITHMETIC.has(one)) ? '' : ', Naturals';
-  // The embedded engine accepts only one declaration of variables.
-  const declared = variables[0]?.from ?? end;
+/** The disjuncts of an observation. */
+function casesOf(
+  observation: Observation<LoggedStep>,
+  { graph, formulas, mapping }: TraceModuleOptions,
+  variables: string,
+): readonly string[] {
+  const { actions, allows, still } = graphStepsOf(observation, graph, mapping);
+  const after = (action: number): string => (allows === undefined ? '' : ` /\\ (${formulas.of((_, id) => allows(action, id), "'")})`);
   return [
-    source.slice(0, begin).replace(/\w+(?=\s*-+$)/, name),
-    source.slice(begin, afterExtends),
-    naturals,
-    source.slice(afterExtends, declared),
-    `VARIABLES\n    ${own('traceAt')},    \\* number of matched steps of the trace\n    ${own('traceNext')},  \\* next step of the trace, 0 after its end\n`,
-    source.slice(declared, end).replace(/^VARIABLES?(?:[ \t]*\n|[ \t]*)/, (keyword) => (keyword.endsWith('\n') ? '' : '    ')),
-  ].join('');
+    ...actions.map((action) => `    \\/ ${graph.actions[action]?.label}${after(action)}`),
+    ...(still === undefined ? [] : [`    \\/ (${formulas.of(still)}) /\\ UNCHANGED ${variables}`]),
+  ];
 }
-
-const SEPARATOR = '-'.repeat(77);
 
 /** Adds a comma after each row of numbers but the last. */
 function commaSeparated(rows: readonly string[]): string[] {
   const last = rows.length - 1;
   return rows.map((row, at) => (at === last || row.trimStart().startsWith('\\*') ? row : `${row},`));
 }
-
-const stepText = ({ action, args = [] }: Step): string =>
-  args.length === 0 ? action : `${action}(${args.map((arg) => formatValue(arg)).join(', ')})`;
 
 /** In one line, because a comment ends with its line. */
 const commentText = (text: string): string => text.replaceAll(/\s+/g, ' ');

@@ -8,6 +8,7 @@
 import { type Bytes, type Database, DatabaseError, databaseErrorCode as code, type Micros, type NodeId } from '../../core/ports.js';
 import type { EventDetails, Host, Incarnation, StreamLink } from '../kernel/host.js';
 import type { DatabaseVerdict } from '../../core/seams.js';
+import type { Testimony } from '../../core/witness.js';
 import { applyAtomic, stamped, versionstamp } from '../../database-client/atomic.js';
 import { equalBytes, fromBinary, toBinary } from '../../database-client/binary.js';
 import { databaseError } from '../../database-client/codes.js';
@@ -32,12 +33,15 @@ const BATCH_COMMITS_MAX = 65_536;
 export interface SimClusterOptions {
   /** Commits within this time of each other may share a version. With 0, each gets its own. */
   readonly batchMicros?: Micros;
+  /** Gives further details of an applied commit. */
+  readonly testify?: ((mutations: CommitPayload['mutations']) => Testimony) | undefined;
 }
 
 export class SimCluster {
   readonly #host: Host;
   readonly #link: StreamLink;
   readonly #batchMicros: Micros;
+  readonly #testify: SimClusterOptions['testify'];
   readonly #store = new Store();
   readonly #resolver = new Resolver();
   readonly #watches = new Map<string, Set<WatchRequest>>();
@@ -54,6 +58,7 @@ export class SimCluster {
   constructor(host: Host, link: StreamLink, options: SimClusterOptions = {}) {
     this.#host = host;
     this.#link = link;
+    this.#testify = options.testify;
     this.#batchMicros = options.batchMicros ?? 1_000;
   }
 
@@ -337,7 +342,10 @@ export class SimCluster {
 
   #emitCommit(owner: Incarnation, version: number, payload: CommitPayload): void {
     const transaction = this.#commits;
-    this.#emit(owner, { outcome: 'committed', operation: 'commit', version }, () => commitDetails(payload, transaction));
+    this.#emit(owner, { outcome: 'committed', operation: 'commit', version }, () => ({
+      ...commitDetails(payload, transaction),
+      ...this.#testify?.(payload.mutations),
+    }));
   }
 
   #emitFailure(owner: Incarnation, operation: string, number: number): void {

@@ -3,6 +3,7 @@
  * decides what happens to data that was not durable. When only a process ends, the page cache remains.
  */
 import type { Disk, Micros, Random, TraceValue } from '../../core/ports.js';
+import type { DurableFile } from '../../core/witness.js';
 import { CrashDraw } from './crash.js';
 import { PAGE_BYTES } from './pages.js';
 import { type Device, Session, type TimedOperation } from './session.js';
@@ -139,6 +140,11 @@ export class SimDisk {
     other.#device.tree = tree;
     this.#emit('swap', '', 'damaged', { with: other.#name });
     return true;
+  }
+
+  /** The files that a power loss cannot take away. */
+  durableFiles(): readonly DurableFile[] {
+    return this.#device.tree.platterFiles().map(([path, file]) => file.durable(path));
   }
 
   /** Space taken, in bytes. */

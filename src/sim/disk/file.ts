@@ -3,6 +3,7 @@
  * A sync applies whole operations to the platter. A crash applies as much of each as its fate says.
  */
 import type { Random } from '../../core/ports.js';
+import type { DurableFile } from '../../core/witness.js';
 import type { Attributes } from './attributes.js';
 import { Content, PAGE_BYTES, type Page, pageBytes, SECTOR_BYTES } from './pages.js';
 
@@ -68,6 +69,7 @@ export class SimulatedFile {
   #pending: DataOperation[] = [];
   #pendingBytes = 0;
   #sequence = 0;
+  #revision: object | undefined;
 
   constructor() {
     this.#cached = new Content();
@@ -91,6 +93,12 @@ export class SimulatedFile {
 
   get pending(): readonly DataOperation[] {
     return this.#pending;
+  }
+
+  /** What is on the platter. */
+  durable(path: string): DurableFile {
+    const platter = this.#platter;
+    return { path, revision: (this.#revision ??= {}), read: () => platter.read(0, platter.length) };
   }
 
   missingPages(offset: number, length: number): number {
@@ -195,6 +203,7 @@ export class SimulatedFile {
     bytes[at] = (bytes[at] ?? 0) ^ (1 << (bit & 7));
     const rotten: Page = { bytes, frozen: true };
     this.#platter.pages.set(page, rotten);
+    this.#revision = undefined;
     if (this.#cached.pages.has(page) && !this.#dirtyPages().has(page) && this.#cached.length >= this.#platter.length) {
       this.#cached.pages.set(page, rotten);
     }
@@ -237,6 +246,7 @@ export class SimulatedFile {
 
   /** Changes the platter, and remembers the former content of its pages. `change` returns the new length. */
   #writeBack(change: (put: (offset: number, bytes: Uint8Array) => void, cut: (length: number) => void) => number): void {
+    this.#revision = undefined;
     const platter = this.#platter;
     const old = new Map<number, Page | undefined>();
     const remember = (page: number): void => {

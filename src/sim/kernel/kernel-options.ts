@@ -1,7 +1,8 @@
 /** What a kernel is given: its chance, strategy and limits, and who watches it. Also how its loop ends. */
 import type { Micros, NodeId, Random } from '../../core/ports.js';
 import type { Limits, Strategy } from '../../core/run.js';
-import type { HashVersion, TraceListener } from '../../core/trace.js';
+import type { HashVersion, TraceEvent, TraceListener } from '../../core/trace.js';
+import type { Testimony } from '../../core/witness.js';
 import type { Explorer } from './explorer.js';
 import type { Process } from './process.js';
 
@@ -19,6 +20,8 @@ export interface KernelOptions {
   readonly listeners?: readonly TraceListener[];
   /** Called with every event of the trace, packets included. When absent, nothing is recorded and only the hash costs time. */
   readonly recorder?: TraceListener;
+  /** Gives further details of an event. With it, events have their details even without a recorder. */
+  readonly testify?: ((event: TraceEvent) => Testimony) | undefined;
   /** Keeps `decisions` empty, which otherwise grows with the run. */
   readonly forgetsDecisions?: boolean;
   /** Replaces the strategy in a search through all schedules. */

@@ -53,6 +53,7 @@ export class Kernel implements Host {
   readonly #hash: RollingHash;
   readonly #listeners: readonly TraceListener[];
   readonly #recorder: TraceListener | undefined;
+  readonly #testify: KernelOptions['testify'];
   readonly #quantum: Micros;
   readonly #eventsMax: number;
   readonly #queueMax: number;
@@ -78,6 +79,7 @@ export class Kernel implements Host {
     this.#hash = new RollingHash(options.hashVersion);
     this.#listeners = options.listeners ?? [];
     this.#recorder = options.recorder;
+    this.#testify = options.testify;
     this.#quantum = options.quantumMicros;
     this.#eventsMax = options.limits.events;
     this.#queueMax = options.limits.queueLength;
@@ -167,10 +169,10 @@ export class Kernel implements Host {
     if (this.#explorer !== undefined) this.#explorer.emitted(body, this.#now);
     if (this.#listeners.length === 0 && this.#recorder === undefined) return;
     const own = this.#eventOf(index, owner, cause, body);
+    const isDetailed = text !== undefined || this.#recorder !== undefined || this.#testify !== undefined;
+    const more = isDetailed ? (this.#testify?.(own) ?? details?.()) : undefined;
     const event =
-      text === undefined && (details === undefined || this.#recorder === undefined)
-        ? own
-        : { ...own, ...(text === undefined ? {} : { text }), ...(details === undefined ? {} : { details: details() }) };
+      text === undefined && more === undefined ? own : { ...own, ...(text === undefined ? {} : { text }), ...(more && { details: more }) };
     if (text !== undefined && this.#recorder !== undefined) this.#lastPrinted.set(event.node, event);
     this.#recorder?.(event);
     for (const listener of this.#listeners) listener(event);

@@ -7,6 +7,7 @@ import type { Asked, Case, Caveat, Run, Verdict } from '../../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../../core/trace.js';
 import { Audit } from '../audit/audit.js';
 import { SimCalendar } from './calendar.js';
+import { witnessesOf } from '../trace/witnesses.js';
 import { SimCluster } from '../database/cluster.js';
 import { correctCauses } from '../trace/causes.js';
 import { spreadOf } from '../hosts/clock.js';
@@ -114,7 +115,9 @@ export class Simulation<Parts> {
     this.#recording = options.record === true ? new Recording() : undefined;
     const recorders: TraceListener[] = options.record === true ? [(event) => this.#recording?.trace.push(event)] : [];
     if (options.recorder !== undefined) recorders.push(options.recorder);
+    const witnesses = witnessesOf(options.witnesses, (node) => this.#machines.get(node)?.disk.durableFiles() ?? []);
     this.#kernel = new Kernel({
+      testify: witnesses?.emitted,
       random,
       strategy: run.strategy,
       ...(isRedrawn === undefined ? {} : { isRedrawn }),
@@ -139,7 +142,7 @@ export class Simulation<Parts> {
     // V8 allocates a function literal that is assigned to a property among the old objects, where it would keep the run alive.
     const onBind = (node: string): void => this.#hosts.changed(node);
     this.#network.udp.onBind = onBind;
-    this.#cluster = new SimCluster(this.#kernel, this.#network);
+    this.#cluster = new SimCluster(this.#kernel, this.#network, { testify: witnesses?.committed });
     this.#services = new SimServices(this.#kernel, this.#network, scenario.peers ?? {});
     this.#tcp = new SimTcp({
       host: this.#kernel,

@@ -18,7 +18,12 @@ const WORDS_MAX = 5;
 /** Checkers of histories name what is wrong, and then list operations. */
 const HISTORY_FINDING = new RegExp(`^(?:${FINDING_KINDS.join('|')})(?=: )|is impossible(?= after | at the beginning)`);
 
-export function formKindOf({ verdict, violations: [first], reason = '', case: run }: Run): string {
+export function formKindOf({
+  verdict,
+  violations: [first],
+  reason = '',
+  case: run,
+}: Pick<Run, 'verdict' | 'violations' | 'reason' | 'case'>): string {
   const place = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
   const message = masked(first?.seen ?? reason, () => '0');
   const hosts = hostsOf(run);

@@ -1,0 +1,69 @@
+/**
+ * Contract of this directory: TLC follows the steps of runs through an unchanged spec, without its state graph. `step-recorder.ts` collects
+ * the steps of a run. `follow-module.ts` writes those of many runs into a module that extends the spec. `follow-all.ts` starts TLC, and
+ * `explain.ts` has it name the reason for a rejection.
+ */
+import type { LoggedStep } from '../../../src/core/mapping.js';
+
+/** What a run shows of one instance, as little data that is quick to send to another thread. */
+export interface StepList {
+  readonly instance: string;
+  /** One line for each step: the JSON of its alternatives, see `lineOf`. */
+  readonly lines: string;
+}
+
+/** The instances of one spec in one run. */
+export interface SpecSteps {
+  readonly module: string;
+  readonly instances: readonly StepList[];
+  /** See `ValueSteps.name`. */
+  readonly names: readonly string[];
+  /** The steps that name an action, and all steps. */
+  readonly actions: number;
+  readonly steps: number;
+}
+
+/** Why the spec does not allow a step. */
+export interface Reason {
+  /** Completes "the step is not allowed, because ...". */
+  readonly why: string;
+  /** A candidate state before the step, as TLC prints it. */
+  readonly state?: string;
+  /** The invariant or property, if one is violated. */
+  readonly violated?: string;
+}
+
+export type Outcome =
+  | { readonly kind: 'accepted' }
+  /** `at` counts the steps before the rejected one. It is -1 if there is no first state. */
+  | { readonly kind: 'rejected'; readonly at: number; readonly reason?: Reason }
+  | { readonly kind: 'undecided'; readonly why: string };
+
+/** JSON has neither sets nor maps. */
+function plain(_key: string, value: unknown): unknown {
+  if (value instanceof Set) return { $set: [...value] };
+  return value instanceof Map ? { $fn: [...value] } : value;
+}
+
+export const lineOf = (steps: readonly LoggedStep[]): string =>
+  JSON.stringify(
+    steps.map(({ action, args, state }) => ({ action, args, state })),
+    plain,
+  );
+
+export const stepsOf = (line: string): readonly LoggedStep[] => JSON.parse(line) as readonly LoggedStep[];
+
+/** `Grant("ann")`, or `Earn with {"cash":1}`. */
+export const stepText = (steps: readonly LoggedStep[]): string =>
+  steps
+    .map(({ action = 'a step', args = [], state }) => {
+      const call = args.length === 0 ? action : `${action}(${args.map(valueText).join(', ')})`;
+      return state === undefined ? call : `${call} with ${valueText(state)}`;
+    })
+    .join(' or ');
+
+export const valueText = (value: unknown): string =>
+  JSON.stringify(value, (key, part: unknown) => {
+    const json = plain(key, part);
+    return typeof json === 'object' && json !== null && '$set' in json ? json.$set : json;
+  });

@@ -1,0 +1,155 @@
+/** TLC follows logged steps through unchanged specs. The cases of one spec share a start of TLC. */
+// @module-tag slow
+import { describe, expect, test } from 'vitest';
+import { randomOf } from '../../../src/sim/random.js';
+import { tlcPlace } from '../../fixtures/installed-tlc.js';
+import { lineOf } from './follow.js';
+import { followedOf, judgeAll } from './judge.js';
+
+function mappingOf(source, config, { hidden = [], others = [] } = {}) {
+  const module = /MODULE (\w+)/.exec(source)[1];
+  return { module, hidden, written: { module, source, config, configName: `${module}.cfg`, others } };
+}
+
+/** `accepted`, or the result with its reason, for each list of steps. */
+async function judged(mapping, runs, explains = true) {
+  const steps = runs.map((run) => {
+    const lines = run.map((step) => lineOf([step])).join('\n');
+    return [{ module: mapping.module, instances: [{ instance: 'it', lines }], names: [], actions: run.length, steps: run.length }];
+  });
+  const judgements = await judgeAll(steps, [mapping], { explains });
+  return judgements.map(([one]) => [followedOf(one).result, followedOf(one).reason].filter(Boolean).join(': '));
+}
+
+async function expectAll(mapping, cases) {
+  const results = await judged(
+    mapping,
+    cases.map(([steps]) => steps),
+  );
+  expect(results).toEqual(cases.map(([, text]) => (text === 'accepted' ? text : expect.stringContaining(text))));
+}
+
+const BANK = String.raw`---- MODULE Bank ----
+EXTENDS Integers, Sequences
+CONSTANT Owners
+VARIABLES cash, log, frozen
+vars == <<cash, log, frozen>>
+Init == cash = [o \in Owners |-> 0] /\ log = <<>> /\ frozen = {}
+Pay(o, amount) == /\ o \notin frozen
+                  /\ amount # 0
+                  /\ cash' = [cash EXCEPT ![o] = @ + amount]
+                  /\ log' = Append(log, [owner |-> o, amount |-> amount])
+                  /\ UNCHANGED frozen
+Freeze(o) == frozen' = frozen \cup {o} /\ UNCHANGED <<cash, log>>
+Thaw(o) == frozen' = frozen \ {o} /\ UNCHANGED <<cash, log>>
+Note(text) == log' = Append(log, [note |-> text]) /\ UNCHANGED <<cash, frozen>>
+Next == \/ \E o \in Owners : Freeze(o) \/ Thaw(o) \/ \E amount \in -5..5 : Pay(o, amount)
+        \/ \E text \in {"a \"b\" $c", "é"} : Note(text)
+Spec == Init /\ [][Next]_vars /\ WF_vars(Next)
+Covered == \A o \in Owners : cash[o] >= 0
+StaysFrozen == [][frozen \subseteq frozen']_vars
+====`;
+
+const pay = (...args) => ({ action: 'Pay', args });
+
+describe.skipIf(tlcPlace === undefined)('TLC', () => {
+  test('accepts the steps of a spec without a bound, and gives each rejection its own reason', () =>
+    expectAll(mappingOf(BANK, 'SPECIFICATION Spec\nCONSTANT Owners = {ann, ben}\nINVARIANT Covered\nPROPERTY StaysFrozen'), [
+      [Array.from({ length: 300 }, () => pay('ann', 5)), 'accepted'],
+      [[{ ...pay('ann', 2), state: { cash: { ann: 2 }, log: [{ amount: 2 }], frozen: [] } }], 'accepted'],
+      [[pay('ann'), { state: { cash: { ann: 3, ben: 0 } } }], 'accepted'],
+      [[{ action: 'Freeze' }, { action: 'Freeze', state: { frozen: ['ben', 'ann'] } }], 'accepted'],
+      [[{ action: 'Note', args: ['a "b" $c'], state: { log: [{ note: 'a "b" $c' }] } }], 'accepted'],
+      [[{ action: 'Freeze', args: ['ann'] }, pay('ann', 1)], String.raw`because o \notin frozen is false (Bank.tla:7); it is step 2 of it`],
+      [[pay('ann', 0)], 'because amount # 0 is false (Bank.tla:8)'],
+      [[pay('ann', 6)], 'because Next has no such step'],
+      [[pay('cy')], 'because Next offers Pay no such arguments'],
+      [[{ ...pay('ann', 2), state: { cash: { ann: 3 } } }], 'because it has cash = {"ann":3}, and the spec cash = (ann :> 2 @@ ben :> 0)'],
+      [[{ action: 'Note', args: ['é'], state: { log: [{ note: 'é' }] } }], 'accepted'],
+      [[{ action: 'Note', args: ['日本'] }], 'because Next has no such step'],
+      [[{ ...pay('ann', 2), state: { log: [] } }], 'because it has log = []'],
+      [[{ action: 'Freeze', args: ['ann'], state: { frozen: ['ann', 'ben'] } }], 'because it has frozen = ["ann","ben"]'],
+      [[pay('ann', 1), pay('ann', -2)], 'because it violates Covered (Bank.tla:18)'],
+      [
+        [
+          { action: 'Freeze', args: ['ann'] },
+          { action: 'Thaw', args: ['ann'] },
+        ],
+        'because it violates StaysFrozen',
+      ],
+      [[pay('ann', 'much')], 'because TLC cannot evaluate it'],
+    ]));
+
+  test('follows the actions of an instance', () => {
+    const counter = "---- MODULE Counter ----\nEXTENDS Naturals\nVARIABLE n\nInit == n = 0\nAdd(k) == k > 0 /\\ n' = n + k\n====";
+    const source = String.raw`---- MODULE Two ----
+EXTENDS Naturals
+VARIABLES a, b
+A == INSTANCE Counter WITH n <- a
+B == INSTANCE Counter WITH n <- b
+Init == A!Init /\ B!Init
+Next == \E k \in 0..2 : (A!Add(k) /\ UNCHANGED b) \/ (B!Add(k) /\ UNCHANGED a)
+====`;
+    return expectAll(mappingOf(source, 'INIT Init\nNEXT Next', { others: [{ module: 'Counter', source: counter }] }), [
+      [[{ action: 'A!Add', args: [2], state: { a: 2, b: 0 } }], 'accepted'],
+      [[{ action: 'B!Add', args: [2], state: { a: 2 } }], 'because it has a = 2, and the spec a = 0'],
+      [[{ action: 'A!Add', args: [0] }], 'because A!Add is not enabled'],
+    ]);
+  });
+
+  test('leaves a search undecided that reaches its bound of hidden steps or of states', { tags: 'full' }, async () => {
+    const source = String.raw`---- MODULE Clock ----
+EXTENDS Naturals
+VARIABLE time
+Init == time = 0
+Tick == time' = time + 1
+Read(t) == t = time /\ UNCHANGED time
+Next == Tick \/ \E t \in 0..100 : Read(t)
+====`;
+    const read = (time) => ({ action: 'Read', args: [time] });
+    await expectAll(mappingOf(source, 'INIT Init\nNEXT Next', { hidden: ['Tick'] }), [
+      [[read(1), read(40)], 'accepted'],
+      [[read(70)], 'undecided: TLC found no execution with up to 64 hidden steps in a row'],
+    ]);
+    await expectAll(mappingOf(source.replace('Init == time = 0', 'Init == time \\in 1..120000'), 'INIT Init\nNEXT Next'), [
+      [[read(0)], 'undecided: TLC has reached its bound of 100000 states'],
+    ]);
+  });
+
+  test('agrees with brute force on random steps with hidden actions and partial states', async () => {
+    const source = String.raw`---- MODULE Jugs ----
+EXTENDS Naturals
+VARIABLES a, b
+Init == a \in 0..1 /\ b = 0
+Fill(k) == a + k <= 3 /\ a' = a + k /\ UNCHANGED b
+Pour == a > 0 /\ b < 3 /\ a' = a - 1 /\ b' = b + 1
+Empty == b > 1 /\ b' = 0 /\ UNCHANGED a
+Next == Pour \/ Empty \/ \E k \in 1..2 : Fill(k)
+====`;
+    const pour = ({ a, b }) => (a > 0 && b < 3 ? [{ a: a - 1, b: b + 1 }] : []);
+    const after = ({ a, b }, { action, args }) => {
+      if (action === 'Empty') return b > 1 ? [{ a, b: 0 }] : [];
+      return [1, 2].filter((k) => (args[0] ?? k) === k && a + k <= 3).map((k) => ({ a: a + k, b }));
+    };
+    const closure = (states) => (states.length === 0 ? [] : [...states, ...closure(states.flatMap(pour))]);
+    const fits = (state, logged = {}) => Object.entries(logged).every(([name, value]) => state[name] === value);
+    const firstRejected = (steps) => {
+      let states = [0, 1].map((a) => ({ a, b: 0 }));
+      return steps.findIndex((step) => {
+        const next = closure(states).flatMap((state) => after(state, step));
+        states = [...new Map(next.filter((state) => fits(state, step.state)).map((state) => [JSON.stringify(state), state])).values()];
+        return states.length === 0;
+      });
+    };
+    const random = randomOf(1);
+    const step = () => ({
+      ...random.pick([{ action: 'Empty', args: [] }, ...[[], [1], [2]].map((args) => ({ action: 'Fill', args }))]),
+      ...(random.int(3) === 0 && { state: { [random.pick(['a', 'b'])]: random.int(4) } }),
+    });
+    const runs = Array.from({ length: 300 }, () => Array.from({ length: 1 + random.int(6) }, step));
+    const results = await judged(mappingOf(source, 'INIT Init\nNEXT Next', { hidden: ['Pour'] }), runs, false);
+    const expected = runs.map(firstRejected);
+    expect(results.map((text) => (text === 'accepted' ? -1 : Number(/it is step (\d+)/.exec(text)?.[1]) - 1))).toEqual(expected);
+    expect(new Set(expected).size).toBeGreaterThan(5);
+  });
+});

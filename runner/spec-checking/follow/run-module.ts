@@ -1,0 +1,57 @@
+/** Runs a generated module in TLC, and reads what it has printed about each instance. */
+import { ModelCheckError } from '../model-checkers/model-check-error.js';
+import { DEFAULT_BOUNDS } from '../model-checkers/model-checker.js';
+import { errorOf, tlcOutput, type TlcPlace } from '../model-checkers/tlc.js';
+import { messageOf, oneLine, TLC_CODE, type TlcOutput } from '../model-checkers/tlc-output.js';
+import { type FollowModule, MARK } from './follow-module.js';
+
+export interface Tlc {
+  readonly place: TlcPlace;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface Printed {
+  /** From 0. */
+  readonly instance: number;
+  readonly what: string;
+  /** The rest of the tuple. */
+  readonly rest: string;
+}
+
+export interface ModuleResult {
+  readonly printed: readonly Printed[];
+  /** TLC has stopped, because it cannot evaluate a step of this instance. */
+  readonly error?: { readonly instance: number; readonly at: number; readonly text: string };
+}
+
+/** Beside the usual bound. A step takes less than a tenth of it. */
+const SECONDS_PER_CHARACTER = 0.000_5;
+const ERROR_LENGTH_MAX = 400;
+
+/** TLC breaks a long value into indented lines. */
+const LINE = new RegExp(String.raw`^<<\s*"${MARK}",\s*(\d+),\s*"(\w+)",?((?:.*\n )*.*)>>$`, 'gm');
+
+/** Rejects with ModelCheckError if TLC reaches a bound, or fails before the first step. */
+export async function runModule(module: FollowModule, { place, signal }: Tlc): Promise<ModuleResult> {
+  const { model, prefix } = module;
+  const seconds = DEFAULT_BOUNDS.seconds + Math.floor(model.source.length * SECONDS_PER_CHARACTER);
+  const output = await tlcOutput(place, model, { bounds: { ...DEFAULT_BOUNDS, seconds }, ...(signal && { signal }) });
+  const printed = [...output.loose.matchAll(LINE)].map(([, run, what = '', rest = '']) => ({
+    instance: Number(run) - 1,
+    what,
+    rest: oneLine(rest),
+  }));
+  if (messageOf(output, TLC_CODE.success) !== undefined) return { printed };
+  const last = output.messages.findLast(({ code }) => code === TLC_CODE.state)?.text ?? '';
+  const [run, at] = ['run', 'at'].map((name) => new RegExp(String.raw`^/\\ ${prefix}${name} = (\d+)$`, 'm').exec(last)?.[1]);
+  const failure = errorOf(output, { ...model, module: model.others?.[0]?.module ?? '' });
+  if (run === undefined || at === undefined || failure.code !== 'evaluation') throw new ModelCheckError(failure.code, failure.message);
+  const instance = Number(run) - 1;
+  return { printed, error: { instance, at: module.stepsBefore(instance, Number(at)), text: errorText(output) } };
+}
+
+/** The first message says what is wrong. The later ones list states and positions. */
+function errorText({ messages }: TlcOutput): string {
+  const text = messages.find(({ isError }) => isError)?.text ?? '';
+  return oneLine(text.replace(/^[\s\S]*?The exception was a \S+\s*:/, '')).slice(0, ERROR_LENGTH_MAX);
+}

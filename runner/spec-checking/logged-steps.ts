@@ -1,0 +1,66 @@
+/** Steps in their plain form: `{ action, args, state }`. */
+import type { Instances, LoggedStep, SpecMapping } from '../../src/core/mapping.js';
+import { type TraceEvent, WORLD_SENTENCES } from '../../src/core/trace.js';
+import { isObject } from '../../src/core/values.js';
+import { stepText } from './follow/follow.js';
+
+type Logged = LoggedStep & { readonly instance?: unknown; readonly spec?: unknown };
+
+/** Of the steps that name none. */
+const ONLY_INSTANCE = 'the run';
+
+/** The fields of a printed line of JSON, or of an event that a program has emitted. */
+function fieldsOf({ body, text = '' }: TraceEvent): Logged | undefined {
+  if (body.type !== 'log') return Object.hasOwn(WORLD_SENTENCES, body.type) ? undefined : (body as Logged);
+  if (!text.trimStart().startsWith('{')) return undefined;
+  try {
+    return JSON.parse(text) as Logged;
+  } catch {
+    // As `console.log` prints an object.
+    if (/^\s*\{\s*(?:action|state): /.test(text)) throw new RangeError('it is not JSON; print a step with JSON.stringify');
+    return undefined;
+  }
+}
+
+/** The mapping of a `LoggedSpec`. */
+export const loggedSteps = (module: string): SpecMapping => ({
+  start: (instances) => ({
+    observe(event) {
+      const fields = fieldsOf(event);
+      if (fields === undefined || (fields.action === undefined && !isObject(fields.state))) return;
+      const { action, args, state, instance = ONLY_INSTANCE, spec = module } = fields;
+      if (spec !== module) return;
+      if (args !== undefined && !Array.isArray(args)) throw new RangeError('the args of a step must be an array');
+      const steps = [{ ...(action !== undefined && { action }), ...(args && { args }), ...(state !== undefined && { state }) }];
+      instances.see(typeof instance === 'string' ? instance : JSON.stringify(instance), { key: stepText(steps), steps });
+    },
+  }),
+});
+
+/** Instances that want to know of a field `state` that is not compared. */
+export interface WatchfulInstances extends Instances {
+  foreignState?(why: string): void;
+}
+
+/** Before 0.8.0, a mapping could pass on a field `state` of its own. It is ours only if it has nothing but variables of the spec. */
+export function withoutForeignState(mapping: SpecMapping, variables: readonly string[]): SpecMapping {
+  const whyForeign = ({ state }: LoggedStep): string | undefined => {
+    if (state === undefined) return undefined;
+    if (!isObject(state) || Array.isArray(state)) return 'the state of a step is not an object';
+    const other = Object.keys(state).find((name) => !variables.includes(name));
+    return other === undefined ? undefined : `the state of a step has ${other}, and the variables of the spec are ${variables.join(', ')}`;
+  };
+  return {
+    ...mapping,
+    start: (instances: WatchfulInstances) =>
+      mapping.start({
+        leave: (instance, why) => instances.leave(instance, why),
+        see(instance, observation) {
+          const why = observation.steps.map(whyForeign).find((one) => one !== undefined);
+          if (why === undefined) return instances.see(instance, observation);
+          instances.foreignState?.(why);
+          instances.see(instance, { ...observation, steps: observation.steps.map(({ state: _, ...step }) => step) });
+        },
+      }),
+  };
+}

@@ -1,0 +1,106 @@
+/** Decides for each spec of a run whether its state graph checks the steps, or TLC, or both. */
+import { hasDefaultsOf, type Switches } from '../../src/core/defaults.js';
+import type { Mapping } from '../../src/core/mapping.js';
+import type { Caveat } from '../../src/core/run.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import type { LateTracker, Tracker } from './conformance/tracker.js';
+import { trackerOf, whyNoGraph } from './conformance/trackers.js';
+import { followerOf, isFollowable } from './follow/followers.js';
+import { type Follower, shapedStep } from './follow/shapes.js';
+import { cachedFinding } from './model-checkers/graph-cache.js';
+import { ModelCheckError } from './model-checkers/model-check-error.js';
+
+export interface SpecWay {
+  readonly mapping: Mapping;
+  readonly tracker: Tracker | LateTracker | undefined;
+  /** Why the graph is not enough, if it is not. */
+  readonly needsTlc?: string;
+  /** What no one checks without TLC. */
+  readonly unchecked?: Caveat;
+}
+
+/** Whether a run must satisfy the invariants and action properties of a spec with a graph. */
+export const checksProperties = (switches: Pick<Switches, 'defaults'>): boolean => hasDefaultsOf(switches, '0.8');
+
+const known = [new WeakMap<Mapping, Promise<SpecWay>>(), new WeakMap<Mapping, Promise<SpecWay>>()] as const;
+
+/** Rejects with UsageError for a module that is named twice, and for a mapping that does not fit its spec. */
+export async function waysOf(mappings: readonly Mapping[], switches: Pick<Switches, 'defaults'>): Promise<readonly SpecWay[]> {
+  const isStrict = checksProperties(switches);
+  const cache = known[isStrict ? 1 : 0];
+  const ways: SpecWay[] = [];
+  for (const mapping of mappings) {
+    if (ways.some((way) => way.mapping.module === mapping.module))
+      throw new UsageError(`a scenario has the spec ${mapping.module} twice; name it only once, in the simulation, its test or the config`);
+    const way = cache.get(mapping) ?? wayOf(mapping, isStrict);
+    cache.set(mapping, way);
+    // After an error, the next call tries again.
+    way.catch(() => cache.delete(mapping));
+    ways.push(await way);
+  }
+  return ways;
+}
+
+async function wayOf(mapping: Mapping, isStrict: boolean): Promise<SpecWay> {
+  if (mapping.written === undefined) return { mapping, tracker: await trackerOf(mapping) };
+  const follower = fittingFollower(mapping);
+  const refusal = await whyNoGraph(mapping);
+  if (refusal !== '') return { mapping, tracker: undefined, needsTlc: refusal };
+  const tracker = await trackerOf({ ...mapping, hidden: [] });
+  const inner = mapping.hidden.find((action) => tracker.graph.actions.every(({ name }) => name !== action));
+  if (inner !== undefined) return { mapping, tracker: undefined, needsTlc: `the next-state relation does not call ${inner} itself` };
+  const way = { mapping, tracker: await trackerOf(mapping) };
+  const open = await openProperty(mapping, follower);
+  if (open === undefined) return way;
+  if (isStrict || mapping.readsLog === true) return { ...way, needsTlc: `a run can violate ${open}` };
+  const text = `The spec ${mapping.module} allows steps that may violate ${open}, and runs are not checked for that. Set defaults: '0.8', or use --tlc.`;
+  return { ...way, unchecked: { id: `spec/${mapping.module}/properties`, text } };
+}
+
+function fittingFollower(mapping: Mapping): Follower {
+  const { module } = mapping;
+  try {
+    const follower = followerOf(mapping);
+    for (const action of mapping.hidden) {
+      if (!follower.spec.byName.has(action))
+        throw new RangeError(`the mapping of ${module} hides ${action}, and the module has no such action`);
+      shapedStep({ action }, follower);
+    }
+    return follower;
+  } catch (error) {
+    throw error instanceof ModelCheckError || error instanceof RangeError ? new UsageError(error.message) : error;
+  }
+}
+
+/** An invariant or property that is not known to hold in the whole graph. If all do, they hold in every run that follows it. */
+async function openProperty({ model, invariants = [] }: Mapping, { spec }: Follower): Promise<string | undefined> {
+  const [property] = [...spec.actionProperties, ...spec.initially, ...spec.invariants.filter(({ name }) => !invariants.includes(name))];
+  if (property !== undefined) return `its property ${property.name}`;
+  if (model === undefined || invariants.length === 0) return undefined;
+  const checked = { ...model, config: `${model.config}INVARIANTS ${invariants.join(' ')}\n` };
+  const violated = await cachedFinding(checked, 'violated', async () => {
+    const { embeddedChecker } = await import('./model-checkers/embedded.js');
+    try {
+      return (await embeddedChecker.check(checked, { traceless: true })).invariant ?? '';
+    } catch (error) {
+      if (error instanceof ModelCheckError && error.code !== 'engine-failed') return invariants.join(' or ');
+      throw error;
+    }
+  });
+  return violated === '' ? undefined : `its invariant ${violated}`;
+}
+
+/** Java is started once in a thread, unless it is missing. */
+let hasTlc = false;
+
+/** Rejects with UsageError, which has the remedy, if a spec needs TLC and the machine lacks it or Java. */
+export async function requireTlc(ways: readonly SpecWay[], isAsked = false): Promise<void> {
+  const way = ways.find(({ mapping, needsTlc }) => needsTlc !== undefined || (isAsked && isFollowable(mapping)));
+  if (way === undefined || hasTlc) return;
+  const { whyNoTlc } = await import('./model-checkers/tlc.js');
+  const missing = await whyNoTlc();
+  hasTlc = missing === undefined;
+  if (hasTlc) return;
+  const why = way.needsTlc === undefined ? 'the case was found with --tlc' : `its state graph is not enough (${way.needsTlc})`;
+  throw new UsageError(`runs need TLC for the spec ${way.mapping.module}, because ${why}. ${missing}`);
+}

@@ -1,0 +1,167 @@
+/** The steps of KelpieActorState with their real keys and versions. There is one instance for each grant of an actor. */
+import type { LoggedStep, ValueMapping, ValueSteps } from '../../src/core/mapping.js';
+import type { NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { compareUtf8 } from '../../src/kelpie/storage/kv.js';
+import { type BodyOf, call, getOrInsert, type Projection, projectEvents } from '../projection.js';
+import { type ActorWrite, appliedCommitOf, DAMAGED, storeWitness, UNWITNESSED } from '../store-witness.js';
+import { ACTIVATION_TYPES, ActivationNames } from './activation-names.js';
+
+const EVENT_TYPES = [...ACTIVATION_TYPES, 'database', 'kv.list'] as const;
+type Type = (typeof EVENT_TYPES)[number];
+
+const setOf = (members: Iterable<unknown>): object => ({ $set: [...members] });
+
+/** What the store has of an actor, by the writes that it has applied. */
+class Stored {
+  state: number | null = null;
+  readonly keys = new Map<string, number>();
+  version = 0;
+  /** The instance of the newest grant, and whether the placement still names it. */
+  newest: { readonly instance: string; isPlaced: boolean } | undefined;
+  isDamaged = false;
+}
+
+/** Checksums outgrow TLC's integers, so an instance numbers them as they appear. */
+class Numbers {
+  /** The keys that its invocations have written. */
+  readonly keys = new Set<string>();
+  readonly #numbers = new Map<number | null, number>([[null, 0]]);
+
+  of(checksum: number | null): number {
+    return getOrInsert(this.#numbers, checksum, () => this.#numbers.size);
+  }
+
+  pairs(entries: Iterable<readonly [string, number | null]>): object {
+    return setOf(Array.from(entries, ([key, value]) => [key, this.of(value)]));
+  }
+}
+
+class ActorStates implements Projection<Type> {
+  readonly #steps: ValueSteps;
+  readonly #names = new ActivationNames();
+  readonly #stored = new Map<string, Stored>();
+  readonly #numbers = new Map<string, Numbers>();
+  #isWitnessed = false;
+
+  constructor(steps: ValueSteps) {
+    this.#steps = steps;
+  }
+
+  observe(body: BodyOf<Type>, event: TraceEvent): void {
+    if (body.type === 'database') {
+      const commit = appliedCommitOf(event);
+      this.#isWitnessed ||= commit !== undefined;
+      for (const write of commit?.writes ?? []) this.#written(write, commit?.writer ?? '');
+      return;
+    }
+    const instance = this.#names.instanceOf(body, event.node);
+    if (instance === undefined) return;
+    if (!this.#isWitnessed) return this.#steps.leave(instance, UNWITNESSED);
+    if (this.#storedOf(body.actor).isDamaged) return this.#steps.leave(instance, DAMAGED);
+    for (const step of this.#stepsOf(body, this.#numbersOf(instance))) this.#steps.take(instance, step);
+  }
+
+  processEnded(node: NodeId): void {
+    for (const instance of this.#names.ended(node)) this.#steps.take(instance, call('Crash'));
+  }
+
+  #stepsOf(body: Exclude<BodyOf<Type>, { readonly type: 'database' }>, numbers: Numbers): readonly LoggedStep[] {
+    switch (body.type) {
+      case 'activate.start':
+        return [];
+      case 'activate.load':
+        return [call('Activate', numbers.of(body.state), body.stateVersion)];
+      case 'activate.done':
+        return [call('Activated')];
+      case 'invoke.start':
+        return [call('InvokeStart')];
+      case 'invoke.end':
+        return [call('InvokeEnd')];
+      case 'kv.read':
+        return [call('Get', body.key, numbers.of(body.value))];
+      case 'kv.list': {
+        const { begin, end, keys, limited } = body;
+        const isInRange = (key: string): boolean =>
+          end === null ? key.startsWith(begin) : compareUtf8(begin, key) <= 0 && compareUtf8(key, end) < 0;
+        // TLC cannot order strings, so the range is given as the keys that it could have.
+        const range = new Set([...this.#storedOf(body.actor).keys.keys(), ...numbers.keys].filter(isInRange));
+        return [call('List', setOf(range), setOf(keys), limited)];
+      }
+      case 'kv.write':
+        numbers.keys.add(body.key);
+        return [call('PutKv', body.key, numbers.of(body.value))];
+      case 'kv.clear':
+        return [call('ClearKv')];
+      case 'commit.start': {
+        const send = call('CommitSend', setOf(body.writes), body.stateVersion);
+        return body.state === null && !body.stateDeleted ? [send] : [call('SetState', numbers.of(body.state)), send];
+      }
+      case 'commit.done':
+        return [call('CommitDone', body.stateVersion)];
+      case 'commit.conflict':
+      case 'commit.fenced':
+        return [call('CommitFailed')];
+      case 'commit.unknown':
+        return [call('CommitUnknown')];
+      case 'commit.resolved':
+        return [call(body.applied ? 'ResolvedApplied' : 'ResolvedLost')];
+      case 'rollback':
+        return [call('Fail'), call('Rollback', numbers.of(body.state ?? null))];
+      case 'deactivate.start':
+        return [call('DeactivateStart')];
+      case 'deactivate.done':
+        return [call('DeactivateDone')];
+      case 'activate.drop':
+      case 'activate.fail':
+        return [call('Drop')];
+    }
+  }
+
+  #written(write: ActorWrite, writer: NodeId): void {
+    const { actor, lease, placement, head, state, keys = [], clearsKeys = false } = write;
+    const stored = this.#storedOf(actor);
+    stored.isDamaged ||= write.isDamaged === true;
+    const { newest } = stored;
+    if (stored.isDamaged) return newest && this.#steps.leave(newest.instance, DAMAGED);
+    const version = head === undefined ? stored.version : (head?.version ?? 0);
+    // The resolution of a commit writes the head as it is.
+    if (version !== stored.version || state !== undefined || keys.length > 0 || clearsKeys) {
+      if (state !== undefined) stored.state = state;
+      if (clearsKeys) stored.keys.clear();
+      for (const [key, value] of keys) {
+        if (value === null) stored.keys.delete(key);
+        else stored.keys.set(key, value);
+      }
+      stored.version = version;
+      const instance = head ? ActivationNames.of(actor, head.token, writer) : (newest?.instance ?? actor);
+      const numbers = this.#numbersOf(instance);
+      this.#steps.take(instance, call('CommitApply', numbers.of(stored.state), numbers.pairs(keys), clearsKeys, version));
+    }
+    if (placement === undefined) return;
+    if (newest?.isPlaced === true) {
+      newest.isPlaced = false;
+      this.#steps.take(newest.instance, call('Depose'));
+    }
+    if (placement === null) return;
+    const instance = ActivationNames.of(actor, lease?.token ?? 0, placement);
+    const numbers = this.#numbersOf(instance);
+    stored.newest = { instance, isPlaced: true };
+    this.#steps.take(instance, call('Claim', numbers.of(stored.state), numbers.pairs(stored.keys), stored.version));
+  }
+
+  #storedOf(actor: string): Stored {
+    return getOrInsert(this.#stored, actor, () => new Stored());
+  }
+
+  #numbersOf(instance: string): Numbers {
+    return getOrInsert(this.#numbers, instance, () => new Numbers());
+  }
+}
+
+export const withValues: ValueMapping<EventBody['type']> = {
+  witness: storeWitness,
+  testimony: 'actors',
+  ...projectEvents(EVENT_TYPES, (steps: ValueSteps) => new ActorStates(steps)),
+};

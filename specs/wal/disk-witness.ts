@@ -1,0 +1,78 @@
+/** At each event of a write-ahead log, reads from the simulated disk how the durable log has changed since the event before. */
+import type { NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { DurableFile, Witness } from '../../src/core/witness.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { parseSegment, type WalRecord, type WalStatus } from '../../src/kelpie/wal/segment-format.js';
+import { getOrInsert } from '../projection.js';
+
+/** An entry, with its status before and now. Null means that the disk does not have it. */
+export type LogChange = readonly [id: number, key: string, before: WalStatus | null, now: WalStatus | null];
+
+interface Entry {
+  readonly id: number;
+  readonly key: string;
+  status: WalStatus;
+}
+
+const SEGMENT = /(?:^|\/)wal\/\d+\.wal$/;
+
+/** The whole batches of a segment. */
+function recordsOf(file: DurableFile): readonly WalRecord[] {
+  try {
+    return parseSegment(file.path, file.read(), undefined, true).batches.flatMap(({ records }) => records);
+  } catch (error) {
+    // A disk that has damaged it is not judged any more.
+    if (error instanceof KelpieError) return [];
+    throw error;
+  }
+}
+
+class DurableLog {
+  #segments = new Map<object, readonly WalRecord[]>();
+  #entries = new Map<string, Entry>();
+
+  changes(files: readonly DurableFile[]): readonly LogChange[] {
+    const own = files.filter(({ path }) => SEGMENT.test(path)).sort((a, b) => (a.path < b.path ? -1 : 1));
+    const known = this.#segments;
+    if (own.length === known.size && own.every(({ revision }) => known.has(revision))) return [];
+    this.#segments = new Map(own.map((file) => [file.revision, known.get(file.revision) ?? recordsOf(file)]));
+    const before = this.#entries;
+    const now = entriesOf([...this.#segments.values()].flat());
+    this.#entries = now;
+    const changes: LogChange[] = [];
+    for (const [name, { id, key, status }] of before) if (!now.has(name)) changes.push([id, key, status, null]);
+    for (const [name, { id, key, status }] of now) {
+      const former = before.get(name)?.status ?? null;
+      if (former !== status) changes.push([id, key, former, status]);
+    }
+    return changes;
+  }
+}
+
+function entriesOf(records: readonly WalRecord[]): Map<string, Entry> {
+  const entries = new Map<string, Entry>();
+  const byId = new Map<number, Entry>();
+  for (const record of records) {
+    if (record.record === 'entry') {
+      const { id, key } = record;
+      byId.set(
+        id,
+        getOrInsert(entries, `${id} ${key}`, (): Entry => ({ id, key, status: 'pending' })),
+      );
+    } else if (record.record === 'status') Object.assign(byId.get(record.id) ?? {}, { status: record.status });
+  }
+  return entries;
+}
+
+export const diskWitness: Witness = () => {
+  const logs = new Map<NodeId, DurableLog>();
+  return {
+    emitted: ({ node, body }, disk) =>
+      body.type.startsWith('wal.') ? { log: getOrInsert(logs, node, () => new DurableLog()).changes(disk()) } : undefined,
+  };
+};
+
+/** Undefined in a trace from before 0.8.0. */
+export const logChangesOf = ({ details }: TraceEvent): readonly LogChange[] | undefined =>
+  details?.['log'] as readonly LogChange[] | undefined;

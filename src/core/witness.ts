@@ -1,0 +1,28 @@
+/** A witness reports what the simulated store and disks have really done, so that a spec need not infer it from the program's events. */
+import type { Bytes, TraceValue } from './ports.js';
+import type { TraceEvent } from './trace.js';
+
+/** A change of the database. Keys have one character for each byte. */
+export type StoreWrite =
+  /** Without a value, the key is cleared. */
+  | { readonly kind: 'set'; readonly key: string; readonly value: Bytes | undefined }
+  | { readonly kind: 'clear-range'; readonly key: string; readonly end: string };
+
+/** A file as a power loss would leave it at worst. */
+export interface DurableFile {
+  readonly path: string;
+  /** Differs whenever the content does. */
+  readonly revision: object;
+  read(): Bytes;
+}
+
+/** Becomes part of the `details` of an event, so it is stored in traces and not hashed. */
+export type Testimony = Readonly<Record<string, TraceValue>> | undefined;
+
+/** Begins to watch one run. */
+export type Witness = () => {
+  /** For the event of a commit that the database has applied. */
+  committed?(writes: readonly StoreWrite[]): Testimony;
+  /** For an event that has no details of its own. */
+  emitted?(event: TraceEvent, disk: () => readonly DurableFile[]): Testimony;
+};
