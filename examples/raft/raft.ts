@@ -54,6 +54,7 @@ export class Raft {
     this.#journal = journal;
     for (const record of journal.records) this.#apply(record);
     this.#resetPatience();
+    this.#step('Restart');
   }
 
   static async start(host: HostContext, servers: readonly string[]): Promise<Raft> {
@@ -86,6 +87,7 @@ export class Raft {
     this.role = 'candidate';
     this.#resetPatience();
     this.#save({ term: this.term + 1, votedFor: this.#host.name });
+    this.#step('Campaign');
     const { term } = this;
     const lastIndex = this.log.length - 1;
     let votes = 1;
@@ -93,12 +95,14 @@ export class Raft {
       void this.#ask(peer, { type: 'vote', term, from: this.#host.name, lastIndex, lastTerm: this.#termAt(lastIndex) }).then((answer) => {
         if (!answer?.ok || this.term !== term || this.role !== 'candidate' || !this.#isMajority(++votes)) return;
         this.role = 'leader';
+        this.#step('Lead');
         for (const one of this.#peers) {
           this.#next.set(one, this.log.length);
           this.#match.set(one, 0);
         }
         // Commits the entries of former terms, which wait for one of this term.
         this.#save({ index: this.log.length, entries: [{ term, command: null }] });
+        this.#step('Extend');
       });
     }
   }
@@ -120,8 +124,14 @@ export class Raft {
   #commit(): void {
     const copies = (index: number): number => 1 + [...this.#match.values()].filter((match) => match >= index).length;
     for (let index = this.committed + 1; index < this.log.length; index++) {
-      if (this.#termAt(index) === this.term && this.#isMajority(copies(index))) this.committed = index;
+      if (this.#termAt(index) === this.term && this.#isMajority(copies(index))) this.#commitUpTo(index);
     }
+  }
+
+  #commitUpTo(index: number): void {
+    if (index <= this.committed) return;
+    this.committed = index;
+    this.#step('Commit', index);
   }
 
   #receive(message: Vote | Append | Propose): Promise<boolean> | Answer {
@@ -139,6 +149,7 @@ export class Raft {
     if ((this.#votedFor ?? from) !== from || !(isComplete || BUG)) return false;
     this.#resetPatience();
     this.#save({ term, votedFor: from });
+    this.#step('Vote', from);
     return true;
   }
 
@@ -148,8 +159,11 @@ export class Raft {
     if (this.#termAt(previousIndex) !== previousTerm) return false;
     // A late message must not remove what newer ones have added.
     const firstNew = entries.findIndex(({ term }, i) => this.#termAt(previousIndex + 1 + i) !== term);
-    if (firstNew >= 0) this.#save({ index: previousIndex + 1 + firstNew, entries: entries.slice(firstNew) });
-    this.committed = Math.max(this.committed, Math.min(committed, previousIndex + entries.length));
+    if (firstNew >= 0) {
+      this.#save({ index: previousIndex + 1 + firstNew, entries: entries.slice(firstNew) });
+      this.#step('Follow', previousIndex + entries.length);
+    }
+    this.#commitUpTo(Math.min(committed, previousIndex + entries.length));
     return true;
   }
 
@@ -158,6 +172,7 @@ export class Raft {
     const index = this.log.length;
     if (this.role !== 'leader') return false;
     this.#save({ index, entries: [{ term, command }] });
+    this.#step('Extend');
     while (this.term === term && this.committed < index) await this.#host.sleep(10);
     return this.term === term;
   }
@@ -177,11 +192,22 @@ export class Raft {
     if (term <= this.term) return;
     this.role = 'follower';
     this.#save({ term, votedFor: null });
+    this.#step('SeeTerm', term);
   }
 
   #save(record: Saved): void {
     this.#apply(record);
-    this.#saved = this.#journal.append(record);
+    this.#saved = this.#journal
+      .append(record)
+      .then(() => this.#host.tracer.emit({ type: 'step', action: 'Sync', args: [this.#host.name] }));
+  }
+
+  /** Reports an action of `RaftLog.tla`, with this server's part of the state after it. */
+  #step(action: string, ...args: (string | number)[]): void {
+    const { name } = this.#host;
+    const terms = this.log.slice(1).map(({ term }) => term);
+    const state = { term: { [name]: this.term }, vote: { [name]: this.#votedFor ?? 'None' }, log: { [name]: terms } };
+    this.#host.tracer.emit({ type: 'step', action, args: [name, ...args], state });
   }
 
   #apply(record: Saved): void {
