@@ -1,0 +1,39 @@
+/** The TypeScript invariants of a spec and TLC must reject the same corrupted traces. docs/reports/mirror.md has the figures of a larger run. */
+// @module-tag slow
+import { expect, test } from 'vitest';
+import { tlcPlace } from '../runner/fixtures/installed-tlc.js';
+import { judgeCorruptions } from './fixtures/corruptions.js';
+import { mappings } from './index.js';
+
+const SCENARIOS: Record<string, readonly string[]> = {
+  KelpieWAL: ['wal-recovery', 'agent-calls', 'agent-loop'],
+  KelpieActorState: ['kv-state-atomicity', 'failing-commits', 'actor-lifecycle'],
+  KelpieSingleActivation: ['failing-nodes', 'stuck-commits', 'migration'],
+};
+const [SEED = 1, COUNT = 60] = process.env['CORRUPTIONS']?.split(',').map(Number) ?? [];
+
+const tally = (judged) =>
+  Object.entries(Object.groupBy(judged, ({ what, invariant = '' }) => `${what} ${invariant}`))
+    .map(([what, all]) => `${all.length} ${what}`)
+    .sort()
+    .join('\n');
+
+test.skipIf(tlcPlace === undefined).for(mappings.filter(({ withValues }) => withValues))(
+  'TLC rejects what the invariants of $module reject',
+  { timeout: 900_000 },
+  async (mapping) => {
+    const judged = await judgeCorruptions(mapping, SCENARIOS[mapping.module], SEED, COUNT);
+    const byInvariants = judged.filter(({ invariant }) => invariant !== undefined);
+    const missed = byInvariants.filter(({ isRejectedByTlc }) => !isRejectedByTlc);
+    const byTlc = judged.filter(({ isRejectedByTlc }) => isRejectedByTlc);
+    const onlyByTlc = byTlc.filter(({ invariant, isRejectedByGraph }) => invariant === undefined && !isRejectedByGraph);
+    if (process.env['CORRUPTIONS'] !== undefined) {
+      const figures = `${judged.length} corruptions, ${byInvariants.length} rejected by invariants, ${missed.length} of them not by TLC`;
+      console.log(
+        `${mapping.module}: ${figures}\n${tally(missed)}\n${byTlc.length} rejected by TLC, ${onlyByTlc.length} of them neither by invariants nor by the graph\n${tally(onlyByTlc)}`,
+      );
+    }
+    expect(byInvariants.length).toBeGreaterThan(10);
+    expect(missed.length / byInvariants.length, tally(missed)).toBeLessThanOrEqual(0.05);
+  },
+);
