@@ -32,6 +32,9 @@ const KINDS = ['insist', 'insist', 'insist', 'transfer', 'transfer', 'audit'] as
 /** Longer than a run without its skipped days, and shorter than a reminder fails in them. */
 const KEPT_MICROS = 300 * SECOND;
 
+/** What the applications need after the ledgers have been read. Each firing of a reminder in the skipped days takes about a second. */
+const DAYS_MICROS = 60 * SECOND;
+
 const scenario = kelpieScenario({
   id: 'ledger',
   summary: 'Ledgers, sagas, meters and profiles keep the rules of their owners through repeated keys, a rollout and two days',
@@ -90,4 +93,8 @@ const scenario = kelpieScenario({
   },
 });
 
-export const ledger: Scenario<KelpieParts> = { ...scenario, drawRollout: drawApplicationRollout };
+export const ledger: Scenario<KelpieParts> = {
+  ...scenario,
+  convergenceMicros: scenario.convergenceMicros + DAYS_MICROS,
+  drawRollout: drawApplicationRollout,
+};

@@ -107,6 +107,7 @@ class StepsArePromptChecker implements Checker {
       case 'activate.done':
       case 'request.duplicate':
       case 'invoke.code-end':
+      case 'invoke.journaled':
       case 'invoke.overrun':
         return begin('the start of the next call', on(body.actor));
       case 'invoke.start':
@@ -213,6 +214,7 @@ export const stepsArePrompt: Invariant<AnyBody> = {
     'invoke.start',
     'invoke.end',
     'invoke.code-end',
+    'invoke.journaled',
     'invoke.overrun',
     'commit.start',
     'commit.done',

@@ -37,6 +37,22 @@ test.each([[['n1']], [['n1', 'n2']]])('accepted operations make their further ca
   expect(leaves(eventLog)).toEqual(stopping.map(() => CLEAN));
 });
 
+test('a stopping node activates the actors that it needs itself', async () => {
+  const { eventLog } = await lab({
+    config: { placement: 'round-robin' },
+    hooks: {
+      onDeactivate: async (ctx) => ctx.actor.id === 'a' && (await Promise.all(['b', 'c'].map((id) => ctx.call(labActor(id), 'add', null)))),
+    },
+    async script(stage) {
+      await stage.sleep(SECOND);
+      await stage.call('a', 'add');
+      await timeOfStop(stage, stage.owner('a'));
+    },
+  });
+  const owners = eventsOf(eventLog, 'claim.commit').map(({ node }) => node);
+  expect(owners).toEqual([owners[0], owners[0], owners[0]]);
+});
+
 const stopWithHooks = (reportsTo, active) =>
   lab({
     nodes: 1,

@@ -191,6 +191,8 @@ export type InvocationEvent =
     }
   /** Code that was stopped has ended. */
   | { readonly type: 'invoke.code-end'; readonly actor: ActorName; readonly token: number }
+  /** A repeated request has waited for the transaction that stores the calls of its failed run. */
+  | { readonly type: 'invoke.journaled'; readonly actor: ActorName; readonly request: string }
   /** Code that was stopped has not ended in all this time, so the actor goes on beside it. */
   | { readonly type: 'invoke.overrun'; readonly actor: ActorName; readonly token: number; readonly waitedMicros: Micros }
   /** A call is not started for this long, because a node was lost just after it started the call. */
@@ -227,6 +229,7 @@ export type InvocationEvent =
 const INVOCATION_SENTENCES: Sentences<InvocationEvent> = {
   'invoke.start': ({ actor, operation, tries }) => `runs '${operation}' of ${actor}${tries > 1 ? `, attempt ${tries}` : ''}`,
   'invoke.end': ({ actor, outcome }) => `ends the call of ${actor}: ${outcome}`,
+  'invoke.journaled': ({ actor }) => `has waited until the earlier calls of ${actor} were stored`,
   'invoke.code-end': ({ actor }) => `ends the code of a call of ${actor} that was stopped before`,
   'invoke.overrun': ({ actor, waitedMicros }) =>
     `stops waiting for a call of ${actor}, whose code is still running ${waitedMicros / 1_000_000} s after its end`,
