@@ -51,7 +51,7 @@ test('what fails in test fails in simTest', () => {
 test.each(['PLAIN=1', 'KELPIE_SEEDS=21'])('what modules keep fails no test with %s', (variable) => {
   const { code, output, tests } = resultsOf(variable, 'kept');
   expect(code, output).toBe(0);
-  expect(tests).toHaveLength(8);
+  expect(tests).toHaveLength(9);
   if (variable === 'PLAIN=1') return;
   expect(output).toContain('Found: a pool of random bytes in kept.test.js');
   expect(output).toMatch(/fails an assertion later: .*too late/);

@@ -30,7 +30,7 @@ import { readRealSnapshots, type Task } from './internals.js';
 import { progressReported } from '../vitest-imports.js';
 
 const HOOKS_RAN_ONCE =
-  "The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or defaults: '0.7'.";
+  "The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or defaults: '0.8'.";
 const OWN_DISK = 'Each run has its own disk, without the files that an earlier simTest has written. Write such files in a hook.';
 
 let apart: Scenario | undefined;
