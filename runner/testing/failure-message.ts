@@ -1,7 +1,7 @@
 /** A failing simulation as the message of a test: what went wrong, what led there, and how to run it again. */
 import { earlyNotice, plainFailure, plainLog } from '../../reports/plain-log.js';
 import { originText } from '../../reports/origin.js';
-import { counted, describeFault } from '../../reports/text.js';
+import { counted, describeFault, duration, timeOfDay } from '../../reports/text.js';
 import type { Case, Run } from '../../src/core/run.js';
 import { currentOrigin } from '../files/current-origin.js';
 import { isPlainNetwork } from '../cases/plain-world.js';
@@ -10,9 +10,14 @@ import type { CountedCaveat } from '../runs/caveat-counts.js';
 import { upgradeSentence, versionsSentence } from '../../reports/versions-text.js';
 import { verdictText } from '../../reports/headline.js';
 
-function caseText({ faults, network }: Case): string {
+function caseText({ faults, network, timeOfDayMicros = 0, clockReadMicros = 0 }: Case): string {
   const parts = [faults.length === 0 ? 'no faults' : faults.map((fault) => `${fault.id} ${describeFault(fault)}`).join('; ')];
-  return [...parts, ...(isPlainNetwork(network) ? ['every message takes 1 ms'] : [])].join(', ');
+  return [
+    ...parts,
+    ...(timeOfDayMicros > 0 ? [`a start at ${timeOfDay(timeOfDayMicros)}`] : []),
+    ...(clockReadMicros > 0 ? [`${duration(clockReadMicros)} for each read of a clock`] : []),
+    ...(isPlainNetwork(network) ? ['every message takes 1 ms'] : []),
+  ].join(', ');
 }
 
 function whichRun({ seed, file, isNearby, isFirst, tried }: SeedFailure): string {

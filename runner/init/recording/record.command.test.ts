@@ -77,6 +77,7 @@ describe.skipIf(REAL === undefined)('with a real PostgreSQL', () => {
     const { code, output } = record('API_TOKEN=short DB_PASS=madeUp4Tests NODE_OPTIONS= node suite.js');
     expect([code, output]).toEqual([0, expect.stringMatching(/has passed[^]*DELETE \/products\/:id: the tests got only 403/)]);
     expect(project.read('server.races.js')).not.toContain('hidden');
+    expect(project.shell('find server.races.js .kelpie-dst/recording -type f ! -perm 600')).toEqual({ code: 0, output: '' });
     expect(project.shell('git init -q && git status --short').output).not.toMatch(/races\.js|kelpie-dst/);
     expect(project.read('.github/workflows/races-server-recorded.yml')).not.toMatch(/upload-artifact|cache|short|madeUp/);
 
