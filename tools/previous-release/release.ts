@@ -19,6 +19,7 @@ export const SAMPLED_SCENARIOS: readonly string[] = ['kelpie-node', 'without-lea
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
 export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   Defaults: 'It has one more release.',
+  DrawableScenario: 'It has two more optional fields.',
   'World.pause': 'It has a further optional parameter.',
   'SimHost.restart': 'It takes the same arguments, and gives a promise for each.',
   'Stage.option': 'It takes the names of further options.',
