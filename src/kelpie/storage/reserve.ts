@@ -1,9 +1,10 @@
 /**
  * Which transactions may use the reserve of a full store. Reading or deleting an actor takes space first: for its claim, a stored result, or a
- * state that was derived. Reads get only half of the reserve, so that they cannot keep an operator from deleting.
+ * state that was derived. Each kind of work gets a larger share than those that must not be able to block it.
  */
 
-export const RESERVE_SHARE = { writes: 0, reads: 0.5, deletions: 1, runtime: 1 } as const;
+/** `mixed` deletes something and adds something else, so it may well grow. */
+export const RESERVE_SHARE = { writes: 0, mixed: 0.25, reads: 0.5, deletions: 0.75, runtime: 1 } as const;
 
 /** What the code of an actor has changed in one run. */
 export interface RunChanges {
@@ -17,8 +18,10 @@ export interface RunChanges {
 }
 
 export function reserveShareOf({ state, writes, reminders, isHook }: RunChanges): number {
+  // What follows is usually a tombstone.
+  if (writes.cleared) return RESERVE_SHARE.deletions;
   let adds = state === 'rewritten';
-  let removes = state === 'shorter' || writes.cleared;
+  let removes = state === 'shorter';
   for (const value of writes.entries.values()) {
     if (value === null) removes = true;
     else adds = true;
@@ -27,6 +30,7 @@ export function reserveShareOf({ state, writes, reminders, isHook }: RunChanges)
     if (after === null) removes = true;
     else if (why === 'set') adds = true;
   }
-  if (removes && !adds) return RESERVE_SHARE.deletions;
-  return removes || !adds || isHook ? RESERVE_SHARE.reads : RESERVE_SHARE.writes;
+  if (!adds) return removes ? RESERVE_SHARE.deletions : RESERVE_SHARE.reads;
+  if (isHook) return RESERVE_SHARE.reads;
+  return removes ? RESERVE_SHARE.mixed : RESERVE_SHARE.writes;
 }
