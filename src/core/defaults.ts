@@ -20,10 +20,10 @@ export const ON_SINCE = {
   hooksInRuns: '0.7',
   timeInCallbacks: '0.7',
   needsPassingRun: '0.7',
-  failsOnCallMismatch: '0.8',
-  expiresResults: '0.8',
   everyNode: '0.7',
   ignoresNames: '0.7',
+  failsOnCallMismatch: '0.8',
+  expiresResults: '0.8',
 } as const satisfies Record<string, Defaults>;
 
 type Switch = keyof typeof ON_SINCE;
