@@ -16,8 +16,22 @@ export const SAMPLE: readonly string[] = [
 /** The scenarios for which `.ci/run` tries the commands of the manual. `--all` tries every one. */
 export const SAMPLED_SCENARIOS: readonly string[] = ['kelpie-node', 'without-lease-check', 'wal-model'];
 
+const TAKES_LOGGED = 'It also takes specs and steps with logged values, which TLC follows.';
+const KEEPS_STEP = 'Its new type parameter has the released type as its default.';
+
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
 export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
+  'Config.specs': TAKES_LOGGED,
+  'Instances.see': TAKES_LOGGED,
+  'Scenario.specs': TAKES_LOGGED,
+  'SimulationOptions.specs': TAKES_LOGGED,
+  Observation: KEEPS_STEP,
+  'Observation.steps': KEEPS_STEP,
+  'Observation.key': 'It asks less of two observations with one key.',
+  'Observation.still': 'It names a limit for specs without a state graph, which were refused.',
+  loadSpec: 'With TLC, it also takes a spec that cannot be explored, which was an error.',
+  'LoadedSpec.states': 'It is 0 only for a spec that was refused.',
+  'SpecReport.steps': 'It is still the count of what was checked. An event that is no action no longer adds to it.',
   Defaults: 'It has one more release.',
   DrawableScenario: 'It has two more optional fields.',
   'World.pause': 'It has a further optional parameter.',
