@@ -16,6 +16,7 @@ export async function searchAround(file: CaseFile, own: Run, scenario: Scenario,
   if (own.verdict !== 'pass' || expected.verdict === 'pass' || expected.verdict === 'nondeterminism') return own;
   const { failing } = await searchNearby(file, {
     faults,
+    scenario,
     rerun(run) {
       signal?.throwIfAborted();
       return rerunHere(run, { scenario, faults });

@@ -1,6 +1,7 @@
 /** The search of `replay`, whose runs have a thread of their own. */
 import { isServerError } from '../../../src/core/real-servers.js';
 import type { CaseFile } from '../../cases/case.js';
+import { find } from '../../cases/catalogue.js';
 import type { Project } from '../../cases/project.js';
 import { CasePool } from '../../runs/case-pool.js';
 import type { Refusal } from '../../runs/simulate-case.js';
@@ -19,6 +20,7 @@ export async function searchInThreads(file: CaseFile, { catalogue, workers }: Pr
   try {
     return await searchNearby(file, {
       faults: catalogue.faults,
+      scenario: find('scenario', catalogue.scenarios, file.case.scenario),
       async rerun(run) {
         const rerun = await pool.rerunner(run)({});
         // Only a new thread shows why a run has ended its own.

@@ -4,11 +4,12 @@ import type { Catalogue } from '../../../src/core/catalogue.js';
 import type { Case } from '../../../src/core/run.js';
 import type { StepAddress } from '../../../src/core/steps.js';
 import { canonical } from '../../../src/core/trace.js';
-import type { CaseFile } from '../../cases/case.js';
+import type { CaseFile, DrawableScenario } from '../../cases/case.js';
 import { find } from '../../cases/catalogue.js';
 import { failsAlike } from '../../runs/case-verdict.js';
 import { WORK_PER_SECOND, WORK_PER_STATEMENT, WorkBudget } from '../../runs/work.js';
 import type { Observed, Trial } from '../crash-points/crash-points.js';
+import { freshCases } from './fresh-cases.js';
 import { type Aims, nearbyCases, nearestSteps } from './nearby-cases.js';
 import type { Recheck } from './recheck.js';
 import type { Rerun } from '../../runs/reruns.js';
@@ -17,9 +18,11 @@ const RUNS_MAX = 200;
 /** Even of a system whose runs use up the budget. */
 const RUNS_MIN = 8;
 const WORK = 8 * WORK_PER_SECOND;
+const FRESH_WORK = 2 * WORK_PER_SECOND;
 
 /** Where the cases run: `replay` has threads, and a test has only its own. */
 export interface NearbyRunner extends Pick<Catalogue, 'faults'> {
+  readonly scenario: DrawableScenario;
   rerun(run: Case): Promise<Rerun>;
   stepsOf(trial: Trial): Promise<Observed['steps']>;
 }
@@ -53,6 +56,21 @@ function variedIn({ faults }: Case): string {
   return `other seeds${[...times, ...steps].join('')} and other orders of events`;
 }
 
+/** Only the saved failure counts here, since new work may meet any other bug. */
+async function withFreshSeeds(nearby: Recheck, file: CaseFile, runner: NearbyRunner): Promise<Recheck> {
+  const budget = new WorkBudget(FRESH_WORK);
+  let result = nearby;
+  let seeds = 0;
+  for (const fresh of freshCases(file.case, runner.scenario, runner.faults)) {
+    if (budget.isSpent) break;
+    const { verdict } = await runner.rerun(fresh);
+    budget.spend(verdict.work);
+    result = { ...nearby, tried: `${nearby.tried}; then ${counted(++seeds, 'new seed')} without other faults` };
+    if (failsAlike(file.expected, verdict)) return { ...result, failing: fresh };
+  }
+  return result;
+}
+
 export async function searchNearby(file: CaseFile, runner: NearbyRunner): Promise<Recheck> {
   const budget = new WorkBudget(WORK);
   const needsFault = hadFaults(file);
@@ -83,7 +101,7 @@ export async function searchNearby(file: CaseFile, runner: NearbyRunner): Promis
     if (verdict.verdict !== 'pass' && verdict.verdict !== 'unknown') otherFailing ??= nearby;
   }
   if (otherFailing !== undefined) return { ...result(), failing: otherFailing };
-  if (runs > 0) return result();
+  if (runs > 0) return withFreshSeeds(result(), file, runner);
   const ids = [...new Set(file.case.faults.map(({ id }) => id))].join(', ');
   return { ...result(), tried: `none of its faults (${ids}) fires any more, in ${counted(known.size - 1, 'nearby schedule')} either` };
 }
