@@ -368,7 +368,8 @@ NoZombieWrite == ~zombie
 \* The steps that nodes and store eventually take, however often nodes crash and leases expire.
 Fairness ==
     /\ \A n \in Nodes :
-        /\ SF_vars(ClaimRead(n, Newest, lease.version)) /\ SF_vars(ClaimCommit(n, After(Newest), 0))
+        /\ SF_vars(phase[n] \notin Running /\ ClaimRead(n, Newest, lease.version))
+        /\ SF_vars(phase[n] \notin Running /\ ClaimCommit(n, After(Newest), 0))
         /\ SF_vars(Claimed(n, Newest, 0) /\ placement = n /\ ~lease.expired) /\ SF_vars(Activate(n, Newest))
         /\ WF_vars(phase[n] # "Active" /\ StopServing(n, token[n])) /\ SF_vars(Release(n, Newest, 0))
     /\ SF_vars(LeaseExpires(Newest, lease.version))
