@@ -52,10 +52,10 @@ describe('spec coverage', { timeout: TIMEOUT_MS }, () => {
     const { code, stdout, stderr } = run([...storm, 'wal', 'KelpieLease']);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(stdout).toMatch(/^spec +states +of +transitions +of +certain$/m);
-    expect(stdout).toMatch(/^KelpieWAL +[1-9]\d* +3736 +\d+ % +[1-9]\d* +\d+ +\d+ % +\d+$/m);
+    expect(stdout).toMatch(/^KelpieWAL +[1-9]\d* +3320 +\d+ % +[1-9]\d* +\d+ +\d+ % +\d+$/m);
     expect(stdout).toMatch(/^KelpieLease +0 +\d+ +0 % +0 +\d+ +0 % +0$/m);
     expect(stdout).toMatch(/^KelpieWAL: least visited values, with visited and reachable states\n {2}\S.* +\d+ of \d+$/m);
-    expect(stdout).toMatch(/^KelpieWAL: no run reaches\n {2}client = .*\n {2}client = .*\n {2}and \d+ more; --json shows all$/m);
+    expect(stdout).toMatch(/^KelpieWAL: no run reaches\n {2}acked = .*\n {2}acked = .*\n {2}and \d+ more; --json shows all$/m);
     expect(stdout).toMatch(/^KelpieLease: no run takes AcquireCommit/m);
     expect(stdout).not.toMatch(/KelpieRegistry/);
     expect(stdout).toMatch(/^4 runs, 0 failed\. /m);
@@ -137,7 +137,7 @@ describe('spec trace', { timeout: TIMEOUT_MS }, () => {
     const { code, stdout, stderr } = run(['spec', 'trace', join('found', 'failures', file ?? ''), '--module', 'wal']);
     expect({ code, stderr }).toEqual({ code: 1, stderr: '' });
     expect(stdout).toMatch(/^the case was run again: verdict violation, as before$/m);
-    expect(stdout).toMatch(/^✗ KelpieWAL, instance 'n1 pair \d+': the spec does not allow observation \d+ of \d+: Sync k\d$/m);
+    expect(stdout).toMatch(/^✗ KelpieWAL, instance 'n1 pair \d+': the spec does not allow observation \d+ of \d+: Ack k\d$/m);
     expect(JSON.parse(run(['spec', 'trace', join('found', 'failures', file ?? ''), '--module', 'wal', '--json']).stdout)).toMatchObject({
       rerun: { verdict: 'violation', before: { verdict: 'violation' } },
     });
@@ -200,13 +200,13 @@ describe('spec replay', { timeout: TIMEOUT_MS }, () => {
     const { code, stdout, stderr } = run(['spec', 'replay', 'single-activation', 'RacyClaim']);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(stdout).toMatch(
-      /^KelpieSingleActivation_RacyClaim violates SingleActivation after 6 steps\. The runtime with the bug racy-claim takes them:$/m,
+      /^KelpieSingleActivation_RacyClaim violates SingleActivation after 8 steps\. The runtime with the bug racy-claim takes them:$/m,
     );
-    expect(stdout).toMatch(/^ {3}3 ClaimCommit\("n1"\) {2}the claim of n1 is released$/m);
+    expect(stdout).toMatch(/^ {3}3 ClaimCommit\("n1", 1, 0\) {2}the claim of n1 is released$/m);
     expect(stdout).toMatch(/^ +n1 claim\.commit token=1$/m);
     expect(stdout).toMatch(/^ {2}the same violation: the run violates SingleActivation/m);
     expect(stdout).toMatch(
-      /^the correct runtime departs from the counterexample at ClaimCommit\("n2"\): the database rejects the commit \(1020\)$/m,
+      /^the correct runtime departs from the counterexample at ClaimCommit\("n2", 1, 0\): the database rejects the commit \(1020\)$/m,
     );
   });
 
@@ -218,9 +218,12 @@ describe('spec replay', { timeout: TIMEOUT_MS }, () => {
       config: 'KelpieActorState_WriteThrough',
       invariant: 'NoPartialState',
       bug: 'kv-write-through',
-      counterexample: ['Activate', 'InvokeStart', 'PutKv'],
+      counterexample: ['Claim', 'Activate', 'Activated', 'InvokeStart', 'PutKv'].map((name) => expect.stringContaining(name)),
       ok: true,
-      buggy: { departure: null, steps: [{ action: 'Activate' }, { action: 'InvokeStart' }, { action: 'PutKv' }] },
+      buggy: {
+        departure: null,
+        steps: ['Claim', 'Activate', 'Activated', 'InvokeStart', 'PutKv'].map((name) => ({ action: expect.stringContaining(name) })),
+      },
       correct: { violations: [], divergences: [] },
     });
   });

@@ -43,6 +43,8 @@ class ActorStatePlayback implements Playback {
     const director = this.#director;
     switch (action.name) {
       case 'Claim':
+        // A heartbeat is due, whose commit must not get a verdict that is meant for the actor's.
+        await director.sleep(SECOND / 5);
         return 'nothing is stored of the actor';
       case 'Activated':
         return 'the actor has no hook';

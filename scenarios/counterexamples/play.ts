@@ -74,11 +74,12 @@ export async function play(
 
 /** The first violation of each invariant. Liveness is not checked, because the run has no time to converge. */
 function judged(trace: readonly TraceEvent[], invariants: readonly Invariant[]): readonly Violation[] {
-  return invariants.flatMap(({ id, statement, spec, kind, start }) => {
+  return invariants.flatMap(({ id, statement, spec, kind, eventTypes, start }) => {
     if (kind !== 'always') return [];
     const checker = start();
     const about = { invariant: id, statement, promise: statement, ...(spec === undefined ? {} : { spec }) };
     for (const event of trace) {
+      if (eventTypes?.includes(event.body.type) === false) continue;
       const violation = checker.observe(event);
       if (violation !== undefined) return [{ ...about, ...violation }];
     }

@@ -98,6 +98,8 @@ class WalPlayback implements Playback {
       }
       case 'Complete':
       case 'Fail': {
+        // After a restart, syncs are not held.
+        if (director.hasEmitted(NODE, (body) => body.type === 'wal.end' && body.key === key)) return `${NODE} has marked the entry`;
         await director.untilWaits(NODE, 'sync', () =>
           director.waits(NODE, 'commit') ? `${NODE} waits for the effect of ${key} before it marks the entry` : undefined,
         );

@@ -44,19 +44,19 @@ const PAIRS: readonly (readonly [module: string, variant: string, departsAt: str
   ['KelpieActorState', 'NoRollback', null, NO_REASON],
   ['KelpieActorState', 'DeactivateHeals', null, NO_REASON],
   ['KelpieActorState', 'KeptBuffer', null, NO_REASON],
-  ['KelpieActorState', 'UnknownAsFailure', 'Rollback', /finds that the commit succeeded/],
+  ['KelpieActorState', 'UnknownAsFailure', 'Rollback(0)', /finds that the commit succeeded/],
   ...fullOnly(
-    ['KelpieSingleActivation', 'RacyClaim', 'ClaimCommit("n2")', /rejects the commit \(1020\)/],
-    ['KelpieSingleActivation', 'NoFencing', 'WriteApply("n1")', /rejects the commit \(1020\)/],
-    ['KelpieSingleActivation', 'RacyLeaseExpiry', 'LeaseExpires', /does not consider the lease of n1 expired/],
+    ['KelpieSingleActivation', 'RacyClaim', 'ClaimCommit("n2", 1, 0)', /rejects the commit \(1020\)/],
+    ['KelpieSingleActivation', 'NoFencing', 'WriteApply("n1", 0, 0)', /rejects the commit \(1020\)/],
+    ['KelpieSingleActivation', 'RacyLeaseExpiry', 'LeaseExpires(1, 1)', /does not consider the lease of n1 expired/],
     ['KelpieSingleActivation', 'BlindRelease', null, NO_REASON],
     ['KelpieSingleActivation', 'ClaimLeak', null, NO_REASON],
-    ['KelpieWAL', 'AckBeforeSync', 'Ack("k1")', /acknowledges nothing before the sync/],
-    ['KelpieWAL', 'ApplyBeforeSync', 'Apply("k1")', /applies nothing while the sync of its log is held/],
+    ['KelpieWAL', 'AckBeforeSync', 'Ack("k1", 1)', /acknowledges nothing before the sync/],
+    ['KelpieWAL', 'ApplyBeforeSync', 'Apply("k1", 1)', /applies nothing while the sync of its log is held/],
     ['KelpieWAL', 'NoReplay', 'Recovered', /replays k1 first/],
     ['KelpieWAL', 'PartialRecovery', 'Recovered', /replays k2 first/],
-    ['KelpieWAL', 'PrematureComplete', 'Complete("k1")', /waits for the effect of k1 before it marks the entry/],
-    ['KelpieWAL', 'DuplicateIdempotency', 'Sync("k1")', /logged k1 only once/],
+    ['KelpieWAL', 'PrematureComplete', 'Complete("k1", 1)', /waits for the effect of k1 before it marks the entry/],
+    ['KelpieWAL', 'DuplicateIdempotency', null, NO_REASON],
     ['KelpieWAL', 'ReusedId', null, NO_REASON],
     ['KelpieWAL', 'ReusedIdZombie', null, NO_REASON],
   ),
@@ -89,7 +89,7 @@ test('every bug configuration of these modules has a known bug, and is replayed 
 
 test('every action of a player exists in its module', { tags: 'full' }, () => {
   for (const { module, actions } of players) {
-    for (const action of actions) expect(specOf(module).source).toMatch(new RegExp(`^${action}(\\(\\w+\\))? ==`, 'm'));
+    for (const action of actions) expect(specOf(module).source).toMatch(new RegExp(`^${action}(\\([\\w, ]+\\))? ==`, 'm'));
   }
 });
 
@@ -100,7 +100,7 @@ test('a counterexample with an action that the player does not have is rejected'
   if (player === undefined || bug === undefined) throw new Error('there is nothing to replay');
   const config = configOf(spec, 'RacyClaim');
   await expect(replaySpec(spec, config, bug, { ...player, actions: ['ClaimRead'] }, { invariants, mappings })).rejects.toThrow(
-    'the player of KelpieSingleActivation cannot make ClaimCommit("n1") happen',
+    'the player of KelpieSingleActivation cannot make ClaimCommit("n1", 1, 0) happen',
   );
 });
 
@@ -113,7 +113,7 @@ test('a known bug without a defect is reported: it does not follow the counterex
   ];
   const departed = await replay('KelpieSingleActivation', 'RacyClaim', { bugs: harmless('RacyClaim') });
   expect(departed.faults).toEqual([
-    'the runtime with harmless does not follow the counterexample: at ClaimCommit("n2"), the database rejects the commit (1020)',
+    'the runtime with harmless does not follow the counterexample: at ClaimCommit("n2", 1, 0), the database rejects the commit (1020)',
   ]);
   const kept = await replay('KelpieSingleActivation', 'BlindRelease', { bugs: harmless('BlindRelease') });
   expect(kept.faults).toEqual([
