@@ -72,3 +72,12 @@ export async function storms(): Promise<readonly BenchRow[]> {
   const times = { ours: (first + last) / 2, theirs: (theirs + theirsAgain) / 2 };
   return [{ bench: 'storms', unit: 'ms a seed', against: 'the other checkout', goal: 1, lessIsBetter: true, ...times }];
 }
+
+/** A default storm with and without `--tlc`. The time includes that of Java. */
+export async function stormWithTlc(): Promise<BenchRow> {
+  const [ours, theirs] = [' --tlc', ''].map((flag) => commandMs(packageRoot(), `storm --seeds ${SEEDS}${flag}`) / SEEDS) as [
+    number,
+    number,
+  ];
+  return { bench: 'tlc', unit: 'ms a seed', against: 'without --tlc', goal: 1.4, lessIsBetter: true, ours, theirs };
+}

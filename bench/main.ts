@@ -4,7 +4,7 @@
  */
 import { UsageError } from '../src/core/usage-error.js';
 import { type BenchRow, ONCE } from './bench.js';
-import { coldStart, start, storms } from './commands.js';
+import { coldStart, start, storms, stormWithTlc } from './commands.js';
 import { conformance } from './conformance.js';
 import { growth } from './growth.js';
 import { guided } from './guided.js';
@@ -36,6 +36,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   'first-finding': firstFinding,
   'service-growth': serviceGrowth,
   storms,
+  tlc: stormWithTlc,
   growth,
   memory,
   guided,
@@ -51,6 +52,7 @@ const ONLY_BY_NAME: ReadonlySet<string> = new Set([
   'first-finding',
   'service-growth',
   'storms',
+  'tlc',
   'growth',
   'memory',
   'guided',
