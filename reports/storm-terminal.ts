@@ -290,5 +290,5 @@ function tookText({ wallMs, seedsPerSecond, tlc }: StormReport): string {
   const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
   const rate = `${seedsPerSecond} seeds per second`;
   if (tlc?.wallMs === undefined) return `${seconds(wallMs)}, ${rate}`;
-  return `${seconds(wallMs + tlc.wallMs)}, including ${seconds(tlc.wallMs)} for TLC; ${rate}`;
+  return `${seconds(wallMs + tlc.wallMs)}, including ${seconds(tlc.wallMs)} for TLC${tlc.followed === undefined ? '' : "'s sample"}; ${rate}`;
 }

@@ -96,7 +96,7 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(storm).toMatchObject({ status: 1, stdout: expect.stringContaining('1 of 2 runs passed, 1 failed') });
     expect(storm.stdout).toMatch(/has judged 2 runs and 4 actions/);
     expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8')).toContain('violates Movable');
-    const saved = readdirSync(join(folder, 'found'), { recursive: true }).find((name) => name.endsWith('.case.json'));
+    const saved = readdirSync(join(folder, 'found'), { recursive: true, encoding: 'utf8' }).find((name) => name.endsWith('.min.json'));
     expect(kelpie(`replay found/${saved}`)).toMatchObject({ status: 1, stdout: expect.stringMatching(/violates\s+Movable/) });
   });
 
@@ -120,7 +120,7 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   test('a storm that is interrupted while TLC runs is undecided until it is resumed', { tags: 'full' }, () => {
     const storm = 'storm --scenario closes --seeds 1 --workers 1 --tlc --out cut';
     expect(kelpie(storm, { JAVA_HOME: join(folder, 'interrupting') }).status).toBe(130);
-    expect(kelpie('report cut')).toMatchObject({ status: 3, stdout: expect.stringContaining('the storm was interrupted') });
+    expect(kelpie('report cut')).toMatchObject({ status: 3, stdout: expect.stringContaining('the storm is incomplete') });
     expect(kelpie(`${storm} --resume`).status).toBe(0);
   });
 

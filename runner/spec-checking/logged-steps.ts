@@ -30,6 +30,7 @@ export const loggedSteps = (module: string): SpecMapping => ({
       if (fields === undefined || (fields.action === undefined && !isObject(fields.state))) return;
       const { action, args, state, instance = ONLY_INSTANCE, spec = module } = fields;
       if (spec !== module) return;
+      if (action !== undefined && typeof action !== 'string') throw new RangeError('the action of a step must be a string');
       if (args !== undefined && !Array.isArray(args)) throw new RangeError('the args of a step must be an array');
       const steps = [{ ...(action !== undefined && { action }), ...(args && { args }), ...(state !== undefined && { state }) }];
       instances.see(typeof instance === 'string' ? instance : JSON.stringify(instance), { key: stepText(steps), steps });
@@ -41,6 +42,8 @@ export const loggedSteps = (module: string): SpecMapping => ({
 export interface WatchfulInstances extends Instances {
   foreignState?(why: string): void;
 }
+
+const withoutState = ({ action, args }: LoggedStep): LoggedStep => ({ ...(action !== undefined && { action }), ...(args && { args }) });
 
 /** Before 0.8.0, a mapping could pass on a field `state` of its own. It is ours only if it has nothing but variables of the spec. */
 export function withoutForeignState(mapping: SpecMapping, variables: readonly string[]): SpecMapping {
@@ -59,7 +62,7 @@ export function withoutForeignState(mapping: SpecMapping, variables: readonly st
           const why = observation.steps.map(whyForeign).find((one) => one !== undefined);
           if (why === undefined) return instances.see(instance, observation);
           instances.foreignState?.(why);
-          instances.see(instance, { ...observation, steps: observation.steps.map(({ state: _, ...step }) => step) });
+          instances.see(instance, { ...observation, steps: observation.steps.map(withoutState) });
         },
       }),
   };

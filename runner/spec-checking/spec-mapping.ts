@@ -1,7 +1,7 @@
 /** Turns the specs that users name, by paths and a mapping, into the mappings that runs are checked with. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { LoggedSpec, Mapping, SpecMapping, SpecOptions } from '../../src/core/mapping.js';
+import type { LoggedSpec, Mapping, SpecOptions } from '../../src/core/mapping.js';
 import type { ProgramEvent } from '../../src/core/ports.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import type { Model } from '../../src/core/tla.js';
@@ -36,7 +36,7 @@ export function mappingOf<Body extends ProgramEvent>(
     const mapping =
       options.mapping === undefined
         ? { ...loggedSteps(model.module), hidden: options.hidden ?? [], readsLog: true }
-        : withoutForeignState(options.mapping as SpecMapping, definitionsOf(written).variables);
+        : withoutForeignState(options.mapping, definitionsOf(written).variables);
     return { module: model.module, hidden: [], ...mapping, model, written, invariants, mustObserve: !allowEmptyRuns };
   } catch (error) {
     throw error instanceof ModelCheckError ? new UsageError(error.message) : error;

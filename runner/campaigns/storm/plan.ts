@@ -8,7 +8,7 @@ import { scenarioOfSeed } from '../../cases/seed-scenario.js';
 import { flagWords, toolCommand } from '../../../reports/shell-command.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import { HASH_VERSION, type HashVersion } from '../../../src/core/trace.js';
-import { HASH_VERSION_SCHEMA, ORIGIN_SCHEMA, SEED_SCHEMA } from '../../cases/stored-fields.js';
+import { HASH_VERSION_SCHEMA, SEED_SCHEMA } from '../../cases/stored-fields.js';
 
 /** Is stored with the results. A storm can only be resumed with an equal plan. */
 export interface Plan {

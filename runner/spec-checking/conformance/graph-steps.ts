@@ -25,7 +25,7 @@ function pairsOf(value: object): readonly (readonly [unknown, unknown])[] {
 }
 
 /** Whether a value of the spec matches what was logged of it. */
-export function fits(value: TlaValue, logged: unknown): boolean {
+function fits(value: TlaValue, logged: unknown): boolean {
   if (!isObject(logged) || !isObject(value)) return !isObject(logged) && !isObject(value) && textOf(value) === textOf(logged);
   const items: unknown = '$set' in logged ? logged.$set : logged;
   if (isSet(value)) {

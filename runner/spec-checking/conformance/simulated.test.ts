@@ -20,7 +20,7 @@ async function simulated(seed: number, parts: Catalogue): Promise<SimulatedCase>
 
 const without: Catalogue = { ...catalogue, mappings: [] };
 
-/** Reports every successful commit as a failed one. */
+/** Reports every successful commit as the start of an invocation. */
 const wrong: Mapping = {
   ...actorState,
   start: (instances) =>
@@ -28,7 +28,10 @@ const wrong: Mapping = {
       ...instances,
       leave: (instance, why) => instances.leave(instance, why),
       see: (instance, observation) =>
-        instances.see(instance, observation.key === 'CommitDone' ? { key: 'Rollback', steps: [{ action: 'Rollback' }] } : observation),
+        instances.see(
+          instance,
+          observation.steps[0]?.action === 'CommitDone' ? { key: 'InvokeStart', steps: [{ action: 'InvokeStart' }] } : observation,
+        ),
     }),
 };
 
@@ -56,9 +59,11 @@ describe('conformance', { timeout: 120_000 }, () => {
     const [first] = run.violations;
     expect(run.spec['KelpieActorState']?.divergences).toBeGreaterThan(0);
     expect(first?.invariant).toBe('KelpieActorState');
-    expect(first?.seen).toMatch(/^Rollback by commit\.done, in the instance \S+ on n\d after \d+ steps, the last one CommitSend$/);
+    expect(first?.seen).toMatch(
+      /^InvokeStart by commit\.done, in the instance \S+ with token \d+ on n\d after \d+ steps, the last one CommitSend$/,
+    );
     expect(first?.expected).toMatch(
-      /^one of CommitDone, CommitFailed, CommitUnknown, .* in one of the \d+ possible states with .*phase = "Committing", and one of several values of /,
+      /^one of CommitDone\(0\), CommitFailed, CommitUnknown, .* in one of the \d+ possible states with .*phase = "Committing".*, and one of several values of /,
     );
   });
 });

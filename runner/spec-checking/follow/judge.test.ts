@@ -80,6 +80,18 @@ describe.skipIf(tlcPlace === undefined)('TLC', () => {
       [[pay('ann', 'much')], 'because TLC cannot evaluate it'],
     ]));
 
+  test('says why it cannot evaluate a spec', { tags: 'full' }, () =>
+    expect(
+      judged(
+        mappingOf(
+          BANK.replace('cash[o] >= 0', '\\E n \\in Nat : cash[o] = n'),
+          'SPECIFICATION Spec\nCONSTANT Owners = {ann}\nINVARIANT Covered',
+        ),
+        [[pay('ann', 1)]],
+      ),
+    ).rejects.toThrow(/Bank.cfg: TLC encountered a non-enumerable quantifier bound Nat/),
+  );
+
   test('follows the actions of an instance', () => {
     const counter = "---- MODULE Counter ----\nEXTENDS Naturals\nVARIABLE n\nInit == n = 0\nAdd(k) == k > 0 /\\ n' = n + k\n====";
     const source = String.raw`---- MODULE Two ----

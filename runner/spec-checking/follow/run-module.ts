@@ -45,13 +45,15 @@ export async function runModule(module: FollowModule, { place, signal }: Tlc): P
   const last = output.messages.findLast(({ code }) => code === TLC_CODE.state)?.text ?? '';
   const [run, at] = ['run', 'at'].map((name) => new RegExp(String.raw`^/\\ ${prefix}${name} = (\d+)$`, 'm').exec(last)?.[1]);
   const failure = errorOf(output, { ...model, module: model.others?.[0]?.module ?? '' });
-  if (run === undefined || at === undefined || failure.code !== 'evaluation') throw new ModelCheckError(failure.code, failure.message);
+  if (failure.code !== 'evaluation') throw failure;
+  if (run === undefined || at === undefined)
+    throw new ModelCheckError('evaluation', `${model.configName}: ${errorText(output)}; 'spec check' must be able to evaluate the spec`);
   const instance = Number(run) - 1;
   return { printed, error: { instance, at: module.stepsBefore(instance, Number(at)), text: errorText(output) } };
 }
 
 /** The first message says what is wrong. The later ones list states and positions. */
 function errorText({ messages }: TlcOutput): string {
-  const text = messages.find(({ isError }) => isError)?.text ?? '';
+  const text = messages.find(({ isError }) => isError)?.text ?? 'it gave no reason';
   return oneLine(text.replace(/^[\s\S]*?The exception was a \S+\s*:/, '')).slice(0, ERROR_LENGTH_MAX);
 }

@@ -70,7 +70,7 @@ export function shapedStep({ action, args = [], state = {} }: LoggedStep, follow
 function isMatched(action: string, args: readonly unknown[], { spec, isExact }: Follower): boolean {
   const { module } = spec.model;
   const count = spec.byName.get(action)?.parameters.length;
-  if (count === undefined) throw new RangeError(`${module} has no action ${action}${suggestion(String(action), spec.byName.keys())}`);
+  if (count === undefined) throw new RangeError(`${module} has no action ${action}${suggestion(action, spec.byName.keys())}`);
   if (args.length === count && (isExact || !args.some(isObject))) return false;
   if (args.length <= count && hasWay(action, spec)) return true;
   if (args.length === count) return false;

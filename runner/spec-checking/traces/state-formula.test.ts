@@ -54,17 +54,9 @@ describe('for the states of the write-ahead log', { timeout: TIMEOUT_MS }, () =>
 
   /** Whether the formula is true in exactly this many states, according to the engine. */
   test.each([
-    [
-      'a key is durable',
-      (state: SpecState) =>
-        (state['log'] as readonly { key: string; status: string }[]).some(({ key, status }) => key === 'k1' && status !== 'Buffered'),
-    ],
+    ['a key is durable', (state: SpecState) => JSON.stringify(state['synced']).includes('k1')],
     ['the node is down', ({ phase }: SpecState) => phase === 'Down'],
-    [
-      'a caller waits for an operation that took effect',
-      (state: SpecState) =>
-        (state['client'] as Record<string, string>)['k2'] === 'Waiting' && (state['effect'] as Record<string, number>)['k2'] === 1,
-    ],
+    ['the log is usable, and has had the id 1', ({ usable, top }: SpecState) => usable === true && top === 1],
   ] as const)('%s', { tags: 'slow' }, async (_, predicate) => {
     const model = spec?.good.model as Model;
     const asked = formulas.of(predicate);
