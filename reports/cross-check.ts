@@ -88,16 +88,18 @@ const objectionsOf = (specs: readonly SpecCrossCheck[]): readonly string[] =>
 export const crossCheckLines = ({ version, specs }: CrossCheck): readonly string[] =>
   specs.length === 0 ? [whyUnconfirmed(specs) ?? ''] : [confirmedText(version, specs) + valuesText(specs), ...objectionsOf(specs)];
 
+const actionsText = (count: number): string => `${grouped(count)} ${count === 1 ? 'action' : 'actions'}`;
+
 function valuesText(specs: readonly SpecCrossCheck[]): string {
   const followed = withResult(specs, 'confirmed').filter(({ hasValues }) => hasValues);
   const actions = followed.reduce((sum, { steps }) => sum + steps, 0);
-  return actions === 0 ? '' : ` in 1 run, with the real values of ${counted(actions, 'action')} of ${counted(followed.length, 'spec')}`;
+  return actions === 0 ? '' : ` in 1 run, with the real values of ${actionsText(actions)} of ${counted(followed.length, 'spec')}`;
 }
 
 function followedText(version: string, { runs, specs }: FollowedRuns): string {
   const actions = specs.reduce((sum, spec) => sum + spec.actions, 0);
   const names = specs.map(({ module }) => module).join(', ');
-  return `TLC ${version} has judged ${counted(runs, 'run')} and ${counted(actions, 'action')}, with their real values, against ${names}`;
+  return `TLC ${version} has judged ${counted(runs, 'run')} and ${actionsText(actions)}, with their real values, against ${names}`;
 }
 
 export function stormCrossCheckLines(check: StormCrossCheck): readonly string[] {

@@ -68,6 +68,27 @@ describe('the option specs', () => {
   ])('is refused: %#', (wrong, message) => expect(() => printing([], { specs: wrong as never })).toThrow(message));
 });
 
+describe.skipIf(tlc === undefined)('a spec without a state graph, in a test', { tags: 'slow' }, () => {
+  const module = moduleOf(
+    'Tally',
+    "EXTENDS Naturals\nVARIABLE n\nInit == n = 0\nAdd == n' = n + 1\nNext == Add\nSmall == n < 3",
+    'INIT Init\nNEXT Next\nCONSTRAINT Small',
+  );
+  const counting = (mistakes) =>
+    simulation('tally', { specs: [{ module }] }, (sim) => {
+      const emit = ({ tracer }) =>
+        [1, 2, 3, 4].forEach((n) =>
+          tracer.emit({ type: 'step', action: 'Add', state: { n: n === 4 && Math.random() < mistakes ? 9 : n } }),
+        );
+      return sim.host('app', emit).finished;
+    });
+
+  test('passes beyond its constraint', { tags: 'full' }, () => expect(check(counting(0), { seeds: 20 })).resolves.toBeUndefined());
+
+  test('fails at a later seed that logs a wrong value', () =>
+    expect(check(counting(0.1), { seeds: 50 })).rejects.toThrow(/it has n = 9, and the spec\s+n = 4/));
+});
+
 moduleOf('Counting', 'EXTENDS FiniteSets\nCONSTANTS Keys, None\nVARIABLE held\nFew == Cardinality(held) # 3');
 /** It has no arithmetic, extends a module of its own, and uses names that trace modules have too. */
 const ODD = moduleOf(
