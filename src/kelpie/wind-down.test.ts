@@ -53,6 +53,30 @@ test('a stopping node activates the actors that it needs itself', async () => {
   expect(owners).toEqual([owners[0], owners[0], owners[0]]);
 });
 
+test("a hook's call does not enter the mailbox of an actor that the stop has given up, and its next activation serves it", async () => {
+  let sleep;
+  const { eventLog } = await lab({
+    nodes: 1,
+    config: { drainMicros: SECOND },
+    operations: { work: () => sleep(2 * SECOND) },
+    hooks: { onDeactivate: async (ctx) => ctx.actor.id === 'a' && (await ctx.call(labActor('b'), 'add', null)) },
+    async script(stage) {
+      ({ sleep } = stage);
+      for (const id of ['a', 'b', 'c']) await stage.call(id, 'add');
+      const working = stage.nodes
+        .get('n1')
+        .invoke(labActor('c'), 'work', null)
+        .catch(() => {});
+      await sleep(SECOND / 10);
+      await timeOfStop(stage, 'n1');
+      await working;
+    },
+  });
+  const ofB = (type) => eventsOf(eventLog, type).flatMap(({ body }) => (body.actor === 'lab:b' ? [body] : []));
+  expect(ofB('deactivate.start')[0]).toMatchObject({ token: 1, pending: 0 });
+  expect(ofB('commit.done').map(({ token }) => token)).toEqual([1, 2]);
+});
+
 const stopWithHooks = (reportsTo, active) =>
   lab({
     nodes: 1,
