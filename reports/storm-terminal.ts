@@ -226,6 +226,7 @@ function briefFigures(storm: StormReport): (readonly [string, string])[] {
     .flatMap(({ name, values }) => {
       if (isCause(name)) return values.map((value, at) => [at === 0 ? name : '', value] as const);
       const others = name === 'never hit' ? (storm.steps?.neverHit.length ?? 1) - 1 : 0;
+      if (name === 'cross-check') return [[name, values.join('; ')] as const];
       return [
         [name, name === 'never hit' ? `${values[0]}${others === 0 ? '' : `, and ${grouped(others)} more`}` : values.join(' ')] as const,
       ];
