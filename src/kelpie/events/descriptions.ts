@@ -69,6 +69,8 @@ const IMPORTANCE: Readonly<Record<string, number>> = {
   'commit.start': 45,
   'commit.done': 48,
   'wal.recover': 30,
+  'wal.apply': 10,
+  'wal.replayed': 10,
   'audit.node': 20,
   'audit.actor': 20,
   'audit.end': 4,
