@@ -53,7 +53,7 @@ export async function crossChecked(
 }
 
 export function exitCodeOf({ verdict, spec }: Run, tlc: CrossCheck | undefined): number {
-  const isOnlyUndecided = verdict === 'unknown' && Object.values(spec).some((one) => one.tlc?.result === 'undecided') && tlc !== undefined;
+  const isOnlyUndecided = tlc !== undefined && verdict === 'unknown' && Object.values(spec).some((one) => one.tlc?.result === 'undecided');
   if (verdict !== 'pass' && !isOnlyUndecided) return EXIT.bug;
   return tlc !== undefined && whyUnconfirmed(tlc.specs) !== undefined ? EXIT.undecided : EXIT.clean;
 }
