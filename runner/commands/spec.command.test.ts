@@ -28,12 +28,12 @@ function spec(
 
 describe('spec check', () => {
   test('prints a line for each configuration, and a summary', () => {
-    const { code, stdout, stderr } = spec(['check', 'actor-state', 'KelpieCheckpoint']);
+    const { code, stdout, stderr } = spec(['check', 'KelpieCheckpoint']);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     const lines = stdout.trimEnd().split('\n');
     expect(lines[0]).toMatch(/configuration +engine +verdict +invariant +states +depth +seconds$/);
-    expect(stdout).toMatch(/^ ✓ KelpieActorState +embedded holds +160 +12 +\d+\.\d\d$/m);
-    expect(stdout).toMatch(/^ ✓ KelpieActorState_NoRollback +embedded violated RollbackCorrectness +\d+ +6 /m);
+    expect(stdout).toMatch(/^ ✓ KelpieCheckpoint +embedded holds +82 +11 +\d+\.\d\d$/m);
+    expect(stdout).toMatch(/^ ✓ KelpieCheckpoint_SequenceFirst +embedded violated SequenceGapFree +\d+ +4 /m);
     expect(stdout).toMatch(/^ - KelpieCheckpoint_Liveness +embedded skipped +only tlc can check it$/m);
     expect(lines.at(-1)).toBe(`${lines.length - 2} checks, all with the expected verdict`);
   });
@@ -50,7 +50,7 @@ describe('spec check', () => {
       verdict: 'holds',
       ok: true,
       invariant: null,
-      distinctStates: 160,
+      distinctStates: 3517,
       depth: 12,
       seconds: expect.any(Number) as number,
     });
