@@ -60,7 +60,7 @@ test('a killed storm is reported, and resumed with the seeds that were left', ()
 /** Events that a mapping no longer knows would be no observations. */
 test.each([
   ['events.jsonl', 77],
-  ['cluster-events.jsonl', 1_182],
+  ['cluster-events.jsonl', 1_290],
 ])('the trace %s is checked against the specs, with each of its %i observations', (file, count) => {
   const { code, stdout, stderr } = kelpie(folder, ['spec', 'trace', file, '--json']);
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
