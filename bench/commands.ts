@@ -75,9 +75,8 @@ export async function storms(): Promise<readonly BenchRow[]> {
 
 /** A default storm with and without `--tlc`. The time includes that of Java. */
 export async function stormWithTlc(): Promise<BenchRow> {
-  const [ours, theirs] = [' --tlc', ''].map((flag) => commandMs(packageRoot(), `storm --seeds ${SEEDS}${flag}`) / SEEDS) as [
-    number,
-    number,
-  ];
+  const seedMs = (flags: string): number => commandMs(packageRoot(), `storm --seeds ${SEEDS}${flags}`) / SEEDS;
+  const ours = seedMs(' --tlc');
+  const theirs = seedMs('');
   return { bench: 'tlc', unit: 'ms a seed', against: 'without --tlc', goal: 1.4, lessIsBetter: true, ours, theirs };
 }

@@ -52,7 +52,8 @@ class RoutesHaveACauseChecker implements Checker {
       case 'forward': {
         const known = this.#routes.get(localKey(event, body.actor));
         if (known !== undefined) this.comparisons++;
-        const [learned, ended] = [known?.get(`owner ${body.to}`), this.#ends.get(localKey(event, body.to))];
+        const learned = known?.get(`owner ${body.to}`);
+        const ended = this.#ends.get(localKey(event, body.to));
         if (!body.place && learned !== undefined && ended !== undefined && learned.at < ended.at) {
           const expected = `${event.node} looks ${body.actor} up again, since it knows that ${body.to} has ended`;
           return violationAt(event, expected, 'it follows the route from before', undefined, [learned.index, ended.index]);

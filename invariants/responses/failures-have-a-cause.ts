@@ -120,10 +120,8 @@ export const failuresHaveACause: Invariant<EventBody> = {
     'migrate.abort',
   ],
   start(_, messageMicros) {
-    const [always, undisturbed] = [
-      unknownCommits(),
-      untilFirst(DISTURBANCES, messageMicros, (truth) => new FailuresHaveACauseChecker(truth)),
-    ];
+    const always = unknownCommits();
+    const undisturbed = untilFirst(DISTURBANCES, messageMicros, (truth) => new FailuresHaveACauseChecker(truth));
     return new JoinedChecker([undisturbed, always], (event) => always.observe(event) ?? undisturbed.observe(event));
   },
 };

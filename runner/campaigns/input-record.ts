@@ -21,7 +21,7 @@ const DIGEST_LENGTH = 8;
 /** Compilers, Node and the checker of specs read these without telling. */
 const READ_BY_TOOLS = /(?:\.(?:tla|cfg)|[\\/](?:package|[tj]sconfig[\w.-]*)\.json)$/;
 const LOCK_FILE = /(?:package-lock\.json|pnpm-lock\.yaml|yarn\.lock)$/;
-/** A shell or a package manager sets these anew for each command. */
+/** A shell or a package manager sets these again for each command. */
 const OF_COMMAND = /^(?:_|SHLVL|OLDPWD|npm_.*)$/;
 
 /** The keys are `file PATH`, relative to the project, and `variable NAME`. An empty digest stands for something that is absent. */

@@ -38,7 +38,8 @@ export function verdictOf(run: Judged, effects = ''): CaseVerdict {
   const { verdict, violations, traceHash, events, simMicros = 0, traceEvents = 0 } = run;
   const end = traceEvents === 0 ? {} : { end: { simMicros, traceEvents } };
   const invariant = violations[0]?.invariant ?? null;
-  const [identity, formerIdentity] = [identityOf(run), identityOf(run, placeIdentity)];
+  const identity = identityOf(run);
+  const formerIdentity = identityOf(run, placeIdentity);
   return {
     verdict,
     invariant,

@@ -55,7 +55,8 @@ interface Version {
 
 /** For the end of a run. Undefined if that has not started both versions. @param given the option `previous` */
 export function askedDifference(host: string, previous: Version, current: Version, given: HostVersion): Asked | undefined {
-  const [before, now] = [previous.watch.sources, current.watch.sources];
+  const before = previous.watch.sources;
+  const now = current.watch.sources;
   if (before === undefined || now === undefined) return undefined;
   const id = `previous/${host}`;
   const isSameProgram =

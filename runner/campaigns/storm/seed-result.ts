@@ -141,7 +141,8 @@ function failureOf(
   const identity = identityOf(run);
   const { place } = failedCheckOf(run);
   const kindOf = (id: string | undefined): string => (place && id ? formerKind.slice(0, -id.length) + id : formerKind);
-  const [kind, placeKind] = [kindOf(identity), kindOf(identityOf(run, placeIdentity))];
+  const kind = kindOf(identity);
+  const placeKind = kindOf(identityOf(run, placeIdentity));
   const placed = place && { formerKind, ...(placeKind !== kind && { placeKind }), lines: place.lines };
   return { message: messageOf(run), kind, placed, identity };
 }

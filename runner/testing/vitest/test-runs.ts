@@ -38,7 +38,8 @@ let apart: Scenario | undefined;
 /** For a run that has ended before its cleanup. Outside of a simulation, that would reach the real disk and wait in real time. */
 async function cleanUpApart(cleanup: () => unknown): Promise<Simulated> {
   apart ??= simulation('cleanup', () => undefined);
-  const [scenario, parts] = [apart, { program: async () => void (await cleanup()) }];
+  const scenario = apart;
+  const parts = { program: async () => void (await cleanup()) };
   return watched((watching) => simulate({ ...plainCase(scenario), ...lateTurnOf(scenario) }, { scenario, parts, faults: [], ...watching }));
 }
 

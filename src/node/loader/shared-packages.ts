@@ -25,7 +25,8 @@ function installedAt(name: string, directory: string): string | undefined {
 
 /** See `EntryProgram.sharedPackages`. */
 export function sharedPackages(previous: EntryFile, current: EntryFile): readonly string[] {
-  const [before, now] = [previous.project.places.root, current.project.places.root];
+  const before = previous.project.places.root;
+  const now = current.project.places.root;
   const find = (): readonly string[] => {
     const declared = dependenciesOf(now);
     const isShared = (name: string): boolean =>

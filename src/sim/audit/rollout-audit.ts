@@ -48,7 +48,8 @@ export class RolloutAudit {
         releases.map(({ name }) => name),
       ),
     );
-    const [before, total] = [this.#workBefore, this.#workOf(all)];
+    const before = this.#workBefore;
+    const total = this.#workOf(all);
     if (before === undefined) return upgrades;
     // What a program does with its disk alone is not counted.
     const isBusy = (before > 0 && total > before) || (total === 0 && !this.#hasServer);

@@ -52,7 +52,8 @@ export class LateTurn {
 
   /** Undefined if nothing is pending. */
   take(keepRunning: () => Promise<Ending>): Promise<Ending> | undefined {
-    const [kernel, process] = [this.#kernel, this.#kept?.process];
+    const kernel = this.#kernel;
+    const process = this.#kept?.process;
     if (process === undefined || !this.#isPending(process)) return undefined;
     this.hasBegun = true;
     const begunMicros = kernel.now();
