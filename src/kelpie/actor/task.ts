@@ -20,8 +20,8 @@ export interface Task {
 
 /** How a task ended. */
 export type Execution =
-  /** `commit` is null when nothing was written. `durable`: the outcome is stored with the request. */
-  | { readonly kind: 'done'; readonly result: Json; readonly commit: string | null; readonly durable: boolean }
+  /** `commit` is null when nothing was written. `durable` and `isRead` are those of `Answer`. */
+  | { readonly kind: 'done'; readonly result: Json; readonly commit: string | null; readonly durable: boolean; readonly isRead?: true }
   | { readonly kind: 'failed'; readonly error: KelpieError }
   /** The activation ended first and nothing was written. `called`: the actor's code had called other actors. */
   | { readonly kind: 'ended'; readonly called: boolean };

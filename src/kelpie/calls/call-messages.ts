@@ -81,7 +81,9 @@ function integer(field: string, value: unknown, max: number): number {
 }
 
 export const encodeAnswer = (answer: Answer): Json =>
-  answer.ok ? { ok: true, result: answer.result, durable: answer.durable } : { ok: false, error: encodeError(answer.error) };
+  answer.ok
+    ? { ok: true, result: answer.result, durable: answer.durable, ...(answer.isRead && { isRead: true }) }
+    : { ok: false, error: encodeError(answer.error) };
 
 const encodeError = ({ code, message, chain, unsure, unserved, outdated }: KelpieErrorData): Json => ({
   code,
@@ -96,7 +98,8 @@ const encodeError = ({ code, message, chain, unsure, unserved, outdated }: Kelpi
 export function decodeAnswer(body: unknown): Answer {
   const answer = typeof body === 'object' && body !== null ? (body as Readonly<Record<string, unknown>>) : {};
   if (answer.ok === true) {
-    return { ok: true, result: (answer.result === undefined ? null : answer.result) as Json, durable: answer.durable === true };
+    const result = (answer.result === undefined ? null : answer.result) as Json;
+    return { ok: true, result, durable: answer.durable === true, ...(answer.isRead === true && { isRead: true }) };
   }
   const error = (typeof answer.error === 'object' && answer.error !== null ? answer.error : {}) as Readonly<Record<string, unknown>>;
   const { code, message, chain, unsure, unserved, outdated } = error;

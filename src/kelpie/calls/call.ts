@@ -61,10 +61,10 @@ export const callPrefixOf = ({ actor, request, keyed, chosenId, reminder }: Call
 
 /**
  * `durable`: the outcome is stored with the request, so every repetition gets the same answer. Otherwise the answer holds only for the
- * attempt that got it.
+ * attempt that got it. `isRead`: the call of an actor has just stored its outcome and nothing else. Nodes of 0.7.0 do not say so.
  */
 export type Answer =
-  | { readonly ok: true; readonly result: Json; readonly durable: boolean }
+  | { readonly ok: true; readonly result: Json; readonly durable: boolean; readonly isRead?: true }
   | { readonly ok: false; readonly error: KelpieErrorData };
 
 export const failure = (error: KelpieErrorData): Answer => ({ ok: false, error });

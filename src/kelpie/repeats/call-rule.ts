@@ -5,9 +5,19 @@
 import type { Micros } from '../../core/ports.js';
 import type { CallResponse, OutgoingCall } from '../calls/call.js';
 import type { CallMismatch } from '../events/repeat-events.js';
-import type { KelpieError } from '../values/errors.js';
+import type { KelpieError, KelpieErrorData } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 import type { JournalEntry } from './stored-journal.js';
+
+/** A longer result is fetched from the called actor again, and a longer message is cut. So a whole journal fits into one transaction. */
+export const TEXT_LENGTH_MAX = 1_000;
+/** The called actors may keep a result for several times `outcomeKeptMicros`. A run that found it without the journal would miss its refund. */
+export const KEPT_FACTOR = 24;
+
+export const storedError = (error: KelpieError): KelpieErrorData => ({
+  ...error.toData(),
+  message: error.message.slice(0, TEXT_LENGTH_MAX),
+});
 
 export interface CallRule {
   /** How long the journal is kept. */
@@ -24,7 +34,7 @@ export type ReportMismatch = (number: number, earlier: JournalEntry, how: CallMi
 /** Reports the first effect of earlier runs that a successful run has not repeated. One without any call rests on no stored result. */
 export function reportOmission(entries: readonly JournalEntry[], calls: number, report: ReportMismatch): CallMismatch | undefined {
   if (calls === 0) return undefined;
-  const number = entries.findIndex(({ mayHaveEffect }, at) => at >= calls && mayHaveEffect);
+  const number = entries.findIndex(({ mayHaveEffect, isRead }, at) => at >= calls && mayHaveEffect && !isRead);
   const omitted = entries[number];
   return omitted && report(number, omitted, 'omitted');
 }

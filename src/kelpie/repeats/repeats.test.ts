@@ -28,7 +28,12 @@ async function twice(strictCalls, code) {
         if (ctx.actor.id === 'ben' && runs === 1) throw new KelpieError('invalid-argument', 'frozen');
         return (ctx.state.n += amount);
       },
-      work: (ctx) => code((id, amount) => ctx.call(labActor(id), 'pay', amount), ++runs === 1),
+      repay: (ctx, { amount }) => (ctx.state.n += amount),
+      hold: (ctx, amount) => `receipt${(ctx.state.n += amount)}`,
+      cancel: (ctx) => (ctx.state.n = 0),
+      note: (ctx) => (ctx.state.isNoted = true),
+      refuse: fail,
+      work: (ctx) => code((id, argument, operation = 'pay') => ctx.call(labActor(id), operation, argument), ++runs === 1),
     },
     async script(stage) {
       const first = stage.call('teller', 'work', null, { ...KEY, deadlineMicros: 2 * SECOND });
@@ -54,6 +59,13 @@ const transfer = (afterRefund) => async (pay, isFirst) => {
     throw error;
   });
 };
+const reacting = (reaction, withdrawal) => async (pay) => {
+  await pay('ann', -30, withdrawal);
+  await pay('ben', 30).catch(async (error) => {
+    await pay(...reaction).catch(() => undefined);
+    throw error;
+  });
+};
 const paying = (first, end, second) => async (pay, isFirst) => {
   for (const call of isFirst ? first : second) await pay(...call);
   if (isFirst) await end();
@@ -69,14 +81,19 @@ describe.each([
   ['another argument after a crash', paying([FIVE], hang, [['ann', 12]]), 'ok 5 0 changed', `${REJECTED} 5 0 changed`],
   ['another actor', paying([FIVE], fail, [['ben', 5]]), 'ok 5 5 replaced', `${REJECTED} 5 0 replaced`],
   ['fewer calls', paying([FIVE, FIVE], fail, [FIVE]), 'ok 10 0 omitted', `${REJECTED} 10 0 omitted`],
-  ['a refund behind it', transfer(() => undefined), 'ok 0 30 omitted', 'invalid-argument 0 0'],
+  ['a refund behind it', transfer(() => undefined), 'invalid-argument 0 0', 'invalid-argument 0 0'],
+  ['a crash right after a refund', transfer(hang), 'invalid-argument 0 0', 'invalid-argument 0 0'],
+  ['a refund by another operation', reacting(['ann', { amount: 30 }, 'repay']), 'invalid-argument 0 0', 'invalid-argument 0 0'],
+  ['a refund by a receipt', reacting(['ann', 'receipt-30', 'cancel'], 'hold'), 'invalid-argument 0 0', 'invalid-argument 0 0'],
+  ['a report to another actor', reacting(['cid', 30]), 'ok -30 30 omitted', 'invalid-argument -30 0'],
+  ['a report to the same actor', reacting(['ann', 'failed', 'note']), 'ok -30 30 omitted', 'invalid-argument -30 0'],
+  ['a report without an argument', reacting(['ann', null, 'note']), 'ok -30 30 omitted', 'invalid-argument -30 0'],
+  ['a read after the failure', reacting(['ann', 30, 'get']), 'ok -30 30', 'invalid-argument -30 0'],
+  ['a refund that fails', reacting(['ann', 30, 'refuse']), 'ok -30 30', 'invalid-argument -30 0'],
+  ['a call made again after the failure', reacting(['ann', -30]), 'ok -60 30 omitted', 'invalid-argument -60 0'],
 ])('a second run with %s', (_, code, watched, strict) => {
   test('by default', async () => expect(await twice(false, code)).toBe(watched));
   test('with strictCalls', async () => expect(await twice(true, code)).toBe(strict));
-});
-
-test('with strictCalls, a refund holds even if the node dies right after it', async () => {
-  expect(await twice(true, transfer(hang))).toBe('invalid-argument 0 0');
 });
 
 test('with strictCalls, code cannot catch a mismatch and go on', async () => {

@@ -11,16 +11,18 @@ import { KelpieError, type KelpieErrorData } from '../values/errors.js';
 import type { ActorKey } from '../values/ids.js';
 import { dueTimeOf, repeatKeys } from './repeat-keys.js';
 
-/** The optional fields are written only with `strictCalls`. */
+/** `digest` and `result` are written only with `strictCalls`. */
 export interface JournalEntry {
   readonly target: ActorKey;
   readonly operation: string;
   /** In any run so far. */
   readonly mayHaveEffect: boolean;
+  /** The called actor has stored a result, but has changed nothing. A repeat of the call does not say so. */
+  readonly isRead?: true;
   readonly digest?: string;
   /** JSON text, if it is short. */
   readonly result?: string;
-  /** A failure after which the code has made another call. */
+  /** A failure that later runs get again. */
   readonly error?: KelpieErrorData;
 }
 
