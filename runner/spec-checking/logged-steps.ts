@@ -22,12 +22,26 @@ function fieldsOf({ body, text = '' }: TraceEvent): Logged | undefined {
   }
 }
 
+const isStep = (fields: Logged | undefined): fields is Logged =>
+  fields !== undefined && (fields.action !== undefined || isObject(fields.state));
+
+/** The field `spec` of a step. A line that cannot be read is left to the mapping, which reports it. */
+export function specNamedBy(event: TraceEvent): unknown {
+  if (event.body.type === 'log' && event.text?.includes('"spec"') !== true) return undefined;
+  try {
+    const fields = fieldsOf(event);
+    return isStep(fields) ? fields.spec : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The mapping of a `LoggedSpec`. */
 export const loggedSteps = (module: string): SpecMapping => ({
   start: (instances) => ({
     observe(event) {
       const fields = fieldsOf(event);
-      if (fields === undefined || (fields.action === undefined && !isObject(fields.state))) return;
+      if (!isStep(fields)) return;
       const { action, args, state, instance = ONLY_INSTANCE, spec = module } = fields;
       if (spec !== module) return;
       if (action !== undefined && typeof action !== 'string') throw new RangeError('the action of a step must be a string');

@@ -72,7 +72,7 @@ function checkerOf(complete: Mapping & { readonly model: Model }, ways: readonly
     module,
     states: tracker?.graph.size ?? 0,
     run() {
-      const { conformance } = new RunSpecs(ways, {});
+      const { conformance } = new RunSpecs(ways, { isPartial: true });
       const recorder = new InstanceRecorder(complete);
       return {
         observe(event) {

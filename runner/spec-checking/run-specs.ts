@@ -17,6 +17,8 @@ import { checksProperties, type SpecWay } from './spec-ways.js';
 export interface RunSpecsOptions extends Pick<Switches, 'defaults'> {
   /** TLC follows every spec that it can, as with `--tlc`. */
   readonly tlc?: boolean | undefined;
+  /** Other checkers may have further specs of the run. */
+  readonly isPartial?: boolean;
 }
 
 interface Recorded {
@@ -28,11 +30,13 @@ export class RunSpecs implements RunConformance {
   readonly graphs: Conformance;
   readonly #ways: readonly SpecWay[];
   readonly #isAsked: boolean;
+  readonly #isPartial: boolean;
   readonly #recorded: readonly Recorded[];
 
   constructor(ways: readonly SpecWay[], options: RunSpecsOptions) {
     this.#ways = ways;
     this.#isAsked = options.tlc === true;
+    this.#isPartial = options.isPartial === true;
     this.graphs = new Conformance(ways.flatMap(({ tracker }) => tracker ?? []));
     // Only a run shows whether a user's steps are all in the graph.
     this.#recorded = ways
@@ -42,7 +46,7 @@ export class RunSpecs implements RunConformance {
 
   /** What `simulate` takes. It also fails a run in which a user's mapping observes nothing. */
   get conformance(): RunConformance {
-    return withEmptyRunCheck(this, this.#mappings);
+    return withEmptyRunCheck(this, this.#mappings, this.#isPartial);
   }
 
   /** A recorded trace has their testimony even without `--tlc`, so that TLC can follow it later. */

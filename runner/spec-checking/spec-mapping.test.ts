@@ -49,6 +49,16 @@ describe('the option specs', () => {
     [['a Dim'], /an error at the event log 'a Dim'/],
   ])('fails a test that prints %j', (lines, message) => expect(check(printing(lines), { seeds: 1 })).rejects.toThrow(message));
 
+  test('fails a test whose logged step names an unknown spec, unless the spec allows empty runs', async () => {
+    const logging = (spec: string, allowEmptyRuns = false) => {
+      const lines = [{ action: 'On' }, { action: 'Off', spec }].map((step) => JSON.stringify(step));
+      return check(printing(lines, { specs: [{ module: LAMP, allowEmptyRuns }] }), { seeds: 1 });
+    };
+    await expect(logging('Lmap')).rejects.toThrow('a step names the spec "Lmap"; correct the name');
+    await logging('Lamp');
+    await logging('Lmap', true);
+  });
+
   test('of a test has paths relative to its file', async () => {
     const own = [{ module: relative(import.meta.dirname, LAMP), mapping }];
     await expect(check(printing(['a Off'], {}), { seeds: 1, specs: own })).rejects.toThrow(/The spec Lamp allows every step/);
