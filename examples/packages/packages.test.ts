@@ -22,7 +22,7 @@ async function firstFailure(scenario: Simulation, seeds: number): Promise<string
 }
 
 test.each([
-  ['p-queue 8.1.1', oneTaskPerInterval(BrokenQueue), /^one task may start every 20 ms; they started at [\d, ]+ ms$/],
+  ['p-queue 8.1.1', oneTaskPerInterval(BrokenQueue), /^one task may start every 20 ms; they started at [\d., ]+ ms$/],
   ['tarn 3.0.1', everyConnectionComesBack(BrokenPool), /^all jobs are done, and the pool counts [12] connections as used$/],
   ['lru-cache 11.2.1', fetchedValueIsKept(BrokenCache), /^'a' was fetched, and the cache has undefined$/],
 ])('one of 200 seeds breaks %s', { tags: 'full' }, async (_, scenario, message) => {

@@ -5,7 +5,7 @@ const VISITORS = ['ann', 'ben', 'eve'];
 const SEATS = ['a1', 'a2'];
 
 export default kelpieSimulation('a seat is sold once', {
-  defaults: '0.7',
+  defaults: '0.8',
   actors,
   operations: {
     buy: ({ actor, random }) => actor(Visitor, random.pick(VISITORS)).buy({ show: 'hamlet', seat: random.pick(SEATS) }),
