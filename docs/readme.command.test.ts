@@ -110,7 +110,6 @@ const FULL_ONLY = [
   'docs/stores/foundationdb.md',
   'docs/stores/mongodb.md',
   'docs/stores/mysql.md',
-  'docs/stores/postgres.md',
   'docs/stores/redis.md',
 ];
 

@@ -15,7 +15,11 @@ export type { ClientOperation, SimulatedClient } from '../../scenarios/user-acto
  * A simulation for the command line and `simTest`: a cluster runs the actors, clients call them, and Kelpie's invariants are checked.
  * Throws UsageError for invalid options, such as no actors or no operations.
  * @example
- * export default kelpieSimulation('counts', { actors: [Counter], operations: { add: ({ actor }) => actor(Counter, 'c1').add() } });
+ * export default kelpieSimulation('counts', {
+ *   defaults: '0.8',
+ *   actors: [Counter],
+ *   operations: { add: ({ actor }) => actor(Counter, 'c1').add() },
+ * });
  */
 export function kelpieSimulation<Notes = undefined>(name: string, options: ActorSimulationOptions<Notes>): ActorSimulation {
   const definedIn = fileOfCaller(kelpieSimulation);

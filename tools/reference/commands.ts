@@ -1,4 +1,4 @@
-/** The page of all commands and their flags: what `--help-all` prints. */
+/** The page of all commands and their flags: what `--help-all` prints, without its examples. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { COMMANDS } from '../../runner/commands/commands.js';
@@ -7,10 +7,20 @@ import { GENERATED } from './markdown.js';
 /** All commands have these flags, so only the section of the program lists them. */
 const HELP_FLAGS = /^Help:\n[\s\S]*?\n\n/m;
 
+/** The guides show the commands in use. */
+const EXAMPLES = /^Examples:\n(?:.+\n)*\n?/m;
+
 const helpOf = (root: string, words: readonly string[]): string =>
   execFileSync(process.execPath, [join(root, 'dist', 'runner', 'cli.js'), ...words, '--help-all'], { encoding: 'utf8' });
 
-const sectionOf = (name: string, help: string): readonly string[] => [`## \`${name}\``, '', '```text', help.trimEnd(), '```', ''];
+const sectionOf = (name: string, help: string): readonly string[] => [
+  `## \`${name}\``,
+  '',
+  '```text',
+  help.replace(EXAMPLES, '').trimEnd(),
+  '```',
+  '',
+];
 
 /** The command with these words, followed by its subcommands. */
 function sectionsOf(root: string, words: readonly string[]): readonly string[] {
