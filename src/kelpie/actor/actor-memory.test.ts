@@ -37,3 +37,14 @@ test('a random initial state survives a rollback, and not a deletion', () => {
   memory.committed = undefined;
   expect(memory.state).toEqual({ id: 2 });
 });
+
+test('a change inside an instance of a class in the initial state is noticed and rolled back', () => {
+  class Account {
+    balance = 100;
+  }
+  const memory = new ActorMemory(undefined, () => ({ account: new Account() }));
+  (memory.state as { account: Account }).account.balance -= 30;
+  expect(memory.difference(memory.changed('a', 'compared'))).toBe('rewritten');
+  memory.restore();
+  expect(memory.state).toEqual({ account: { balance: 100 } });
+});

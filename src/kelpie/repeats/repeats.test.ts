@@ -66,6 +66,13 @@ const reacting = (reaction, withdrawal) => async (pay) => {
     throw error;
   });
 };
+const hastyTransfer = async (pay) => {
+  await pay('ann', -30);
+  await pay('ben', 30).catch((error) => {
+    pay('ann', 30).catch(() => undefined);
+    throw error;
+  });
+};
 const paying = (first, end, second) => async (pay, isFirst) => {
   for (const call of isFirst ? first : second) await pay(...call);
   if (isFirst) await end();
@@ -99,6 +106,23 @@ describe.each([
 test('with strictCalls, code cannot catch a mismatch and go on', async () => {
   const code = (pay, isFirst) => (isFirst ? pay('ann', 5).then(fail) : pay('ann', 6).catch(() => pay('ben', 1).catch(() => null)));
   expect(await twice(true, code)).toBe(`${REJECTED} 5 0 changed`);
+});
+
+test('a refund that is not awaited is still sent', async () => {
+  expect(await twice(false, (pay, isFirst) => (isFirst ? hastyTransfer(pay) : fail()))).toBe('actor-error 0 0');
+});
+
+test('a refund holds although another one beside it fails sooner', async () => {
+  const code = async (pay) => {
+    await pay('ann', -30);
+    await pay('ben', 30).catch(() => Promise.all([pay('ann', 30, 'refuse'), pay('ann', 30)]));
+  };
+  expect(await twice(false, code)).toBe('actor-error 0 0');
+});
+
+test('a call with a deeply nested argument succeeds', async () => {
+  const deep = JSON.parse(`${'['.repeat(3_000)}${']'.repeat(3_000)}`);
+  expect(await twice(false, (pay, isFirst) => pay('ann', deep, 'note').then(() => isFirst && fail()))).toBe('ok 0 0');
 });
 
 const SHORT = { nodes: 1, micros: 400 * SECOND, config: { outcomeKeptMicros: 2 * SECOND }, services: () => [new Reminders()] };
@@ -138,6 +162,30 @@ test.each([false, true])('a reminder that waits for a change gets to see it, wit
     },
   });
   expect(result).toBe(1);
+});
+
+test('the refund of a reminder holds if the node dies right after it', async () => {
+  let runs = 0;
+  const { result } = await lab({
+    nodes: 1,
+    services: SHORT.services,
+    operations: {
+      start: (ctx) => ctx.reminders.set('transfer', { afterMicros: 0 }),
+      pay: (ctx, amount) => (ctx.actor.id === 'ben' && runs === 1 ? fail() : (ctx.state.n += amount)),
+    },
+    hooks: { onReminder: (ctx) => transfer(hang)((id, amount) => ctx.call(labActor(id), 'pay', amount), ++runs === 1) },
+    async script(stage) {
+      await stage.call('plan', 'start');
+      await stage.until(() => runs === 1);
+      await stage.sleep(SECOND);
+      stage.world.kill('n1');
+      stage.world.restart('n1');
+      await stage.until(() => runs > 1);
+      await stage.sleep(SECOND);
+      return [(await stage.call('ann', 'get')).result, (await stage.call('ben', 'get')).result];
+    },
+  });
+  expect(result).toEqual([0, 0]);
 });
 
 test('the journal of a request that nobody repeats expires', async () => {

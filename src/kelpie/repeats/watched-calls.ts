@@ -19,6 +19,8 @@ export class WatchedCalls implements CallRule {
   /** The failed calls of this run that no effect has compensated, by their numbers. */
   readonly #failures = new Map<number, { readonly entry: JournalEntry; readonly error: KelpieError }>();
   #calls = 0;
+  /** Compensations that are under way. */
+  #undoing = 0;
 
   constructor(journal: StoredJournal, report: ReportMismatch, outcomeKeptMicros: Micros) {
     this.#journal = journal;
@@ -44,9 +46,12 @@ export class WatchedCalls implements CallRule {
     if (isJournaled()) this.#journal.set(number, entryWith(true));
     const isUndoing = this.#failures.size > 0 && isJournaled() && undoesOneOf(call, this.#effects);
     const compensated = isUndoing ? [...this.#failures.keys()] : [];
-    if (isUndoing) await this.#storeFailures();
     try {
-      const { result, durable, isRead = hadEffect ? earlier.isRead : undefined } = await send(call);
+      const {
+        result,
+        durable,
+        isRead = hadEffect ? earlier.isRead : undefined,
+      } = await (isUndoing ? this.#sendUndoing(call, send) : send(call));
       if (!isJournaled()) return result;
       const hasChanged = durable && !isRead;
       this.#journal.set(number, { ...entryWith(durable), ...(isRead && { isRead }) });
@@ -71,14 +76,25 @@ export class WatchedCalls implements CallRule {
     if (hasReturned) reportOmission(this.#journal.entries, this.#calls, this.#report);
   }
 
+  async #sendUndoing(call: OutgoingCall, send: (call: OutgoingCall) => Promise<CallResponse>): Promise<CallResponse> {
+    this.#undoing += 1;
+    try {
+      await this.#storeFailures();
+      return await send({ ...call, isUndoing: true });
+    } finally {
+      this.#undoing -= 1;
+    }
+  }
+
   /** Before the compensation is sent, so that it also holds after a crash. It is sent even if this fails: the end of the task saves again. */
   async #storeFailures(): Promise<void> {
     for (const [number, { entry, error }] of this.#failures) this.#journal.set(number, { ...entry, error: storedError(error) });
     await this.#journal.save(this.keptMicros).catch(() => undefined);
   }
 
-  /** A call that has only read, or has failed itself, has compensated nothing. */
+  /** A call that has only read, or has failed itself, has compensated nothing. One beside it still may, even after the run. */
   #settle(numbers: readonly number[], mayHaveEffect: boolean): void {
+    if (!mayHaveEffect && this.#undoing > 0) return;
     for (const number of numbers) {
       const failure = this.#failures.get(number);
       if (failure === undefined) continue;
