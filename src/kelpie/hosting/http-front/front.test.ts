@@ -2,6 +2,7 @@
 import { request as httpRequest } from 'node:http';
 import https from 'node:https';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
@@ -310,6 +311,17 @@ describe('a node with a token', () => {
     await expect.poll(() => actors.every((actor) => releases.has(actor))).toBe(true);
     for (const actor of actors) releases.get(actor)?.();
     expect(await Promise.all(holding)).toEqual([200, 200]);
+  });
+
+  test('gets back the places of pipelined requests whose connection has closed', async () => {
+    const actors = ['piped-1', 'piped-2'];
+    const headers = `Host: localhost\r\nAuthorization: Bearer ${TOKEN}\r\nContent-Length: 0`;
+    const socket = connect(Number(new URL(closedUrl).port), '127.0.0.1');
+    for (const actor of [...actors, 'piped-3']) socket.write(`POST /v1/actors/lab/${actor}/hold HTTP/1.1\r\n${headers}\r\n\r\n`);
+    await expect.poll(() => actors.every((actor) => releases.has(actor))).toBe(true);
+    socket.destroy();
+    for (const actor of actors) releases.get(actor)?.();
+    await expect.poll(() => status('/v1/cluster', `Bearer ${TOKEN}`)).toBe(200);
   });
 });
 

@@ -22,6 +22,7 @@ import { messageRoutes } from './message-routes.js';
 import { Metrics } from './metrics.js';
 import { OpenBodies } from './open-bodies.js';
 import { operatorRoutes } from './operator-routes.js';
+import { onRequestEnd } from './request-end.js';
 import type { HttpSettings } from '../../../real/http-settings.js';
 
 declare module 'fastify' {
@@ -194,7 +195,7 @@ export class HttpFront implements NodeService, FrontAccess {
     const since = this.clock.monotonicMicros();
     this.#open += 1;
     this.#metrics.openRequests(this.#open);
-    reply.raw.once('close', () => {
+    onRequestEnd(reply, () => {
       this.#open -= 1;
       this.#metrics.openRequests(this.#open);
       // Clients keep connections for later requests, and none will be answered.

@@ -4,6 +4,7 @@ import type { Tracer } from '../../../core/ports.js';
 import { heapBytesOf, WaitingBytes } from '../../calls/waiting-bytes.js';
 import type { KelpieEvent } from '../../events/kelpie-events.js';
 import { KelpieError } from '../../values/errors.js';
+import { onRequestEnd } from './request-end.js';
 
 const ALL = 'all';
 
@@ -27,7 +28,7 @@ export class OpenBodies {
     // The framework refuses a longer one without reading it.
     if (bytes === 0 || bytes > this.#bodyBytesMax) return;
     this.#take(request, bytes);
-    reply.raw.once('close', () => this.#release(request));
+    onRequestEnd(reply, () => this.#release(request));
   }
 
   /** Errors: `overloaded`. */
