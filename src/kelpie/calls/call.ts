@@ -45,8 +45,6 @@ export interface OutgoingCall extends Pick<Call, 'request' | 'operation' | 'payl
   readonly target: ActorRef;
   /** False once the run that has made it is over. */
   readonly isAwaited: () => boolean;
-  /** It has waited for the database, and is sent even if the code has ended meanwhile, unless that was stopped. */
-  readonly isUndoing?: true;
 }
 
 export type CallResponse = Extract<Answer, { readonly ok: true }>;

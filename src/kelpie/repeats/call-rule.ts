@@ -5,19 +5,12 @@
 import type { Micros } from '../../core/ports.js';
 import type { CallResponse, OutgoingCall } from '../calls/call.js';
 import type { CallMismatch } from '../events/repeat-events.js';
-import type { KelpieError, KelpieErrorData } from '../values/errors.js';
+import type { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 import type { JournalEntry } from './stored-journal.js';
 
-/** A longer result is fetched from the called actor again, and a longer message is cut. So a whole journal fits into one transaction. */
-export const TEXT_LENGTH_MAX = 1_000;
 /** The called actors may keep a result for several times `outcomeKeptMicros`. A run that found it without the journal would miss its refund. */
 export const KEPT_FACTOR = 24;
-
-export const storedError = (error: KelpieError): KelpieErrorData => ({
-  ...error.toData(),
-  message: error.message.slice(0, TEXT_LENGTH_MAX),
-});
 
 export interface CallRule {
   /** How long the journal is kept. */

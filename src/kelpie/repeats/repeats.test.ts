@@ -28,11 +28,8 @@ async function twice(strictCalls, code) {
         if (ctx.actor.id === 'ben' && runs === 1) throw new KelpieError('invalid-argument', 'frozen');
         return (ctx.state.n += amount);
       },
-      repay: (ctx, { amount }) => (ctx.state.n += amount),
-      hold: (ctx, amount) => `receipt${(ctx.state.n += amount)}`,
-      cancel: (ctx) => (ctx.state.n = 0),
+      repay: (ctx, amount) => (ctx.state.n += amount),
       note: (ctx) => (ctx.state.isNoted = true),
-      refuse: fail,
       work: (ctx) => code((id, argument, operation = 'pay') => ctx.call(labActor(id), operation, argument), ++runs === 1),
     },
     async script(stage) {
@@ -59,10 +56,10 @@ const transfer = (afterRefund) => async (pay, isFirst) => {
     throw error;
   });
 };
-const reacting = (reaction, withdrawal) => async (pay) => {
-  await pay('ann', -30, withdrawal);
+const reacting = (reaction) => async (pay) => {
+  await pay('ann', -30);
   await pay('ben', 30).catch(async (error) => {
-    await pay(...reaction).catch(() => undefined);
+    await pay(...reaction);
     throw error;
   });
 };
@@ -72,6 +69,10 @@ const hastyTransfer = async (pay) => {
     pay('ann', 30).catch(() => undefined);
     throw error;
   });
+};
+const counting = async (pay) => {
+  await pay('ann', 1);
+  await pay('ben', 30).finally(() => pay('ann', -1));
 };
 const paying = (first, end, second) => async (pay, isFirst) => {
   for (const call of isFirst ? first : second) await pay(...call);
@@ -88,16 +89,15 @@ describe.each([
   ['another argument after a crash', paying([FIVE], hang, [['ann', 12]]), 'ok 5 0 changed', `${REJECTED} 5 0 changed`],
   ['another actor', paying([FIVE], fail, [['ben', 5]]), 'ok 5 5 replaced', `${REJECTED} 5 0 replaced`],
   ['fewer calls', paying([FIVE, FIVE], fail, [FIVE]), 'ok 10 0 omitted', `${REJECTED} 10 0 omitted`],
-  ['a refund behind it', transfer(() => undefined), 'invalid-argument 0 0', 'invalid-argument 0 0'],
-  ['a crash right after a refund', transfer(hang), 'invalid-argument 0 0', 'invalid-argument 0 0'],
-  ['a refund by another operation', reacting(['ann', { amount: 30 }, 'repay']), 'invalid-argument 0 0', 'invalid-argument 0 0'],
-  ['a refund by a receipt', reacting(['ann', 'receipt-30', 'cancel'], 'hold'), 'invalid-argument 0 0', 'invalid-argument 0 0'],
+  ['a refund behind it', transfer(() => undefined), 'ok -30 30', 'invalid-argument 0 0'],
+  ['a crash after a refund', transfer(hang), 'ok -30 30', 'invalid-argument 0 0'],
+  ['a refund by another operation', reacting(['ann', 30, 'repay']), 'ok 0 30 omitted', 'invalid-argument 0 0'],
   ['a report to another actor', reacting(['cid', 30]), 'ok -30 30 omitted', 'invalid-argument -30 0'],
-  ['a report to the same actor', reacting(['ann', 'failed', 'note']), 'ok -30 30 omitted', 'invalid-argument -30 0'],
-  ['a report without an argument', reacting(['ann', null, 'note']), 'ok -30 30 omitted', 'invalid-argument -30 0'],
+  ['a report to the same actor', reacting(['ann', -30, 'note']), 'ok -30 30 omitted', 'invalid-argument -30 0'],
   ['a read after the failure', reacting(['ann', 30, 'get']), 'ok -30 30', 'invalid-argument -30 0'],
-  ['a refund that fails', reacting(['ann', 30, 'refuse']), 'ok -30 30', 'invalid-argument -30 0'],
   ['a call made again after the failure', reacting(['ann', -30]), 'ok -60 30 omitted', 'invalid-argument -60 0'],
+  ['an inverse in every run', counting, 'ok 0 30', 'invalid-argument 0 0'],
+  ['an inverse without a failure', paying([FIVE, ['ann', -5]], fail, [FIVE]), 'ok 0 0 omitted', `${REJECTED} 0 0 omitted`],
 ])('a second run with %s', (_, code, watched, strict) => {
   test('by default', async () => expect(await twice(false, code)).toBe(watched));
   test('with strictCalls', async () => expect(await twice(true, code)).toBe(strict));
@@ -112,20 +112,31 @@ test('a refund that is not awaited is still sent', async () => {
   expect(await twice(false, (pay, isFirst) => (isFirst ? hastyTransfer(pay) : fail()))).toBe('actor-error 0 0');
 });
 
-test('a refund holds although another one beside it fails sooner', async () => {
-  const code = async (pay) => {
-    await pay('ann', -30);
-    await pay('ben', 30).catch(() => Promise.all([pay('ann', 30, 'refuse'), pay('ann', 30)]));
-  };
-  expect(await twice(false, code)).toBe('actor-error 0 0');
-});
-
 test('a call with a deeply nested argument succeeds', async () => {
   const deep = JSON.parse(`${'['.repeat(3_000)}${']'.repeat(3_000)}`);
   expect(await twice(false, (pay, isFirst) => pay('ann', deep, 'note').then(() => isFirst && fail()))).toBe('ok 0 0');
 });
 
 const SHORT = { nodes: 1, micros: 400 * SECOND, config: { outcomeKeptMicros: 2 * SECOND }, services: () => [new Reminders()] };
+
+test('a reminder that refunds in each failed run keeps the total, and pays once in the end', async () => {
+  let refusals = 3;
+  const { result } = await lab({
+    ...SHORT,
+    operations: {
+      start: (ctx) => ctx.reminders.set('pay', { afterMicros: 0 }),
+      pay: (ctx, amount) =>
+        ctx.actor.id === 'ben' && refusals-- > 0 ? Promise.reject(new KelpieError('invalid-argument', 'frozen')) : (ctx.state.n += amount),
+    },
+    hooks: { onReminder: (ctx) => transfer(() => undefined)((id, amount) => ctx.call(labActor(id), 'pay', amount)) },
+    async script(stage) {
+      await stage.call('teller', 'start');
+      await stage.sleep(100 * SECOND);
+      return [(await stage.call('ann', 'get')).result, (await stage.call('ben', 'get')).result];
+    },
+  });
+  expect(result).toEqual([-30, 30]);
+});
 
 test.each(['add', 'relay'])('the effect of %s is remembered as long as its reminder fails, and no longer', async (operation) => {
   let isDown = true;
@@ -185,7 +196,7 @@ test('the refund of a reminder holds if the node dies right after it', async () 
       return [(await stage.call('ann', 'get')).result, (await stage.call('ben', 'get')).result];
     },
   });
-  expect(result).toEqual([0, 0]);
+  expect(result).toEqual([-30, 30]);
 });
 
 test('the journal of a request that nobody repeats expires', async () => {

@@ -11,7 +11,7 @@ import { KelpieError, type KelpieErrorData } from '../values/errors.js';
 import type { ActorKey } from '../values/ids.js';
 import { dueTimeOf, repeatKeys } from './repeat-keys.js';
 
-/** `digest` and `result` are written only with `strictCalls`. */
+/** `digest`, `result` and `error` are written only with `strictCalls`, and `isRead` and `undone` only without. */
 export interface JournalEntry {
   readonly target: ActorKey;
   readonly operation: string;
@@ -19,10 +19,12 @@ export interface JournalEntry {
   readonly mayHaveEffect: boolean;
   /** The called actor has stored a result, but has changed nothing. A repeat of the call does not say so. */
   readonly isRead?: true;
+  /** How often a call with this number was undone, or undid another. It then gets a new id, so that it takes effect again. */
+  readonly undone?: number;
   readonly digest?: string;
   /** JSON text, if it is short. */
   readonly result?: string;
-  /** A failure that later runs get again. */
+  /** A failure after which the code has made another call. */
   readonly error?: KelpieErrorData;
 }
 

@@ -9,9 +9,12 @@ import { type CallMismatch, MISMATCH_REMEDY, mismatchText } from '../events/repe
 import { JOURNALED_CALLS_MAX } from '../settings/limits.js';
 import { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
-import { type CallRule, KEPT_FACTOR, type ReportMismatch, reportOmission, storedError, TEXT_LENGTH_MAX } from './call-rule.js';
+import { type CallRule, KEPT_FACTOR, type ReportMismatch, reportOmission } from './call-rule.js';
 import { callDigest } from './nested-call.js';
 import type { JournalEntry, StoredJournal } from './stored-journal.js';
+
+/** A longer result is fetched from the called actor again, and a longer message is cut. So a whole journal fits into one transaction. */
+const TEXT_LENGTH_MAX = 1_000;
 
 const rejectionOf = (mismatch: CallMismatch): KelpieError =>
   new KelpieError('idempotency-mismatch', `${mismatchText(mismatch)}; ${MISMATCH_REMEDY}`, { unsure: true });
@@ -54,7 +57,7 @@ export class StrictCalls implements CallRule {
       const error = earlier === undefined ? KelpieError.from(thrown) : KelpieError.from(thrown).asUnsure();
       const failed = { ...entry, mayHaveEffect: error.unsure };
       if (call.isAwaited()) this.#journal.set(number, failed);
-      this.#provisional.set(number, { ...failed, error: storedError(error) });
+      this.#provisional.set(number, { ...failed, error: { ...error.toData(), message: error.message.slice(0, TEXT_LENGTH_MAX) } });
       throw error;
     }
   }

@@ -53,6 +53,9 @@ export class TaskCalls {
     const { entries } = this.journal;
     if (call === null) return false;
     if (this.#isStrict) return entries.length > 0;
-    return (retriable || call.mayRepeat || call.chain.length > 0) && entries.some(({ mayHaveEffect }) => mayHaveEffect);
+    return (
+      (retriable || call.mayRepeat || call.chain.length > 0) &&
+      entries.some(({ mayHaveEffect, undone }) => mayHaveEffect || undone !== undefined)
+    );
   }
 }

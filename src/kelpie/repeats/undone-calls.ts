@@ -1,0 +1,39 @@
+/** Finds the calls that a run has undone after a failure. Only an exact inverse counts: any other call may just report that failure. */
+import { crc32c } from '../../core/frame.js';
+import type { OutgoingCall } from '../calls/call.js';
+import { utf8 } from '../values/json.js';
+
+/** With checksums, since an argument may have a megabyte. */
+interface Change {
+  readonly number: number;
+  readonly signed: number;
+  /** Of the actor, the operation, and the argument without its minus signs. */
+  readonly unsigned: number;
+}
+
+function changeOf(number: number, { target, operation, payload }: OutgoingCall): Change {
+  const argument = JSON.stringify(payload);
+  return { number, signed: crc32c(utf8(argument)), unsigned: crc32c(utf8(`${target.key} ${operation} ${argument.replaceAll('-', '')}`)) };
+}
+
+/** Of one run. */
+export class UndoneCalls {
+  readonly #changes: Change[] = [];
+  /** How many calls had begun when the latest one failed. */
+  #begunAtFailure = 0;
+
+  failed(begun: number): void {
+    this.#begunAtFailure = begun;
+  }
+
+  /** Notes a call that has changed its actor. Returns the number of the call that it undoes, if a failure lies between them. */
+  changed(number: number, call: OutgoingCall): number | undefined {
+    const change = changeOf(number, call);
+    const isUndone = (earlier: Change): boolean =>
+      earlier.number < this.#begunAtFailure && earlier.unsigned === change.unsigned && earlier.signed !== change.signed;
+    const at = number < this.#begunAtFailure ? -1 : this.#changes.findLastIndex(isUndone);
+    if (at >= 0) return this.#changes.splice(at, 1)[0]?.number;
+    this.#changes.push(change);
+    return undefined;
+  }
+}
