@@ -112,6 +112,20 @@ test('a refund that is not awaited is still sent', async () => {
   expect(await twice(false, (pay, isFirst) => (isFirst ? hastyTransfer(pay) : fail()))).toBe('actor-error 0 0');
 });
 
+test.each([
+  ['a hyphen in a name is no sign', '1-23', '12-3', 2],
+  ['an amount may be a string', { amount: '-30.00' }, { amount: '30.00' }, 4],
+  ['or a field', { id: 'a-1', amount: -30 }, { id: 'a-1', amount: 30 }, 4],
+])('%s', async (_, before, after, count) => {
+  const code = async (pay, isFirst) => {
+    await pay('ann', before, 'add');
+    await pay('ben', 1).catch(() => null);
+    await pay('ann', after, 'add');
+    if (isFirst) await fail();
+  };
+  expect(await twice(false, code)).toBe(`ok ${count} 1`);
+});
+
 test('a call with a deeply nested argument succeeds', async () => {
   const deep = JSON.parse(`${'['.repeat(3_000)}${']'.repeat(3_000)}`);
   expect(await twice(false, (pay, isFirst) => pay('ann', deep, 'note').then(() => isFirst && fail()))).toBe('ok 0 0');

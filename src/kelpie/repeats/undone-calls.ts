@@ -11,9 +11,12 @@ interface Change {
   readonly unsigned: number;
 }
 
+/** In JSON text, the sign of a number or of an amount in a string, but not the hyphen of a name such as `1-23`. */
+const MINUS = /(?<=^|[:,["])-(?=\d)/g;
+
 function changeOf(number: number, { target, operation, payload }: OutgoingCall): Change {
   const argument = JSON.stringify(payload);
-  return { number, signed: crc32c(utf8(argument)), unsigned: crc32c(utf8(`${target.key} ${operation} ${argument.replaceAll('-', '')}`)) };
+  return { number, signed: crc32c(utf8(argument)), unsigned: crc32c(utf8(`${target.key} ${operation} ${argument.replaceAll(MINUS, '')}`)) };
 }
 
 /** Of one run. */
