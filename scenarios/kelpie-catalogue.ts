@@ -13,6 +13,7 @@ import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
 
 export const catalogue: Catalogue = {
   scenarios,
+  builtIn: new Set(scenarios.map(({ id }) => id)),
   weights,
   shares,
   usualCoverage,

@@ -10,8 +10,7 @@ import { violationAt, type CountingInvariant } from '../../src/core/invariant.js
 
 export const noPartialState: CountingInvariant<EventBody> = {
   id: 'no-partial-state',
-  statement:
-    'A loaded state and a list of keys show everything that is committed, and of uncommitted writes only those of their own invocation.',
+  statement: 'A loaded state and a list of keys show all committed writes, and no uncommitted write of another invocation.',
   kind: 'always',
   spec: 'KelpieActorState!NoPartialState',
   eventTypes: [...CONTENT_TYPES, 'kv.list'],

@@ -25,9 +25,13 @@ export const transactionAtomicity: CountingInvariant<EventBody> = {
         this.comparisons++;
         if (store.narrow(actor, (content) => valueOf(content) === seen)) return undefined;
         const expected = [...new Set(store.contents(actor)?.map((content) => shown(valueOf(content))))].join(' or ');
-        return violationAt(event, `${what} reads as complete commits left it: ${expected}`, `it reads as ${shown(seen)}`, undefined, [
-          store.latestCommit(actor, reading.key),
-        ]);
+        return violationAt(
+          event,
+          `${what} reads as its last complete commit left it: ${expected}`,
+          `it reads as ${shown(seen)}`,
+          undefined,
+          [store.latestCommit(actor, reading.key)],
+        );
       },
       finish: () => (store.incomplete ? 'unknown' : undefined),
     };

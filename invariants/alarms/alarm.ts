@@ -39,7 +39,7 @@ function expectedOf({ troubles = [], absent = [] }: Causes, { node }: TraceEvent
     ...(others.length === 0 ? [] : [`${others.join(' or ')} was down or paused`]),
     ...(troubles.length === 0 ? [] : [`a fault of the ${troubles.join(' or ')}`]),
   ];
-  return `${node} raises this alarm only ${reasons.length === 0 ? 'for a reason' : `after ${reasons.join(', or after ')}`}`;
+  return `${node} does this only ${reasons.length === 0 ? 'after a fault that explains it' : `after ${reasons.join(', or after ')}`}`;
 }
 
 /** @param at gives the causes that an event needs, or undefined if it is no alarm or is explained already. */

@@ -47,7 +47,7 @@ const losses: Row = {
   },
 };
 
-const expiries = alarm('A lease runs out on its holder only if that cannot reach the database in time.', (facts) => ({
+const expiries = alarm('A node lets its lease expire only if it cannot reach the database in time.', (facts) => ({
   'lease.expire-local': ({ actor }, event) => ({
     ...ofStore(facts, event, `lets its lease of ${actor} run out`, facts.settings.of(event, 'leaseMicros')),
     chosen: ['lease/give-up'],

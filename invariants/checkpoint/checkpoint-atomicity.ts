@@ -5,7 +5,7 @@ import { violationAt, type CountingInvariant } from '../../src/core/invariant.js
 
 export const checkpointAtomicity: CountingInvariant<EventBody> = {
   id: 'checkpoint-atomicity',
-  statement: 'After a crash a node restores the newest saved checkpoint, complete, unless its disk lied.',
+  statement: 'After a crash a node restores the newest saved checkpoint, complete, unless a disk fault lost or corrupted synced data.',
   kind: 'always',
   spec: 'KelpieCheckpoint!CheckpointAtomicity',
   eventTypes: ['checkpoint.save', 'checkpoint.restore', 'checkpoint.damaged', ...DISK_TYPES],

@@ -7,7 +7,7 @@ import { violationAt, type CountingInvariant } from '../../src/core/invariant.js
 
 export const checkpointStateConsistency: CountingInvariant<EventBody> = {
   id: 'checkpoint-state-consistency',
-  statement: 'A node never saves a checkpoint of an older state, even after a crash, unless its disk lied.',
+  statement: 'A node never saves a checkpoint of an older state, even after a crash, unless a disk fault lost or corrupted synced data.',
   kind: 'always',
   spec: 'KelpieCheckpoint!StateConsistency',
   eventTypes: ['checkpoint.save', ...DISK_TYPES],

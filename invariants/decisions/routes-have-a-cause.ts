@@ -60,7 +60,7 @@ class RoutesHaveACauseChecker implements Checker {
         }
         if (body.to !== event.node && known?.has(body.place ? 'free' : `owner ${body.to}`) !== false) return undefined;
         const seen = body.place ? `it tells ${body.to} to claim it` : `it takes ${body.to} for its owner`;
-        return violationAt(event, `${event.node} routes ${body.actor} by what the registry has said`, seen);
+        return violationAt(event, `${event.node} routes ${body.actor} according to its last registry lookup`, seen);
       }
       case 'request.accept':
         getOrInsert(this.#calls, localKey(event, body.request), () => ({ copies: 0, failures: 0 })).copies++;
@@ -107,7 +107,7 @@ const triesOf = ({ node }: TraceEvent, request: string): string => `${node} trie
 
 export const routesHaveACause: Invariant<EventBody> = {
   id: 'routes-have-a-cause',
-  statement: 'A node forwards a call by what the registry has said, tries three times, and avoids only nodes that do not respond.',
+  statement: 'A node forwards a call according to its registry lookups, tries three times, and avoids only nodes that do not respond.',
   kind: 'always',
   eventTypes: [
     'node.avoid',

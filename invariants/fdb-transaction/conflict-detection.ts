@@ -9,7 +9,7 @@ import { violationAt, type CountingInvariant } from '../../src/core/invariant.js
 
 export const conflictDetection: CountingInvariant<EventBody> = {
   id: 'conflict-detection',
-  statement: 'A commit is refused if another commit changed what it had read: commits that build on each other take effect in this order.',
+  statement: 'A commit is rejected if another commit changed what it had read: commits that build on each other take effect in this order.',
   kind: 'always',
   spec: 'KelpieFDBTransaction!ConflictDetection',
   eventTypes: COMMIT_TYPES,

@@ -10,6 +10,7 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 import { LostWrites } from '../bookkeeping/lost-writes.js';
 import { CONTENT_TYPES } from '../bookkeeping/store-contents.js';
+import { staleLoad } from '../bookkeeping/stale-load.js';
 
 export const serializableIsolation: CountingInvariant<EventBody> = {
   id: 'serializable-isolation',
@@ -40,8 +41,8 @@ export const serializableIsolation: CountingInvariant<EventBody> = {
             (commit) => commit.fate === 'applied' && commit.token < token && commit.stateVersion > stateVersion,
           );
           if (missed === undefined) return undefined;
-          const expected = `the activation under token ${token} finds at least ${counted(missed.stateVersion, 'commit')} of ${actor}, up to ${missed.commit}`;
-          return violationAt(event, expected, `it finds ${stateVersion}`, undefined, [missed.event]);
+          const expected = `the activation under token ${token} loads at least ${counted(missed.stateVersion, 'commit')} of ${actor}, up to ${missed.commit}`;
+          return staleLoad(event, body, expected, missed.event);
         }
         const { actor, commit } = commits.observe(event) ?? {};
         if (actor === undefined || commit === undefined || commit.fate !== 'applied') return undefined;

@@ -47,7 +47,7 @@ class RemindersAreNotLateChecker implements Checker {
         this.#waiting.delete(key);
         if (set !== undefined) this.comparisons++;
         if (set === undefined || at - set.dueMicros <= LATE_MICROS_MAX) return undefined;
-        const expected = `reminder ${body.name} of ${body.actor} is found within ${LATE_MICROS_MAX} us of its time`;
+        const expected = `reminder ${body.name} of ${body.actor} is picked up within ${LATE_MICROS_MAX} us of its due time`;
         const seen = `it is ${at - set.dueMicros} us late, without a fault since it was set`;
         return violationAt(event, expected, seen, undefined, [set.event]);
       }
@@ -76,7 +76,7 @@ class RemindersAreNotLateChecker implements Checker {
 
 export const remindersAreNotLate: Invariant<EventBody> = {
   id: 'reminders-are-not-late',
-  statement: 'A reminder that meets no fault is found within 15 s of its time, even right after a long outage.',
+  statement: 'Unless a fault delays it, a node picks up a reminder within 15 s of its due time, even right after a long outage.',
   kind: 'always',
   eventTypes: [...CALENDAR_TYPES, ...TRUTH_TYPES, 'reminder.clock', 'reminder.set', 'reminder.write', 'reminder.find'],
   start: () => new RemindersAreNotLateChecker(),

@@ -5,6 +5,7 @@ import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
+import { staleLoad } from '../bookkeeping/stale-load.js';
 
 interface Numbered {
   readonly commits: number;
@@ -56,13 +57,8 @@ export const noStateLoss: CountingInvariant<EventBody> = {
             for (const [source, sent] of transferred) {
               if (source < token) this.comparisons++;
               if (source >= token || stateVersion >= sent.commits) continue;
-              return violationAt(
-                event,
-                `${event.node} finds at least ${counted(sent.commits, 'commit')} of ${actor}, as its source reported under token ${source}`,
-                `it finds ${stateVersion}`,
-                undefined,
-                [sent.event],
-              );
+              const expected = `${event.node} loads at least ${counted(sent.commits, 'commit')} of ${actor}, as its source reported under token ${source}`;
+              return staleLoad(event, body, expected, sent.event);
             }
             return undefined;
         }

@@ -356,8 +356,7 @@ function postponed({ after, activation }: Commit, name: string): ActorData {
 
 export const actorsFollowTheModel: Invariant<AnyBody> = {
   id: 'actors-follow-the-model',
-  statement:
-    'What generated actors read, return, throw and store, and how their hooks and reminders run, is what the reference model allows.',
+  statement: 'Generated actors follow the reference model in their reads, results, errors, stored data, hooks and reminders.',
   kind: 'always',
   eventTypes: [
     ...(['program.send', 'program.receive', 'program.begin', 'program.step', 'program.end', 'program.on-end'] as const),

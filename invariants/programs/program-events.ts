@@ -43,7 +43,8 @@ export const anyBodyOf = (event: TraceEvent): AnyBody => event.body as AnyBody;
 const SENTENCES: Sentences<ProgramEventBody> = {
   'program.send': ({ actor, send, call }) =>
     `sends ${send} to ${actor}${call.requestId === undefined ? '' : ` with the id ${call.requestId}`}`,
-  'program.receive': ({ actor, send, seen, unsure }) => `gets for ${send} from ${actor}: ${seen}${unsure ? ', indeterminate' : ''}`,
+  'program.receive': ({ actor, send, seen, unsure }) =>
+    `gets the response to ${send} from ${actor}: ${seen}${unsure ? ', indeterminate' : ''}`,
   'program.begin': ({ actor, run, entry }) =>
     `${actor} begins run ${run}, of ${entry.is === 'call' ? `${entry.send} with ${entry.argument}` : entry.is}`,
   'program.step': ({ actor, code, seen }) => `${actor}: ${code} -> ${seen}`,

@@ -33,7 +33,7 @@ const SENTENCES: Sentences<RequestEventBody | ProviderEvent> = {
     `asks ${target}: ${action}${Object.keys(rest).length === 0 ? '' : ` ${JSON.stringify(rest)}`}${key === '' ? '' : ` under the key ${key}`}`,
   'user.answer': ({ target, answer }) => `gets from ${target}: ${'refused' in answer ? answer.refused : JSON.stringify(answer.result)}`,
   'outside.request': ({ step, service }) => `shows step ${step} to the service ${service}`,
-  'outside.response': ({ step, outcome, body }) => `gets for step ${step}: ${body === null ? outcome : JSON.stringify(body)}`,
+  'outside.response': ({ step, outcome, body }) => `gets the response to step ${step}: ${body === null ? outcome : JSON.stringify(body)}`,
 };
 
 const IMPORTANCE = 46;

@@ -5,7 +5,8 @@
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
+import { type CountingInvariant } from '../../src/core/invariant.js';
+import { staleLoad } from '../bookkeeping/stale-load.js';
 
 export const activationFindsCommits: CountingInvariant<EventBody> = {
   id: 'activation-finds-commits',
@@ -29,13 +30,8 @@ export const activationFindsCommits: CountingInvariant<EventBody> = {
         if (claims.size > 0) this.comparisons++;
         const missed = [...claims].find(([claim, { commits }]) => claim < token && commits > stateVersion)?.[1];
         if (missed === undefined) return undefined;
-        return violationAt(
-          event,
-          `${event.node} finds at least ${counted(missed.commits, 'commit')} of ${actor}`,
-          `it finds ${stateVersion}`,
-          undefined,
-          [missed.event],
-        );
+        const expected = `${event.node} loads at least ${counted(missed.commits, 'commit')} of ${actor}`;
+        return staleLoad(event, body, expected, missed.event);
       },
     };
   },

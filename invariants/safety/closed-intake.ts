@@ -22,7 +22,7 @@ export const closedIntake: CountingInvariant<EventBody> = {
         if (body.type !== 'request.accept' || (body.depth ?? 0) > 0 || stop === undefined) return undefined;
         return violationAt(
           event,
-          `${event.node}, which is shutting down, refuses ${body.request}`,
+          `${event.node}, which is shutting down, rejects ${body.request}`,
           `it accepts it for ${body.actor}`,
           undefined,
           [stop],

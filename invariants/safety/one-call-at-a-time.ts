@@ -9,7 +9,7 @@ import { type CountingInvariant, violationAt } from '../../src/core/invariant.js
 export const oneCallAtATime: CountingInvariant<EventBody> = {
   id: 'one-call-at-a-time',
   statement:
-    'An actor begins a call only when the code of the call before has ended, or was given up as hanging. A stopped call starts no code.',
+    'An actor begins a call only after the code of its previous call has ended, or was abandoned as hung. A stopped call starts no code.',
   kind: 'always',
   eventTypes: ['invoke.start', 'invoke.end', 'invoke.code-end', 'invoke.overrun', 'reminder.fire'],
   start() {
@@ -33,7 +33,7 @@ export const oneCallAtATime: CountingInvariant<EventBody> = {
             if (stopped === undefined) return undefined;
             return violationAt(
               event,
-              `${body.actor} begins ${body.request} when the code of the call before has ended`,
+              `${body.actor} begins ${body.request} only after the code of its previous call has ended`,
               'that code still runs',
               undefined,
               [stopped],

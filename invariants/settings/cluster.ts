@@ -27,7 +27,7 @@ function followingTerms({ settings }: Facts, terms: Map<string, Term>): On<undef
 
 const failedMembersKeepLeases: Rule = {
   id: WAITS,
-  what: 'leaves an actor to a failed member',
+  what: 'delays releasing an actor of a failed member',
   unit: 'time',
   start(facts, setting) {
     const terms = new Map<string, Term>();

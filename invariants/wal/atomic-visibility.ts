@@ -9,7 +9,8 @@ import { violationAt, type CountingInvariant } from '../../src/core/invariant.js
 
 export const atomicVisibility: CountingInvariant<EventBody> = {
   id: 'atomic-visibility',
-  statement: 'While its log is usable, a node makes a step of an agent durable there before it calls a peer for it.',
+  statement:
+    'While its write-ahead log is usable, a node makes each step of an agent durable in it before it calls a model or a tool for that step.',
   kind: 'always',
   spec: 'KelpieWAL!AtomicVisibility',
   eventTypes: [...WAL_TYPES, 'journal.unusable', 'peer.call'],

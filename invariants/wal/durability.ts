@@ -1,7 +1,6 @@
 /** A durable log entry is found after every crash until it is cleaned up. */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { endedCount, heldCount, walChecker, WAL_TYPES, type WalLog } from '../bookkeeping/wal-log.js';
-import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type Count, type Invariant } from '../../src/core/invariant.js';
 
@@ -21,11 +20,10 @@ function judge(event: TraceEvent, log: WalLog, count: Count): ViolationDetails |
   if (body.type !== 'wal.recover' || body.entries >= held) return undefined;
   // A process may die after a clean-up and before its event. A clean-up removes only ended entries, and never the newest one.
   if (held - body.entries <= endedCount(log) && body.nextId > log.newest) return undefined;
-  return violationAt(
-    event,
-    `${event.node} finds at least ${counted(held, 'durable entry', 'durable entries')}`,
-    `it finds ${body.entries}`,
-    undefined,
-    [...log.entries.values()].slice(body.entries).map((entry) => entry.event),
-  );
+  const seen = `${event.node} recovered ${body.entries} of ${held} acknowledged entries`;
+  const missing = [...log.entries.values()].slice(body.entries).map((entry) => entry.event);
+  return {
+    ...violationAt(event, `${event.node} recovers every acknowledged entry`, seen, undefined, missing),
+    formerSeen: `it finds ${body.entries}`,
+  };
 }

@@ -32,7 +32,7 @@ function judge(event: TraceEvent, log: WalLog, count: Count): ViolationDetails |
   // Includes entries that ended without an event, if an earlier recovery found them ended.
   const ended = endedCount(log);
   if (body.entries < heldCount(log) || body.entries - body.pending >= ended) return undefined;
-  const expected = `${event.node} finds at least ${counted(ended, 'ended entry', 'ended entries')}`;
+  const expected = `${event.node} recovers at least ${counted(ended, 'entry', 'entries')} as ended`;
   return violationAt(event, expected, `ended entries: ${body.entries - body.pending}; pending entries: ${body.pending}`, undefined, [
     endedEntries(log).at(-1)?.event,
   ]);

@@ -21,8 +21,12 @@ export const recoveryCompleteness: CountingInvariant<EventBody> = {
         const late = body.type === 'phase' && body.phase === 'end' ? progress.late(event.at) : (unfinished ?? progress.observe(event));
         if (body.type === 'wal.replay') this.comparisons++;
         if (late === undefined) return undefined;
-        const expected = `replay on ${incarnationOf(late)} takes up every pending entry (${late.pending}), one after the other`;
-        return violationAt(event, expected, `it took up ${late.taken.size}, and none since ${late.dueSince} us`, [late.node], [late.event]);
+        const expected = `${incarnationOf(late)} replays every pending entry, one after the other`;
+        const seen = `${late.node} replayed ${late.taken.size} of ${late.pending} pending entries, and none after time ${late.dueSince} us`;
+        return {
+          ...violationAt(event, expected, seen, [late.node], [late.event]),
+          formerSeen: `it took up ${late.taken.size}, and none since ${late.dueSince} us`,
+        };
       },
     };
   },

@@ -151,6 +151,7 @@ export async function partsOf({ modules, withBuiltIn }: ProjectModules): Promise
   checkModels(all);
   const catalogue: Catalogue = {
     scenarios: all,
+    builtIn: new Set(all.slice(own.length).map(({ id }) => id)),
     faults: [...faults, ...configs.flatMap((config) => config.faults ?? [])],
     invariants: [...invariants, ...(builtIn?.invariants ?? [])],
     bugs: [...configs.flatMap((config) => config.bugs ?? []), ...(builtIn?.bugs ?? [])],

@@ -4,6 +4,7 @@ import { jsonDocument } from '../../reports/json-document.js';
 import type { RunReportInput } from '../../reports/reporter.js';
 import { EXIT } from '../../src/core/run.js';
 import { wasSerialized } from '../../src/core/serialized.js';
+import { isBuiltIn } from '../../src/core/catalogue.js';
 import type { Sweep, SweepReport } from '../campaigns/crash-points/crash-points.js';
 import { sweepOnWorkers } from '../campaigns/crash-points/sweep-on-workers.js';
 import { progressText, sweepText } from '../campaigns/crash-points/sweep-text.js';
@@ -47,7 +48,10 @@ export async function exploreCrashPoints(args: ExploreArguments, signal: AbortSi
   const wallMs = performance.now() - begunMs;
   const { outcome, unwritten } = await keepFinding(report.failure, path, project);
   if (args.json) printJson(documentOf(report, sweep, wallMs, outcome, path));
-  else printText(`${outcome === undefined ? '' : findingText(outcome, args.color)}${sweepText(report, sweep, wallMs)}`);
+  else
+    printText(
+      `${outcome === undefined ? '' : findingText(outcome, args.color)}${sweepText(report, sweep, wallMs, isBuiltIn(catalogue, sweep.run.scenario))}`,
+    );
   if (unwritten !== undefined) throw unwritten;
   if (report.cutShort === 'interrupted') return EXIT.interrupted;
   if (outcome !== undefined) return EXIT.bug;

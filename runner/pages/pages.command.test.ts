@@ -116,7 +116,7 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     await page.locator('.details .cause', { hasText: 'looks up the owner of' }).click();
     expect(await page.locator('.details h2').innerText()).toBe(`${second} looks up the owner of agents:g1: nobody`);
     await page.keyboard.press('ArrowLeft');
-    expect(await page.locator('.details h2').innerText()).toBe(`${second} begins to start agents:g1`);
+    expect(await page.locator('.details h2').innerText()).toBe(`${second} begins to activate agents:g1`);
     await page.keyboard.press('/');
     await page.keyboard.type('claim.commit');
     const found = await page.locator('.line').allInnerTexts();

@@ -21,4 +21,6 @@ function whyUnavailable(id: string): string | undefined {
   return missing && missingPackageText(`the scenario '${id}'`, missing);
 }
 
-export const catalogue: Catalogue = { ...pure, scenarios: [...pure.scenarios, kelpieNodeScenario], whyUnavailable };
+const scenarios = [...pure.scenarios, kelpieNodeScenario];
+
+export const catalogue: Catalogue = { ...pure, scenarios, builtIn: new Set(scenarios.map(({ id }) => id)), whyUnavailable };

@@ -20,7 +20,7 @@ export const unmaskedSignatureOf = (failure: Failure): string => signatureWith(f
 
 function signatureWith({ verdict, violations, reason }: Failure, mask: (text: string) => string): string {
   const [first] = violations;
-  if (first !== undefined) return signature(first.invariant, mask(first.seen));
+  if (first !== undefined) return signature(first.invariant, mask(first.formerSeen ?? first.seen));
   const where = verdict === 'crash' ? userLine(reason ?? '') : undefined;
   return `${signature(verdict, mask(reason ?? ''))}${where === undefined ? '' : `${THROWN_AT}${where}`}`;
 }

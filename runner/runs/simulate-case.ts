@@ -10,7 +10,7 @@ import type { Progress } from './progress.js';
 import { recordingOf } from './recording/recording.js';
 import { withSourceFiles } from './source-frames.js';
 import type { Simulated, SimulateOptions, Tracking } from '../../src/sim/simulate-options.js';
-import type { Catalogue } from '../../src/core/catalogue.js';
+import { type Catalogue, isBuiltIn } from '../../src/core/catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
 
 /** Why a case cannot be run at all, in words. */
@@ -88,6 +88,7 @@ export async function simulateCase(
     const simulated = await simulate(run, {
       scenario: judged ? scenario : { ...scenario, invariants: [] },
       faults: catalogue.faults,
+      isBuiltIn: isBuiltIn(catalogue, run.scenario),
       ...(bug === undefined ? {} : { parts: bug.parts(scenario.parts) }),
       ...(watching.record === true ? recordingOf(scenario, catalogue) : {}),
       ...watching,

@@ -20,6 +20,8 @@ export interface Catalogue {
   readonly weights?: ReadonlyMap<string, number>;
   /** The same for the seeds that choose their scenario, because no flag names one. Only the built-in catalogue has such seeds. */
   readonly shares?: ReadonlyMap<string, number>;
+  /** The ids of Kelpie's own scenarios, whose options no user can set. */
+  readonly builtIn?: ReadonlySet<string>;
   /** Why this installation cannot run a scenario, such as a missing package. Undefined if it can. */
   readonly whyUnavailable?: (scenario: string) => string | undefined;
   /** Of a storm of such seeds. It tells a gap in the coverage of another one from chance. */
@@ -36,3 +38,5 @@ export interface Catalogue {
   /** Loads what plays counterexamples of the specs, for `spec replay`. */
   players?(): Promise<readonly CounterexamplePlayer[]>;
 }
+
+export const isBuiltIn = ({ builtIn }: Pick<Catalogue, 'builtIn'>, scenario: string): boolean => builtIn?.has(scenario) === true;

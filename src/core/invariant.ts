@@ -6,7 +6,8 @@ import type { Caveat, Judgement, Violation } from './run.js';
 import type { TraceEvent, WorldEvent } from './trace.js';
 
 /** What a checker reports. The run adds which invariant it was. */
-export interface ViolationDetails extends Pick<Violation, 'expected' | 'seen' | 'atMicros' | 'nodes' | 'event' | 'witnesses' | 'history'> {
+export interface ViolationDetails
+  extends Pick<Violation, 'expected' | 'seen' | 'formerSeen' | 'atMicros' | 'nodes' | 'event' | 'witnesses' | 'history'> {
   /** Names what is violated where one invariant stands for many checks, as those that a simulation states itself. */
   readonly invariant?: string;
   readonly statement?: string;

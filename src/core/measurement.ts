@@ -34,10 +34,11 @@ export function figuresText({ micros, successPercent, transactions, storedBytes 
 }
 
 export const measurementText = ({ probe, when, before, after }: Measurement): string =>
-  `${probe}: ${figuresText(before)} at first; ${figuresText(after)} ${when}`;
+  `${probe}: baseline ${figuresText(before)}; ${figuresText(after)} ${when}`;
 
 /** For a run that has passed: only the times, if the probe has measured them. */
-export function measurementSummary({ probe, when, before, after }: Measurement): string {
-  const main = (figures: Figures): string => figuresText(figures.micros === undefined ? figures : { micros: figures.micros });
-  return `${probe}: ${main(before)} at first; ${main(after)} ${when}`;
+export function measurementSummary(measurement: Measurement): string {
+  const { probe, when, before, after } = measurement;
+  if (before.micros === undefined || after.micros === undefined) return measurementText(measurement);
+  return `latency of ${probe}: baseline ${roughly(before.micros)}; ${roughly(after.micros)} ${when}`;
 }

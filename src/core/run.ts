@@ -190,6 +190,8 @@ export interface Violation extends FormerViolationFields {
   readonly statement: string;
   readonly expected: string;
   readonly seen: string;
+  /** `seen` before it was reworded. Signatures and ids of failure groups derive from this instead, because users store them. */
+  readonly formerSeen?: string;
   readonly atMicros: Micros;
   readonly nodes: readonly NodeId[];
   /** Index of the trace event that showed the violation. */

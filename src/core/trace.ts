@@ -154,8 +154,8 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
       : code === 1020
         ? 'may not commit, because another transaction has changed what it read'
         : outcome === 'unknown' || code === 1021
-          ? `does not learn whether the database did its ${operation}`
-          : `gets an error of the database for its ${operation}${typeof code === 'number' ? ` (error ${code})` : ''}`,
+          ? `does not learn whether its ${operation} took effect`
+          : `gets a database error for its ${operation}${typeof code === 'number' ? ` (error ${code})` : ''}`,
   service: ({ service, operation, outcome }) => `service ${service}: ${operation}: ${outcome}`,
   sandbox: ({ sandbox, operation, outcome }) => `sandbox ${sandbox}: ${operation}: ${outcome}`,
   choice: ({ site }) => `takes the rare path ${site}`,

@@ -80,6 +80,8 @@ export interface Tracking {
   readonly outlastsViolations?: boolean;
   /** Only for the run without faults, from which the audit of the workload learns. */
   readonly learning?: Learning;
+  /** The scenario is one of Kelpie's, so caveats do not advise setting its options. */
+  readonly isBuiltIn?: boolean;
 }
 
 interface Learning {

@@ -14,7 +14,8 @@ test.each([
     sim.host('new', (host) => host.handle(() => 2));
     await sim.host('client', (host) => host.request('new', 1).catch(() => 0)).finished;
   });
-  const ids = new Set<string>();
-  await checkSeeds(scenario, { seeds: 20 }, {}, { onRun: ({ caveats = [] }) => caveats.forEach(({ id }) => ids.add(id)) });
-  expect([...ids]).toEqual(expected);
+  const texts = new Map<string, string>();
+  await checkSeeds(scenario, { seeds: 20 }, {}, { onRun: ({ caveats = [] }) => caveats.forEach(({ id, text }) => texts.set(id, text)) });
+  expect([...texts.keys()]).toEqual(expected);
+  for (const text of texts.values()) expect(text).toContain("counts as down. Raise 'crashesMax'");
 });

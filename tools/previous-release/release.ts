@@ -34,6 +34,7 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   'SpecReport.steps': 'It is still the count of what was checked. An event that is no action no longer adds to it.',
   Defaults: 'It has one more release.',
   DrawableScenario: 'It has two more optional fields.',
+  ViolationDetails: 'It has one more optional field.',
   'World.pause': 'It has a further optional parameter.',
   'SimHost.restart': 'It takes the same arguments, and gives a promise for each.',
   'Stage.option': 'It takes the names of further options.',

@@ -10,14 +10,15 @@ const pointsText = ({ crashPoints: { tried, total } }: SweepReport): string => `
 export const progressText = (report: SweepReport): string =>
   `${pointsText(report)}, ${counted(report.pairs.tried, 'pair')}, ${counted(report.runs, 'run')}`;
 
-export function sweepText(report: SweepReport, sweep: Sweep, wallMs: number): string {
+/** @param isBuiltIn the user cannot change the scenario, so the text names none of its options. */
+export function sweepText(report: SweepReport, sweep: Sweep, wallMs: number, isBuiltIn: boolean): string {
   const { scenario, bug, seed } = sweep.run;
   const subject = bug === undefined ? scenario : `${scenario} with ${bug}`;
   const rows: readonly (readonly [string, readonly string[]])[] = [
     ['faults', report.crashPoints.total === 0 ? [] : triedLines(report, sweep)],
-    ['not tried', report.crashPoints.total === 0 ? [] : notTriedLines(report, sweep)],
+    ['not tried', report.crashPoints.total === 0 ? [] : notTriedLines(report, sweep, isBuiltIn)],
     ['caveat', report.caveats.map(({ text, runs }) => `in ${counted(runs, 'run')}: ${text}`)],
-    ['result', [resultText(report, sweep)]],
+    ['result', [resultText(report, sweep, isBuiltIn)]],
   ];
   const lines = rows.flatMap(([label, texts]) =>
     texts.flatMap((text) => folded(text, WIDTH)).map((line, at) => `  ${(at === 0 ? label : '').padEnd(LABEL_WIDTH)}${line}`),
@@ -35,7 +36,11 @@ function triedLines({ steps, pairs, outagesMicros }: SweepReport, { servers, act
   ];
 }
 
-function notTriedLines({ notTried, pairs, crashPoints: { tried, total } }: SweepReport, { downMax }: Sweep): readonly string[] {
+function notTriedLines(
+  { notTried, pairs, crashPoints: { tried, total } }: SweepReport,
+  { downMax }: Sweep,
+  isBuiltIn: boolean,
+): readonly string[] {
   const { occurrences, overBudget, stepsOutsideChaos, hosts, timeoutMicros } = notTried;
   const lines: readonly (readonly [boolean, string])[] = [
     [occurrences > 0, `${counted(occurrences, 'further occurrence')} of repeating steps (--occurrences)`],
@@ -44,7 +49,7 @@ function notTriedLines({ notTried, pairs, crashPoints: { tried, total } }: Sweep
     [pairs.tried > 0 && pairs.tried < pairs.total, `${grouped(pairs.total - pairs.tried)} further pairs (--pairs)`],
     [
       overBudget > 0,
-      `${counted(overBudget, 'crash point')} at which the simulation itself has ${counted(downMax, 'host')} down (crashesMax)`,
+      `${counted(overBudget, 'crash point')} at which the simulation itself has ${counted(downMax, 'host')} down${isBuiltIn ? '' : ' (crashesMax)'}`,
     ],
     [stepsOutsideChaos > 0, `${counted(stepsOutsideChaos, 'step')} before or after the chaos phase`],
     [hosts.length > 0, `faults aimed at ${hosts.join(', ')}: clients, outside services, or started only after a fault`],
@@ -54,7 +59,7 @@ function notTriedLines({ notTried, pairs, crashPoints: { tried, total } }: Sweep
   return lines.filter(([applies]) => applies).map(([, text]) => text);
 }
 
-function resultText({ cutShort, failure, crashPoints }: SweepReport, { servers, downMax, run }: Sweep): string {
+function resultText({ cutShort, failure, crashPoints }: SweepReport, { servers, downMax, run }: Sweep, isBuiltIn: boolean): string {
   switch (cutShort) {
     case undefined:
       return 'no failure found';
@@ -65,12 +70,14 @@ function resultText({ cutShort, failure, crashPoints }: SweepReport, { servers, 
     case 'no-crash-points':
       if (servers.length === 0) return 'nothing was tested: there is no server; hosts whose program ends are clients, and get no faults';
       if (downMax === 0 || crashPoints.total > 0)
-        return `nothing was tested: crashesMax is ${downMax}, which lets no further server go down; raise it`;
+        return isBuiltIn
+          ? 'nothing was tested: this scenario lets no further server go down; choose another with --scenario'
+          : `nothing was tested: crashesMax is ${downMax}, which lets no further server go down; raise it`;
       return `nothing was tested: no message, disk write or timer of ${servers.join(', ')} was seen; add a client that sends requests`;
     case 'not-repeatable':
       return 'undecided: a run did not reach a step that an earlier one had; the program probably keeps state between runs, such as a variable of a module';
     case 'timeout':
-      return `undecided: without faults the simulation takes longer than ${duration(run.chaosMicros)}, and later steps were not tried; raise its timeoutMs (in a scenario, chaosMicros)`;
+      return `undecided: without faults the simulation takes longer than ${duration(run.chaosMicros)}, and later steps were not tried${isBuiltIn ? '' : '; raise its timeoutMs (in a scenario, chaosMicros)'}`;
     case 'runs':
       return 'no failure found before the search reached its bound on runs; --runs raises it';
     case 'interrupted':

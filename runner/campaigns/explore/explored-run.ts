@@ -3,6 +3,7 @@ import { type ChosenCommit, chosenCommits, fateVerdict } from '../../../faults/d
 import type { Fault } from '../../../src/core/fault.js';
 import { judging } from '../../../src/core/fault.js';
 import type { Scenario } from '../../../src/core/scenario.js';
+import { type AdvisedCaveat, caveatFor } from '../../../src/core/option-advice.js';
 import type { Case, Caveat } from '../../../src/core/run.js';
 import { type DecisionPoint, Exploration } from '../../../src/sim/kernel/explorer.js';
 import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';
@@ -11,7 +12,7 @@ import { EffectsHash } from '../../runs/effects.js';
 import { type Refusal, simulateCase, type Watching } from '../../runs/simulate-case.js';
 import { chosenCase, fatesOf } from './small-case.js';
 import type { StateTable } from './state-table.js';
-import type { Catalogue } from '../../../src/core/catalogue.js';
+import { type Catalogue, isBuiltIn } from '../../../src/core/catalogue.js';
 import type { Search } from './search.js';
 
 export type { Search };
@@ -33,9 +34,10 @@ export interface Explored {
   readonly failing?: Case;
 }
 
-const OUTLASTS_CHAOS: Caveat = {
+const OUTLASTS_CHAOS: AdvisedCaveat = {
   id: 'explore/timeout',
-  text: 'The simulation took longer than its timeoutMs, and later decisions were not varied. Raise timeoutMs (in a scenario, chaosMicros).',
+  text: 'The simulation took longer than its time limit, and later decisions were not varied.',
+  optionAdvice: 'Raise timeoutMs (in a scenario, chaosMicros).',
 };
 
 /** @param table states that were searched; when undefined, no run ends early. */
@@ -78,7 +80,7 @@ export async function exploreRun(
     branches,
     events: simulated.run.events,
     verdict,
-    caveats: isCut ? [] : [...caveats, ...(chaos.isOutlasted ? [OUTLASTS_CHAOS] : [])],
+    caveats: isCut ? [] : [...caveats, ...(chaos.isOutlasted ? [caveatFor(OUTLASTS_CHAOS, isBuiltIn(catalogue, run.scenario))] : [])],
     ...(isCut || verdict.verdict === 'pass' ? {} : { failing: chosenCase(run, indexes, commits) }),
   };
 }

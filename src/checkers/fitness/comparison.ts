@@ -38,12 +38,15 @@ export const fitnessInvariant: Invariant<MeasurementEvent> = {
     return {
       comparisons: 0,
       observe(event) {
-        const { probe, when, after, limits } = event.body;
+        const { probe, when, before, after, limits } = event.body;
         const name = event.body.type === 'fitness.measured' ? exceededFigure(after, limits) : undefined;
         this.comparisons++;
         if (name === undefined) return undefined;
         const limit = `${name === 'successPercent' ? 'at least' : 'at most'} ${figuresText({ [name]: limits[name] })}`;
-        violation ??= violationAt(event, `${probe}: ${limit} ${when}`, measurementText(event.body));
+        violation ??= {
+          ...violationAt(event, `${probe}: ${limit} ${when}`, measurementText(event.body)),
+          formerSeen: `${probe}: ${figuresText(before)} at first; ${figuresText(after)} ${when}`,
+        };
         return undefined;
       },
       finish: () => violation,

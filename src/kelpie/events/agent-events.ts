@@ -187,7 +187,7 @@ export const AGENT_SENTENCES: Sentences<AgentEvent> = {
   'message.release': ({ step, message }) => `releases step ${step} of message ${message}`,
   'message.end': ({ actor, message, status, code }) => `message ${message} for ${actor} is ${status}${code === null ? '' : `: ${code}`}`,
   'peer.call': ({ service, operation, attempt }) => `calls service ${service}: ${operation}${attempt > 1 ? `, attempt ${attempt}` : ''}`,
-  'peer.answer': ({ service, outcome }) => `service ${service} responds: ${outcome}`,
+  'peer.answer': ({ service, outcome }) => `ends its call to service ${service}: ${outcome}`,
   'peer.wait': ({ askedMicros, isTooLong }) => `is asked to retry after ${roughly(askedMicros)}${isTooLong ? ', which is too late' : ''}`,
   'peer.shorten': ({ actor, turns }) => `shortens the conversation of ${actor} to ${turns} turns`,
   'peer.fail': ({ actor, code }) => `gives up a request of ${actor}: ${code}`,

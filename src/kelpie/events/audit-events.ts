@@ -48,10 +48,10 @@ export type AuditEvent =
   | { readonly type: 'audit.end'; readonly complete: boolean; readonly misplaced: readonly string[] };
 
 export const AUDIT_SENTENCES: Sentences<AuditEvent> = {
-  'audit.node': ({ member, status, count }) => `the database has ${member} as ${status}, with ${count} actors`,
+  'audit.node': ({ member, status, count }) => `finds ${member} registered as ${status}, with ${count} actors`,
   'audit.actor': ({ actor, placement, damaged }) =>
     damaged.length > 0
-      ? `the database has damaged records of ${actor}`
-      : `the database has ${actor} on ${placement === null ? 'no node' : `${placement.node}, token ${placement.token}`}`,
+      ? `finds damaged records of ${actor}`
+      : `finds ${actor} registered on ${placement === null ? 'no node' : `${placement.node}, token ${placement.token}`}`,
   'audit.end': ({ complete }) => (complete ? 'has read the whole database' : 'could not read the whole database'),
 };

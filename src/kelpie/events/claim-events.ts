@@ -81,7 +81,7 @@ export const CLAIM_SENTENCES: Sentences<ClaimEvent> = {
       case 'new':
         return `${looks}: nobody`;
       case 'again':
-        return `${looks}: itself already`;
+        return `${looks}: itself`;
       case 'stale-life':
         return `${looks}: itself, from before its restart`;
       case 'takeover':
@@ -97,8 +97,8 @@ export const CLAIM_SENTENCES: Sentences<ClaimEvent> = {
   'claim.commit': ({ actor, token, previous }) => `takes ${actor}${previous === null ? '' : ` from ${previous}`} with token ${token}`,
   'claim.lost': ({ actor, owner, why }) =>
     owner !== null
-      ? `does not get ${actor}: ${why === 'elsewhere' ? `placement chose ${owner}` : `${owner} has it`}`
-      : `does not get ${actor}: ${why === 'no-capacity' ? 'this node is at capacity' : why}`,
+      ? `cannot claim ${actor}: ${why === 'elsewhere' ? `placement chose ${owner}` : `${owner} owns it`}`
+      : `cannot claim ${actor}: ${why === 'no-capacity' ? 'this node is at capacity' : why}`,
   'claim.release': ({ actor, token }) => `releases ${actor} (token ${token})`,
   'claim.release-void': ({ actor }) => `tries to release ${actor}, but no longer owns it`,
   'claim.release-fail': ({ actor, code }) => `cannot release ${actor}: ${code}`,

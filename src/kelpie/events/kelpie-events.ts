@@ -90,13 +90,14 @@ export type ActivationEvent =
     };
 
 const ACTIVATION_SENTENCES: Sentences<ActivationEvent> = {
-  'activate.start': ({ actor }) => `begins to start ${actor}`,
+  'activate.start': ({ actor }) => `begins to activate ${actor}`,
   'activate.load': ({ actor, state, stateVersion }) => `loads ${actor}: ${state === null ? 'no state' : `state version ${stateVersion}`}`,
-  'activate.done': ({ actor }) => `has started ${actor}`,
-  'activate.fail': ({ actor, code }) => `cannot start ${actor}: ${code}`,
+  'activate.done': ({ actor }) => `has activated ${actor}`,
+  'activate.fail': ({ actor, code }) => `cannot activate ${actor}: ${code}`,
   'deactivate.start': ({ actor, reason }) =>
-    `begins to stop ${actor}: ${{ idle: 'it has had no calls', shutdown: 'the node stops', asked: 'the program requested it', migration: 'it moves to another node' }[reason]}`,
-  'deactivate.done': ({ actor, outcome }) => `has stopped ${actor}${outcome === 'failed' ? ', and its last changes were not saved' : ''}`,
+    `begins to deactivate ${actor}: ${{ idle: 'it is idle', shutdown: 'the node shuts down', asked: 'the program requested it', migration: 'it moves to another node' }[reason]}`,
+  'deactivate.done': ({ actor, outcome }) =>
+    `has deactivated ${actor}${outcome === 'failed' ? ', and its last changes were not saved' : ''}`,
   'state.stripped': ({ actor, field, isLost }) => `${isLost ? 'drops' : 'writes'} the field ${field} of ${actor}, which stateSchema strips`,
   'activate.end-fail': ({ actor, code }) => `gets an error from onEnd of ${actor}: ${code}`,
   'activate.drop': ({ actor, reason }) => `drops ${actor} from memory: ${reason.replaceAll('-', ' ')}`,
@@ -154,8 +155,8 @@ export type RequestEvent =
 
 const REQUEST_SENTENCES: Sentences<RequestEvent> = {
   'request.accept': ({ actor }) => `accepts a call to ${actor}`,
-  'request.refuse': ({ actor, code }) => `refuses a call to ${actor}: ${code}`,
-  'request.duplicate': ({ actor, how }) => `gets a call to ${actor} again${how === 'stored' ? ', and repeats its response' : ''}`,
+  'request.refuse': ({ actor, code }) => `rejects a call to ${actor}: ${code}`,
+  'request.duplicate': ({ actor, how }) => `gets a duplicate call to ${actor}${how === 'stored' ? ', and repeats its response' : ''}`,
   'request.answer': ({ actor, outcome }) => `responds to the call to ${actor}: ${outcome}`,
   forward: ({ actor, to }) => `forwards the call for ${actor} to ${to}`,
   'forward.fail': ({ actor, to, why }) => `could not forward the call for ${actor} to ${to}: ${why}`,
@@ -230,11 +231,11 @@ const INVOCATION_SENTENCES: Sentences<InvocationEvent> = {
   'invoke.start': ({ actor, operation, tries }) => `runs '${operation}' of ${actor}${tries > 1 ? `, attempt ${tries}` : ''}`,
   'invoke.end': ({ actor, outcome }) => `ends the call of ${actor}: ${outcome}`,
   'invoke.journaled': ({ actor }) => `has waited until the earlier calls of ${actor} were stored`,
-  'invoke.code-end': ({ actor }) => `ends the code of a call of ${actor} that was stopped before`,
+  'invoke.code-end': ({ actor }) => `sees the code of a stopped call to ${actor} finish`,
   'invoke.overrun': ({ actor, waitedMicros }) =>
     `stops waiting for a call of ${actor}, whose code is still running ${waitedMicros / 1_000_000} s after its end`,
   'invoke.suspected': ({ actor, refusedMicros }) =>
-    `refuses a call of ${actor} for ${roughly(refusedMicros)}: it may have taken a node down`,
+    `rejects a call to ${actor} for ${roughly(refusedMicros)}: it may have taken a node down`,
   'kv.read': ({ actor, key, value }) => `reads key ${key} of ${actor}${value === null ? ': not there' : ''}`,
   'kv.list': ({ actor, keys }) => `lists ${keys.length} keys of ${actor}`,
   'kv.write': ({ actor, key, value }) => `${value === null ? 'deletes' : 'sets'} key ${key} of ${actor}, in memory`,
@@ -291,11 +292,9 @@ export type CommitEvent =
 
 const COMMIT_SENTENCES: Sentences<CommitEvent> = {
   'commit.start': ({ actor, writes, state, stateDeleted }) => {
-    const parts = [
-      ...(stateDeleted ? ['the deletion of the state'] : state === null ? [] : ['the state']),
-      ...(writes.length === 0 ? [] : [writes.length === 1 ? `key ${writes[0]}` : `${writes.length} keys`]),
-    ];
-    return `commits ${parts.length === 0 ? 'nothing new' : parts.join(' and ')} of ${actor}`;
+    const keys = writes.length === 0 ? [] : [writes.length === 1 ? `key ${writes[0]}` : `${writes.length} keys`];
+    const parts = stateDeleted ? [...keys, 'the deletion of the state'] : state === null ? keys : ['the state', ...keys];
+    return parts.length === 0 ? `commits no change to ${actor}` : `commits ${parts.join(' and ')} of ${actor}`;
   },
   'commit.done': ({ actor, stateVersion }) => `has committed version ${stateVersion} of ${actor}`,
   'commit.conflict': ({ actor }) => `cannot commit ${actor}: something else has changed it`,
@@ -311,7 +310,7 @@ export type RpcEvent = {
 };
 
 const RPC_SENTENCES: Sentences<RpcEvent> = {
-  'rpc.drop': ({ from, why }) => `ignores a ${why} message from ${from}`,
+  'rpc.drop': ({ from, why }) => `ignores a message from ${from}: it is ${why}`,
 };
 
 export type {

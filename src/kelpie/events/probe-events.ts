@@ -30,7 +30,8 @@ export type ProbeEvent =
 
 export const PROBE_SENTENCES: Sentences<ProbeEvent> = {
   'fitness.measured': (event) => `measures ${measurementText(event)}`,
-  'probe.claimed': ({ actor, trials }) => `assumes that ${actor} ${trials === 'none' ? 'has not' : 'may have'} lost an owner`,
+  'probe.claimed': ({ actor, trials }) =>
+    `assumes that ${trials === 'none' ? `no earlier owner of ${actor} has` : `an earlier owner of ${actor} may have`} crashed`,
   'probe.renewing': ({ actor }) => `begins to renew its lease of ${actor}`,
   'probe.renewed': ({ actor, outcome }) => `ends the renewal of its lease of ${actor}: ${outcome}`,
   'probe.placed': ({ actor, chosen, strategy }) => `chooses ${chosen ?? 'no node'} for ${actor}, by ${strategy}`,

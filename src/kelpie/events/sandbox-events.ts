@@ -46,7 +46,7 @@ export type SandboxEvent =
 const about = (actor: string | null): string => (actor === null ? '' : ` of ${actor}`);
 
 export const SANDBOX_SENTENCES: Sentences<SandboxEvent> = {
-  'sandbox.change': ({ slot, from, to, actor }) => `its sandbox ${slot}${about(actor)} is ${to}, after it was ${from}`,
+  'sandbox.change': ({ slot, from, to, actor }) => `changes sandbox ${slot}${about(actor)} from ${from} to ${to}`,
   'sandbox.assign': ({ slot, actor }) => `gives sandbox ${slot} to ${actor}`,
   'sandbox.wait': ({ actor }) => `looks for a free sandbox for ${actor}`,
   'sandbox.wait-end': ({ actor, outcome }) => (outcome === 'ok' ? `has room for ${actor}` : `has no sandbox for ${actor}: ${outcome}`),

@@ -3,6 +3,7 @@ import { allowsEffect } from '../../core/effect-limits.js';
 import { hasDefaultsOf } from '../../core/defaults.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import { type RolloutStep, stepsOf, type Version } from '../../core/rollout.js';
+import type { AdvisedCaveat } from '../../core/option-advice.js';
 import type { Asked, Case, Caveat, Run } from '../../core/run.js';
 import { SECOND } from '../../core/time.js';
 import type { RolloutAudit } from '../audit/rollout-audit.js';
@@ -31,9 +32,10 @@ const USER_STOP_MICROS: Micros = 10 * SECOND;
 /** A host that is not up after this time without faults holds the rollout up no longer. */
 const START_MICROS_MAX: Micros = 30 * SECOND;
 
-const UNFINISHED: Caveat = {
+const UNFINISHED: AdvisedCaveat = {
   id: 'never-checked/rollout',
-  text: "The simulation ended before its rollout did, so the result of that is not checked. Await 'sim.rollOut()' before the last checks.",
+  text: 'The simulation ended before its rollout did, so the result of that is not checked.',
+  optionAdvice: "Await 'sim.rollOut()' before the last checks.",
 };
 
 /** See `Run.versions`. */

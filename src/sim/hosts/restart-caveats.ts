@@ -1,6 +1,6 @@
 /** A restart hides why a program died. These caveats name the error. */
 import type { NodeId } from '../../core/ports.js';
-import type { Caveat } from '../../core/run.js';
+import type { AdvisedCaveat } from '../../core/option-advice.js';
 
 const ERROR_CHARACTERS_MAX = 200;
 /** Bounds the report of a program whose messages differ in words. */
@@ -9,15 +9,17 @@ const WORD = /[^\s'"`()]*[^\s'"`(),.:;]/g;
 const VARIES = /\b\d|\b[\da-f-]*\d[\da-f-]{4,}\b/i;
 const CRASH_ADVICE = "Handle the error, or set 'failsOnCrash: true' to fail such runs and see their stacks.";
 
-export const restarted = (node: NodeId): Caveat => ({
+export const restarted = (node: NodeId): AdvisedCaveat => ({
   id: `restarted/${node}`,
-  text: `The program of '${node}' failed before any fault had acted, and was restarted. To see more, leave out its option 'restart'.`,
+  text: `The program of '${node}' failed before any fault had acted, and was restarted.`,
+  optionAdvice: "To see more, leave out its option 'restart'.",
 });
 
 /** The code is a result that a simulation may expect, so it fails no run. */
-export const failedExit = (node: NodeId): Caveat => ({
+export const failedExit = (node: NodeId): AdvisedCaveat => ({
   id: `exit-code/${node}`,
-  text: `The program of '${node}' exited with a code other than 0, which does not fail a run. If it should, assert on the value of its 'finished'.`,
+  text: `The program of '${node}' exited with a code other than 0, which does not fail a run.`,
+  optionAdvice: "If it should, assert on the value of its 'finished'.",
 });
 
 /** Words with digits are ports, ids or times. Without them, one error has one caveat in all runs of a storm. */
@@ -31,14 +33,15 @@ export class UncaughtErrors {
   readonly #named = new Map<NodeId, Set<string>>();
 
   /** Undefined once the host has died of many different errors. A test that allows crashes gets no advice against them. */
-  caveatOf(node: NodeId, thrown: string, isAllowed: boolean): Caveat | undefined {
+  caveatOf(node: NodeId, thrown: string, isAllowed: boolean): AdvisedCaveat | undefined {
     const error = generalised(thrown);
     const named = this.#named.get(node) ?? new Set();
     if (named.size === ERRORS_PER_HOST_MAX) return undefined;
     this.#named.set(node, named.add(error));
     return {
       id: `uncaught/${node}/${error}`,
-      text: `The program of '${node}' died of an uncaught error, and was restarted: ${error}.${isAllowed ? '' : ` ${CRASH_ADVICE}`}`,
+      text: `The program of '${node}' died of an uncaught error, and was restarted: ${error}.`,
+      ...(!isAllowed && { optionAdvice: CRASH_ADVICE }),
     };
   }
 }

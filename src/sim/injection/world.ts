@@ -10,6 +10,7 @@ import type { Hardware } from '../hosts/hardware.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { Machine } from '../hosts/machine.js';
 import type { Network } from '../network/network.js';
+import type { AdvisedCaveat } from '../../core/option-advice.js';
 import type { Caveat } from '../../core/run.js';
 import type { Budget } from '../../core/seams.js';
 
@@ -34,9 +35,10 @@ export interface WorldOptions {
   readonly caveat: (caveat: Caveat) => void;
 }
 
-const leftDown = (node: NodeId): Caveat => ({
+const leftDown = (node: NodeId): AdvisedCaveat => ({
   id: `left-down/${node}`,
-  text: `Faults could not kill or pause other hosts while the simulation had '${node}' stopped, because it counts as down. Raise 'crashesMax' if the system must survive both.`,
+  text: `Faults could not kill or pause other hosts while the simulation had '${node}' stopped, because it counts as down.`,
+  optionAdvice: "Raise 'crashesMax' if the system must survive both.",
 });
 
 export function simulatedWorld(options: WorldOptions): SharedWorld {

@@ -3,6 +3,7 @@ import { withoutAbsences } from '../../core/absence-kinds.js';
 import type { GoalPredicate, RunnableScenario, Stage } from '../../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../../core/ports.js';
 import { ServersOfRun } from '../../core/real-servers.js';
+import { caveatFor } from '../../core/option-advice.js';
 import type { Asked, Case, Caveat, Run, Verdict } from '../../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../../core/trace.js';
 import { Audit } from '../audit/audit.js';
@@ -491,7 +492,9 @@ export class Simulation<Parts> {
       counts: [...this.#counts, ...[...this.#network.counts].map(([name, count]) => [`network.${name}`, count] as const)],
       faults: this.#plan.reports(),
       sometimes: this.#goals.counts(),
-      caveats: [...this.#caveats.values(), ...this.#invariants.caveats(), ...this.#names.caveats(), ...this.#tcp.closedPorts.caveats()],
+      caveats: [...this.#caveats.values(), ...this.#invariants.caveats(), ...this.#names.caveats(), ...this.#tcp.closedPorts.caveats()].map(
+        (caveat) => caveatFor(caveat, this.#options.isBuiltIn === true),
+      ),
       asked: [...this.#asked.values()],
       files: this.#recording?.files() ?? new Map(),
       versions: versionsRunBy(this.#machines.values()),

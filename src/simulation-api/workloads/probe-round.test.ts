@@ -40,7 +40,7 @@ async function outcomeOf(scenario) {
 test.each([
   ['none', /^pass$/],
   ['cold', /^pass$/],
-  ['slow', /^as-good-as-before: an operation: 1\d\d ms, 100 % succeed at first; 4\d\d ms, 100 % succeed after healing$/],
+  ['slow', /^as-good-as-before: an operation: baseline 1\d\d ms, 100 % succeed; 4\d\d ms, 100 % succeed after healing$/],
   ['one connection', /^as-good-as-before: .* 2\d\d ms, 100 % succeed after healing$/],
   ['errors', /^as-good-as-before: .* 50 % succeed after healing$/],
 ])('with the flaw %j after a restart, asGoodAsBefore gives %s', async (flaw, expected) => {
@@ -53,7 +53,7 @@ test('without the option, a slow server passes', async () => {
 
 test.each([
   [2, /^pass$/],
-  [100, /^as-good-as-before: 'read': 2(?:\.0)? ms at first; 100 ms after healing$/],
+  [100, /^as-good-as-before: 'read': baseline 2(?:\.0)? ms; 100 ms after healing$/],
 ])('reads that take %i ms instead of 2 are compared apart from slow writes', async (readMs, expected) => {
   const scenario = workload('w', { guarantee: 'counter', faults: ['crash/kill'], operations: 10, asGoodAsBefore: true }, (sim) => {
     let [count, starts] = [0, 0];

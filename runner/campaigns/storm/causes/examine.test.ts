@@ -174,7 +174,8 @@ test('built-in scenarios share their groups, and an id with a scenario still acc
   for (const [at, scenario] of ['a', 'b', 'b'].entries()) tally.add(resultOf({ ...runOf(at, [[], () => true]), scenario }, at));
   const groups = (shares, ...ids) => {
     const acceptance = { reasons: new Map(ids.map((id) => [id, 'known'])), fileOf: () => 'kelpie-dst.accepted.json' };
-    return listedGroups(tally.report(both, { ...catalogue, shares }, { wallMs: 1, runs: 3, commandOf: () => 'run', acceptance }));
+    const builtIn = shares && new Set(both.scenarios);
+    return listedGroups(tally.report(both, { ...catalogue, shares, builtIn }, { wallMs: 1, runs: 3, commandOf: () => 'run', acceptance }));
   };
   expect(groups(undefined)).toHaveLength(2);
   expect(groups(new Map())).toMatchObject([{ scenario: 'a', scenarios: { a: 1, b: 2 }, count: 3, kind: { isBuiltIn: true } }]);

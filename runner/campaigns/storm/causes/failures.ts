@@ -9,7 +9,7 @@ import {
   isOpen,
   listedGroups,
 } from '../../../../reports/failure-groups.js';
-import type { Catalogue } from '../../../../src/core/catalogue.js';
+import { type Catalogue, isBuiltIn } from '../../../../src/core/catalogue.js';
 import { hostsOf } from '../../../../src/core/scenario-mode.js';
 import { caseAt, type Plan } from '../plan.js';
 import { type Failure, FAILURE_SCHEMA, type SeedResult } from '../seed-result.js';
@@ -95,8 +95,8 @@ export class Failures {
       if (typeof sequel === 'object' && this.acceptingId(failure, acceptance) !== undefined)
         all.push({ ...sequel, kind: sequel.kind ?? '', case: failure.case });
     }
-    const isBuiltIn = runsBuiltIn({ plan, catalogue });
-    const kinds = groupedBy(all.sort(smaller), ({ scenario, kind }) => kindIdOf(isBuiltIn ? BUILT_IN : scenario, kind));
+    const sharesGroups = runsBuiltIn({ plan, catalogue });
+    const kinds = groupedBy(all.sort(smaller), ({ scenario, kind }) => kindIdOf(sharesGroups ? BUILT_IN : scenario, kind));
     return [...kinds].map(([id, failures]) => ({ id, failures }));
   }
 
@@ -145,7 +145,7 @@ export class Failures {
         signature: signature ?? verdict,
         verdict,
         ...(placed && { place: placed.lines }),
-        ...(runsBuiltIn(grouping) && { isBuiltIn: true as const }),
+        ...(isBuiltIn(grouping.catalogue, scenario) && { isBuiltIn: true as const }),
         ...runsOf(failures, smallest, reproduce),
         causes: causes.sort(byUrgency) as [FailureCause, ...FailureCause[]],
         ...(acceptedFile === undefined ? {} : { acceptedFile }),

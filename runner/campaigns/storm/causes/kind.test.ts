@@ -30,6 +30,17 @@ test.each([
   expect(formKindOf(one)).not.toBe(formKindOf(other));
 });
 
+test('a reworded violation keeps its kind and its signature, and shows its new words', () => {
+  const former = failing('it finds 0');
+  const reworded = {
+    ...former,
+    violations: former.violations.map((one) => ({ ...one, seen: 'n1 lost it', formerSeen: one.seen, expected: 'no loss' })),
+  };
+  expect(formKindOf(failing('n1 lost it'))).not.toBe(formKindOf(former));
+  expect([formKindOf(reworded), signatureOf(reworded)]).toEqual([formKindOf(former), signatureOf(former)]);
+  expect(messageOf(reworded)).toBe('check: n1 lost it; expected: no loss');
+});
+
 test('a check that is stated for each host is one kind, also in a stored signature', () => {
   const run = failing('it did not happen', 'east has every member');
   expect(formKindOf(run)).toMatch(/^has-every-member-/);

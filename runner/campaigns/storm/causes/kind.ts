@@ -25,7 +25,7 @@ export function formKindOf({
   case: run,
 }: Pick<Run, 'verdict' | 'violations' | 'reason' | 'case'>): string {
   const place = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
-  const message = masked(first?.seen ?? reason, () => '0');
+  const message = masked(first?.formerSeen ?? first?.seen ?? reason, () => '0');
   const hosts = hostsOf(run);
   const check = first === undefined ? verdict : withoutHosts(first.invariant, hosts);
   return kindFrom(check, message, [...hosts, ...(first?.nodes ?? [])], place);

@@ -1,6 +1,6 @@
 /** Ports that refused connections and never had a listener. A program that catches the error runs without its cache or its mail server, and passes. */
 import type { NodeId } from '../../../core/ports.js';
-import type { Caveat } from '../../../core/run.js';
+import type { AdvisedCaveat } from '../../../core/option-advice.js';
 import type { TcpAddress } from '../../../core/tcp.js';
 
 const REFUSED_MAX = 100;
@@ -22,15 +22,16 @@ export class ClosedPorts {
   }
 
   /** Another machine that has not listened at all is left out, since it may only have been down. */
-  caveats(): readonly Caveat[] {
+  caveats(): readonly AdvisedCaveat[] {
     return [...this.#refused]
       .filter(([, to]) => this.#listeners.get(to.node)?.every((takes) => !takes(to)) ?? to.isLoopback)
       .slice(0, CAVEATS_MAX)
       .map(([name, { node, port, isLoopback }]) => ({
         id: `closed-port/${name}`,
         text: isLoopback
-          ? `'${node}' connected to localhost:${port}, where nothing listens. If it needs that server, start it as a host and set ports: { ${port}: 'HOST' }.`
+          ? `'${node}' connected to localhost:${port}, where nothing listens.`
           : `A host connected to ${name}, but '${node}' listens only on other ports or on localhost. Correct the address on one side.`,
+        ...(isLoopback && { optionAdvice: `If it needs that server, start it as a host and set ports: { ${port}: 'HOST' }.` }),
       }));
   }
 }
