@@ -70,6 +70,15 @@ const hastyTransfer = async (pay) => {
     throw error;
   });
 };
+const twoLegs = (refund) => async (pay) => {
+  await pay('ann', -30);
+  await pay('ann', 10);
+  await pay('ben', 20).catch(async (error) => {
+    await pay('ann', -10, refund);
+    await pay('ann', 30);
+    throw error;
+  });
+};
 const counting = async (pay) => {
   await pay('ann', 1);
   await pay('ben', 30).finally(() => pay('ann', -1));
@@ -92,6 +101,8 @@ describe.each([
   ['a refund behind it', transfer(() => undefined), 'ok -30 30', 'invalid-argument 0 0'],
   ['a crash after a refund', transfer(hang), 'ok -30 30', 'invalid-argument 0 0'],
   ['a refund by another operation', reacting(['ann', 30, 'repay']), 'ok 0 30 omitted', 'invalid-argument 0 0'],
+  ['two refunds', twoLegs('pay'), 'ok -20 20', 'invalid-argument 0 0'],
+  ['one of two refunds by another operation', twoLegs('repay'), 'ok 0 20 omitted', 'invalid-argument 0 0'],
   ['a report to another actor', reacting(['cid', 30]), 'ok -30 30 omitted', 'invalid-argument -30 0'],
   ['a report to the same actor', reacting(['ann', -30, 'note']), 'ok -30 30 omitted', 'invalid-argument -30 0'],
   ['a read after the failure', reacting(['ann', 30, 'get']), 'ok -30 30', 'invalid-argument -30 0'],

@@ -1,4 +1,4 @@
-/** Finds the calls that a run has undone after a failure. Only an exact inverse counts: any other call may just report that failure. */
+/** Finds out whether a run has undone its calls after a failure. Only an exact inverse counts: any other call may just report that failure. */
 import { crc32c } from '../../core/frame.js';
 import type { OutgoingCall } from '../calls/call.js';
 import { utf8 } from '../values/json.js';
@@ -22,6 +22,8 @@ function changeOf(number: number, { target, operation, payload }: OutgoingCall):
 /** Of one run. */
 export class UndoneCalls {
   readonly #changes: Change[] = [];
+  /** The numbers of the calls that were undone, and of their inverses. */
+  readonly #paired: number[] = [];
   /** How many calls had begun when the latest one failed. */
   #begunAtFailure = 0;
 
@@ -29,14 +31,18 @@ export class UndoneCalls {
     this.#begunAtFailure = begun;
   }
 
-  /** Notes a call that has changed its actor. Returns the number of the call that it undoes, if a failure lies between them. */
-  changed(number: number, call: OutgoingCall): number | undefined {
+  /**
+   * Notes a call that has changed its actor. If it undoes the last change from before a failure, this returns the numbers of all those calls.
+   * Never of only some: the others may be compensated in a way that cannot be recognized, and a later run would then make half of a transfer.
+   */
+  changed(number: number, call: OutgoingCall): readonly number[] {
     const change = changeOf(number, call);
     const isUndone = (earlier: Change): boolean =>
       earlier.number < this.#begunAtFailure && earlier.unsigned === change.unsigned && earlier.signed !== change.signed;
     const at = number < this.#begunAtFailure ? -1 : this.#changes.findLastIndex(isUndone);
-    if (at >= 0) return this.#changes.splice(at, 1)[0]?.number;
-    this.#changes.push(change);
-    return undefined;
+    const [undone] = at < 0 ? [] : this.#changes.splice(at, 1);
+    if (undone === undefined) this.#changes.push(change);
+    else this.#paired.push(undone.number, number);
+    return this.#changes.some((other) => other.number < this.#begunAtFailure) ? [] : this.#paired.splice(0);
   }
 }

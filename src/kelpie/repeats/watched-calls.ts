@@ -1,7 +1,7 @@
 /**
  * The default rule: every call is sent, and one that differs from an earlier run is reported. Most compensations look like the report of a failed
- * step, so neither is rejected. The called actor compares operation and argument, which also works after a crash. A call and its exact inverse
- * cancel out: a later run makes them again, since the stored result of the first would no longer be true.
+ * step, so neither is rejected. The called actor compares operation and argument, which also works after a crash. Calls and their exact
+ * inverses cancel out: a later run makes them again, since the stored results would no longer be true.
  */
 import type { Micros } from '../../core/ports.js';
 import type { CallResponse, OutgoingCall } from '../calls/call.js';
@@ -48,8 +48,8 @@ export class WatchedCalls implements CallRule {
       const response = await send(undone === undefined ? call : { ...call, request: requestId(`${call.request}.${undone}`) });
       const { durable, isRead = hadEffect ? earlier.isRead : undefined } = response;
       note(durable, isRead);
-      const inverse = durable && !isRead && isJournaled() ? this.#undone.changed(number, call) : undefined;
-      if (inverse !== undefined) await this.#cancel([inverse, number]);
+      const canceled = durable && !isRead && isJournaled() ? this.#undone.changed(number, call) : [];
+      if (canceled.length > 0) await this.#cancel(canceled);
       return response.result;
     } catch (thrown) {
       const error = KelpieError.from(thrown);
