@@ -15,8 +15,9 @@ interface ActorState {
   event: number;
 }
 
-/** Clocks run fast by at most one part in this many. */
-const CLOCK_DRIFT_ONE_IN = 100;
+/** Clocks run fast by at most this much, unless a fault beyond the budget has set more. */
+const USUAL_DRIFT_PPM = 10_000;
+const MILLION = 1_000_000;
 /** Some timers fire early by up to this much. */
 const TIMER_EARLY_MICROS_MAX = 1_000;
 
@@ -25,13 +26,16 @@ export const idleTimeoutRespected: CountingInvariant<EventBody> = {
   statement: 'An actor is deactivated for idleness only after its idle time without calls, and never while a call waits or runs.',
   kind: 'always',
   spec: 'KelpieActorLifecycle!IdleTimeoutRespected',
-  eventTypes: ['activate.done', 'invoke.start', 'invoke.end', 'deactivate.start'],
+  eventTypes: ['activate.done', 'invoke.start', 'invoke.end', 'deactivate.start', 'clock'],
   start() {
     const actors = new Map<string, ActorState>();
+    const fastestPpm = new Map<string | undefined, number>();
+    const driftOf = (node: string | undefined): number => fastestPpm.get(node) ?? USUAL_DRIFT_PPM;
     return {
       comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
+        if (body.type === 'clock' && body.change === 'drift') fastestPpm.set(event.node, Math.max(driftOf(event.node), body.micros));
         const actor = actorOf(body);
         if (actor === undefined) return undefined;
         const key = localKey(event, actor);
@@ -52,7 +56,7 @@ export const idleTimeoutRespected: CountingInvariant<EventBody> = {
             if (body.reason !== 'idle' || idleMicros === null || state === undefined) return undefined;
             this.comparisons++;
             const { idleSinceMicros, running } = state;
-            const least = idleMicros - Math.ceil(idleMicros / CLOCK_DRIFT_ONE_IN) - TIMER_EARLY_MICROS_MAX;
+            const least = idleMicros - Math.ceil((idleMicros * driftOf(event.node)) / MILLION) - TIMER_EARLY_MICROS_MAX;
             const expected = `${body.actor} is deactivated for idleness after ${idleMicros} us without calls`;
             if (running !== undefined || body.pending > 0) {
               return violationAt(
