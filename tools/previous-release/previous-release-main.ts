@@ -31,7 +31,7 @@ const flags = yargs(hideBin(process.argv))
     archive: { type: 'string', describe: "A result of 'npm pack' to test instead of this checkout" },
     shard: {
       type: 'string',
-      describe: 'With --all: run a part of the tests, such as 2/5. The first part also compiles, and runs the commands',
+      describe: 'With --all: run a part of the tests and commands, such as 2/5. The first part also compiles',
     },
     workers: { type: 'string', default: '100%', describe: 'Test files that run at once' },
   })
@@ -56,9 +56,11 @@ function typeProblems(): readonly string[] {
 }
 
 function commandProblems(): readonly string[] {
-  if (flags.only !== undefined || !isFirstShard) return [];
+  if (flags.only !== undefined) return [];
   const empty = mkdtempSync(join(scratch, 'commands-'));
-  return problemsOfCommands(join(directory, 'dist/runner/cli.js'), empty, firstSeeds(isSample ? SAMPLED_SCENARIOS : undefined));
+  const [shard = 1, shards = 1] = flags.shard?.split('/').map(Number) ?? [];
+  const seeds = firstSeeds(isSample ? SAMPLED_SCENARIOS : undefined).filter((_, nth) => nth % shards === shard - 1);
+  return problemsOfCommands(join(directory, 'dist/runner/cli.js'), empty, seeds);
 }
 
 /** Throws UsageError if none is left. */
