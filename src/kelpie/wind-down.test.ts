@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../core/time.js';
 import { eventsOf, lab, labActor } from './fixtures/lab.js';
+import { releaseActors } from './ownership/releases.js';
+import { KelpieError } from './values/errors.js';
 
 const leaves = (eventLog) => eventsOf(eventLog, 'node.leave').map(({ body: { abandoned, unreleased } }) => ({ abandoned, unreleased }));
 const CLEAN = { abandoned: 0, unreleased: 0 };
@@ -130,4 +132,23 @@ test('a node releases its actors within a limit below drainMicros, although a ca
   });
   expect(result).toBeLessThan(3 * SECOND);
   expect(leaves(eventLog)).toEqual([{ abandoned: 1, unreleased: 0 }]);
+});
+
+test('a stop does not wait for the pause before a release is tried again', async () => {
+  let tries = 0;
+  const { eventLog } = await lab({
+    nodes: 1,
+    idleMicros: 50_000,
+    config: { storeMicros: SECOND / 2 },
+    parts: {
+      release: (...given) => (++tries === 1 ? Promise.reject(new KelpieError('store-unavailable', 'down')) : releaseActors(...given)),
+    },
+    async script(stage) {
+      await stage.call('a', 'add');
+      await stage.until(() => tries === 1);
+      await timeOfStop(stage, 'n1');
+    },
+  });
+  expect(leaves(eventLog)).toEqual([CLEAN]);
+  expect(eventsOf(eventLog, 'claim.release')).toHaveLength(1);
 });
