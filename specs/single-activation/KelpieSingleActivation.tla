@@ -280,9 +280,9 @@ Read(owner, t, at) ==
     /\ owner = IF t = 0 THEN None ELSE IF grants[t].endedAt \in 1..at THEN None ELSE grants[t].node
     /\ UNCHANGED vars
 
-\* The records have changed since they were read, so a claim that rests on this read conflicts.
+\* The records have changed since they were read, so a claim that rests on this read conflicts. A sweep leaves the version as it is.
 StaleRead(t, v) ==
-    /\ t < Newest \/ (t = Newest /\ v < lease.version)
+    /\ t < Newest \/ (t = Newest /\ v < lease.version) \/ (IsCurrent(t, v) /\ placement = None /\ lease.holder # None)
     /\ UNCHANGED vars
 
 \* An activation fails without a grant.
