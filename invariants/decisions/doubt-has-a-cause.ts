@@ -9,8 +9,6 @@ const THROWN: ReadonlySet<string | null> = new Set(['invalid-argument', 'actor-e
 
 interface Call extends Progress {
   readonly invoked: number;
-  /** Its client has sent it several times, and each copy has its own outcome. */
-  readonly isShared: boolean;
 }
 
 interface Progress {
@@ -23,6 +21,8 @@ interface Progress {
 class DoubtHasACauseChecker implements Checker {
   comparisons = 0;
   readonly #calls = new Map<string, Call>();
+  /** Requests that were sent several times, or by a node. Each copy has its own outcome. */
+  readonly #shared = new Set<string>();
   /** By incarnation and actor. */
   readonly #running = new Map<string, Call | undefined>();
   readonly #invoking = new Set<string>();
@@ -31,18 +31,20 @@ class DoubtHasACauseChecker implements Checker {
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = anyBodyOf(event);
+    if (body.type === 'program.send' && body.by === 'node' && body.call.requestId !== undefined) this.#shared.add(body.call.requestId);
     if (body.type === 'client.invoke') {
-      const isShared = this.#calls.has(body.request);
-      this.#calls.set(body.request, { invoked: event.index, isShared, hasCalled: false, mustDoubt: false, mayDoubt: false });
+      if (this.#calls.has(body.request)) this.#shared.add(body.request);
+      this.#calls.set(body.request, { invoked: event.index, hasCalled: false, mustDoubt: false, mayDoubt: false });
     }
     const call = this.#callOf(event, body);
     if (body.type === 'invoke.start') this.#running.set(localKey(event, body.actor), call);
     if (body.type === 'invoke.start') this.#invoking.add(localKey(event, body.actor));
     if (body.type === 'invoke.end') this.#invoking.delete(localKey(event, body.actor));
     const hasHookFailed = this.#followHook(event, body);
-    if (call === undefined || call.isShared) return undefined;
+    if (call === undefined) return undefined;
     call.mayDoubt ||= hasHookFailed;
     if (body.type !== 'client.answer') return note(call, body);
+    if (this.#shared.has(body.request)) return undefined;
 
     const violation = (expected: string, seen: string) =>
       violationAt(event, `${body.request} ${expected}`, seen, undefined, [call.invoked]);
@@ -123,6 +125,7 @@ export const doubtHasACause: Invariant<AnyBody> = {
     'invoke.suspected',
     'call.start',
     'call.end',
+    'program.send',
     'program.end',
   ],
   start: () => new DoubtHasACauseChecker(),
