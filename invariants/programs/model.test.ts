@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { type ActorData, execute, NO_DATA, rejectionBySender, stateOf } from './model.js';
+import { type ActorData, checkedState, execute, NO_DATA, rejectionBySender, stateOf } from './model.js';
 import type { Call, Program } from './program.js';
 import { ReminderTimes } from './reminder-times.js';
 import { Run } from './run.js';
@@ -30,6 +30,14 @@ describe('the reference model', () => {
   it('gives a read that is awaited later what was written before it was called', () => {
     const { success } = run([{ do: 'kv.list', prefix: '', awaits: 'at-end' }, { do: 'kv.clear' }], after([set('a')]));
     expect(success?.result).toBe('[["r",null],["a"]]');
+  });
+
+  it('stores a migrated state whose fields a schema has only reordered', () => {
+    const before = { ...NO_DATA, state: { items: [], note: 1, count: 2 } };
+    const found = stateOf(before, 1);
+    const versionAfter = (state) =>
+      execute(before, { actor: 'checked:a', run: 'r', version: 1, steps: [], state, hasResult: false, seen: [] }).success?.after.version;
+    expect([found, checkedState(found)].map(versionAfter)).toEqual([0, 1]);
   });
 
   it('keeps keys and the newest reminders when the state is deleted', () => {

@@ -162,6 +162,12 @@ function checkRange(value: number, min: number, max: number): void {
   if (!Number.isInteger(value) || value < min || value > max) reject('invalid-argument');
 }
 
+/** The code can see the order of fields, so a schema that only sorts them has changed the state. */
+const orderOf = (state: State): string =>
+  Object.entries(state)
+    .flatMap(([field, value]) => (value === undefined ? [] : field))
+    .join();
+
 /** The data of an actor while one run changes it. */
 class Draft {
   state: State | undefined;
@@ -275,7 +281,7 @@ class Draft {
     // Any use stores an initial or migrated state even if it changes nothing, because other code may derive another one.
     const isDerived = before.state === undefined || before.version !== version;
     const mustStore = isDerived && this.#usesState && this.#execution.storesOnlyChanges !== true;
-    const isUnchanged = state !== undefined && !mustStore && shown(state) === shown(found);
+    const isUnchanged = state !== undefined && !mustStore && shown(state) === shown(found) && orderOf(state) === orderOf(found);
     const stored = isUnchanged ? before : { state: state && (asJson(state) as State), version };
     const reminders = new Map([...this.reminders].filter(([, { origin }]) => state !== undefined || origin.startsWith(`${run}.`)));
     const after = { state: stored.state, version: stored.version, kv: this.kv, reminders };
