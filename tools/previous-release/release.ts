@@ -42,4 +42,26 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   'kelpie:MessageOutcome.answer': 'It has a description now.',
 };
 
-export const DIFFERENCES: readonly Difference[] = [];
+const ofNewSpecs = (released: string, today: string): Difference => ({
+  file: 'runner/commands/spec-both-ways.command.test.ts',
+  released,
+  today,
+  unpromised: "The variables and actions of Kelpie's own specs, which now have real values.",
+});
+
+export const DIFFERENCES: readonly Difference[] = [
+  ofNewSpecs('+3736 +', '+3320 +'),
+  ofNewSpecs(String.raw`\n {2}client = .*\n {2}client = .*\n`, String.raw`\n {2}acked = .*\n {2}acked = .*\n`),
+  ofNewSpecs(String.raw`\d+: Sync k\d$`, String.raw`\d+: Ack k\d$`),
+  ofNewSpecs('SingleActivation after 6 steps', 'SingleActivation after 8 steps'),
+  ofNewSpecs(String.raw`3 ClaimCommit\("n1"\)`, String.raw`3 ClaimCommit\("n1", 1, 0\)`),
+  ofNewSpecs(String.raw`at ClaimCommit\("n2"\)`, String.raw`at ClaimCommit\("n2", 1, 0\)`),
+  ofNewSpecs(
+    "counterexample: ['Activate', 'InvokeStart', 'PutKv']",
+    "counterexample: ['Claim(0, {}, 0)', 'Activate(0, 0)', 'Activated', 'InvokeStart', 'PutKv(\"k\", 1)']",
+  ),
+  ofNewSpecs(
+    "[{ action: 'Activate' }, { action: 'InvokeStart' }, { action: 'PutKv' }]",
+    "[{}, { action: 'Activate(0, 0)' }, {}, { action: 'InvokeStart' }, { action: 'PutKv(\"k\", 1)' }]",
+  ),
+];
