@@ -42,11 +42,12 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   'kelpie:MessageOutcome.answer': 'It has a description now.',
 };
 
-const ofNewSpecs = (released: string, today: string): Difference => ({
-  file: 'runner/commands/spec-both-ways.command.test.ts',
+const SPEC_CHECK = 'runner/commands/spec.command.test.ts';
+const ofNewSpecs = (released: string, today: string, file = 'runner/commands/spec-both-ways.command.test.ts'): Difference => ({
+  file,
   released,
   today,
-  unpromised: "The variables and actions of Kelpie's own specs, which now have real values.",
+  unpromised: "The states and actions of Kelpie's own specs, which now have real values.",
 });
 
 export const DIFFERENCES: readonly Difference[] = [
@@ -64,4 +65,7 @@ export const DIFFERENCES: readonly Difference[] = [
     "[{ action: 'Activate' }, { action: 'InvokeStart' }, { action: 'PutKv' }]",
     "[{}, { action: 'Activate(0, 0)' }, {}, { action: 'InvokeStart' }, { action: 'PutKv(\"k\", 1)' }]",
   ),
+  ofNewSpecs('holds +160 +12', 'holds +3517 +12', SPEC_CHECK),
+  ofNewSpecs(String.raw`RollbackCorrectness +\d+ +6 `, String.raw`RollbackCorrectness +\d+ +8 `, SPEC_CHECK),
+  ofNewSpecs('distinctStates: 160', 'distinctStates: 3517', SPEC_CHECK),
 ];
