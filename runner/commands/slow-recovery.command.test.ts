@@ -33,5 +33,8 @@ test('a storm is resumed only with the code that began it', { tags: 'full' }, ()
   recoverIn(1);
   expect(project.shell(`${storm} && ${storm} --resume`)).toMatchObject({ code: 0 });
   recoverIn(2);
-  expect(project.shell(`${storm} --resume`)).toMatchObject({ code: 2, output: expect.stringContaining('have changed since') });
+  expect(project.shell(`${storm} --resume`)).toMatchObject({
+    code: 2,
+    output: expect.stringContaining("'worker.sim.cjs' has changed since"),
+  });
 });
