@@ -63,7 +63,7 @@ export const DIFFERENCES: readonly Difference[] = [
   ),
   ofNewSpecs(
     "[{ action: 'Activate' }, { action: 'InvokeStart' }, { action: 'PutKv' }]",
-    "[{}, { action: 'Activate(0, 0)' }, {}, { action: 'InvokeStart' }, { action: 'PutKv(\"k\", 1)' }]",
+    "[{ action: 'Claim(0, {}, 0)' }, { action: 'Activate(0, 0)' }, { action: 'Activated' }, { action: 'InvokeStart' }, { action: 'PutKv(\"k\", 1)' }]",
   ),
   ofNewSpecs('holds +160 +12', 'holds +3517 +12', SPEC_CHECK),
   ofNewSpecs(String.raw`RollbackCorrectness +\d+ +6 `, String.raw`RollbackCorrectness +\d+ +8 `, SPEC_CHECK),
