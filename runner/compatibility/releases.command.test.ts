@@ -1,7 +1,6 @@
 /**
- * What 0.2.0 (dec4951), 0.3.0 (5138d65), 0.4.0 (7c0aaada), 0.5.0 (959c4da4), 0.6.0 (eec0c061) and 0.7.0 (21a6e594) have stored still opens, and
- * their programs, commands, documents and exports still work. The samples were made with those releases. Never edit or record their projects again:
- * stored storms and cases have digests of them.
+ * What the releases since 0.2.0 have stored still opens, and their programs, commands, documents and exports still work. Each directory of
+ * samples is named after the commit that made it. Never edit or record their projects again: stored storms and cases have digests of them.
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -34,6 +33,7 @@ const AGAIN = /(?:^|")(?:reproduced|drifted)/m;
 const PASSES = /"verdict": ?"pass"/;
 const FAILS = /"verdict": ?"violation"/;
 const SHELF = 'storm --scenario ./shelf.sim.ts --workers 1 --no-shrink';
+const SHOP = 'storm --scenario ./shop.sim.js --seeds 4 --workers 1 --no-shrink --reruns 0';
 const KELPIE = 'storm --scenario wal-recovery --bug wal-no-fsync --workers 1 --no-shrink';
 const TRIALS = ['start', 'burst', 'abort', 'sigterm', 'job', 'webhook', 'events', 'stall', 'token'];
 const WITHOUT_SERVERS = 'KELPIE_DST_MYSQLD=/no-server KELPIE_DST_MONGOD=/no-server';
@@ -54,13 +54,15 @@ const fourth = copyOf('7c0aaada');
 const fifth = copyOf('959c4da4');
 const sixth = copyOf('eec0c061');
 const seventh = copyOf('21a6e594');
+const eighth = copyOf('3dc023ad');
 // Its description imports the files of the project.
 for (const samples of [sixth, seventh]) execFileSync('tar', ['xzf', '../recording.tar.gz'], { cwd: join(samples, 'project') });
 // Kelpie's own cases and traces need a project without simulations.
 const seventhEmpty = join(seventh, 'cluster');
-writeFileSync(join(seventhEmpty, 'package.json'), '{}');
+const eighthEmpty = join(eighth, 'cluster');
+for (const empty of [seventhEmpty, eighthEmpty]) writeFileSync(join(empty, 'package.json'), '{}');
 afterAll(() => {
-  for (const path of [second, third, fourth, fifth, sixth, seventh]) rmSync(path, { recursive: true });
+  for (const path of [second, third, fourth, fifth, sixth, seventh, eighth]) rmSync(path, { recursive: true });
 });
 
 const RELEASES: readonly Release[] = [
@@ -200,6 +202,20 @@ const RELEASES: readonly Release[] = [
     programs: [],
     hasCluster: false,
   },
+  {
+    version: '0.8.0',
+    samples: eighth,
+    project: join(eighth, 'project'),
+    commands: [
+      replayOf('defaults'),
+      ['replay saved/call-mismatch.json', 1, AGAIN, 'call-mismatch'],
+      ['report ../storm-with-tlc', 1, /"tlc"/, 'storm-with-tlc'],
+      [`${SHOP} --out ../storm-stopped --resume --json`, 0, /"count": ?4,/],
+      [`${SHOP} --json`, 0, /"accepted": ?"it is known"/],
+    ],
+    programs: ['library.mjs'],
+    hasCluster: false,
+  },
 ];
 
 /** Fields that describe one run, and that another run of the same command need not have. */
@@ -231,14 +247,16 @@ function parsed(command: string): { readonly words: readonly string[]; readonly 
   return { words: all.slice(first), variables: Object.fromEntries(all.slice(0, first).map((word) => word.split('='))) };
 }
 
+function expectAsReleased(samples: string, project: string, [command, expected, output, document]: Command): void {
+  const { words, variables } = parsed(command);
+  const { code, stdout, stderr } = kelpie(project, [...words, ...(document === undefined ? [] : ['--json'])], variables);
+  expect(code, stderr).toBe(expected);
+  expect(stdout).toMatch(output);
+  expect(document === undefined ? [] : lostSince(join(samples, 'documents', `${document}.json`), stdout)).toEqual([]);
+}
+
 describe.each(RELEASES)('$version', ({ samples, project, commands, programs }) => {
-  test.each(commands)('%s', (...[command, expected, output, document]) => {
-    const { words, variables } = parsed(command);
-    const { code, stdout, stderr } = kelpie(project, [...words, ...(document === undefined ? [] : ['--json'])], variables);
-    expect(code, stderr).toBe(expected);
-    expect(stdout).toMatch(output);
-    expect(document === undefined ? [] : lostSince(join(samples, 'documents', `${document}.json`), stdout)).toEqual([]);
-  });
+  test.each(commands)('%s', (...command) => expectAsReleased(samples, project, command));
 
   test.each(programs)('the program %s works', (program) => {
     const { words, variables } = parsed(program);
@@ -254,6 +272,19 @@ test.skipIf(tlcPlace === undefined)('`run --tlc` has every field of 0.5.0', () =
   expect(lostSince(join(fifth, 'documents', 'run-tlc.json'), stdout)).toEqual([]);
 });
 
+describe.skipIf(tlcPlace === undefined)('0.8.0 with TLC', () => {
+  test.each<Command>([
+    replayOf('rejected-by-tlc'),
+    ['run --scenario ./tickets.sim.js --seed 0 --tlc', 1, /"verdict": ?"spec-divergence"/, 'rejected'],
+  ])('%s', (...command) => expectAsReleased(eighth, join(eighth, 'project'), command));
+
+  test.each<Command>([
+    ['replay ../project/saved/kelpie-with-tlc.json', 1, AGAIN],
+    ['spec trace ../events.jsonl --engine tlc --json', 0, /KelpieWAL/],
+    ...fullOnly<Command>(['run --scenario wal-recovery --seed 7 --tlc', 0, PASSES, 'followed']),
+  ])('%s', (...command) => expectAsReleased(eighth, eighthEmpty, command));
+});
+
 test('a storm of 0.6.0 whose seeds chose their scenarios can be resumed', () => {
   // That needs a project without simulations.
   const empty = join(sixth, 'cluster');
@@ -264,10 +295,11 @@ test('a storm of 0.6.0 whose seeds chose their scenarios can be resumed', () => 
 });
 
 test.each([
-  ['replay ../project/saved/kelpie.json --json', PASSES],
-  ['spec trace ../events.jsonl --json', /KelpieSingleActivation/],
-])("Kelpie's own files of 0.7.0 open: %s", (command, output) => {
-  const { code, stdout, stderr } = kelpie(seventhEmpty, command.split(' '));
+  ['0.7.0', 'replay ../project/saved/kelpie.json --json', seventhEmpty, PASSES],
+  ['0.7.0', 'spec trace ../events.jsonl --json', seventhEmpty, /KelpieSingleActivation/],
+  ['0.8.0', 'spec trace ../events.jsonl --json', eighthEmpty, /KelpieWAL/],
+])("Kelpie's own files of %s open: %s", (_, command, empty, output) => {
+  const { code, stdout, stderr } = kelpie(empty, command.split(' '));
   expect(code, stderr).toBe(0);
   expect(stdout).toMatch(output);
 });
@@ -308,6 +340,7 @@ const STORES = ['SIGTERM', 'SIGKILL'].flatMap((signal) => [
   ['0.5.0', signal, fifth] as const,
   ['0.6.0', signal, sixth] as const,
   ['0.7.0', signal, seventh] as const,
+  ['0.8.0', signal, eighth] as const,
 ]);
 
 test.skipIf(process.arch !== 'x64').concurrent.each(STORES)(
