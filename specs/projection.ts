@@ -118,6 +118,15 @@ export function getOrInsert<K, V>(map: Map<K, V>, key: K, create: () => V): V {
   return created;
 }
 
+/** Checksums outgrow TLC's integers, so an instance numbers them as they appear. Absence is 0. */
+export class Numbers {
+  readonly #numbers = new Map<number | null, number>([[null, 0]]);
+
+  of(checksum: number | null = null): number {
+    return getOrInsert(this.#numbers, checksum, () => this.#numbers.size);
+  }
+}
+
 type Argument = string | number | boolean;
 
 /** The observation of an action with some arguments, and those with further ones. */

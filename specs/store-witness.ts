@@ -1,7 +1,7 @@
 /** Reads from each commit that the simulated database applies what it does to the records of actors. */
 import type { Bytes, NodeId } from '../src/core/ports.js';
 import type { TraceEvent } from '../src/core/trace.js';
-import type { StoreWrite, Witness } from '../src/core/witness.js';
+import { damagedKeyOf, type StoreWrite, type Witness } from '../src/core/witness.js';
 import { fromBinary, toBinary } from '../src/database-client/binary.js';
 import { ActorKeys, registryKeys } from '../src/kelpie/storage/keys.js';
 import { headRecord, leaseRecord, placementRecord } from '../src/kelpie/storage/records.js';
@@ -22,7 +22,7 @@ export type ActorWrite = {
   state?: number | null;
   keys?: [key: string, value: number | null][];
   clearsKeys?: true;
-  /** A scenario has damaged a record on purpose. */
+  /** One of the records cannot be decoded. */
   isDamaged?: true;
 };
 
@@ -101,6 +101,15 @@ export function appliedCommitOf({ node, body, details }: TraceEvent): AppliedCom
   const writes = details?.['actors'] as readonly ActorWrite[] | undefined;
   const { node: sender = node, version = 0 } = body as { readonly node?: NodeId; readonly version?: number };
   return body.type === 'database' && writes !== undefined ? { writer: sender, version, writes } : undefined;
+}
+
+/** The actor whose lease, placement or data this event declares damaged. Only that ends the judging of an actor. */
+export function damagedActorOf(event: TraceEvent): string | undefined {
+  const key = damagedKeyOf(event) ?? '';
+  if (key.startsWith(ACTORS)) return partsOf(key, ACTORS)[0];
+  if (key.startsWith(HELD)) return partsOf(key, HELD)[1];
+  const prefix = [LEASES, PLACEMENTS].find((one) => key.startsWith(one));
+  return prefix === undefined ? undefined : key.slice(prefix.length);
 }
 
 export const DAMAGED = 'the scenario has damaged a record of the actor';

@@ -15,6 +15,7 @@
 (*   Claim         the grant, with what earlier activations have stored    *)
 (*   CommitApply   any write of the state or the keys                      *)
 (*   Depose        the end of the grant                                    *)
+(*   Store         a write of a record that cannot be decoded              *)
 (* Steps of the node, and their events:                                    *)
 (*   Activate, Activated      activate.load, activate.done                 *)
 (*   InvokeStart, InvokeEnd   invoke.start, invoke.end                     *)
@@ -106,7 +107,7 @@ InCall == stage = "Serving"
 -----------------------------------------------------------------------------
 \* The store grants the actor, with whatever earlier activations have committed.
 Claim(s, content, v) ==
-    /\ stage = "Unclaimed"
+    /\ stage = "Unclaimed"  \* else: the actor was granted twice with one token
     /\ stage' = "Claimed"
     /\ owner' = TRUE
     /\ state' = s
@@ -117,9 +118,9 @@ Claim(s, content, v) ==
 
 \* The node reads the state.
 Activate(s, v) ==
-    /\ stage = "Claimed"
-    /\ owner => s = state
-    /\ owner => v = version
+    /\ stage = "Claimed"     \* else: the node loaded the actor without a new grant
+    /\ owner => s = state    \* else: the node loaded a state that is not the stored one
+    /\ owner => v = version  \* else: the node loaded version {v}, which is not the stored one
     /\ stage' = "Starting"
     /\ mem' = s
     /\ snap' = s
@@ -127,34 +128,34 @@ Activate(s, v) ==
 
 \* The hook of the activation has committed.
 Activated ==
-    /\ stage = "Starting"
-    /\ phase = "Idle"
+    /\ stage = "Starting"  \* else: the activation finished although it was not starting
+    /\ phase = "Idle"      \* else: the activation finished before its hook had committed
     /\ stage' = "Serving"
     /\ UNCHANGED <<phase, owner, memory, applied, store>>
 
 \* Calls that were accepted before a deactivation are still served.
 InvokeStart ==
-    /\ stage \in {"Serving", "Leaving"}
-    /\ phase = "Idle"
+    /\ stage \in {"Serving", "Leaving"}  \* else: a call started on an actor that is not active
+    /\ phase = "Idle"                    \* else: a call started before the one before it had ended
     /\ phase' = "Running"
     /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
 SetState(s) ==
-    /\ CodeRuns
+    /\ CodeRuns  \* else: the state changed outside of a call or hook
     /\ phase' = "Running"
     /\ mem' = s
     /\ UNCHANGED <<stage, owner, snap, buffer, cleared, applied, store>>
 
 \* A key-value write goes to the buffer.
 PutKv(k, x) ==
-    /\ CodeRuns
+    /\ CodeRuns  \* else: the key {k} was written outside of a call or hook
     /\ phase' = "Running"
     /\ buffer' = {p \in buffer : p[1] # k} \cup {<<k, x>>}
     /\ kv' = IF Bug = "WriteThrough" /\ InCall THEN Overlaid({<<k, x>>}, FALSE) ELSE kv
     /\ UNCHANGED <<stage, owner, mem, snap, cleared, applied, state, version, last>>
 
 ClearKv ==
-    /\ CodeRuns
+    /\ CodeRuns  \* else: the keys were deleted outside of a call or hook
     /\ phase' = "Running"
     /\ buffer' = {}
     /\ cleared' = TRUE
@@ -162,45 +163,45 @@ ClearKv ==
 
 \* A read of a key that is not in the buffer.
 Get(k, x) ==
-    /\ CodeRuns
-    /\ owner => IF x = 0 THEN k \notin KeysOf(kv) ELSE <<k, x>> \in kv
+    /\ CodeRuns                                       \* else: the key {k} was read outside of a call or hook
+    /\ owner => IF x = 0 THEN k \notin KeysOf(kv) ELSE <<k, x>> \in kv  \* else: a read of the key {k} did not return the stored value
     /\ UNCHANGED vars
 
 \* A list shows the stored keys of its range as the buffer changes them. A limit may leave some out.
 List(range, shown, isLimited) ==
-    /\ CodeRuns
+    /\ CodeRuns                                       \* else: keys were listed outside of a call or hook
     /\ LET expected == KeysOf(Overlaid(buffer, cleared)) \cap range
-       IN  /\ owner => shown \subseteq expected
-           /\ owner => (isLimited \/ expected \subseteq shown)
+       IN  /\ owner => shown \subseteq expected       \* else: a list has a key that does not exist
+           /\ owner => (isLimited \/ expected \subseteq shown)  \* else: a list lacks a key that exists
     /\ UNCHANGED vars
 
 \* The actor throws, the invocation times out, or its commit is not sent.
 Fail ==
-    /\ stage \in Living \cup {"Ended"}
-    /\ phase # "Unknown"
-    /\ ~applied
+    /\ stage \in Living \cup {"Ended"}  \* else: an actor that is not active was rolled back
+    /\ phase # "Unknown"                \* else: a call was rolled back while the result of its commit was unknown
+    /\ ~applied                         \* else: a call was rolled back although the store had applied its commit
     /\ phase' = "RollingBack"
     /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
 \* A commit has exactly the keys that its invocation wrote, and the next version. The runtime also commits by itself, to postpone a reminder.
 CommitSend(keys, v) ==
-    /\ stage \in Living
-    /\ phase \in {"Idle", "Running"}
-    /\ keys = KeysOf(buffer)
-    /\ owner => v = After(version)
+    /\ stage \in Living               \* else: an actor that is not active sent a commit
+    /\ phase \in {"Idle", "Running"}  \* else: a commit was sent before the one before it had ended
+    /\ keys = KeysOf(buffer)          \* else: a commit has other keys than its call wrote
+    /\ owner => v = After(version)    \* else: a commit has version {v}, which does not follow the stored one
     /\ phase' = "Committing"
     /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
 \* The store applies the transaction, but only under the token of the placement.
 CommitApply(s, writes, clears, v) ==
-    /\ phase \in {"Committing", "Unknown"}
-    /\ ~applied
-    /\ owner
-    /\ v = After(version)
-    /\ s = mem
+    /\ phase \in {"Committing", "Unknown"}            \* else: the store applied a write outside of a commit
+    /\ ~applied                                       \* else: the store applied a commit twice
+    /\ owner                                          \* else: the store applied a commit of a node that had lost the actor
+    /\ v = After(version)                             \* else: the store got version {v}, which does not follow the one before
+    /\ s = mem                                        \* else: a commit stored another state than the actor has in memory
     /\ LET meant == Overlaid(buffer, cleared)
            stored == IF writes = buffer /\ clears = cleared THEN meant ELSE Overlaid(writes, clears)
-       IN  /\ stored = IF Bug = "StateOnlyCommit" /\ InCall THEN kv ELSE meant
+       IN  /\ stored = IF Bug = "StateOnlyCommit" /\ InCall THEN kv ELSE meant  \* else: a commit stored other keys or values than its call wrote
            /\ kv' = stored
            /\ last' = [state |-> mem, kv |-> meant]
     /\ state' = s
@@ -210,10 +211,10 @@ CommitApply(s, writes, clears, v) ==
 
 \* After the commit the snapshot is the state in memory, and the buffer is empty.
 CommitDone(v) ==
-    /\ stage # "Crashed"
-    /\ phase = "Committing"
-    /\ applied
-    /\ v = version
+    /\ stage # "Crashed"     \* else: a commit succeeded after its process had ended
+    /\ phase = "Committing"  \* else: a commit succeeded that was not under way
+    /\ applied               \* else: a commit was reported as successful before the store had applied it
+    /\ v = version           \* else: a commit reported version {v}, which is not the stored one
     /\ phase' = "Idle"
     /\ snap' = mem
     /\ buffer' = {}
@@ -222,38 +223,38 @@ CommitDone(v) ==
     /\ UNCHANGED <<stage, owner, mem, store>>
 
 CommitFailed ==
-    /\ stage # "Crashed"
-    /\ phase = "Committing"
-    /\ ~applied
+    /\ stage # "Crashed"     \* else: a commit failed after its process had ended
+    /\ phase = "Committing"  \* else: a commit failed that was not under way
+    /\ ~applied              \* else: a commit was reported as failed although the store had applied it
     /\ phase' = "RollingBack"
     /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
 CommitUnknown ==
-    /\ stage # "Crashed"
-    /\ phase = "Committing"
+    /\ stage # "Crashed"     \* else: a commit lost its response after its process had ended
+    /\ phase = "Committing"  \* else: a commit lost its response although it was not under way
     /\ phase' = IF Bug = "UnknownAsFailure" /\ InCall THEN "RollingBack" ELSE "Unknown"
     /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
 \* The node looks for its commit. One that is not in the store by now will never be.
 ResolvedApplied ==
-    /\ stage # "Crashed"
-    /\ phase = "Unknown"
-    /\ applied
+    /\ stage # "Crashed"  \* else: a commit was resolved after its process had ended
+    /\ phase = "Unknown"  \* else: a commit was resolved whose result was not unknown
+    /\ applied            \* else: a commit was resolved as applied although the store does not have it
     /\ phase' = "Committing"
     /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
 ResolvedLost ==
-    /\ stage # "Crashed"
-    /\ phase = "Unknown"
-    /\ ~applied
+    /\ stage # "Crashed"  \* else: a commit was resolved after its process had ended
+    /\ phase = "Unknown"  \* else: a commit was resolved whose result was not unknown
+    /\ ~applied           \* else: a commit was resolved as lost although the store had applied it
     /\ phase' = "RollingBack"
     /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
 \* s is the state in memory afterwards.
 Rollback(s) ==
-    /\ stage # "Crashed"
-    /\ phase = "RollingBack"
-    /\ s = IF Bug \in {"NoRollback", "DeactivateHeals"} /\ InCall THEN mem ELSE snap
+    /\ stage # "Crashed"                              \* else: a call was rolled back after its process had ended
+    /\ phase = "RollingBack"                          \* else: a call was rolled back that had not failed
+    /\ s = IF Bug \in {"NoRollback", "DeactivateHeals"} /\ InCall THEN mem ELSE snap  \* else: a rollback did not restore the last committed state
     /\ phase' = "Idle"
     /\ mem' = s
     /\ buffer' = IF Bug = "KeptBuffer" /\ InCall THEN buffer ELSE {}
@@ -263,42 +264,47 @@ Rollback(s) ==
 
 \* The invocation has committed, was rolled back or has changed nothing, unless the activation has ended meanwhile.
 InvokeEnd ==
-    /\ stage \in {"Serving", "Leaving", "Ended"}
-    /\ stage # "Ended" => phase \in {"Idle", "Running"}
-    /\ stage # "Ended" => (mem = snap /\ buffer = {} /\ ~cleared)
+    /\ stage \in {"Serving", "Leaving", "Ended"}      \* else: a call ended on an actor that is not active
+    /\ stage # "Ended" => phase \in {"Idle", "Running"}  \* else: a call ended before its commit or rollback had
+    /\ stage # "Ended" => (mem = snap /\ buffer = {} /\ ~cleared)  \* else: a call ended with changes that were neither committed nor rolled back
     /\ phase' = IF stage = "Ended" THEN phase ELSE "Idle"
     /\ UNCHANGED <<stage, owner, memory, applied, store>>
 
 \* The actor accepts no more calls. An invocation may still run.
 DeactivateStart ==
-    /\ stage = "Serving"
+    /\ stage = "Serving"  \* else: an actor that is not serving began to deactivate
     /\ stage' = "Leaving"
     /\ UNCHANGED <<phase, owner, memory, applied, store>>
 
 \* The writes of the hook are already committed, so this step writes nothing.
 DeactivateDone ==
-    /\ stage = "Leaving"
-    /\ phase = "Idle"
+    /\ stage = "Leaving"  \* else: a deactivation ended that had not begun
+    /\ phase = "Idle"     \* else: a deactivation ended during a call or commit
     /\ stage' = "Ended"
     /\ state' = IF Bug = "DeactivateHeals" /\ owner THEN mem ELSE state
     /\ UNCHANGED <<phase, owner, memory, applied, kv, version, last>>
 
 \* The activation ends early. A commit that is on its way is still resolved.
 Drop ==
-    /\ stage \notin {"Unclaimed", "Crashed"}
+    /\ stage \notin {"Unclaimed", "Crashed"}  \* else: the node dropped an actor that it does not have
     /\ stage' = "Ended"
     /\ UNCHANGED <<phase, owner, memory, applied, store>>
 
 \* The actor is released, moved or taken over.
 Depose ==
-    /\ owner
+    /\ owner  \* else: a grant ended twice
     /\ owner' = FALSE
     /\ UNCHANGED <<stage, phase, memory, applied, store>>
 
 Crash ==
-    /\ stage # "Unclaimed"
+    /\ stage # "Unclaimed"  \* else: the node ran the actor without a grant
     /\ stage' = "Crashed"
     /\ UNCHANGED <<phase, owner, memory, applied, store>>
+
+\* Kelpie can read every record that it writes.
+Store(isReadable) ==
+    /\ isReadable  \* else: a commit wrote a record of the actor that cannot be decoded
+    /\ UNCHANGED vars
 
 Next ==
     \/ \E s \in Values, content \in Contents, v \in Versions : Claim(s, content, v)
@@ -325,6 +331,7 @@ Next ==
     \/ Drop
     \/ Depose
     \/ Crash
+    \/ \E isReadable \in BOOLEAN : Store(isReadable)
 
 Spec == Init /\ [][Next]_vars
 

@@ -4,8 +4,8 @@ import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { compareUtf8 } from '../../src/kelpie/storage/kv.js';
-import { type BodyOf, call, getOrInsert, type Projection, projectEvents } from '../projection.js';
-import { type ActorWrite, appliedCommitOf, DAMAGED, storeWitness, UNWITNESSED } from '../store-witness.js';
+import { type BodyOf, call, getOrInsert, Numbers, type Projection, projectEvents } from '../projection.js';
+import { type ActorWrite, appliedCommitOf, DAMAGED, damagedActorOf, storeWitness, UNWITNESSED } from '../store-witness.js';
 import { ACTIVATION_TYPES, ActivationNames } from './activation-names.js';
 
 const EVENT_TYPES = [...ACTIVATION_TYPES, 'database', 'kv.list'] as const;
@@ -23,15 +23,9 @@ class Stored {
   isDamaged = false;
 }
 
-/** Checksums outgrow TLC's integers, so an instance numbers them as they appear. */
-class Numbers {
-  /** The keys that its invocations have written. */
+class Values extends Numbers {
+  /** The keys that the invocations of its instance have written. */
   readonly keys = new Set<string>();
-  readonly #numbers = new Map<number | null, number>([[null, 0]]);
-
-  of(checksum: number | null): number {
-    return getOrInsert(this.#numbers, checksum, () => this.#numbers.size);
-  }
 
   pairs(entries: Iterable<readonly [string, number | null]>): object {
     return setOf(Array.from(entries, ([key, value]) => [key, this.of(value)]));
@@ -42,7 +36,7 @@ class ActorStates implements Projection<Type> {
   readonly #steps: ValueSteps;
   readonly #names = new ActivationNames();
   readonly #stored = new Map<string, Stored>();
-  readonly #numbers = new Map<string, Numbers>();
+  readonly #numbers = new Map<string, Values>();
   #isWitnessed = false;
 
   constructor(steps: ValueSteps) {
@@ -51,6 +45,8 @@ class ActorStates implements Projection<Type> {
 
   observe(body: BodyOf<Type>, event: TraceEvent): void {
     if (body.type === 'database') {
+      const damaged = damagedActorOf(event);
+      if (damaged !== undefined) return this.#damaged(this.#storedOf(damaged));
       const commit = appliedCommitOf(event);
       this.#isWitnessed ||= commit !== undefined;
       for (const write of commit?.writes ?? []) this.#written(write, commit?.writer ?? '');
@@ -67,7 +63,7 @@ class ActorStates implements Projection<Type> {
     for (const instance of this.#names.ended(node)) this.#steps.take(instance, call('Crash'));
   }
 
-  #stepsOf(body: Exclude<BodyOf<Type>, { readonly type: 'database' }>, numbers: Numbers): readonly LoggedStep[] {
+  #stepsOf(body: Exclude<BodyOf<Type>, { readonly type: 'database' }>, numbers: Values): readonly LoggedStep[] {
     switch (body.type) {
       case 'activate.start':
         return [];
@@ -119,12 +115,17 @@ class ActorStates implements Projection<Type> {
     }
   }
 
+  #damaged(stored: Stored): void {
+    stored.isDamaged = true;
+    if (stored.newest !== undefined) this.#steps.leave(stored.newest.instance, DAMAGED);
+  }
+
   #written(write: ActorWrite, writer: NodeId): void {
     const { actor, lease, placement, head, state, keys = [], clearsKeys = false } = write;
     const stored = this.#storedOf(actor);
-    stored.isDamaged ||= write.isDamaged === true;
     const { newest } = stored;
-    if (stored.isDamaged) return newest && this.#steps.leave(newest.instance, DAMAGED);
+    if (stored.isDamaged) return;
+    if (write.isDamaged) return this.#steps.take(newest?.instance ?? actor, call('Store', false));
     const version = head === undefined ? stored.version : (head?.version ?? 0);
     // The resolution of a commit writes the head as it is.
     if (version !== stored.version || state !== undefined || keys.length > 0 || clearsKeys) {
@@ -155,8 +156,8 @@ class ActorStates implements Projection<Type> {
     return getOrInsert(this.#stored, actor, () => new Stored());
   }
 
-  #numbersOf(instance: string): Numbers {
-    return getOrInsert(this.#numbers, instance, () => new Numbers());
+  #numbersOf(instance: string): Values {
+    return getOrInsert(this.#numbers, instance, () => new Values());
   }
 }
 

@@ -4,7 +4,7 @@ import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type BodyOf, call, getOrInsert, type Projection, projectEvents } from '../projection.js';
-import { type ActorWrite, appliedCommitOf, DAMAGED, storeWitness, UNWITNESSED } from '../store-witness.js';
+import { type ActorWrite, appliedCommitOf, DAMAGED, damagedActorOf, storeWitness, UNWITNESSED } from '../store-witness.js';
 
 const EVENT_TYPES = [
   'database',
@@ -64,6 +64,8 @@ class Activations implements Projection<Type> {
 
   observe(body: BodyOf<Type>, event: TraceEvent): void {
     if (body.type === 'database') {
+      const damaged = damagedActorOf(event);
+      if (damaged !== undefined) return this.#steps.leave(damaged, DAMAGED);
       const commit = appliedCommitOf(event);
       this.#isWitnessed ||= commit !== undefined;
       for (const write of commit?.writes ?? []) this.#stored(write, commit?.writer ?? '', commit?.version ?? 0);
@@ -118,9 +120,9 @@ class Activations implements Projection<Type> {
   }
 
   #stored({ actor: name, lease, placement, freed, head, isDamaged }: ActorWrite, writer: NodeId, version: number): void {
-    if (isDamaged) return this.#steps.leave(name, DAMAGED);
     const actor = this.#actor(name, writer);
     const take = (...steps: readonly LoggedStep[]): void => this.#steps.take(name, ...steps);
+    if (isDamaged) return take(call('Store', false));
     // The resolution of a commit writes the head as it is.
     if (head !== undefined && (head?.version ?? 0) !== actor.commits) {
       actor.commits = head?.version ?? 0;

@@ -30,6 +30,7 @@ EXTENDS Naturals, FiniteSets
 
 CONSTANTS
     Keys,    \* idempotency keys
+    Values,  \* payloads and results
     Limit,   \* the highest id
     Bug      \* "None", or the defect of this configuration
 
@@ -37,18 +38,21 @@ VARIABLES
     phase,     \* phase of the node
     usable,    \* the node relies on its log
     entries,   \* the log
+    payloads,  \* the payload of each entry on the disk, as pairs of an entry and a value
     synced,    \* the entries that are durable
     acked,     \* those that the node takes for durable
     applied,   \* those whose operation was begun
     complete,  \* those with this mark on the disk
     failed,    \* likewise
+    results,   \* the result in each mark on the disk, as such pairs
     ended,     \* those whose mark the node takes for durable
     waiting,   \* those that were pending at the restart, and still are
     top,       \* the highest id that the node takes for durable
     reused     \* an entry has got an id that was not above it
 
-vars == <<phase, usable, entries, synced, acked, applied, complete, failed, ended, waiting, top, reused>>
-marks == <<complete, failed>>
+vars == <<phase, usable, entries, payloads, synced, acked, applied, complete, failed, results, ended, waiting, top, reused>>
+log == <<entries, payloads>>
+marks == <<complete, failed, results>>
 ids == <<top, reused>>
 node == <<phase, usable>>
 
@@ -61,6 +65,8 @@ TypeOK ==
     /\ usable \in BOOLEAN
     /\ entries \subseteq Ids \X Keys
     /\ \A some \in {synced, acked, applied, complete, failed, ended, waiting} : some \subseteq entries
+    /\ payloads \subseteq entries \X Values
+    /\ results \subseteq Marked \X Values
     /\ top \in Counts
     /\ reused \in BOOLEAN
 
@@ -68,17 +74,20 @@ Init ==
     /\ phase = "Running"
     /\ usable = FALSE
     /\ entries = {}
+    /\ payloads = {}
     /\ synced = {}
     /\ acked = {}
     /\ applied = {}
     /\ complete = {}
     /\ failed = {}
+    /\ results = {}
     /\ ended = {}
     /\ waiting = {}
     /\ top = 0
     /\ reused = FALSE
 
 KeysOf(some) == {e[2] : e \in some}
+Without(pairs, e) == {pair \in pairs : pair[1] # e}
 
 \* The highest of `top` and the ids of these entries. It stays below Limit, so that there always is a higher id.
 TopWith(some) ==
@@ -88,114 +97,124 @@ TopWith(some) ==
 
 Remove(e) ==
     /\ entries' = entries \ {e}
+    /\ payloads' = Without(payloads, e)
     /\ synced' = synced \ {e}
     /\ acked' = acked \ {e}
     /\ applied' = applied \ {e}
     /\ complete' = complete \ {e}
     /\ failed' = failed \ {e}
+    /\ results' = Without(results, e)
     /\ ended' = ended \ {e}
     /\ UNCHANGED <<node, waiting, ids>>
 
 -----------------------------------------------------------------------------
 \* The look-up of the key and the append are one step. One defect does not find entries that are still being written. The other counts from 1
 \* after a restart, and the new entry then hides the marks of the old one with its id.
-AppendEntry(k, i) ==
-    /\ phase # "Down"
-    /\ k \notin KeysOf(IF Bug = "DuplicateIdempotency" THEN synced ELSE entries)
-    /\ i > top \/ (Bug = "ReusedId" /\ phase = "Recovering")
+AppendEntry(k, i, payload) ==
+    /\ phase # "Down"                                 \* else: the log was used while it was closed
+    /\ k \notin KeysOf(IF Bug = "DuplicateIdempotency" THEN synced ELSE entries)  \* else: entry {i} was written although the log has an entry with the key {k}
+    /\ i > top \/ (Bug = "ReusedId" /\ phase = "Recovering")  \* else: a new entry got the id {i}, which is not above those of the durable entries
     /\ entries' = entries \cup {<<i, k>>}
+    /\ payloads' = payloads \cup {<<<<i, k>>, payload>>}
     /\ complete' = IF i > top THEN complete ELSE {e \in complete : e[1] # i}
+    /\ results' = IF i > top THEN results ELSE {pair \in results : pair[1] \in failed \/ pair[1][1] # i}
     /\ reused' = (reused \/ i <= top)
     /\ UNCHANGED <<node, synced, acked, applied, failed, ended, waiting, top>>
 
 Sync(k, i) ==
-    /\ phase # "Down"
-    /\ <<i, k>> \in entries \ synced
+    /\ phase # "Down"                 \* else: the log was used while it was closed
+    /\ <<i, k>> \in entries \ synced  \* else: entry {i} was synced twice, or before it was written
     /\ synced' = synced \cup {<<i, k>>}
-    /\ UNCHANGED <<node, entries, acked, applied, marks, ended, waiting, ids>>
+    /\ UNCHANGED <<node, log, acked, applied, marks, ended, waiting, ids>>
 
 \* The write has failed, or the entry did not reach the disk before a crash.
 Tear(k, i) ==
-    /\ <<i, k>> \in entries
-    /\ <<i, k>> \notin acked
+    /\ <<i, k>> \in entries   \* else: entry {i} vanished although it was not in the log
+    /\ <<i, k>> \notin acked  \* else: entry {i} was acknowledged and then lost
     /\ Remove(<<i, k>>)
 
 \* The caller learns that its operation will take effect.
-Ack(k, i) ==
-    /\ phase # "Down"
-    /\ <<i, k>> \in IF Bug = "AckBeforeSync" THEN entries ELSE synced
-    /\ <<i, k>> \notin acked
+Ack(k, i, payload) ==
+    /\ phase # "Down"                                 \* else: the log was used while it was closed
+    /\ <<i, k>> \in IF Bug = "AckBeforeSync" THEN entries ELSE synced  \* else: entry {i} was acknowledged before it was synced
+    /\ <<i, k>> \notin acked                          \* else: entry {i} was acknowledged twice
+    /\ <<<<i, k>>, payload>> \in payloads             \* else: entry {i} has another payload on the disk than was acknowledged
     /\ acked' = acked \cup {<<i, k>>}
     /\ top' = TopWith({<<i, k>>})
-    /\ UNCHANGED <<node, entries, synced, applied, marks, ended, waiting, reused>>
+    /\ UNCHANGED <<node, log, synced, applied, marks, ended, waiting, reused>>
 
 \* The operation begins, or begins again after a failure or a crash.
-Apply(k, i) ==
-    /\ phase # "Down"
-    /\ <<i, k>> \in IF Bug = "ApplyBeforeSync" THEN entries ELSE acked
-    /\ <<i, k>> \notin ended
+Apply(k, i, payload) ==
+    /\ phase # "Down"                                 \* else: the log was used while it was closed
+    /\ <<i, k>> \in IF Bug = "ApplyBeforeSync" THEN entries ELSE acked  \* else: the operation of entry {i} began before the entry was durable
+    /\ <<i, k>> \notin ended                          \* else: the operation of entry {i} began again after it had ended
+    /\ <<<<i, k>>, payload>> \in payloads             \* else: the operation of entry {i} got another payload than the disk has
     /\ applied' = applied \cup {<<i, k>>}
-    /\ UNCHANGED <<node, entries, synced, acked, marks, ended, waiting, ids>>
+    /\ UNCHANGED <<node, log, synced, acked, marks, ended, waiting, ids>>
 
-Complete(k, i) ==
-    /\ phase # "Down"
-    /\ <<i, k>> \in IF Bug = "PrematureComplete" THEN synced ELSE applied
-    /\ <<i, k>> \notin Marked
+Complete(k, i, result) ==
+    /\ phase # "Down"                                 \* else: the log was used while it was closed
+    /\ <<i, k>> \in IF Bug = "PrematureComplete" THEN synced ELSE applied  \* else: entry {i} was marked complete before its operation began
+    /\ <<i, k>> \notin Marked                         \* else: entry {i} was marked twice
     /\ complete' = complete \cup {<<i, k>>}
-    /\ UNCHANGED <<node, entries, synced, acked, applied, failed, ended, waiting, ids>>
+    /\ results' = results \cup {<<<<i, k>>, result>>}
+    /\ UNCHANGED <<node, log, synced, acked, applied, failed, ended, waiting, ids>>
 
 \* The operation cannot be applied. It is marked failed, so it is not tried again.
-Fail(k, i) ==
-    /\ phase # "Down"
-    /\ <<i, k>> \in applied
-    /\ <<i, k>> \notin Marked
+Fail(k, i, result) ==
+    /\ phase # "Down"          \* else: the log was used while it was closed
+    /\ <<i, k>> \in applied    \* else: entry {i} was marked failed before its operation began
+    /\ <<i, k>> \notin Marked  \* else: entry {i} was marked twice
     /\ failed' = failed \cup {<<i, k>>}
-    /\ UNCHANGED <<node, entries, synced, acked, applied, complete, ended, waiting, ids>>
+    /\ results' = results \cup {<<<<i, k>>, result>>}
+    /\ UNCHANGED <<node, log, synced, acked, applied, complete, ended, waiting, ids>>
 
 \* The write of a mark has failed, and is undone.
 Unmark(k, i) ==
-    /\ <<i, k>> \in Marked
-    /\ <<i, k>> \notin ended
+    /\ <<i, k>> \in Marked    \* else: entry {i} lost a mark that it did not have
+    /\ <<i, k>> \notin ended  \* else: entry {i} had ended, and the disk has lost or changed its mark
     /\ complete' = complete \ {<<i, k>>}
     /\ failed' = failed \ {<<i, k>>}
-    /\ UNCHANGED <<node, entries, synced, acked, applied, ended, waiting, ids>>
+    /\ results' = Without(results, <<i, k>>)
+    /\ UNCHANGED <<node, log, synced, acked, applied, ended, waiting, ids>>
 
 \* The node learns that a mark is durable.
-MarkDurable(k, i, status) ==
-    /\ phase # "Down"
-    /\ <<i, k>> \in IF status = "complete" THEN complete ELSE failed
-    /\ <<i, k>> \notin ended
+MarkDurable(k, i, status, result) ==
+    /\ phase # "Down"                                 \* else: the log was used while it was closed
+    /\ <<i, k>> \in IF status = "complete" THEN complete ELSE failed  \* else: entry {i} was reported as {status} before that mark was synced
+    /\ <<i, k>> \notin ended                          \* else: entry {i} ended twice
+    /\ <<<<i, k>>, result>> \in results               \* else: entry {i} has another result on the disk than it ended with
     /\ ended' = ended \cup {<<i, k>>}
     /\ waiting' = waiting \ {<<i, k>>}
-    /\ UNCHANGED <<node, entries, synced, acked, applied, marks, ids>>
+    /\ UNCHANGED <<node, log, synced, acked, applied, marks, ids>>
 
 \* The time for retries is over. The entry is removed, and the key is free for the next operation.
 Cleanup(k, i) ==
-    /\ phase # "Down"
-    /\ <<i, k>> \in ended
+    /\ phase # "Down"      \* else: the log was used while it was closed
+    /\ <<i, k>> \in ended  \* else: entry {i} was removed before it had ended
     /\ Remove(<<i, k>>)
 
 \* The node reports a clean-up.
 Cleaned(k) ==
-    /\ k \notin KeysOf(entries)
+    /\ k \notin KeysOf(entries)  \* else: a clean-up reported the key {k} as removed, and the disk still has it
     /\ UNCHANGED vars
 
 \* The node calls a peer for an operation.
 Send(k) ==
-    /\ usable => k \in KeysOf(acked)
+    /\ usable => k \in KeysOf(acked)  \* else: the node called a peer for {k} before its entry was durable
     /\ UNCHANGED vars
 
 \* The node goes on without its log.
 Abandon ==
     /\ usable' = FALSE
-    /\ UNCHANGED <<phase, entries, synced, acked, applied, marks, ended, waiting, ids>>
+    /\ UNCHANGED <<phase, log, synced, acked, applied, marks, ended, waiting, ids>>
 
 \* The process ends, or closes its log.
 Crash ==
     /\ phase # "Down"
     /\ phase' = "Down"
     /\ usable' = FALSE
-    /\ UNCHANGED <<entries, synced, acked, applied, marks, ended, waiting, ids>>
+    /\ UNCHANGED <<log, synced, acked, applied, marks, ended, waiting, ids>>
 
 \* The node reads the log back, and makes durable what it finds.
 Restart ==
@@ -207,40 +226,40 @@ Restart ==
     /\ ended' = Marked
     /\ waiting' = entries \ Marked
     /\ top' = TopWith(entries)
-    /\ UNCHANGED <<entries, applied, marks, reused>>
+    /\ UNCHANGED <<log, applied, marks, reused>>
 
 \* The node reports how many entries it has found, how many of them are pending, and its next id.
 Found(count, pending, next) ==
-    /\ phase = "Recovering"
-    /\ count = Cardinality(entries)
-    /\ pending = Cardinality(waiting)
-    /\ next > top
+    /\ phase = "Recovering"            \* else: the node reported a recovery that it had not begun
+    /\ count = Cardinality(entries)    \* else: the recovery found {count} entries, and the disk has another number
+    /\ pending = Cardinality(waiting)  \* else: the recovery found {pending} pending entries, and the disk has another number
+    /\ next > top                      \* else: the recovery went on with the id {next}, which is not above those of the durable entries
     /\ UNCHANGED vars
 
 \* Pending entries are replayed in order, each after all entries before it have ended.
 Replay(k, i) ==
-    /\ phase # "Down"
-    /\ <<i, k>> \in acked
-    /\ <<i, k>> \notin ended
-    /\ \A e \in waiting : e[1] >= i
+    /\ phase # "Down"                \* else: the log was used while it was closed
+    /\ <<i, k>> \in acked            \* else: entry {i} was replayed although it is not durable
+    /\ <<i, k>> \notin ended         \* else: entry {i} was replayed after it had ended
+    /\ \A e \in waiting : e[1] >= i  \* else: entry {i} was replayed before an earlier one had ended
     /\ phase' = IF phase = "Recovering" THEN "Replaying" ELSE phase
-    /\ UNCHANGED <<usable, entries, synced, acked, applied, marks, ended, waiting, ids>>
+    /\ UNCHANGED <<usable, log, synced, acked, applied, marks, ended, waiting, ids>>
 
 \* The replay is over.
 Recovered ==
-    /\ phase # "Down"
-    /\ waiting = {} \/ Bug = "NoReplay" \/ (Bug = "PartialRecovery" /\ phase = "Replaying" /\ Cardinality(waiting) > 1)
+    /\ phase # "Down"                                 \* else: the log was used while it was closed
+    /\ waiting = {} \/ Bug = "NoReplay" \/ (Bug = "PartialRecovery" /\ phase = "Replaying" /\ Cardinality(waiting) > 1)  \* else: the replay ended while an entry was still pending
     /\ phase' = "Running"
-    /\ UNCHANGED <<usable, entries, synced, acked, applied, marks, ended, waiting, ids>>
+    /\ UNCHANGED <<usable, log, synced, acked, applied, marks, ended, waiting, ids>>
 
 Next ==
-    \/ \E k \in Keys, i \in Ids : AppendEntry(k, i)
+    \/ \E k \in Keys, i \in Ids, x \in Values : AppendEntry(k, i, x)
     \/ \E k \in Keys, i \in Ids : Sync(k, i)
-    \/ \E k \in Keys, i \in Ids : Ack(k, i)
-    \/ \E k \in Keys, i \in Ids : Apply(k, i)
-    \/ \E k \in Keys, i \in Ids : Complete(k, i)
-    \/ \E k \in Keys, i \in Ids : Fail(k, i)
-    \/ \E k \in Keys, i \in Ids, status \in {"complete", "failed"} : MarkDurable(k, i, status)
+    \/ \E k \in Keys, i \in Ids, x \in Values : Ack(k, i, x)
+    \/ \E k \in Keys, i \in Ids, x \in Values : Apply(k, i, x)
+    \/ \E k \in Keys, i \in Ids, x \in Values : Complete(k, i, x)
+    \/ \E k \in Keys, i \in Ids, x \in Values : Fail(k, i, x)
+    \/ \E k \in Keys, i \in Ids, status \in {"complete", "failed"}, x \in Values : MarkDurable(k, i, status, x)
     \/ \E k \in Keys, i \in Ids : Cleanup(k, i)
     \/ Crash
     \/ \E k \in Keys, i \in Ids : Tear(k, i)
@@ -281,8 +300,8 @@ Monotonicity == ~reused
 \* The node restarts and works.
 Fairness ==
     /\ WF_vars(Restart) /\ SF_vars(Recovered)
-    /\ \A k \in Keys, i \in Ids : SF_vars(Apply(k, i)) /\ SF_vars(Complete(k, i)) /\ SF_vars(MarkDurable(k, i, "complete"))
-    /\ \A k \in Keys, i \in Ids : SF_vars(MarkDurable(k, i, "failed"))
+    /\ \A k \in Keys, i \in Ids, x \in Values : SF_vars(Apply(k, i, x)) /\ SF_vars(Complete(k, i, x))
+    /\ \A k \in Keys, i \in Ids, x \in Values : SF_vars(MarkDurable(k, i, "complete", x)) /\ SF_vars(MarkDurable(k, i, "failed", x))
 
 LiveSpec == Spec /\ Fairness
 

@@ -3,33 +3,51 @@ import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { DurableFile, Witness } from '../../src/core/witness.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
-import { parseSegment, type WalRecord, type WalStatus } from '../../src/kelpie/wal/segment-format.js';
+import { parseSegment, textChecksum, type WalRecord, type WalStatus } from '../../src/kelpie/wal/segment-format.js';
 import { getOrInsert } from '../projection.js';
 
-/** An entry, with its status before and now. Null means that the disk does not have it. */
-export type LogChange = readonly [id: number, key: string, before: WalStatus | null, now: WalStatus | null];
+/**
+ * An entry, with its status before and now. Null means that the disk does not have it. `payload` and `result` are checksums, which traces from
+ * before 0.9.0 lack.
+ */
+export type LogChange = readonly [
+  id: number,
+  key: string,
+  before: WalStatus | null,
+  now: WalStatus | null,
+  payload: number,
+  result: number | null,
+];
 
 interface Entry {
   readonly id: number;
   readonly key: string;
+  readonly payload: number;
   status: WalStatus;
+  result: number | null;
 }
+
+/** A record with the checksum of its payload or result. */
+type Summed = readonly [record: Exclude<WalRecord, { readonly record: 'segment' }>, checksum: number];
 
 const SEGMENT = /(?:^|\/)wal\/\d+\.wal$/;
 
 /** The whole batches of a segment. */
-function recordsOf(file: DurableFile): readonly WalRecord[] {
+function recordsOf(file: DurableFile): readonly Summed[] {
   try {
-    return parseSegment(file.path, file.read(), undefined, true).batches.flatMap(({ records }) => records);
+    const records = parseSegment(file.path, file.read(), undefined, true).batches.flatMap((batch) => batch.records);
+    return records
+      .filter((one) => one.record !== 'segment')
+      .map((one) => [one, textChecksum(one.record === 'entry' ? one.payload : one.result)]);
   } catch (error) {
-    // A disk that has damaged it is not judged any more.
+    // Its entries are lost, which the spec forbids unless a fault has damaged the disk.
     if (error instanceof KelpieError) return [];
     throw error;
   }
 }
 
 class DurableLog {
-  #segments = new Map<object, readonly WalRecord[]>();
+  #segments = new Map<object, readonly Summed[]>();
   #entries = new Map<string, Entry>();
 
   changes(files: readonly DurableFile[]): readonly LogChange[] {
@@ -41,26 +59,27 @@ class DurableLog {
     const now = entriesOf([...this.#segments.values()].flat());
     this.#entries = now;
     const changes: LogChange[] = [];
-    for (const [name, { id, key, status }] of before) if (!now.has(name)) changes.push([id, key, status, null]);
-    for (const [name, { id, key, status }] of now) {
-      const former = before.get(name)?.status ?? null;
-      if (former !== status) changes.push([id, key, former, status]);
+    for (const [name, { id, key, status, payload }] of before) if (!now.has(name)) changes.push([id, key, status, null, payload, null]);
+    for (const [name, { id, key, status, payload, result }] of now) {
+      const former = before.get(name);
+      if (former?.status !== status || former.result !== result) changes.push([id, key, former?.status ?? null, status, payload, result]);
     }
     return changes;
   }
 }
 
-function entriesOf(records: readonly WalRecord[]): Map<string, Entry> {
+/** A copy with another payload is another entry. */
+function entriesOf(records: readonly Summed[]): Map<string, Entry> {
   const entries = new Map<string, Entry>();
   const byId = new Map<number, Entry>();
-  for (const record of records) {
+  for (const [record, checksum] of records) {
     if (record.record === 'entry') {
       const { id, key } = record;
       byId.set(
         id,
-        getOrInsert(entries, `${id} ${key}`, (): Entry => ({ id, key, status: 'pending' })),
+        getOrInsert(entries, `${id} ${checksum} ${key}`, (): Entry => ({ id, key, payload: checksum, status: 'pending', result: null })),
       );
-    } else if (record.record === 'status') Object.assign(byId.get(record.id) ?? {}, { status: record.status });
+    } else Object.assign(byId.get(record.id) ?? {}, { status: record.status, result: checksum });
   }
   return entries;
 }

@@ -1,10 +1,10 @@
-/** The steps of KelpieWAL with their real ids and keys. There is one instance for the log of each node. */
+/** The steps of KelpieWAL with their real ids, keys, payloads and results. There is one instance for the log of each node. */
 import type { LoggedStep, ValueMapping, ValueSteps } from '../../src/core/mapping.js';
 import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type BodyOf, call, type Projection, projectEvents } from '../projection.js';
+import { type BodyOf, call, getOrInsert, Numbers, type Projection, projectEvents } from '../projection.js';
 import { diskWitness, type LogChange, logChangesOf } from './disk-witness.js';
 
 export const LOG_TYPES = [
@@ -26,29 +26,29 @@ export const LOST_DATA = 'the disk has lost durable data';
 const instanceOf = (node: NodeId): string => `the log of ${node}`;
 
 /** The steps that a change of the disk stands for. Each has its alternatives. */
-function diskSteps([id, key, before, now]: LogChange): readonly (readonly LoggedStep[])[] {
-  const step = (action: string): LoggedStep => call(action, key, id);
+function diskSteps([id, key, before, now, payload, result]: LogChange, numbers: Numbers): readonly (readonly LoggedStep[])[] {
+  const step = (action: string, ...rest: readonly number[]): LoggedStep => call(action, key, id, ...rest);
   if (now === null) return [[step('Cleanup'), step('Tear')]];
-  const first = before === null ? ['AppendEntry', 'Sync'] : before === 'pending' ? [] : ['Unmark'];
-  const mark = now === 'pending' ? [] : [now === 'complete' ? 'Complete' : 'Fail'];
-  return [...first, ...mark].map((action) => [step(action)]);
+  const first = before === null ? [step('AppendEntry', numbers.of(payload)), step('Sync')] : before === 'pending' ? [] : [step('Unmark')];
+  const mark = now === 'pending' ? [] : [step(now === 'complete' ? 'Complete' : 'Fail', numbers.of(result))];
+  return [...first, ...mark].map((one) => [one]);
 }
 
-function nodeSteps(body: Exclude<BodyOf<Type>, { readonly type: 'disk' }>): readonly LoggedStep[] {
+function nodeSteps(body: Exclude<BodyOf<Type>, { readonly type: 'disk' }>, numbers: Numbers): readonly LoggedStep[] {
   switch (body.type) {
     case 'wal.recover':
       // Only now has the disk shown all that the process before has written.
       return [call('Crash'), call('Restart'), call('Found', body.entries, body.pending, body.nextId)];
     case 'wal.append':
-      return [call('Ack', body.key, body.id)];
+      return [call('Ack', body.key, body.id, numbers.of(body.payload))];
     case 'wal.apply':
-      return [call('Apply', body.key, body.id)];
+      return [call('Apply', body.key, body.id, numbers.of(body.payload))];
     case 'wal.replay':
       return [call('Replay', body.key, body.id)];
     case 'wal.replayed':
       return [call('Recovered')];
     case 'wal.end':
-      return [call('MarkDurable', body.key, body.id, body.status)];
+      return [call('MarkDurable', body.key, body.id, body.status, numbers.of(body.result))];
     case 'wal.cleanup':
       return body.keys.map((key) => call('Cleaned', key));
     case 'journal.unusable':
@@ -61,7 +61,7 @@ function nodeSteps(body: Exclude<BodyOf<Type>, { readonly type: 'disk' }>): read
 class Logs implements Projection<Type> {
   readonly #steps: ValueSteps;
   readonly #disks = new DiskTrust();
-  readonly #nodes = new Set<NodeId>();
+  readonly #numbers = new Map<NodeId, Numbers>();
 
   constructor(steps: ValueSteps) {
     this.#steps = steps;
@@ -71,13 +71,14 @@ class Logs implements Projection<Type> {
     if (body.type === 'disk') return this.#disks.observe(event);
     const instance = instanceOf(event.node);
     if (!this.#disks.trusts(event.node)) return this.#steps.leave(instance, LOST_DATA);
-    this.#nodes.add(event.node);
-    for (const alternatives of (logChangesOf(event) ?? []).flatMap(diskSteps)) this.#steps.take(instance, ...alternatives);
-    for (const step of nodeSteps(body)) this.#steps.take(instance, step);
+    const numbers = getOrInsert(this.#numbers, event.node, () => new Numbers());
+    for (const alternatives of (logChangesOf(event) ?? []).flatMap((change) => diskSteps(change, numbers)))
+      this.#steps.take(instance, ...alternatives);
+    for (const step of nodeSteps(body, numbers)) this.#steps.take(instance, step);
   }
 
   processEnded(node: NodeId): void {
-    if (this.#nodes.has(node)) this.#steps.take(instanceOf(node), call('Abandon'));
+    if (this.#numbers.has(node)) this.#steps.take(instanceOf(node), call('Abandon'));
   }
 }
 

@@ -148,14 +148,13 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
     typeof disk === 'string'
       ? `${disk} ${DISK_DAMAGE[operation]?.(path, outcome) ?? `has a fault of its disk: ${operation}`}`
       : `${DISK_VERBS[operation] ?? `does a ${operation} of`} ${path}${outcome === 'ok' ? '' : `: ${outcome}`}`,
-  database: ({ operation, outcome, code }) =>
-    outcome === 'committed'
-      ? 'has committed its transaction'
-      : code === 1020
-        ? 'may not commit, because another transaction has changed what it read'
-        : outcome === 'unknown' || code === 1021
-          ? `does not learn whether its ${operation} took effect`
-          : `gets a database error for its ${operation}${typeof code === 'number' ? ` (error ${code})` : ''}`,
+  database({ operation, outcome, code, key }) {
+    if (outcome === 'committed') return 'has committed its transaction';
+    if (outcome === 'damaged') return `damages the record ${JSON.stringify(key)} in the database`;
+    if (code === 1020) return 'may not commit, because another transaction has changed what it read';
+    if (outcome === 'unknown' || code === 1021) return `does not learn whether its ${operation} took effect`;
+    return `gets a database error for its ${operation}${typeof code === 'number' ? ` (error ${code})` : ''}`;
+  },
   service: ({ service, operation, outcome }) => `service ${service}: ${operation}: ${outcome}`,
   sandbox: ({ sandbox, operation, outcome }) => `sandbox ${sandbox}: ${operation}: ${outcome}`,
   choice: ({ site }) => `takes the rare path ${site}`,

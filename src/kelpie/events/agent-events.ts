@@ -19,13 +19,20 @@ export type WalEvent =
       readonly cutBytes: number;
       readonly nextId: number;
     }
-  | { readonly type: 'wal.append'; readonly id: number; readonly key: string; readonly operation: string }
+  /** `payload` and `result` are checksums. Traces from before 0.9.0 have neither. */
+  | { readonly type: 'wal.append'; readonly id: number; readonly key: string; readonly operation: string; readonly payload?: number }
   /** The operation of an entry begins, for the first time or again. */
-  | { readonly type: 'wal.apply'; readonly id: number; readonly key: string }
+  | { readonly type: 'wal.apply'; readonly id: number; readonly key: string; readonly payload?: number }
   | { readonly type: 'wal.replay'; readonly id: number; readonly key: string }
   /** Every entry that was pending when the replay began has ended. */
   | { readonly type: 'wal.replayed' }
-  | { readonly type: 'wal.end'; readonly id: number; readonly key: string; readonly status: 'complete' | 'failed' }
+  | {
+      readonly type: 'wal.end';
+      readonly id: number;
+      readonly key: string;
+      readonly status: 'complete' | 'failed';
+      readonly result?: number;
+    }
   | {
       readonly type: 'wal.cleanup';
       readonly segment: number;

@@ -10,6 +10,7 @@
  */
 import { crc32c } from '../../core/frame.js';
 import { KelpieError } from '../values/errors.js';
+import { utf8 } from '../values/json.js';
 
 const MAGIC = 0x4b57_4c31; // "KWL1"
 const BATCH_HEADER_BYTES = 24;
@@ -56,6 +57,9 @@ export interface StatusRecord {
 }
 
 export type WalRecord = SegmentRecord | EntryRecord | StatusRecord;
+
+/** Events refer to a payload or a result by this. */
+export const textChecksum = (text: string): number => crc32c(utf8(text));
 
 export interface Batch {
   readonly number: number;
