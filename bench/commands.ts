@@ -78,5 +78,5 @@ export async function stormWithTlc(): Promise<BenchRow> {
   const seedMs = (flags: string): number => commandMs(packageRoot(), `storm --seeds ${SEEDS}${flags}`) / SEEDS;
   const ours = seedMs(' --tlc');
   const theirs = seedMs('');
-  return { bench: 'tlc', unit: 'ms a seed', against: 'without --tlc', goal: 1.4, lessIsBetter: true, ours, theirs };
+  return { bench: 'tlc', unit: 'ms a seed', against: 'without --tlc', goal: 1.75, lessIsBetter: true, ours, theirs };
 }

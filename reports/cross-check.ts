@@ -1,11 +1,11 @@
 /** What TLC says about runs, as plain data and in words. `--json` prints these fields, so new ones may be added, but none may change. */
-import type { Seed } from '../src/core/run.js';
+import type { FollowedByTlc, Run, Seed } from '../src/core/run.js';
 import { counted, grouped } from './text.js';
 
 /**
  * - `confirmed`: TLC has followed every step that the run compared with the spec, and the invariants of the spec hold on the way.
  * - `rejected`: TLC objects to a run that has failed, for that reason or for another one.
- * - `disagrees`: TLC objects to a run that has passed, or accepts steps that the simulator has rejected.
+ * - `disagrees`: in a storm from before 0.9.0, TLC objects to a run that has passed, or accepts steps that the simulator has rejected.
  * - `undecided`: TLC gave no verdict on some steps.
  */
 export const CROSS_CHECK_RESULTS = ['confirmed', 'rejected', 'disagrees', 'undecided'] as const;
@@ -14,8 +14,9 @@ export interface SpecCrossCheck {
   readonly module: string;
   readonly result: (typeof CROSS_CHECK_RESULTS)[number];
   readonly steps: number;
-  /** TLC has followed the run itself, with its real values. Otherwise it has replayed the run's path through the state graph. */
+  /** TLC has followed the run itself, with its real values. Otherwise it has followed it through a small model. */
   readonly hasValues?: true | undefined;
+  readonly left?: FollowedByTlc['left'] | undefined;
   /** Why it is not confirmed. */
   readonly reason?: string | undefined;
   /** Index of the event that TLC objects to, if it names one. */
@@ -29,7 +30,7 @@ export interface CrossCheck {
   readonly specs: readonly SpecCrossCheck[];
 }
 
-/** A run of a storm, with the specs for which it was chosen. */
+/** A run of a storm, with the small models of which it had a step. */
 export interface SampledRun {
   readonly scenario: string;
   readonly seed: Seed;
@@ -40,22 +41,44 @@ export interface SampledRun {
   readonly specs: readonly SpecCrossCheck[];
 }
 
-/** The runs of a storm that TLC has followed with their real values. One that it rejects is among the failures. */
+/** The runs of a storm that TLC has followed, and the specs that had their real values. One that it rejects is among the failures. */
 export interface FollowedRuns {
   readonly runs: number;
   readonly specs: readonly { readonly module: string; readonly runs: number; readonly actions: number }[];
+  readonly left?: FollowedByTlc['left'] | undefined;
 }
 
 export interface StormCrossCheck {
   readonly version: string;
   /** Absent if there are none. */
   readonly followed?: FollowedRuns | undefined;
-  /** It is not part of the storm's own `wallMs`. Absent before 0.7.0. */
+  /** The time for TLC after the storm's own `wallMs`. Absent before 0.7.0, and 0 since 0.9.0. */
   readonly wallMs?: number | undefined;
   /** The sample for the other specs. */
   readonly runs: readonly SampledRun[];
-  /** Specs of which no passing run had a step. */
+  /** Specs of which TLC got no step. */
   readonly unchecked: readonly string[];
+}
+
+const RESULTS = { accepted: 'confirmed', rejected: 'rejected', undecided: 'undecided' } as const;
+
+/** @param divergences those that the state graph has found */
+export function specCrossCheckOf(module: string, followed: FollowedByTlc, divergences: number): SpecCrossCheck {
+  const { result, actions: steps, reason, left, isPath } = followed;
+  if (isPath && result === 'accepted' && divergences > 0)
+    return { module, result: 'rejected', steps, reason: 'the state graph rejects the run, and TLC finds no false conjunct' };
+  return { module, result: RESULTS[result], steps, ...(!isPath && { hasValues: true }), ...(reason && { reason }), ...(left && { left }) };
+}
+
+/** Whether a run has not passed only because TLC gave no verdict. */
+export const isUndecided = ({ verdict, spec }: Pick<Run, 'verdict' | 'spec'>): boolean =>
+  verdict === 'unknown' && Object.values(spec).some(({ tlc }) => tlc?.result === 'undecided');
+
+/** The instances of these specs whose judging has ended early, by reason. Undefined if there is none. */
+export function leftIn(specs: readonly Pick<SpecCrossCheck, 'left'>[]): FollowedByTlc['left'] {
+  const all: Record<string, number> = {};
+  for (const [why, count] of specs.flatMap(({ left = {} }) => Object.entries(left))) all[why] = count + (all[why] ?? 0);
+  return Object.keys(all).length === 0 ? undefined : all;
 }
 
 export const withResult = (specs: readonly SpecCrossCheck[], result: SpecCrossCheck['result']): readonly SpecCrossCheck[] =>
@@ -70,45 +93,49 @@ export function whyUnconfirmed(specs: readonly SpecCrossCheck[]): string | undef
   return undecided === undefined ? undefined : `TLC gave no verdict on ${undecided.module}: ${undecided.reason ?? ''}`;
 }
 
-/** A spec counts only if TLC has confirmed it in every run that was checked against it. */
-function confirmedText(version: string, specs: readonly SpecCrossCheck[]): string {
-  const modules = [...new Set(specs.map(({ module }) => module))];
-  const confirmed = modules.filter((name) => specs.every(({ module, result }) => module !== name || result === 'confirmed'));
-  if (confirmed.length === 0) return `TLC ${version} confirms no spec`;
-  const steps = specs.filter(({ module }) => confirmed.includes(module)).reduce((sum, spec) => sum + spec.steps, 0);
-  const which =
-    confirmed.length === modules.length ? counted(modules.length, 'spec') : `${confirmed.length} of ${counted(modules.length, 'spec')}`;
-  return `TLC ${version} confirms ${grouped(steps)} ${steps === 1 ? 'step' : 'steps'} of ${which}`;
+const stepsText = (count: number): string => `${grouped(count)} ${count === 1 ? 'step' : 'steps'}`;
+const namesOf = (specs: readonly { readonly module: string }[]): string => specs.map(({ module }) => module).join(', ');
+
+const leftLines = (left: FollowedByTlc['left'] = {}): readonly string[] =>
+  Object.entries(left).map(([why, count]) => `${counted(count, 'instance')} judged only in part, because ${why}`);
+
+function verdictText({ version, specs }: CrossCheck): string {
+  const [rejected, undecided] = [withResult(specs, 'rejected'), withResult(specs, 'undecided')];
+  const among = specs.length === 1 ? '' : `, of ${counted(specs.length, 'spec')}`;
+  if (rejected.length > 0) return `TLC ${version} rejects the run in ${namesOf(rejected)}${among}`;
+  if (undecided.length > 0) return `TLC ${version} gives no verdict on ${namesOf(undecided)}${among}`;
+  const real = specs.filter(({ hasValues }) => hasValues).length;
+  const how =
+    real === specs.length
+      ? ', with real values'
+      : real === 0
+        ? ', as small models'
+        : `: ${real} with real values, and ${specs.length - real} as small models`;
+  return `TLC ${version} confirms ${stepsText(specs.reduce((sum, { steps }) => sum + steps, 0))} of ${counted(specs.length, 'spec')}${how}`;
 }
 
-const objectionsOf = (specs: readonly SpecCrossCheck[]): readonly string[] =>
-  specs.flatMap(({ module, result, reason = '' }) => (result === 'confirmed' ? [] : [`${module}: ${reason}`]));
-
-/** One sentence for all specs, and one for each that is not confirmed. */
-export const crossCheckLines = ({ version, specs }: CrossCheck): readonly string[] =>
-  specs.length === 0 ? [whyUnconfirmed(specs) ?? ''] : [confirmedText(version, specs) + valuesText(specs), ...objectionsOf(specs)];
-
-const actionsText = (count: number): string => `${grouped(count)} ${count === 1 ? 'action' : 'actions'}`;
-
-function valuesText(specs: readonly SpecCrossCheck[]): string {
-  const followed = withResult(specs, 'confirmed').filter(({ hasValues }) => hasValues);
-  const actions = followed.reduce((sum, { steps }) => sum + steps, 0);
-  return actions === 0 ? '' : ` in 1 run, with the real values of ${actionsText(actions)} of ${counted(followed.length, 'spec')}`;
-}
-
-function followedText(version: string, { runs, specs }: FollowedRuns): string {
-  const actions = specs.reduce((sum, spec) => sum + spec.actions, 0);
-  const names = specs.map(({ module }) => module).join(', ');
-  return `TLC ${version} has judged ${counted(runs, 'run')} and ${actionsText(actions)}, with their real values, against ${names}`;
+/** One sentence for all specs, and one for each that is not confirmed. @param shown a reason that the report has given already */
+export function crossCheckLines(check: CrossCheck, shown?: string): readonly string[] {
+  const { specs } = check;
+  if (specs.length === 0) return [whyUnconfirmed(specs) ?? ''];
+  const objections = specs.flatMap(({ module, reason }) => (reason === undefined || reason === shown ? [] : [`${module}: ${reason}`]));
+  return [verdictText(check), ...objections, ...leftLines(leftIn(specs))];
 }
 
 export function stormCrossCheckLines(check: StormCrossCheck): readonly string[] {
-  const { version, followed, runs, unchecked } = check;
-  if (runs.length === 0 && followed === undefined) return ['TLC had nothing to check: no run that passed had a step of a spec'];
+  const { version, runs, followed = { runs: runs.length, specs: [] }, unchecked } = check;
+  if (followed.runs === 0) return ['TLC had nothing to check: no run had a step of a spec'];
+  const sampled = specsOf(check);
+  const steps = [...followed.specs.map(({ actions }) => actions), ...sampled.map((spec) => spec.steps)].reduce((sum, one) => sum + one, 0);
+  const small = counted(new Set(sampled.map(({ module }) => module)).size, 'small model');
+  const parts = [
+    ...(followed.specs.length === 0 ? [] : [`${namesOf(followed.specs)} with real values`]),
+    ...(runs.length === 0 ? [] : [`${small} in ${grouped(runs.length)} of these runs`]),
+  ];
   return [
-    ...(followed === undefined ? [] : [followedText(version, followed)]),
-    ...(runs.length === 0 ? [] : [`${confirmedText(version, specsOf(check))} in a sample of ${counted(runs.length, 'run')}`]),
-    ...(unchecked.length === 0 ? [] : [`not checked, because no run that passed had a step: ${unchecked.join(', ')}`]),
+    `TLC ${version} has judged ${counted(followed.runs, 'run')} and ${stepsText(steps)}: ${parts.join(', and ')}`,
+    ...leftLines(followed.left),
+    ...(unchecked.length === 0 ? [] : [`TLC got no step of ${unchecked.join(', ')}`]),
   ];
 }
 

@@ -24,7 +24,8 @@ export const assertionIn = ({ violations: [first], assertion }: Run): FailedAsse
   first === undefined ? assertion : first.assertion;
 
 /** The first sentence of the statement, up to a colon: what follows explains it. */
-function violationHeadline({ invariant, statement, seen, assertion }: Violation): string {
+function violationHeadline({ invariant, statement, seen, assertion, sentence: ofSpec }: Violation): string {
+  if (ofSpec !== undefined) return printable(`${ofSpec.replace(/^[a-z]+\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1))}.`);
   if (invariant === 'assert') return printable(assertion?.summary ?? seen);
   const [sentence = ''] = statement.split(/[:.]\s/);
   return `Violated: ${printable(sentence.replace(/\.$/, ''))}.`;
@@ -33,7 +34,9 @@ function violationHeadline({ invariant, statement, seen, assertion }: Violation)
 const VERBS = { lost: 'lacks', duplicated: 'repeats', unexpected: 'has' } as const;
 
 /** What was seen. The finding of a history knows no nodes, so this adds the one of its first value. */
-export function seenText({ invariant, seen, history, wrongValues: [wrong] = [] }: Violation): string {
+export function seenText({ invariant, seen, history, sentence, formerSeen, wrongValues: [wrong] = [] }: Violation): string {
+  // The headline has the sentence.
+  if (sentence !== undefined) return formerSeen ?? seen;
   if (history === undefined || wrong?.node === undefined) return plainFinding(invariant, seen);
   return `${wrong.node} ${VERBS[wrong.kind]} ${wrong.value} (${seen})`;
 }

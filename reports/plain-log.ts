@@ -19,11 +19,16 @@ function failureLines(run: Run): readonly string[] {
   const [violation] = run.violations;
   const details = (label: string, text: string): readonly string[] =>
     folded(printable(text), WIDTH_MAX).map((line, index) => `  ${(index === 0 ? label : '').padEnd(LABEL_WIDTH)}${line}`);
-  if (violation === undefined || violation.invariant === 'assert') return [headlineOf(run)];
+  // With --tlc, the report ends with what TLC says.
+  const rejections = Object.values(run.case.tlc ? {} : run.spec).flatMap(({ tlc }) =>
+    tlc?.result === 'rejected' && run.verdict === 'violation' ? details('spec', tlc.reason ?? '') : [],
+  );
+  if (violation === undefined || violation.invariant === 'assert') return [headlineOf(run), ...rejections];
   return [
     headlineOf(run),
     ...(violation.expected === violation.statement ? [] : details('expected', violation.expected)),
     ...details('seen', violation.assertion?.summary ?? seenText(violation)),
+    ...rejections,
   ];
 }
 

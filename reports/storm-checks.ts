@@ -1,4 +1,5 @@
 /** What the runs of a storm have checked, in words. */
+import { smallModelWords } from './overview/sentences.js';
 import type { StormChecks } from './storm-report.js';
 import { counted, grouped } from './text.js';
 
@@ -29,5 +30,6 @@ export function stormStepsText({ specs }: StormChecks): string | undefined {
   const named = followed.slice(0, SPECS_MAX).map(({ module }) => module);
   const more = followed.length > named.length ? ` and ${counted(followed.length - named.length, 'more TLA+ spec')}` : '';
   const steps = followed.reduce((sum, spec) => sum + spec.steps, 0);
-  return `${grouped(steps)} checked against ${named.join(', ')}${more}`;
+  const [before, behind] = smallModelWords(followed);
+  return `${grouped(steps)} checked against ${before}${named.join(', ')}${more}${behind}`;
 }

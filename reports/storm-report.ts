@@ -5,6 +5,7 @@
 import type { Caveat, Profile, Seed } from '../src/core/run.js';
 import { wasSerialized } from '../src/core/serialized.js';
 import type { CodeCoverage } from './code-coverage.js';
+import type { CheckedSpec } from './overview/overview.js';
 import { specsOf, type StormCrossCheck, whyUnconfirmed, withResult } from './cross-check.js';
 import type { FailureGroup } from './failure-groups.js';
 import type { Origin } from './origin.js';
@@ -37,7 +38,7 @@ export interface InvariantFigures {
 }
 
 /** The steps that were compared with a spec, and the runs that had any. */
-export interface SpecSteps {
+export interface SpecSteps extends Pick<CheckedSpec, 'realValues'> {
   readonly module: string;
   readonly steps: number;
   readonly runs: number;
@@ -164,7 +165,9 @@ export interface StormReport {
   readonly spec: Readonly<Record<string, SpecFigures>>;
   /** Absent if no run recorded what it checked. */
   readonly checks?: StormChecks;
-  /** What TLC says about a sample of the runs; absent without `--tlc`. A run with which it disagrees counts as failed. */
+  /** Those of the failed runs that are not known to be wrong, because TLC gave no verdict on them. */
+  readonly undecided?: number;
+  /** What TLC has judged; absent without `--tlc`. */
   readonly tlc?: StormCrossCheck;
   readonly newBehaviourEstimate: NewBehaviourEstimate;
   /** For each kind of behaviour, how many were known after how many runs, in the order of the plan. Some points of the curve, with its last. */
@@ -176,7 +179,7 @@ export interface StormReport {
   readonly seedsPerSecond: number;
 }
 
-/** The report with what TLC says. Its failures come last, because the files of the others are numbered by their places. */
+/** The report with what TLC says. Before 0.9.0, its disagreements were no results of seeds. They come last, since files are numbered. */
 export function withCrossCheck(storm: StormReport, tlc: StormCrossCheck | undefined): StormReport {
   if (tlc === undefined) return storm;
   const failures = tlc.runs.flatMap(({ scenario, seed, events, traceHash, reproduce, specs }): FailureGroup[] => {
@@ -254,6 +257,7 @@ export function whyUndecided(storm: StormReport): string | undefined {
     return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
   if (seeds === 0) return 'No run has finished, so nothing was tested.';
   if (wasSerialized(storm.caveats)) return 'Transactions of postgres() could not overlap, so their races were not tested.';
+  if (storm.undecided !== undefined) return `TLC gave no verdict on ${counted(storm.undecided, 'run')}.`;
   const hasNoSample = storm.tlc?.followed !== undefined && storm.tlc.runs.length === 0;
   const unconfirmed = storm.tlc === undefined || hasNoSample ? undefined : whyUnconfirmed(specsOf(storm.tlc));
   if (unconfirmed !== undefined) return unconfirmed;

@@ -160,7 +160,7 @@ function figures(storm: StormReport, verbose: boolean): (readonly [string, strin
     ...(coverage.unexplained === undefined ? [] : failingGapsOf(storm)).map((gap, at) => [at === 0 ? 'not by chance' : '', gap] as const),
     ...(coverage.unexplained !== undefined && failsCoverage(storm) ? [['remedy', INTENDED_GAP] as const] : []),
     ...(storm.inert.length + storm.neverReached.length === 0 && !failsCoverage(storm) ? [] : [['rule', storm.coverage.rule] as const]),
-    ...(storm.checks === undefined ? [] : checkLines(storm.checks)),
+    ...(storm.checks === undefined ? [] : checkLines(storm.checks, storm.tlc !== undefined)),
     ...(storm.tlc === undefined ? [] : tlcLines(storm.tlc)),
     ...(storm.untried === undefined ? [] : untriedLines(storm.untried)),
     ...(determinismChecks.checked === 0
@@ -234,12 +234,13 @@ function briefFigures(storm: StormReport): (readonly [string, string])[] {
   return [...lines, ['more', '--verbose and --json have all figures']];
 }
 
-function checkLines(checks: StormChecks): (readonly [string, string])[] {
+/** @param hasTlc its line then counts the steps */
+function checkLines(checks: StormChecks, hasTlc: boolean): (readonly [string, string])[] {
   const unexercised = countedInvariants(checks)
     .filter(({ runsExercised }) => runsExercised === 0)
     .map(({ id }) => id);
   const invariants = stormInvariantsText(checks);
-  const steps = stormStepsText(checks);
+  const steps = hasTlc ? undefined : stormStepsText(checks);
   return [
     ...(invariants === undefined ? [] : [['invariants', invariants] as const]),
     ...notCovered('never checked', unexercised, true),
@@ -290,6 +291,6 @@ const STOPPED: Readonly<Record<NonNullable<StormReport['stopped']>, string>> = {
 function tookText({ wallMs, seedsPerSecond, tlc }: StormReport): string {
   const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
   const rate = `${seedsPerSecond} seeds per second`;
-  if (tlc?.wallMs === undefined) return `${seconds(wallMs)}, ${rate}`;
+  if (!tlc?.wallMs) return `${seconds(wallMs)}, ${rate}`;
   return `${seconds(wallMs + tlc.wallMs)}, including ${seconds(tlc.wallMs)} for TLC${tlc.followed === undefined ? '' : "'s sample"}; ${rate}`;
 }

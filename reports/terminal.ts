@@ -188,9 +188,9 @@ function summaryLines(input: RunReportInput & { readonly explanation: Explanatio
   ];
 }
 
-function tlcLines({ tlc }: RunReportInput, paint: ChalkInstance): string[] {
+function tlcLines({ tlc, run }: RunReportInput, paint: ChalkInstance): string[] {
   if (tlc === undefined) return [];
-  const [summary = '', ...objections] = crossCheckLines(tlc);
+  const [summary = '', ...objections] = crossCheckLines(tlc, run.violations[0]?.seen);
   return ['', paint.bold(summary), ...objections.flatMap((text) => folded(text, WRAP_WIDTH).map((line) => `  ${line}`))];
 }
 

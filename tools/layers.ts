@@ -89,10 +89,7 @@ export const LAYERS: readonly Layer[] = [
   ofRunner('runs/'),
   ofRunner('pages/'),
   // With the parts of spec checking that make runs of their own.
-  ofRunner(
-    'campaigns/',
-    ...['cross-check/', 'counterexamples/', 'traces/saved-run.ts', 'traces/trace-secrets.ts'].map((path) => `spec-checking/${path}`),
-  ),
+  ofRunner('campaigns/', ...['counterexamples/', 'traces/saved-run.ts', 'traces/trace-secrets.ts'].map((path) => `spec-checking/${path}`)),
   ofRunner('testing/'),
   ofRunner('init/'),
   ofRunner('commands/', 'cli.ts'),

@@ -40,6 +40,14 @@ export function ranked(modules: readonly string[], mappings: readonly Pick<Mappi
   return modules.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
+/** The state graph of a user's spec gets the values that the program logs. */
+export function realValuesOf(name: string, mappings: readonly Mapping[]): Pick<CheckedSpec, 'realValues'> {
+  const mapping = mappings.find(({ module }) => module === name);
+  return mapping === undefined || mapping.model !== undefined
+    ? {}
+    : { realValues: mapping.withValues === undefined ? 'never' : 'with-tlc' };
+}
+
 export function checksOf(run: Run, invariants: readonly Invariant[], mappings: readonly Mapping[]): Checks {
   const all = resultsOf(run).map((checked) => {
     const [module = '', operator] = invariants.find(({ id }) => id === checked.id)?.spec?.split('!') ?? [];
@@ -54,11 +62,16 @@ export function checksOf(run: Run, invariants: readonly Invariant[], mappings: r
     const isChecked = run.caveats?.some(({ id }) => id === `spec/${name}/properties`) !== true;
     return isChecked || tlcInvariants.length === 0 ? {} : { tlcInvariants };
   };
+  const hasValues = (name: string): boolean => run.spec[name]?.tlc !== undefined && !run.spec[name].tlc.isPath;
   return {
     specs: ranked(Object.keys(run.spec), mappings).map((module) => ({
       module,
-      steps: run.spec[module]?.steps ?? 0,
-      instancesLeft: Object.values(run.spec[module]?.left ?? {}).reduce((sum, count) => sum + count, 0),
+      steps: run.spec[module]?.tlc?.actions ?? run.spec[module]?.steps ?? 0,
+      ...(run.spec[module]?.tlc === undefined && realValuesOf(module, mappings)),
+      instancesLeft: Object.values((hasValues(module) ? run.spec[module]?.tlc?.left : run.spec[module]?.left) ?? {}).reduce(
+        (sum, count) => sum + count,
+        0,
+      ),
       invariants: invariantsOf(module),
       ...tlcInvariantsOf(module),
     })),

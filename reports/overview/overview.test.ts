@@ -128,7 +128,7 @@ describe('what was checked', () => {
 
   it('counts no invariant as holding that had nothing to check, and no spec without a step', () => {
     expect(checksText(checks)).toBe(
-      '2 invariants hold, 2 had nothing to check, 1 could not be judged; 12 steps follow 1 TLA+ spec, 1 only in part',
+      '2 invariants hold, 2 had nothing to check, 1 could not be judged; 12 steps follow a small model of 1 TLA+ spec, 1 only in part',
     );
   });
 

@@ -68,7 +68,9 @@ export interface CheckedSpec {
   readonly module: string;
   /** Steps of the run that were compared with it. */
   readonly steps: number;
-  /** Instances that were compared only up to a point, because the model is too small for them. */
+  /** Set if those were steps of a small model, without real values: whether TLC can follow the run with them. */
+  readonly realValues?: 'with-tlc' | 'never';
+  /** Instances that were compared only up to a point, because the model is too small for them, or their data was damaged. */
   readonly instancesLeft: number;
   readonly invariants: readonly CheckedInvariant[];
   /** Invariants in the configuration of a user's spec, if a run may violate them and nothing has checked that. */

@@ -1,6 +1,6 @@
 /** The figures of an overview in words, for the terminal and the page. */
 import { counted, grouped } from '../text.js';
-import type { CheckedInvariant, Checks, Operations, Outcome } from './overview.js';
+import type { CheckedInvariant, CheckedSpec, Checks, Operations, Outcome } from './overview.js';
 
 export const OUTCOME_WORDS: Readonly<Record<Outcome, string>> = {
   succeeded: 'succeeded',
@@ -51,12 +51,22 @@ export function invariantsText(invariants: readonly CheckedInvariant[]): string 
   ].join(', ');
 }
 
+/** The words before and behind the specs that steps have followed, if TLC has not. */
+export function smallModelWords(specs: readonly Pick<CheckedSpec, 'realValues'>[]): readonly [before: string, behind: string] {
+  const small = specs.filter(({ realValues }) => realValues !== undefined).length;
+  const real = specs.filter(({ realValues }) => realValues === 'with-tlc').length;
+  const before = small < specs.length ? '' : small === 1 ? 'a small model of ' : 'small models of ';
+  const behind = small === 0 || small === specs.length ? '' : `, ${small} as small models`;
+  return [before, real === 0 ? behind : `${behind}; --tlc checks ${real} with real values`];
+}
+
 export function checksText(checks: Checks): string {
   const invariants = allInvariants(checks);
   const followed = checks.specs.filter(({ steps }) => steps > 0);
   const steps = followed.reduce((sum, spec) => sum + spec.steps, 0);
   const partial = followed.filter(({ instancesLeft }) => instancesLeft > 0).length;
-  const specs = `${counted(followed.length, 'TLA+ spec')}${partial === 0 ? '' : `, ${partial} only in part`}`;
+  const [before, behind] = smallModelWords(followed);
+  const specs = `${before}${counted(followed.length, 'TLA+ spec')}${partial === 0 ? '' : `, ${partial} only in part`}${behind}`;
   const parts = [
     ...(invariants.length === 0 ? [] : [invariantsText(invariants)]),
     ...(steps === 0 ? [] : [`${grouped(steps)} ${steps === 1 ? 'step follows' : 'steps follow'} ${specs}`]),

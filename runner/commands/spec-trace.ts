@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { InferredOptionTypes } from 'yargs';
-import { EXIT, type Violation } from '../../src/core/run.js';
+import { defaultsIn } from '../../src/core/defaults.js';
+import { type Case, EXIT, type Violation } from '../../src/core/run.js';
 import { InvariantChecker } from '../../src/sim/trace/invariant-checker.js';
 import { counted, printable } from '../../reports/text.js';
 import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
@@ -11,10 +12,10 @@ import { nearest } from '../../src/core/nearest.js';
 import type { Help, NamedCommand } from './command.js';
 import { formerName, JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from '../signals/interrupt.js';
-import { isFollowable } from '../spec-checking/follow/followers.js';
-import { StepRecorder } from '../spec-checking/follow/step-recorder.js';
+import { RunSpecs } from '../spec-checking/run-specs.js';
+import { requireTlc, waysOf } from '../spec-checking/spec-ways.js';
 import { type CheckTraceOptions, checkTrace } from '../spec-checking/traces/check-trace.js';
-import { followTrace, waysOfTrace } from '../spec-checking/traces/follow-trace.js';
+import { judgeTrace } from '../spec-checking/traces/judge-trace.js';
 import { type Rerun, rerunCase, savedCaseIn } from '../spec-checking/traces/saved-run.js';
 import { readStoredTrace, scenarioOfTrace } from '../spec-checking/traces/stored-trace.js';
 import { writeWhole } from '../files/write-whole.js';
@@ -109,7 +110,25 @@ async function trace(args: Arguments, signal: AbortSignal): Promise<number> {
 
 async function check(source: Source, engine: (typeof ENGINES)[number], args: Arguments, signal: AbortSignal): Promise<number> {
   const { file = '', instance, out } = args;
-  const recorded = await instancesOf(source, file, specsOf(source, args.module), instance, engine !== 'embedded');
+  if (args['tlc-jar'] !== undefined) process.env['TLA2TOOLS_JAR'] = args['tlc-jar'];
+  const specs = specsOf(source, args.module);
+  const ways = await waysOf(
+    source.mappings.filter(({ module }) => specs.some((spec) => spec.module === module)),
+    source.switches,
+  );
+  await requireTlc(ways);
+  const tlc = engine !== 'embedded' || source.switches.tlc;
+  // The trace modules have the paths through the small models.
+  const judge = new RunSpecs(ways, {
+    ...source.switches,
+    tlc,
+    instance,
+    skipsPaths: true,
+    needsWitnesses: true,
+    isPartial: args.module !== undefined,
+  });
+  const { conformance } = judge;
+  const recorded = await instancesOf(source, file, specs, instance, (event) => conformance.observe(event));
   const { modules, rerun } = recorded;
   const { json } = args;
   if (rerun !== undefined && !json) printText(`${rerunText(rerun)}\n`);
@@ -124,10 +143,14 @@ async function check(source: Source, engine: (typeof ENGINES)[number], args: Arg
       printText(line(cells(row)));
     },
   };
-  if (args['tlc-jar'] !== undefined) process.env['TLA2TOOLS_JAR'] = args['tlc-jar'];
-  const ways = await checked(waysOfTrace(modules, recorded.recorders, engine));
-  const { rows: ofGraphs, rejections, disagreements } = await checked(checkTrace(ways.throughGraphs, engine, options));
-  const followed = await followTrace(ways.withValues, instance, options);
+  const followedByTlc = new Set(judge.steps().map(({ module }) => module));
+  const inGraphs = modules.filter(({ mapping: { module, written } }) => {
+    const hasGraph =
+      ways.some((way) => way.mapping.module === module && way.tracker !== undefined) && judge.graphs.mistakeIn(module) === undefined;
+    return hasGraph && !(engine === 'tlc' && written !== undefined && followedByTlc.has(module));
+  });
+  const { rows: ofGraphs, rejections, disagreements } = await checked(checkTrace(inGraphs, engine, options));
+  const followed = await checked(judgeTrace(judge, conformance, source.mappings, options));
   const rows = [...ofGraphs, ...followed.rows];
   const violations = [...recorded.violations, ...followed.violations];
   const violated = rows.filter((row) => row.violation !== undefined);
@@ -141,10 +164,13 @@ async function check(source: Source, engine: (typeof ENGINES)[number], args: Arg
       disagreements,
       violations,
       left: left.map(leftDocument),
+      ...(followed.undecided !== undefined && { undecided: followed.undecided }),
+      ...(followed.caveats.length > 0 && { caveats: followed.caveats }),
     };
     printJson(jsonDocument(document));
   } else {
     printText([...rejections.map(rejectionText), ...disagreements.map((one) => `✗ ${one}\n`), leftText(left)].join(''));
+    printText(followed.caveats.map(({ text }) => `- ${printable(text)}\n`).join(''));
     const instances = modules.reduce((sum, one) => sum + one.instances.length, 0);
     const rejected = Math.max(rejections.length, followed.rejected);
     const steps =
@@ -152,7 +178,8 @@ async function check(source: Source, engine: (typeof ENGINES)[number], args: Arg
         ? `${counted(instances, 'instance')} checked, all ${violations.length + violated.length === 0 ? '' : 'steps '}allowed by their specs\n`
         : `${rejected} of ${counted(instances, 'instance')} rejected\n`;
     printText([...new Set(violated.map(violatedText)), ...violations.map(violationText)].join(''));
-    printText(rejected === 0 && followed.undecided !== undefined ? `undecided: ${printable(followed.undecided)}\n` : steps);
+    if (rejected > 0 || followed.violations.length === 0)
+      printText(rejected === 0 && followed.undecided !== undefined ? `undecided: ${printable(followed.undecided)}\n` : steps);
   }
   if (rejections.length + disagreements.length + violations.length + violated.length > 0) return EXIT.bug;
   return followed.undecided === undefined ? EXIT.clean : EXIT.undecided;
@@ -163,6 +190,8 @@ interface Source {
   readonly scenario: Scenario;
   readonly invariants: readonly Invariant[];
   readonly mappings: readonly Mapping[];
+  /** Of the case, or else of its scenario. */
+  readonly switches: Pick<Case, 'defaults' | 'tlc'>;
   readonly secrets: TraceSecrets;
   read(take: TraceListener): Promise<Rerun | undefined>;
 }
@@ -213,6 +242,7 @@ async function sourceOf(file: string, args: Arguments, signal: AbortSignal): Pro
   };
   return {
     scenario,
+    switches: saved?.file.case ?? defaultsIn(scenario),
     secrets,
     invariants: [...builtIn, ...ofUser],
     mappings,
@@ -246,8 +276,6 @@ const checkerOf = ({ invariants }: Source, specs: readonly Spec[]): InvariantChe
 
 interface Recorded {
   readonly modules: readonly ModuleInstances[];
-  /** Of the specs that TLC may have to follow. */
-  readonly recorders: readonly StepRecorder[];
   readonly rerun: Rerun | undefined;
   readonly violations: readonly Violation[];
 }
@@ -258,27 +286,28 @@ async function instancesOf(
   file: string,
   specs: readonly Spec[],
   name: string | undefined,
-  usesTlc: boolean,
+  judge: TraceListener,
 ): Promise<Recorded> {
   const recorders = specs.flatMap((spec) => {
     const mapping = source.mappings.find(({ module }) => module === spec.module);
     return mapping === undefined ? [] : [{ spec, mapping, recorder: new InstanceRecorder(mapping) }];
   });
-  const forTlc = recorders
-    .filter(({ mapping }) => mapping.written !== undefined || (usesTlc && isFollowable(mapping)))
-    .map(({ mapping }) => new StepRecorder(mapping, false));
+  const failed = new Set<InstanceRecorder>();
   const invariants = checkerOf(source, specs);
   let events = 0;
   const take = (event: TraceEvent): void => {
     events++;
     // An invariant concerns the whole run.
     if (name === undefined) invariants.observe(event);
-    for (const recorder of forTlc) recorder.observe(event);
+    judge(event);
     for (const { recorder } of recorders) {
       try {
-        recorder.observe(event);
+        if (!failed.has(recorder)) recorder.observe(event);
       } catch (error) {
-        throw new UsageError(`the mapping of ${recorder.mapping.module} fails at event ${event.index} of '${file}': ${String(error)}`);
+        // The judge reports the error of a user's mapping, as in a run.
+        failed.add(recorder);
+        if (recorder.mapping.written === undefined)
+          throw new UsageError(`the mapping of ${recorder.mapping.module} fails at event ${event.index} of '${file}': ${String(error)}`);
       }
     }
   };
@@ -289,8 +318,8 @@ async function instancesOf(
     ...one,
     instances: one.instances.filter((instance) => name === undefined || instance.name === name),
   }));
-  if (modules.some(({ instances }) => instances.some(({ seen }) => seen.length > 0)))
-    return { modules, recorders: forTlc, rerun, violations: invariants.violations };
+  if (failed.size > 0 || modules.some(({ instances }) => instances.some(({ seen }) => seen.length > 0)))
+    return { modules, rerun, violations: invariants.violations };
   const among = specs.map(shortName).join(', ');
   if (known.length === 0) {
     throw new UsageError(
@@ -386,7 +415,7 @@ function rejectionText({ module, instance, observations, stop }: Rejection): str
   ].join('');
 }
 
-const violationText = ({ spec = '', expected, seen, event }: Violation): string =>
+const violationText = ({ invariant, spec = invariant, expected, seen, event }: Violation): string =>
   `✗ the run violates ${spec} in event ${event}\n    expected ${printable(expected)}\n    seen ${printable(seen)}\n`;
 
 const violatedText = ({ module, violation }: TraceRow): string =>

@@ -10,8 +10,6 @@ import { STORM_FLAGS, STORM_HELP, type StormArguments } from './storm/flags.js';
 import { printContinuation, printReport, reportOf, saveReport } from './storm/report.js';
 import { requestOf } from './storm/request.js';
 import { runSeeds } from './storm/seeds.js';
-import { crossCheckIfAsked } from './storm/cross-check.js';
-import type { StormCrossCheck } from '../../reports/cross-check.js';
 
 export const stormCommand: Command<StormArguments> = {
   flags: STORM_FLAGS,
@@ -27,8 +25,8 @@ async function storm(args: StormArguments, signal: AbortSignal): Promise<number>
   const joined = await joinIfShared(request);
   try {
     const begun = await beginOrResume(joined);
-    const { examined, tlc } = await runAndExamine(begun);
-    const report = reportOf(examined, tlc, begun);
+    const examined = await runAndExamine(begun);
+    const report = reportOf(examined, begun);
     await printReport(report, examined, begun);
     await saveReport(report, begun);
     printContinuation(report, begun);
@@ -42,12 +40,11 @@ async function storm(args: StormArguments, signal: AbortSignal): Promise<number>
 }
 
 /** The seeds and all reruns share their threads. */
-async function runAndExamine(begun: Begun): Promise<{ readonly examined: Examined; readonly tlc: StormCrossCheck | undefined }> {
+async function runAndExamine(begun: Begun): Promise<Examined> {
   const pool = new WatchedPool({ workers: begun.workers, signal: begun.ends });
   try {
     const ran = await runSeeds(begun, pool);
-    const examined = await examineIfNeeded(ran, begun, pool);
-    return { examined, tlc: examined.unwritten === undefined ? await crossCheckIfAsked(begun, pool) : undefined };
+    return await examineIfNeeded(ran, begun, pool);
   } finally {
     begun.store?.close();
     await pool.end();

@@ -1,10 +1,10 @@
 /** `--tlc`, which `run`, `replay`, `shrink` and `storm` share. */
-import { type CrossCheck, whyUnconfirmed } from '../../reports/cross-check.js';
+import { type CrossCheck, isUndecided, whyUnconfirmed } from '../../reports/cross-check.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
 import { type Case, EXIT, type Run } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { CaseOutcome } from '../runs/run-case.js';
-import type { CrossChecker } from '../spec-checking/cross-check/cross-checker.js';
+import type { CrossChecker } from '../campaigns/cross-check/cross-checker.js';
 import { once } from './flags.js';
 
 export const tlcFlags = (describe: string) =>
@@ -36,24 +36,18 @@ export async function crossCheckerOf(
   // Threads find the jar through the environment that they inherit.
   if (args['tlc-jar'] !== undefined) process.env['TLA2TOOLS_JAR'] = args['tlc-jar'];
   // It takes long to load.
-  const { CrossChecker } = await import('../spec-checking/cross-check/cross-checker.js');
-  return CrossChecker.probe(catalogue, scenarios, args['tlc-jar'], signal);
+  const { probeTlc } = await import('../campaigns/cross-check/cross-checker.js');
+  return probeTlc(catalogue, scenarios, args['tlc-jar'], signal);
 }
 
 /** The case that TLC follows, if there is a checker. */
 export const caseFor = (checker: CrossChecker | undefined, run: Case): Case => (checker === undefined ? run : { ...run, tlc: true });
 
-/** The outcome must have its trace. */
-export async function crossChecked(
-  checker: CrossChecker | undefined,
-  outcome: CaseOutcome,
-): Promise<{ readonly outcome: CaseOutcome; readonly tlc?: CrossCheck }> {
-  if (checker === undefined || !outcome.completed) return { outcome };
-  return (await import('../spec-checking/cross-check/of-run.js')).crossCheckRun(checker, outcome);
-}
+/** Undefined without a checker, and for a run that has not come to its end. */
+export const crossCheckOf = (checker: CrossChecker | undefined, { run, completed }: CaseOutcome): CrossCheck | undefined =>
+  completed ? checker?.of(run) : undefined;
 
-export function exitCodeOf({ verdict, spec }: Run, tlc: CrossCheck | undefined): number {
-  const isOnlyUndecided = tlc !== undefined && verdict === 'unknown' && Object.values(spec).some((one) => one.tlc?.result === 'undecided');
-  if (verdict !== 'pass' && !isOnlyUndecided) return EXIT.bug;
+export function exitCodeOf(run: Run, tlc: CrossCheck | undefined): number {
+  if (run.verdict !== 'pass') return isUndecided(run) ? EXIT.undecided : EXIT.bug;
   return tlc !== undefined && whyUnconfirmed(tlc.specs) !== undefined ? EXIT.undecided : EXIT.clean;
 }

@@ -50,14 +50,19 @@ const counting = (chance) => (sim) =>
   }).finished;
 export const counts = simulation('counts', { specs: [{ module: './Counter.tla' }] }, counting(0));
 export const miscounts = simulation('miscounts', { specs: [{ module: './Counter.tla' }] }, counting(0.2));
+const logged = { specs: [{ module: './Gate.tla' }] };
+export const blocks = simulation('blocks', logged, printing('{"action":"Open"}', '{"action":"Jam"}'));
+export const garbles = simulation('garbles', logged, printing('{"action":"Open"}', '{"action":'));
 export const plain = simulation('plain', printing('Open'));`,
   'stricter/bin/java': editingJava('s/^Close == /Close == FALSE \\/\\\\ /'),
   'broken/bin/java': editingJava('s/^Close == /Close = /'),
+  'killed/bin/java': editingJava('').replace('TraceGate.tla ]; then', () => 'TraceCounter.tla ]; then kill -9 $$;'),
   'interrupting/bin/java': editingJava('').replace('then sed', 'then kill -INT $PPID; sed'),
 };
 
 beforeAll(() => {
-  for (const name of ['node_modules', 'stricter/bin', 'broken/bin', 'interrupting/bin']) mkdirSync(join(folder, name), { recursive: true });
+  for (const name of ['node_modules', 'stricter/bin', 'broken/bin', 'interrupting/bin', 'killed/bin'])
+    mkdirSync(join(folder, name), { recursive: true });
   symlinkSync(join(import.meta.dirname, '..', '..'), join(folder, 'node_modules', 'kelpie-dst'));
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), text, { mode: 0o755 });
 });
@@ -94,7 +99,7 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   test('a rejection in a storm is a failing seed, whose saved case fails without the flag', () => {
     const storm = kelpie('storm --scenario closes --scenario jams --seeds 1 --workers 1 --tlc --out found');
     expect(storm).toMatchObject({ status: 1, stdout: expect.stringContaining('1 of 2 runs passed, 1 failed') });
-    expect(storm.stdout).toMatch(/has judged 2 runs and 4 actions/);
+    expect(storm.stdout).toMatch(/has judged 2 runs and 4 steps/);
     expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8')).toContain('violates Movable');
     const saved = readdirSync(join(folder, 'found'), { recursive: true, encoding: 'utf8' }).find((name) => name.endsWith('.min.json'));
     expect(kelpie(`replay found/${saved}`)).toMatchObject({ status: 1, stdout: expect.stringMatching(/violates\s+Movable/) });
@@ -107,6 +112,19 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     const again = kelpie(/kelpie-dst ((?:run|replay) .*)/.exec(storm.stdout)?.[1]?.replaceAll("'", '') ?? '');
     expect(again).toMatchObject({ status: 1, stdout: expect.stringContaining('it has n = 2, and the spec n = 3') });
     expect(kelpie('run --scenario counts --seed 1')).toMatchObject({ status: 0, stdout: expect.stringContaining('CONSTRAINT Small') });
+  });
+
+  test.each(['run --seed 1', 'storm --seeds 2 --workers 1'])('%s is undecided if TLC is killed', (command) => {
+    const result = kelpie(`${command} --scenario counts`, { JAVA_HOME: join(folder, 'killed') });
+    expect(result).toMatchObject({ status: 3, stdout: expect.stringContaining('SIGKILL') });
+  });
+
+  test('spec trace gives the verdict of run, for a property and for a broken step', { tags: 'full' }, () => {
+    for (const [scenario, text] of Object.entries({ blocks: 'Movable', garbles: 'it is not JSON' })) {
+      const failure = { status: 1, stdout: expect.stringContaining(text) };
+      expect(kelpie(`run --scenario ${scenario} --seed 1 --trace run.jsonl`)).toMatchObject(failure);
+      expect(kelpie('spec trace run.jsonl')).toMatchObject(failure);
+    }
   });
 
   test('a spec without a graph is wrong usage without Java', () => {

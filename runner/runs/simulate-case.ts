@@ -51,6 +51,8 @@ export type Watching = Pick<
     readonly trackers?: readonly LateTracker[];
     /** What is wanted of TLC, if the run needs it. With `later`, the caller gets the `steps`, to have those of many runs judged at once. */
     readonly tlc?: 'reasons' | 'verdict' | 'later';
+    /** See `RunSpecsOptions`. */
+    readonly skipsPaths?: boolean;
   };
 
 /** Enough that the data of a checker is loaded into the processor cache once for many events. */
@@ -70,7 +72,7 @@ export interface SimulatedCase extends Simulated {
 export async function simulateCase(
   run: Case,
   catalogue: Catalogue,
-  { judged = true, batched = false, trackers: own, tlc = 'reasons', ...watching }: Watching,
+  { judged = true, batched = false, trackers: own, tlc = 'reasons', skipsPaths = false, ...watching }: Watching,
 ): Promise<SimulatedCase | Refusal> {
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   if (scenario === undefined) return `there is no scenario '${run.scenario}'`;
@@ -84,7 +86,7 @@ export async function simulateCase(
     own?.filter(({ mapping }) => mappings.includes(mapping)).map((tracker) => ({ mapping: tracker.mapping, tracker })) ??
     (await waysOf(mappings, run));
   const once = async (invariantBatch: number): Promise<Simulated & { readonly specs: RunSpecs }> => {
-    const specs = new RunSpecs(ways, run);
+    const specs = new RunSpecs(ways, { ...run, skipsPaths });
     const simulated = await simulate(run, {
       scenario: judged ? scenario : { ...scenario, invariants: [] },
       faults: catalogue.faults,

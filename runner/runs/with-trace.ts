@@ -1,4 +1,5 @@
 /** Records the trace of a failure. */
+import { isUndecided } from '../../reports/cross-check.js';
 import type { Run } from '../../src/core/run.js';
 import type { CaseOutcome } from './run-case.js';
 import { differenceOf } from '../../src/core/printed-output.js';
@@ -22,6 +23,9 @@ export function compared(first: CaseOutcome, second: CaseOutcome): CaseOutcome {
   const isEqual = second.completed && differenceOf(first.run, second.run) === undefined;
   // A run that differed in another process is still nondeterministic when it repeats here.
   if (isEqual && first.run.verdict === 'nondeterminism') return { ...recorded, run: first.run };
+  // TLC may have been killed only once.
+  if (isEqual && (isUndecided(first.run) || isUndecided(second.run)))
+    return { ...recorded, run: (isUndecided(first.run) ? second : first).run };
   // A check that reads state outside the simulation can judge equal events in two ways.
   if (isEqual && second.run.verdict !== 'pass') return recorded;
   return { ...first, run: nondeterministic(first, second), trace: recorded.trace };

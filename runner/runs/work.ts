@@ -21,7 +21,7 @@ export function startMeasuring(): (run: Pick<Run, 'events'> & Partial<Pick<Run, 
   const besideEvents = (): number => WORK_PER_MODULE * modulesSoFar() + WORK_PER_STATEMENT * statementsSoFar();
   const before = besideEvents();
   return ({ events, spec = {} }) => {
-    const followed = Object.values(spec).filter(({ tlc }) => tlc !== undefined).length;
+    const followed = Object.values(spec).filter(({ tlc }) => tlc !== undefined && !tlc.isPath).length;
     return WORK_PER_RUN + events + besideEvents() - before + followed * WORK_PER_TLC;
   };
 }

@@ -9,6 +9,11 @@ type Logged = LoggedStep & { readonly instance?: unknown; readonly spec?: unknow
 /** Of the steps that name none. */
 const ONLY_INSTANCE = 'the run';
 
+/** In broken JSON, or as `console.log` prints an object. */
+const STEP_FIELD = /[{,]\s*["']?(?:action["']?\s*(?::|$)|state["']?\s*:\s*\{)|^\s*\{\s*state: /;
+const NAMED_ACTION = /\baction\W{1,6}([\w!]+)/;
+const STEP_FIELDS: ReadonlySet<string> = new Set(['args', 'instance', 'spec']);
+
 /** The fields of a printed line of JSON, or of an event that a program has emitted. */
 function fieldsOf({ body, text = '' }: TraceEvent): Logged | undefined {
   if (body.type !== 'log') return Object.hasOwn(WORLD_SENTENCES, body.type) ? undefined : (body as Logged);
@@ -16,8 +21,7 @@ function fieldsOf({ body, text = '' }: TraceEvent): Logged | undefined {
   try {
     return JSON.parse(text) as Logged;
   } catch {
-    // As `console.log` prints an object.
-    if (/^\s*\{\s*(?:action|state): /.test(text)) throw new RangeError('it is not JSON; print a step with JSON.stringify');
+    if (STEP_FIELD.test(text)) throw new RangeError('it is not JSON; print a step with JSON.stringify');
     return undefined;
   }
 }
@@ -37,11 +41,17 @@ export function specNamedBy(event: TraceEvent): unknown {
 }
 
 /** The mapping of a `LoggedSpec`. */
-export const loggedSteps = (module: string): SpecMapping => ({
-  start: (instances) => ({
+export const loggedSteps = (module: string, isAction: (name: string) => boolean): SpecMapping => ({
+  start: (instances: WatchfulInstances) => ({
     observe(event) {
       const fields = fieldsOf(event);
-      if (!isStep(fields)) return;
+      if (!isStep(fields)) {
+        // Such a line may be a step behind a prefix, or only quote a request. `JSON.stringify` leaves out an undefined action.
+        const names = Object.keys(fields ?? {});
+        const lacksAction = names.includes('args') && names.every((name) => STEP_FIELDS.has(name));
+        if (lacksAction || isAction(NAMED_ACTION.exec(event.text ?? '')?.[1] ?? '')) instances.unreadLine?.();
+        return;
+      }
       const { action, args, state, instance = ONLY_INSTANCE, spec = module } = fields;
       if (spec !== module) return;
       if (action !== undefined && typeof action !== 'string') throw new RangeError('the action of a step must be a string');
@@ -52,9 +62,10 @@ export const loggedSteps = (module: string): SpecMapping => ({
   }),
 });
 
-/** Instances that want to know of a field `state` that is not compared. */
+/** Instances that want to know of a field `state` that is not compared, and of a line that resembles a step. */
 export interface WatchfulInstances extends Instances {
   foreignState?(why: string): void;
+  unreadLine?(): void;
 }
 
 const withoutState = ({ action, args }: LoggedStep): LoggedStep => ({ ...(action !== undefined && { action }), ...(args && { args }) });

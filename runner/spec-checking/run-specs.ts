@@ -7,16 +7,23 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import type { Witness } from '../../src/core/witness.js';
 import type { RunConformance } from '../../src/sim/simulate-options.js';
 import { Conformance } from './conformance/conformance.js';
-import { withEmptyRunCheck } from './conformance/empty-runs.js';
-import type { SpecSteps } from './follow/follow.js';
-import { followerOf, isFollowable } from './follow/followers.js';
+import { observationsIn, withEmptyRunCheck } from './conformance/empty-runs.js';
+import { awaitsTlc, type SpecSteps } from './follow/follow.js';
+import { followerOf, hasValues } from './follow/followers.js';
 import type { EventFinder, JudgeOptions } from './follow/judge.js';
 import { StepRecorder } from './follow/step-recorder.js';
+import { PathRecorder } from './path-recorder.js';
 import { checksProperties, type SpecWay } from './spec-ways.js';
 
 export interface RunSpecsOptions extends Pick<Switches, 'defaults'> {
   /** TLC follows every spec that it can, as with `--tlc`. */
   readonly tlc?: boolean | undefined;
+  /** TLC leaves out the specs that have only a small model. */
+  readonly skipsPaths?: boolean;
+  /** For a stored trace, which may be older than the witnesses: TLC leaves out the specs whose witness is missing. */
+  readonly needsWitnesses?: boolean;
+  /** TLC judges only the instances with this name. */
+  readonly instance?: string | undefined;
   /** Other checkers may have further specs of the run. */
   readonly isPartial?: boolean;
 }
@@ -26,27 +33,34 @@ interface Recorded {
   readonly recorder: StepRecorder;
 }
 
+/** What TLC needs of a run, and may change. */
+export type Concluded = Pick<Run, 'verdict' | 'violations' | 'reason' | 'spec' | 'caveats' | 'thrown' | 'assertion'>;
+
 export class RunSpecs implements RunConformance {
   readonly graphs: Conformance;
   readonly #ways: readonly SpecWay[];
   readonly #isAsked: boolean;
-  readonly #isPartial: boolean;
+  readonly #options: RunSpecsOptions;
   readonly #recorded: readonly Recorded[];
+  readonly #paths: readonly { readonly way: SpecWay; readonly recorder: PathRecorder; readonly plain: StepRecorder | undefined }[];
 
   constructor(ways: readonly SpecWay[], options: RunSpecsOptions) {
     this.#ways = ways;
     this.#isAsked = options.tlc === true;
-    this.#isPartial = options.isPartial === true;
+    this.#options = options;
     this.graphs = new Conformance(ways.flatMap(({ tracker }) => tracker ?? []));
     // Only a run shows whether a user's steps are all in the graph.
     this.#recorded = ways
-      .filter(({ mapping }) => mapping.written !== undefined || (this.#isAsked && isFollowable(mapping)))
+      .filter(({ mapping }) => mapping.written !== undefined || (this.#isAsked && hasValues(mapping)))
       .map((way) => ({ way, recorder: new StepRecorder(way.mapping, checksProperties(options)) }));
+    this.#paths = ways
+      .filter(({ mapping }) => this.#isAsked && mapping.withValues === undefined && (hasValues(mapping) || options.skipsPaths !== true))
+      .map((way) => ({ way, recorder: new PathRecorder(way.mapping), plain: this.#recorded.find((one) => one.way === way)?.recorder }));
   }
 
   /** What `simulate` takes. It also fails a run in which a user's mapping observes nothing. */
   get conformance(): RunConformance {
-    return withEmptyRunCheck(this, this.#mappings, this.#isPartial);
+    return withEmptyRunCheck(this, this.#mappings, this.#options.isPartial);
   }
 
   /** A recorded trace has their testimony even without `--tlc`, so that TLC can follow it later. */
@@ -57,10 +71,11 @@ export class RunSpecs implements RunConformance {
   observe(event: TraceEvent): void {
     this.graphs.observe(event);
     for (const { recorder } of this.#recorded) recorder.observe(event);
+    for (const { recorder, plain } of this.#paths) if (plain?.mistake === undefined) recorder.observe(event);
   }
 
   violations(): readonly Violation[] {
-    const byGraphs = this.graphs.violations().filter(({ invariant }) => !this.graphs.isBeyondGraph(invariant));
+    const byGraphs = this.graphs.violations().filter(({ invariant }) => this.graphs.mistakeIn(invariant)?.isBeyondGraph !== true);
     const mistakes = this.#recorded.flatMap((one) => {
       const { recorder } = one;
       if (byGraphs.some(({ invariant }) => invariant === recorder.mapping.module)) return [];
@@ -79,24 +94,39 @@ export class RunSpecs implements RunConformance {
 
   /** What TLC has to judge. */
   steps(): readonly SpecSteps[] {
-    return this.#followed().map(({ recorder }) => recorder.steps());
+    const reports = this.#paths.length === 0 ? {} : this.graphs.report();
+    const paths = this.#paths.flatMap(({ way: { mapping, tracker }, recorder, plain }) => {
+      const report = reports[mapping.module];
+      const isWanted = plain === undefined || (plain.unreadable !== undefined && this.graphs.mistakeIn(mapping.module) === undefined);
+      if (tracker === undefined || !isWanted || observationsIn(report) === 0) return [];
+      return recorder.steps('make' in tracker ? tracker.make() : tracker, report?.steps ?? 0);
+    });
+    return [...this.#followed().map(({ recorder }) => recorder.steps()), ...paths].map((all) => this.#ofInstance(all));
   }
 
   /** The run with what its specs have left unchecked, for a caller that gives `steps` to TLC itself. */
-  withCaveats(run: Run): Run {
-    const own = this.#recorded.flatMap((one) => caveatsOf(one, this.#followed().includes(one)));
+  withCaveats<R extends Concluded>(run: R): R {
+    const own = this.#recorded.flatMap((one) => caveatsOf(one, this.#isAsked || this.#followed().includes(one)));
     return own.length === 0 ? run : { ...run, caveats: [...(run.caveats ?? []), ...own].sort((a, b) => (a.id < b.id ? -1 : 1)) };
   }
 
   /** Rejects with UsageError if TLC is missing, or cannot read a spec. */
-  async conclude(simulated: Run, options: JudgeOptions = { explains: true }): Promise<Run> {
+  async conclude<R extends Concluded>(simulated: R, options: JudgeOptions = { explains: true }): Promise<R> {
     const run = this.withCaveats(simulated);
+    if (!awaitsTlc(run.verdict) && !options.explains) return run;
     const steps = this.steps();
-    if (steps.length === 0 && run.verdict === 'spec-divergence' && options.explains) return this.#withReasons(run, options);
-    // A run that has failed needs no second reason, unless the user wants TLC's opinion of it.
-    if (steps.length === 0 || (run.verdict !== 'pass' && !(this.#isAsked && options.explains))) return run;
-    const { followedOf, judgeAll, verdictAfter } = await import('./follow/judge.js');
-    const [judgements = []] = await judgeAll([steps], this.#mappings, options);
+    // A graph knows that a step is missing, but not why. An installed TLC adds that.
+    const diverged = this.#recorded.filter((one) => {
+      const { mistake, unreadable, mapping } = one.recorder;
+      return (mistake ?? unreadable) === undefined && !this.#isFollowed(one) && (run.spec[mapping.module]?.divergences ?? 0) > 0;
+    });
+    if (steps.length + diverged.length === 0) return run;
+    const { followedOf, judgeAll, verdictAfter, violationsOf } = await import('./follow/judge.js');
+    const runs = [steps, diverged.map(({ recorder }) => this.#ofInstance(recorder.steps()))];
+    const [judgements = [], reasons = []] = await judgeAll(runs, this.#mappings, options).catch((error: unknown) => {
+      if (error instanceof UsageError && steps.length === 0) return [];
+      throw error;
+    });
     const spec = { ...run.spec };
     for (const judgement of judgements) {
       const own = spec[judgement.module];
@@ -104,40 +134,31 @@ export class RunSpecs implements RunConformance {
       if (own !== undefined)
         spec[judgement.module] = { ...own, divergences: Math.max(own.divergences, rejected), tlc: followedOf(judgement) };
     }
-    if (run.verdict === 'pass') return { ...run, spec, ...verdictAfter(judgements, this.#eventOf) };
-    return { ...(options.explains ? await this.#withReasons(run, options) : run), spec };
+    const after = verdictAfter(run.verdict, judgements, this.#eventOf);
+    if (after !== undefined) {
+      const { reason: _reason, thrown: _thrown, assertion: _assertion, ...rest } = run;
+      return { ...rest, spec, ...after } as R;
+    }
+    const ofTlc = [...judgements, ...reasons].flatMap((judgement) => violationsOf(judgement, this.#eventOf));
+    return { ...run, spec, violations: withReasons(run.violations, ofTlc) };
   }
 
-  /** A graph knows that a step is missing, but not why. An installed TLC adds that to the expectation, which is no part of a failure's id. */
-  async #withReasons(run: Run, options: JudgeOptions): Promise<Run> {
-    const diverged = this.#recorded.filter(({ recorder }) => {
-      const isWhole = recorder.mistake === undefined && recorder.unreadable === undefined;
-      return isWhole && recorder.mapping.written !== undefined && (run.spec[recorder.mapping.module]?.divergences ?? 0) > 0;
-    });
-    if (diverged.length === 0) return run;
-    const { judgeAll, violationsOf } = await import('./follow/judge.js');
-    const steps = diverged.map(({ recorder }) => recorder.steps());
-    const [judgements = []] = await judgeAll([steps], this.#mappings, options).catch((error: unknown) => {
-      if (error instanceof UsageError) return [];
-      throw error;
-    });
-    const ofTlc = judgements.flatMap((judgement) => violationsOf(judgement, this.#eventOf));
-    const violations = run.violations.map((violation) => {
-      const same = ofTlc.find(({ invariant, event }) => invariant === violation.invariant && event === violation.event);
-      return same === undefined ? violation : { ...violation, expected: `${violation.expected}. ${same.seen}` };
-    });
-    return { ...run, violations };
+  #ofInstance(all: SpecSteps): SpecSteps {
+    const { instance: only } = this.#options;
+    return only === undefined ? all : { ...all, instances: all.instances.filter(({ instance }) => instance === only) };
   }
 
   readonly #eventOf: EventFinder = (module, instance, step) =>
-    this.#recorded.find(({ way }) => way.mapping.module === module)?.recorder.eventOf(instance, step);
+    [...this.#paths, ...this.#recorded].flatMap(
+      ({ recorder }) => (recorder.mapping.module === module && recorder.eventOf(instance, step)) || [],
+    )[0];
 
   get #mappings(): readonly Mapping[] {
     return this.#ways.map(({ mapping }) => mapping);
   }
 
   #lacksGraph({ way }: Recorded): boolean {
-    return way.tracker === undefined || this.graphs.isBeyondGraph(way.mapping.module);
+    return way.tracker === undefined || this.graphs.mistakeIn(way.mapping.module)?.isBeyondGraph === true;
   }
 
   #isFollowed(one: Recorded): boolean {
@@ -145,8 +166,26 @@ export class RunSpecs implements RunConformance {
   }
 
   #followed(): readonly Recorded[] {
-    return this.#recorded.filter((one) => this.#isFollowed(one) && one.recorder.mistake === undefined);
+    return this.#recorded.filter((one) => {
+      const { mistake, isWitnessed, mapping } = one.recorder;
+      const isTooOld = this.#options.needsWitnesses === true && mapping.withValues !== undefined && !isWitnessed;
+      return this.#isFollowed(one) && mistake === undefined && !isTooOld;
+    });
   }
+}
+
+/** TLC's rejection of the same step joins the expectation, which is no part of a failure's id. Those of other specs follow. */
+function withReasons(violations: readonly Violation[], ofTlc: readonly Violation[]): readonly Violation[] {
+  const explained = violations.map((violation) => {
+    const same = ofTlc.find(({ invariant, event }) => invariant === violation.invariant && event === violation.event);
+    if (same === undefined) return violation;
+    return {
+      ...violation,
+      ...(same.sentence && { sentence: same.sentence }),
+      expected: `${violation.expected}. ${same.formerSeen ?? same.seen}`,
+    };
+  });
+  return [...explained, ...ofTlc.filter(({ invariant }) => violations.every((one) => one.invariant !== invariant))];
 }
 
 function caveatsOf({ way, recorder }: Recorded, isFollowed: boolean): readonly Caveat[] {
@@ -154,15 +193,17 @@ function caveatsOf({ way, recorder }: Recorded, isFollowed: boolean): readonly C
   const { module } = mapping;
   const caveats: Caveat[] = [];
   const add = (subject: string, text: string): number => caveats.push({ id: `spec/${module}/${subject}`, text });
-  const dropped = isFollowed ? followerOf(mapping).spec.dropped : [];
+  const { dropped } = followerOf(mapping).spec;
   if (dropped.length > 0)
-    add('dropped', `TLC follows runs through ${module} without ${dropped.join(', ')}. 'spec check' uses the whole configuration.`);
+    add('dropped', `Runs are checked against ${module} without ${dropped.join(', ')}. 'spec check' uses the whole configuration.`);
   if (recorder.foreign !== undefined) add('state', `A state is not compared with ${module}: ${recorder.foreign}.`);
+  if (recorder.hasUnreadLine)
+    add('unread', `A line resembles a step of ${module}, and is not judged. Print each step as one whole line of JSON, with its action.`);
   if (isFollowed) return caveats;
   if (needsTlc !== undefined && recorder.unreadable !== undefined)
     add(
       'properties',
-      `In the spec ${module}, ${needsTlc}. TLC does not check that, because the mapping has a function still; use state instead.`,
+      `In the spec ${module}, ${needsTlc}. TLC does not check that, because the mapping has a function still; use state instead, or --tlc.`,
     );
   return unchecked === undefined ? caveats : [...caveats, unchecked];
 }

@@ -33,10 +33,11 @@ export function mappingOf<Body extends ProgramEvent>(
     const whole = joinedModel(written);
     const { invariants } = parseConfig(whole.config, whole.configName);
     const model = withStrings(whole);
+    const { byName, variables } = definitionsOf(written);
     const mapping =
       options.mapping === undefined
-        ? { ...loggedSteps(model.module), hidden: options.hidden ?? [], readsLog: true }
-        : withoutForeignState(options.mapping, definitionsOf(written).variables);
+        ? { ...loggedSteps(model.module, (name) => byName.has(name)), hidden: options.hidden ?? [], readsLog: true }
+        : withoutForeignState(options.mapping, variables);
     return { module: model.module, hidden: [], ...mapping, model, written, invariants, mustObserve: !allowEmptyRuns };
   } catch (error) {
     throw error instanceof ModelCheckError ? new UsageError(error.message) : error;

@@ -3,8 +3,8 @@ import type { SpecState } from '../../reports/reporter.js';
 import type { Run, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { summaryOf } from './conformance/state-summary.js';
-import type { CandidateStates, Tracker } from './conformance/tracker.js';
 import { trackerOf, whyNoGraph } from './conformance/trackers.js';
+import { follow } from './traces/follow.js';
 import { InstanceRecorder } from './traces/instance-recorder.js';
 import type { RecordedInstance } from './traces/trace.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
@@ -32,12 +32,12 @@ export async function specStateOf(
   const instance = latest(concerned(recorder.instances(), violation, trace));
   if (instance === undefined) return {};
   const tracker = await trackerOf(mapping);
-  const { candidates, after } = followed(instance, tracker);
+  const { candidates, execution } = follow(instance, tracker);
   return {
     specState: {
       module,
       instance: instance.name,
-      after: after ?? null,
+      after: instance.seen[execution.length - 1]?.observation.key ?? null,
       states: candidates.states.length,
       variables: summaryOf(candidates.states, tracker.graph),
     },
@@ -71,20 +71,4 @@ function latest(instances: readonly RecordedInstance[]): RecordedInstance | unde
     (best, instance) => (best === undefined || lastOf(instance) > lastOf(best) ? instance : best),
     undefined,
   );
-}
-
-/** The candidate states after the observations, up to the first one that the spec does not allow. */
-function followed(
-  { seen }: RecordedInstance,
-  tracker: Tracker,
-): { readonly candidates: CandidateStates; readonly after: string | undefined } {
-  let candidates = tracker.begin();
-  let after: string | undefined;
-  for (const { observation } of seen) {
-    const { next } = tracker.step(candidates, observation);
-    if (next === undefined) break;
-    candidates = next;
-    after = observation.key;
-  }
-  return { candidates, after };
 }

@@ -5,7 +5,7 @@ import type { Caveat } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { LateTracker, Tracker } from './conformance/tracker.js';
 import { trackerOf, whyNoGraph } from './conformance/trackers.js';
-import { followerOf, isFollowable } from './follow/followers.js';
+import { followerOf } from './follow/followers.js';
 import { type Follower, shapedStep } from './follow/shapes.js';
 import { cachedFinding } from './model-checkers/graph-cache.js';
 import { ModelCheckError } from './model-checkers/model-check-error.js';
@@ -95,7 +95,7 @@ let hasTlc = false;
 
 /** Rejects with UsageError, which has the remedy, if a spec needs TLC and the machine lacks it or Java. */
 export async function requireTlc(ways: readonly SpecWay[], isAsked = false): Promise<void> {
-  const way = ways.find(({ mapping, needsTlc }) => needsTlc !== undefined || (isAsked && isFollowable(mapping)));
+  const way = ways.find(({ needsTlc }) => needsTlc !== undefined || isAsked);
   if (way === undefined || hasTlc) return;
   const { whyNoTlc } = await import('./model-checkers/tlc.js');
   const missing = await whyNoTlc();

@@ -220,9 +220,10 @@ async function firstFailingSeed(
     if (failure !== undefined)
       return { seed: run.seed, tried: index + 1, ...(file === undefined ? {} : { file, isNearby: first.case !== own.case }), ...failure };
     if (file !== undefined) (await keptCases()).checkKeptPass(file, run, first);
-    const rejected = waiting.isFull || index === seeds.length - 1 ? await waiting.firstRejected(signal) : undefined;
-    if (rejected !== undefined)
-      return { seed: rejected.seed, tried: seeds.indexOf(rejected.seed) + 1, ...(await rejectionOf(rejected, scenario, context)) };
+    for (const { run: open, isRejected } of waiting.isFull || index === seeds.length - 1 ? await waiting.unaccepted(signal) : []) {
+      const rejection = await rejectionOf(open, isRejected, scenario, context);
+      if (rejection !== undefined) return { seed: open.seed, tried: seeds.indexOf(open.seed) + 1, ...rejection };
+    }
   }
   // A single seed is run to look at it, and may well lack what others have.
   if (options.isSingle === true) return undefined;
@@ -238,9 +239,15 @@ async function firstFailingSeed(
   return undefined;
 }
 
-/** Explains a run whose steps TLC has not accepted. */
-async function rejectionOf(run: Case, scenario: Scenario, context: TestContext): Promise<Omit<SeedFailure, 'seed' | 'tried'>> {
+/** Explains a run whose steps TLC has not accepted. Undefined if it gave no verdict at first, and accepts them now. */
+async function rejectionOf(
+  run: Case,
+  isRejected: boolean,
+  scenario: Scenario,
+  context: TestContext,
+): Promise<Omit<SeedFailure, 'seed' | 'tried'> | undefined> {
   const again = (await runHere(run, { scenario, faults: allFaults })).run;
+  if (again.verdict === 'pass' && !isRejected) return undefined;
   const reason = 'TLC has not accepted the steps of this seed, and accepts those of a second run of it';
   const failure = await failureOf(again, scenario, false, true, context);
   return failure ?? { run: { ...again, verdict: 'nondeterminism', reason }, trace: [], shrunk: undefined };

@@ -35,7 +35,7 @@ export interface HereOptions extends Variation, Pick<SimulateOptions, 'listeners
   /** Keeps the trace, with the line of the user's code that emitted each event. */
   readonly record?: boolean;
   readonly prints?: boolean;
-  /** Takes the steps that TLC has to judge, to start it once for many runs. The verdict of the run is then without TLC's. */
+  /** Takes the steps that TLC has to judge, to start it once for many runs. A pass is then without TLC's verdict. */
   readonly forTlc?: ((run: Run, steps: readonly SpecSteps[], mappings: readonly Mapping[]) => void) | undefined;
   readonly endsAt?: NonNullable<SimulateOptions['endsAt']>;
 }
@@ -139,7 +139,8 @@ async function simulateHere(
     }),
   );
   if (specs === undefined) return simulated;
-  if (forTlc === undefined) return { ...simulated, run: await specs.conclude(simulated.run, { explains: limit === undefined }) };
+  if (forTlc === undefined || simulated.run.verdict !== 'pass')
+    return { ...simulated, run: await specs.conclude(simulated.run, { explains: limit === undefined }) };
   forTlc(simulated.run, specs.steps(), mappings);
   return { ...simulated, run: specs.withCaveats(simulated.run) };
 }

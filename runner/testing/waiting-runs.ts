@@ -22,10 +22,10 @@ export class WaitingRuns {
     return this.#steps >= STEPS_MAX;
   }
 
-  /** The first case whose steps TLC does not accept. Rejects with UsageError if TLC cannot judge them. */
-  async firstRejected(signal: AbortSignal | undefined): Promise<Case | undefined> {
+  /** The cases whose steps TLC does not accept, those that it rejects first. Rejects with UsageError if TLC cannot judge them. */
+  async unaccepted(signal: AbortSignal | undefined): Promise<readonly { readonly run: Case; readonly isRejected: boolean }[]> {
     const waiting = this.#waiting;
-    if (waiting.length === 0) return undefined;
+    if (waiting.length === 0) return [];
     this.#waiting = [];
     this.#steps = 0;
     const { judgeAll } = await import('../spec-checking/follow/judge.js');
@@ -34,6 +34,10 @@ export class WaitingRuns {
       this.#mappings,
       { explains: false, signal },
     );
-    return waiting.find((_, at) => judged[at]?.some(({ objections }) => objections.length > 0))?.run;
+    const cases = waiting.flatMap(({ run }, at) => {
+      const objections = judged[at]?.flatMap((spec) => spec.objections) ?? [];
+      return objections.length === 0 ? [] : { run, isRejected: objections.some(({ kind }) => kind === 'rejected') };
+    });
+    return cases.sort((a, b) => Number(b.isRejected) - Number(a.isRejected));
   }
 }

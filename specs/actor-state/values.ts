@@ -11,7 +11,7 @@ import { ACTIVATION_TYPES, ActivationNames } from './activation-names.js';
 const EVENT_TYPES = [...ACTIVATION_TYPES, 'database', 'kv.list'] as const;
 type Type = (typeof EVENT_TYPES)[number];
 
-const setOf = (members: Iterable<unknown>): object => ({ $set: [...members] });
+const setOf = (members: readonly unknown[]): object => ({ $set: members });
 
 /** What the store has of an actor, by the writes that it has applied. */
 class Stored {
@@ -23,12 +23,21 @@ class Stored {
   isDamaged = false;
 }
 
+/** The short names of an instance for its values and keys. */
 class Values extends Numbers {
-  /** The keys that the invocations of its instance have written. */
-  readonly keys = new Set<string>();
+  /** The keys that its invocations have written. */
+  readonly written = new Set<string>();
+
+  constructor(readonly key: (key: string) => string) {
+    super();
+  }
+
+  keys(keys: Iterable<string>): object {
+    return setOf(Array.from(keys, this.key));
+  }
 
   pairs(entries: Iterable<readonly [string, number | null]>): object {
-    return setOf(Array.from(entries, ([key, value]) => [key, this.of(value)]));
+    return setOf(Array.from(entries, ([key, value]) => [this.key(key), this.of(value)]));
   }
 }
 
@@ -76,22 +85,22 @@ class ActorStates implements Projection<Type> {
       case 'invoke.end':
         return [call('InvokeEnd')];
       case 'kv.read':
-        return [call('Get', body.key, numbers.of(body.value))];
+        return [call('Get', numbers.key(body.key), numbers.of(body.value))];
       case 'kv.list': {
         const { begin, end, keys, limited } = body;
         const isInRange = (key: string): boolean =>
           end === null ? key.startsWith(begin) : compareUtf8(begin, key) <= 0 && compareUtf8(key, end) < 0;
         // TLC cannot order strings, so the range is given as the keys that it could have.
-        const range = new Set([...this.#storedOf(body.actor).keys.keys(), ...numbers.keys].filter(isInRange));
-        return [call('List', setOf(range), setOf(keys), limited)];
+        const range = new Set([...this.#storedOf(body.actor).keys.keys(), ...numbers.written].filter(isInRange));
+        return [call('List', numbers.keys(range), numbers.keys(keys), limited)];
       }
       case 'kv.write':
-        numbers.keys.add(body.key);
-        return [call('PutKv', body.key, numbers.of(body.value))];
+        numbers.written.add(body.key);
+        return [call('PutKv', numbers.key(body.key), numbers.of(body.value))];
       case 'kv.clear':
         return [call('ClearKv')];
       case 'commit.start': {
-        const send = call('CommitSend', setOf(body.writes), body.stateVersion);
+        const send = call('CommitSend', numbers.keys(body.writes), body.stateVersion);
         return body.state === null && !body.stateDeleted ? [send] : [call('SetState', numbers.of(body.state)), send];
       }
       case 'commit.done':
@@ -157,7 +166,7 @@ class ActorStates implements Projection<Type> {
   }
 
   #numbersOf(instance: string): Values {
-    return getOrInsert(this.#numbers, instance, () => new Values());
+    return getOrInsert(this.#numbers, instance, () => new Values((key) => this.#steps.key(instance, key)));
   }
 }
 

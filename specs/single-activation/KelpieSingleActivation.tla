@@ -188,8 +188,8 @@ Renewed(n, t, v) ==
 
 \* The store accepts a commit only under the token of the placement.
 WriteApply(n, t, at) ==
-    /\ \/ Placed(t) /\ lease.holder = n /\ duty # "Unaware"  \* else: the store accepted a commit of {n} with token {t}, which is not that of the current holder
-       \/ Bug = "NoFencing" /\ token[n] = t /\ phase[n] = "Lapsed"
+    /\ \/ Placed(t) /\ lease.holder = n /\ duty # "Unaware"
+       \/ Bug = "NoFencing" /\ token[n] = t /\ phase[n] = "Lapsed"  \* else: the store accepted a commit of {n} with token {t}, which is not that of the current holder
     /\ grants' = IF t = Newest THEN [grants EXCEPT ![t].wroteAt = at] ELSE grants
     /\ zombie' = (zombie \/ t # Newest)
     /\ UNCHANGED <<lease, placement, reading, duty, phase, token>>

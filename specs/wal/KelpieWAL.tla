@@ -211,14 +211,14 @@ Abandon ==
 
 \* The process ends, or closes its log.
 Crash ==
-    /\ phase # "Down"
+    /\ phase # "Down"  \* else: the log was closed twice
     /\ phase' = "Down"
     /\ usable' = FALSE
     /\ UNCHANGED <<log, synced, acked, applied, marks, ended, waiting, ids>>
 
 \* The node reads the log back, and makes durable what it finds.
 Restart ==
-    /\ phase = "Down"
+    /\ phase = "Down"  \* else: the log was opened twice
     /\ phase' = "Recovering"
     /\ usable' = TRUE
     /\ synced' = entries

@@ -23,38 +23,44 @@ type Type = (typeof LOG_TYPES)[number];
 
 export const LOST_DATA = 'the disk has lost durable data';
 
+type NameOf = (key: string) => string;
+
 const instanceOf = (node: NodeId): string => `the log of ${node}`;
 
 /** The steps that a change of the disk stands for. Each has its alternatives. */
-function diskSteps([id, key, before, now, payload, result]: LogChange, numbers: Numbers): readonly (readonly LoggedStep[])[] {
-  const step = (action: string, ...rest: readonly number[]): LoggedStep => call(action, key, id, ...rest);
+function diskSteps(
+  [id, key, before, now, payload, result]: LogChange,
+  numbers: Numbers,
+  nameOf: NameOf,
+): readonly (readonly LoggedStep[])[] {
+  const step = (action: string, ...rest: readonly number[]): LoggedStep => call(action, nameOf(key), id, ...rest);
   if (now === null) return [[step('Cleanup'), step('Tear')]];
   const first = before === null ? [step('AppendEntry', numbers.of(payload)), step('Sync')] : before === 'pending' ? [] : [step('Unmark')];
   const mark = now === 'pending' ? [] : [step(now === 'complete' ? 'Complete' : 'Fail', numbers.of(result))];
   return [...first, ...mark].map((one) => [one]);
 }
 
-function nodeSteps(body: Exclude<BodyOf<Type>, { readonly type: 'disk' }>, numbers: Numbers): readonly LoggedStep[] {
+function nodeSteps(body: Exclude<BodyOf<Type>, { readonly type: 'disk' }>, numbers: Numbers, nameOf: NameOf): readonly LoggedStep[] {
   switch (body.type) {
     case 'wal.recover':
       // Only now has the disk shown all that the process before has written.
       return [call('Crash'), call('Restart'), call('Found', body.entries, body.pending, body.nextId)];
     case 'wal.append':
-      return [call('Ack', body.key, body.id, numbers.of(body.payload))];
+      return [call('Ack', nameOf(body.key), body.id, numbers.of(body.payload))];
     case 'wal.apply':
-      return [call('Apply', body.key, body.id, numbers.of(body.payload))];
+      return [call('Apply', nameOf(body.key), body.id, numbers.of(body.payload))];
     case 'wal.replay':
-      return [call('Replay', body.key, body.id)];
+      return [call('Replay', nameOf(body.key), body.id)];
     case 'wal.replayed':
       return [call('Recovered')];
     case 'wal.end':
-      return [call('MarkDurable', body.key, body.id, body.status, numbers.of(body.result))];
+      return [call('MarkDurable', nameOf(body.key), body.id, body.status, numbers.of(body.result))];
     case 'wal.cleanup':
-      return body.keys.map((key) => call('Cleaned', key));
+      return body.keys.map((key) => call('Cleaned', nameOf(key)));
     case 'journal.unusable':
       return body.what === 'journal' ? [call('Abandon')] : [];
     case 'peer.call':
-      return [call('Send', body.key)];
+      return [call('Send', nameOf(body.key))];
   }
 }
 
@@ -72,9 +78,10 @@ class Logs implements Projection<Type> {
     const instance = instanceOf(event.node);
     if (!this.#disks.trusts(event.node)) return this.#steps.leave(instance, LOST_DATA);
     const numbers = getOrInsert(this.#numbers, event.node, () => new Numbers());
-    for (const alternatives of (logChangesOf(event) ?? []).flatMap((change) => diskSteps(change, numbers)))
+    const nameOf: NameOf = (key) => this.#steps.key(instance, key);
+    for (const alternatives of (logChangesOf(event) ?? []).flatMap((change) => diskSteps(change, numbers, nameOf)))
       this.#steps.take(instance, ...alternatives);
-    for (const step of nodeSteps(body, numbers)) this.#steps.take(instance, step);
+    for (const step of nodeSteps(body, numbers, nameOf)) this.#steps.take(instance, step);
   }
 
   processEnded(node: NodeId): void {

@@ -18,7 +18,7 @@ export interface Step {
 
 /**
  * A step with values. Whatever it leaves out may be anything that the spec allows. An object matches a record or function that has these
- * fields, an array matches a sequence or set of these items, and a string matches the model value of that name.
+ * fields, a `Map` or `{}` one that has no others, an array matches a sequence or set of these items, and a string or `null` a model value.
  */
 export interface LoggedStep {
   /** Without it, the spec takes any one step, or none. */
@@ -54,6 +54,8 @@ export interface Instances {
 export interface ValueSteps extends Pick<Instances, 'leave'> {
   /** Exactly one of these steps has happened. Each has all its arguments, which are exact: a set is `{ $set: [...] }`. */
   take(instance: string, ...steps: readonly LoggedStep[]): void;
+  /** The short name that a key has in this instance. It saves TLC time, and messages have the key again. */
+  key(instance: string, key: string): string;
   /** Adds a name to the set `TraceNames`, by which the configuration can replace a constant. */
   name(name: string): void;
 }

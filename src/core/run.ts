@@ -190,6 +190,8 @@ export interface Violation extends FormerViolationFields {
   readonly statement: string;
   readonly expected: string;
   readonly seen: string;
+  /** Of a step that TLC rejects: what is wrong with it, in the words of the spec's comments. */
+  readonly sentence?: string;
   /** `seen` before it was reworded. Signatures and ids of failure groups derive from this instead, because users store them. */
   readonly formerSeen?: string;
   readonly atMicros: Micros;
@@ -298,11 +300,15 @@ export interface SpecReport extends FormerSpecReportFields {
   readonly left: Readonly<Record<string, number>>;
 }
 
-/** What TLC says about the steps of one spec in one run, with their values. */
+/** What TLC says about the steps of one spec in one run. */
 export interface FollowedByTlc {
   readonly result: 'accepted' | 'rejected' | 'undecided';
   /** The steps that name an action. */
   readonly actions: number;
+  /** Instances that it has followed only up to a point, such as declared damage, by reason. */
+  readonly left?: Readonly<Record<string, number>>;
+  /** The steps are those of a small model, without real values. */
+  readonly isPath?: true;
   /** Why they are not accepted. */
   readonly reason?: string;
 }

@@ -17,6 +17,9 @@ export const SAMPLE: readonly string[] = [
 export const SAMPLED_SCENARIOS: readonly string[] = ['kelpie-node', 'without-lease-check', 'wal-model'];
 
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
-export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {};
+export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
+  FollowedByTlc: "TLC also follows Kelpie's small models, for which the field was absent.",
+  LoggedStep: 'An empty object or a Map matched functions with further keys, which was a false pass. It also takes null.',
+};
 
 export const DIFFERENCES: readonly Difference[] = [];

@@ -34,7 +34,7 @@ it('counts the runs that exercised each invariant, in any order', () => {
     ['ready', 0, undefined],
   ]);
   expect(stormInvariantsText(checks)).toBe('1 holds, 1 violated, 2 had nothing to check in any run');
-  expect(stormStepsText(checks)).toBe('7 checked against Lock');
+  expect(stormStepsText(checks)).toBe('7 checked against a small model of Lock');
   expect(checksOf(RESULTS.toReversed())).toEqual(checks);
 });
 

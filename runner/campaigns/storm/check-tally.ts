@@ -1,5 +1,5 @@
 /** Adds up what the runs of a storm have checked: the runs that exercised each invariant, and the steps of each spec. */
-import { ranked, STATED_CHECKS } from '../../../reports/overview/checks.js';
+import { ranked, realValuesOf, STATED_CHECKS } from '../../../reports/overview/checks.js';
 import type { InvariantFigures, StormReport } from '../../../reports/storm-report.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import type { Scenario } from '../../../src/core/scenario.js';
@@ -67,7 +67,13 @@ export class CheckTally {
       (specified?.get(id) ?? mappings).filter(({ module }) => !withoutSpecs.includes(module)),
     );
     const modules = [...new Set([...used.map(({ module }) => module), ...this.#specs.keys()])].sort();
-    const specs = ranked(modules, used).map((module) => ({ module, steps: 0, runs: 0, ...this.#specs.get(module) }));
+    const specs = ranked(modules, used).map((module) => ({
+      module,
+      steps: 0,
+      runs: 0,
+      ...this.#specs.get(module),
+      ...realValuesOf(module, used),
+    }));
     return { checks: { runs: this.#runs, invariants, specs } };
   }
 

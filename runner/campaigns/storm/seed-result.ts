@@ -1,6 +1,7 @@
 /** The result of one run of a storm. It is small, because a storm keeps and stores one for every run. */
 import { z } from 'zod';
 import { plannedNeedsOf } from '../../../src/core/planned-needs.js';
+import { CROSS_CHECK_RESULTS, type SpecCrossCheck } from '../../../reports/cross-check.js';
 import { resultsOf } from '../../../reports/overview/checks.js';
 import { FORMER_INVARIANT_IDS } from '../../../src/core/former-fields.js';
 import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../../src/core/run.js';
@@ -57,6 +58,12 @@ export interface SeedResult {
   readonly specSteps?: Readonly<Record<string, number>> | undefined;
   /** The actions of each spec through which TLC has followed the run, with their values. */
   readonly followed?: Readonly<Record<string, number>> | undefined;
+  /** The instances of those specs whose judging has ended early, by reason. */
+  readonly left?: Readonly<Record<string, number>> | undefined;
+  /** What TLC says about Kelpie's small models, for a run of its sample. */
+  readonly sampled?: readonly SpecCrossCheck[] | undefined;
+  /** It has not passed only because TLC gave no verdict. */
+  readonly isUndecided?: true | undefined;
   /** It fails only with `--tlc`. */
   readonly tlc?: true | undefined;
   readonly idleInvariants?: Run['idleInvariants'] | undefined;
@@ -72,6 +79,15 @@ export interface SeedResult {
   /** The whole case of a guided run. `seed` has only drawn how it differs from an earlier one. */
   readonly case?: Case | undefined;
 }
+
+export const SPEC_CROSS_CHECK_SCHEMA = z.object({
+  module: z.string(),
+  result: z.enum(CROSS_CHECK_RESULTS),
+  steps: z.int().min(0),
+  reason: z.string().optional(),
+  event: z.int().optional(),
+  hasValues: z.literal(true).optional(),
+});
 
 export const SEED_RESULT_SCHEMA = z.strictObject({
   position: z.int().min(0),
@@ -100,6 +116,9 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   undecided: z.array(z.string()).optional(),
   specSteps: z.record(z.string(), z.int().min(0)).optional(),
   followed: z.record(z.string(), z.int().min(0)).optional(),
+  left: z.record(z.string(), z.int().min(0)).optional(),
+  sampled: z.array(SPEC_CROSS_CHECK_SCHEMA).readonly().optional(),
+  isUndecided: z.literal(true).optional(),
   tlc: z.literal(true).optional(),
   idleInvariants: z.array(z.string()).optional(),
   asked: z.array(z.strictObject({ id: z.string(), missing: z.string().optional(), isRequired: z.literal(true).optional() })).optional(),
@@ -184,7 +203,7 @@ function checkedIn(run: Run): Pick<SeedResult, 'exercised' | 'undecided' | 'spec
   };
 }
 
-/** The result of a run that had passed, after TLC has not accepted its steps. */
+/** The result of a run after TLC has not accepted its steps. */
 export function afterObjection(result: SeedResult, run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'case'>): SeedResult {
   const absences = plannedNeedsOf(run.case);
   return {
@@ -194,6 +213,7 @@ export function afterObjection(result: SeedResult, run: Pick<Run, 'verdict' | 'v
     ...failureOf(run),
     invariant: run.violations[0]?.invariant ?? null,
     ...(absences.length === 0 ? {} : { absences }),
+    ...(run.verdict === 'unknown' && { isUndecided: true }),
     ...(run.case.tlc && { tlc: true }),
     ...(result.case && { case: run.case }),
   };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import type { StormReport } from '../../../reports/storm-report.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import { CROSS_CHECK_SCHEMA, joinedCrossChecks } from '../../spec-checking/cross-check/stored.js';
+import { CROSS_CHECK_SCHEMA, joinedCrossChecks } from '../cross-check/stored.js';
 import { type Plan, settingThatDiffers, wholePosition } from './plan.js';
 import type { EffectCheck } from './fault-effects.js';
 import { parseJson, Store } from './store.js';

@@ -6,6 +6,7 @@ import { MeansWatch } from './means.js';
 import { refusedRunText } from '../../runs/refused-run.js';
 import { find } from '../../cases/catalogue.js';
 import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
+import { isInSample } from '../cross-check/followed-tally.js';
 import type { SpecSteps } from '../../spec-checking/follow/follow.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from '../../runs/simulate-case.js';
@@ -84,6 +85,8 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
       keepAlive,
       batched: !failed,
       tlc: 'later',
+      // No seed repeats a guided run.
+      skipsPaths: !isInSample(position) || order.cases?.has(position) === true,
     });
     if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
     if (simulated.refusal !== undefined) return { kind: 'refused', reason: refusedRunText(simulated.run, simulated.refusal) };

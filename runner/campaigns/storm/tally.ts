@@ -6,8 +6,7 @@ import { EXIT } from '../../../src/core/run.js';
 import { sharedIdCaveats } from '../../../reports/failure-groups.js';
 import { failsCoverage, type FaultFigures, newFailuresOf, type StormReport, whyUndecided } from '../../../reports/storm-report.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
-import { FollowedTally } from '../../spec-checking/cross-check/followed-tally.js';
-import { CrossCheckSample } from '../../spec-checking/cross-check/sample.js';
+import { FollowedTally } from '../cross-check/followed-tally.js';
 import { CheckTally } from './check-tally.js';
 import { coverageRule } from './coverage-rule.js';
 import type { Origin } from '../../../reports/origin.js';
@@ -63,6 +62,7 @@ export class Tally {
   readonly #tried = new Set<string>();
   readonly #steps = new StepTally();
   #guidedRuns = 0;
+  #undecided = 0;
   readonly #determinismChecks = { checked: 0, differed: 0 };
   readonly #visits = new VisitCounts();
   readonly #goals = new Sightings();
@@ -70,7 +70,6 @@ export class Tally {
   readonly #failures = new Sightings();
   readonly failures = new Failures();
   readonly followed = new FollowedTally();
-  readonly sample = new CrossCheckSample();
   runs = 0;
   failed = 0;
 
@@ -97,7 +96,6 @@ export class Tally {
     this.#idle.add(result);
     this.#unmet.add(result);
     this.#checked.add(result);
-    this.sample.add(result);
     this.followed.add(result);
     for (const name of result.tried ?? []) this.#tried.add(name);
     this.#steps.add(result.steps, this.#scenarios.size > 1 ? `${result.scenario}, ` : '');
@@ -107,6 +105,7 @@ export class Tally {
     if (result.verdict === 'nondeterminism') this.#determinismChecks.differed++;
     if (result.signature === null) return;
     this.failed++;
+    if (result.isUndecided && result.verdict === 'unknown') this.#undecided++;
     scenario.failed++;
     this.failures.add(result);
   }
@@ -165,6 +164,7 @@ export class Tally {
       stopped: stopped ?? null,
       passed: this.runs - this.failed,
       failed: this.failed,
+      ...(this.#undecided > 0 && { undecided: this.#undecided }),
       ...(withoutPass.length > 0 && { withoutPass }),
       failures: kinds,
       ...this.#causeFigures(kinds, acceptance),
@@ -237,7 +237,7 @@ export class Tally {
 }
 
 /** Whether a storm with this report fails. */
-export const isBad = (report: StormReport): boolean => newFailuresOf(report) > 0 || failsCoverage(report);
+export const isBad = (report: StormReport): boolean => newFailuresOf(report) > (report.undecided ?? 0) || failsCoverage(report);
 
 /** Of a storm with this report that was not interrupted. */
 export function exitCodeOf(report: StormReport): number {

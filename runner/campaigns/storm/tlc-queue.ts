@@ -2,6 +2,7 @@
  * Holds back the results of a storm until TLC has judged their steps. TLC takes seconds to start and to warm up, so it gets many runs at once:
  * when enough steps wait, when the oldest have waited long, or when no seed is running.
  */
+import { leftIn, specCrossCheckOf } from '../../../reports/cross-check.js';
 import type { Mapping } from '../../../src/core/mapping.js';
 import type { SpecSteps } from '../../spec-checking/follow/follow.js';
 import { caseAt, type Plan } from './plan.js';
@@ -91,7 +92,7 @@ export class TlcQueue {
 
   async #judgeAll(batch: readonly Waiting[]): Promise<void> {
     const { catalogue, signal, tlc, onWaiting } = this.#options;
-    const { judgeAll, verdictAfter } = await import('../../spec-checking/follow/judge.js');
+    const { followedOf, judgeAll, verdictAfter } = await import('../../spec-checking/follow/judge.js');
     const mappings: readonly Mapping[] = catalogue.mappings ?? [];
     const judged = await judgeAll(
       batch.map(({ steps }) => steps),
@@ -102,8 +103,16 @@ export class TlcQueue {
     onWaiting?.(this.#unjudged);
     for (const [at, { result, resolve }] of batch.entries()) {
       const judgements = judged[at] ?? [];
-      const counted = { ...result, followed: Object.fromEntries(judgements.map(({ module, actions }) => [module, actions])) };
-      const verdict = result.verdict === 'pass' ? verdictAfter(judgements) : undefined;
+      const whole = judgements.filter(({ isPath }) => !isPath);
+      const sampled = judgements.flatMap((one) => (one.isPath ? specCrossCheckOf(one.module, followedOf(one), 0) : []));
+      const left = leftIn(whole);
+      const counted = {
+        ...result,
+        followed: Object.fromEntries(whole.map(({ module, actions }) => [module, actions])),
+        ...(left && { left }),
+        ...(sampled.length > 0 && { sampled }),
+      };
+      const verdict = verdictAfter(result.verdict, judgements);
       if (verdict === undefined) {
         resolve(counted);
         continue;

@@ -114,7 +114,7 @@ describe('the exit codes in the help', async () => {
   });
 
   test('are those of each verdict', () => {
-    const codeFor = (verdict: string) => exitCodeOf({ verdict } as Run, undefined);
+    const codeFor = (verdict: string) => exitCodeOf({ verdict, spec: {} } as Run, undefined);
     expect(codeFor('pass')).toBe(codeOf('passed'));
     expect(codeFor('unknown')).toBe(codeOf('even unknown'));
     for (const verdict of ['violation', 'liveness', 'crash', 'hang', 'nondeterminism', 'spec-divergence'])

@@ -11,7 +11,7 @@ import { FailureFile } from '../../pages/failure-file.js';
 import { type Expected, expectedOf, verdictOf } from '../../runs/case-verdict.js';
 import { runCase } from '../../runs/run-case.js';
 import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
-import type { CrossChecker } from '../../spec-checking/cross-check/cross-checker.js';
+import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
 import { openOneWithNotice } from '../built-in-notice.js';
 import { type Debugging, debuggingOf } from '../debug-flags.js';
 import { caseFor, crossCheckerOf, wantsTlc } from '../tlc-flags.js';

@@ -5,7 +5,7 @@ import { type AskedCase, drawAsked } from '../../cases/asked-case.js';
 import { loadProject, type Project } from '../../cases/project.js';
 import { refusedRunText } from '../../runs/refused-run.js';
 import { type CaseOutcome, drawAndRun, runCase } from '../../runs/run-case.js';
-import type { CrossChecker } from '../../spec-checking/cross-check/cross-checker.js';
+import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
 import { placeOfOne } from '../built-in-notice.js';
 import { type Debugging, printLogs } from '../debug-flags.js';
 import { caseFor, crossCheckerOf } from '../tlc-flags.js';

@@ -5,7 +5,7 @@ import type { RunReportInput } from '../../../reports/reporter.js';
 import type { Explainer } from '../../campaigns/explain/explain-run.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { withTrace } from '../../runs/with-trace.js';
-import { crossChecked } from '../tlc-flags.js';
+import { crossCheckOf } from '../tlc-flags.js';
 import type { FirstRun } from './first-run.js';
 import { commandOf } from './next-commands.js';
 import type { Request } from './request.js';
@@ -43,8 +43,7 @@ export async function checkDeterminismAndTlc(recorded: Recorded, { args, bounds 
     args['check-determinism'] && recorded.outcome.completed
       ? await (await import('../../campaigns/determinism/check-run.js')).checkRun(recorded.outcome, await project.get(), bounds)
       : { outcome: recorded.outcome };
-  const { outcome, tlc } = await crossChecked(checker, simulated);
-  return { ...recorded, outcome, simulated, equalIn, tlc };
+  return { ...recorded, outcome: simulated, simulated, equalIn, tlc: crossCheckOf(checker, simulated) };
 }
 
 export async function explainIfNeeded(checked: Checked, request: Request): Promise<Explanation | undefined> {

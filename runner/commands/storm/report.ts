@@ -15,6 +15,7 @@ import { runCommandOf } from '../../campaigns/storm/plan.js';
 import { saveFailures } from '../../campaigns/storm/save-failures.js';
 import { writeReports } from '../../campaigns/storm/write-reports.js';
 import { replayCommandOf } from '../../cases/case-module.js';
+import { mappingsOf } from '../../cases/spec-names.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { printError, printJson, printText } from '../../output/print.js';
 import { printableStorm } from '../../output/printable-reporters.js';
@@ -31,20 +32,38 @@ function commandsOf({ args, plan, project }: Begun): (scenario: string, seed: Se
     isGuided ? guidedCommandOf(args.out ?? '', scenario, seed) : runCommandOf(plan, project.flagsOf(scenario, seed), seed);
 }
 
-export function reportOf({ stopped, faultEffects }: Examined, tlc: StormCrossCheck | undefined, storm: Begun): StormReport {
+export function reportOf({ stopped, faultEffects }: Examined, storm: Begun): StormReport {
   const { plan, project, acceptance, gathered, shared, store } = storm;
   const { tally } = gathered;
   const tallied = tally.report(plan, project.catalogue, {
     origin: store === undefined ? currentOrigin() : store.origin,
     acceptance,
     stopped,
-    wallMs: performance.now() - storm.begunMs - (tlc?.wallMs ?? 0),
+    wallMs: performance.now() - storm.begunMs,
     runs: tally.runs - storm.runsBefore,
     commandOf: commandsOf(storm),
     ...(shared === undefined ? {} : { machines: gathered.machines() }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
-  return withCrossCheck(tallied, tlc);
+  return withCrossCheck(tallied, crossCheckOf(storm));
+}
+
+/** Undefined without `--tlc`. */
+function crossCheckOf({ plan, project, gathered, checker }: Begun): StormCrossCheck | undefined {
+  if (checker === undefined) return undefined;
+  const followed = gathered.tally.followed.figures();
+  const runs = gathered.tally.followed
+    .sample()
+    .map((run) => ({ ...run, reproduce: runCommandOf(plan, [...checker.flags, ...project.flagsOf(run.scenario, run.seed)], run.seed) }));
+  const judged = new Set([...(followed?.specs ?? []), ...runs.flatMap(({ specs }) => specs)].map(({ module }) => module));
+  const all = new Set(plan.scenarios.flatMap((id) => mappingsOf(project.catalogue, id).map(({ module }) => module)));
+  return {
+    version: checker.version,
+    ...(followed && { followed }),
+    wallMs: 0,
+    runs,
+    unchecked: [...all].filter((name) => !judged.has(name)).sort(),
+  };
 }
 
 /** Also writes the code coverage. Throws UsageError, after the report, for what could not be written. */

@@ -5,7 +5,7 @@ import type { Plan } from '../../campaigns/storm/plan.js';
 import { Store } from '../../campaigns/storm/store.js';
 import { DEFAULT_SCENARIO } from '../../cases/built-in.js';
 import { namedBy, openProject, type Project } from '../../cases/project.js';
-import type { CrossChecker } from '../../spec-checking/cross-check/cross-checker.js';
+import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
 import { openWithNotice, printBuiltInNotice } from '../built-in-notice.js';
 import { parseDuration } from '../duration.js';
 import { workersOf } from '../flags.js';

@@ -67,10 +67,10 @@ export class Conformance {
     return Object.fromEntries(this.#parts.map((part) => [part.module, part.report()]));
   }
 
-  /** Whether the run has taken an action below those of `Next`, so that only TLC can judge it. */
-  isBeyondGraph(module: string): boolean {
+  /** Set if the mapping has thrown, or has reported a step that the graph lacks. TLC can still judge an action below those of `Next`. */
+  mistakeIn(module: string): { readonly isBeyondGraph: boolean } | undefined {
     this.#catchUp();
-    return this.#parts.some((part) => part.module === module && part.isBeyondGraph);
+    return this.#parts.find((part) => part.module === module && part.mistake !== undefined);
   }
 
   /** By module. */

@@ -1,10 +1,10 @@
 /** Finds the steps of a state graph that an observation stands for. Logged values match as they do for TLC, see `follow/logged-values.ts`. */
 import type { LoggedStep, Mapping, Observation, SpecState } from '../../../src/core/mapping.js';
-import type { TlaValue } from '../../../src/core/tla.js';
 import { isObject } from '../../../src/core/values.js';
 import { lineOf, stepsOf, stepText } from '../follow/follow.js';
+import { followerOf } from '../follow/followers.js';
+import { isWhole, itemsOf, pairsOf, scalarText } from '../follow/logged-values.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
-import { isSet } from '../model-checkers/tla-value.js';
 
 export interface GraphSteps {
   /** Numbers in the graph, each once. */
@@ -17,41 +17,41 @@ export interface GraphSteps {
 /** The graph names only the actions that `Next` calls itself. */
 export class BeyondGraph extends RangeError {}
 
-const textOf = (scalar: unknown): string => (typeof scalar === 'boolean' ? String(scalar).toUpperCase() : String(scalar));
-
-function pairsOf(value: object): readonly (readonly [unknown, unknown])[] {
-  if ('$fn' in value) return value.$fn as readonly (readonly [unknown, unknown])[];
-  return Array.isArray(value) ? value.map((item, at) => [at + 1, item]) : Object.entries(value);
-}
-
-/** Whether a value of the spec matches what was logged of it. */
-function fits(value: TlaValue, logged: unknown): boolean {
-  if (!isObject(logged) || !isObject(value)) return !isObject(logged) && !isObject(value) && textOf(value) === textOf(logged);
-  const items: unknown = '$set' in logged ? logged.$set : logged;
-  if (isSet(value)) {
-    const members = value.$set;
-    if (!Array.isArray(items)) return false;
-    return items.every((item) => members.some((one) => fits(one, item))) && members.every((one) => items.some((item) => fits(one, item)));
-  }
-  const pairs = pairsOf(value) as readonly (readonly [TlaValue, TlaValue])[];
-  if (Array.isArray(items))
+/** Whether a value of the spec matches what was logged of it. @param nulls the model values that `null` stands for */
+function matches(value: unknown, logged: unknown, nulls: readonly unknown[]): boolean {
+  const fits = (part: unknown, item: unknown): boolean => matches(part, item, nulls);
+  if (logged === null) return nulls.includes(value);
+  if (!isObject(logged) || !isObject(value)) return !isObject(logged) && !isObject(value) && scalarText(value) === scalarText(logged);
+  const items = Array.isArray(logged) ? logged : itemsOf(logged, '$set');
+  const members = itemsOf(value, '$set');
+  if (members !== undefined)
+    return (
+      items?.every((item) => members.some((one) => fits(one, item))) === true &&
+      members.every((one) => items.some((item) => fits(one, item)))
+    );
+  const pairs = Array.isArray(value) ? value.map((item: unknown, at) => [at + 1, item] as const) : pairsOf(value);
+  if (items !== undefined)
     return pairs.length === items.length && pairs.every(([key, part], at) => key === at + 1 && fits(part, items[at]));
-  return pairsOf(logged).every(([name, field]) => pairs.some(([key, part]) => fits(key, name) && fits(part, field)));
+  const fields = pairsOf(logged);
+  if (isWhole(logged) && !pairs.every(([key]) => fields.some(([name]) => fits(key, name)))) return false;
+  return fields.every(([name, field]) => pairs.some(([key, part]) => fits(key, name) && fits(part, field)));
 }
+
+const nullsOf = (mapping: Mapping): readonly string[] => (mapping.written === undefined ? [] : followerOf(mapping).spec.nulls);
 
 /** Throws RangeError for a hidden step, and for one that the module does not have. */
-function actionsOf(step: LoggedStep, graph: StateGraph, { module, hidden }: Mapping): readonly number[] {
+function actionsOf(step: LoggedStep, graph: StateGraph, mapping: Mapping): readonly number[] {
+  const { module, hidden } = mapping;
   const { action, args = [] } = step;
   if (action === undefined) return [...graph.actions.keys()];
-  const exact = graph.actionIdOf(action, args as readonly TlaValue[]);
   const named = [...graph.actions.entries()].filter(([, { name }]) => name === action);
-  const fitting = named.filter(([, call]) => args.length <= call.args.length && args.every((arg, at) => fits(call.args[at] ?? '', arg)));
-  if (exact === undefined && fitting.length === 0) {
+  const fitting = named.filter(([, call]) => matches(call.args.slice(0, args.length), args, nullsOf(mapping)));
+  if (fitting.length === 0) {
     const message = `the mapping of ${module} reports the step ${stepText([{ action, args }])}, which the module does not have`;
     throw named.length === 0 ? new BeyondGraph(message) : new RangeError(message);
   }
   if (hidden.includes(action)) throw new RangeError(`the mapping of ${module} reports the step ${action}, and also lists it as hidden`);
-  return exact === undefined ? fitting.map(([id]) => id) : [exact];
+  return fitting.map(([id]) => id);
 }
 
 /** Throws RangeError when the mapping is wrong. */
@@ -59,7 +59,8 @@ export function graphStepsOf(observation: Observation<LoggedStep>, graph: StateG
   const steps = stepsOf(lineOf(observation.steps)).map((step) => ({ ...step, ids: actionsOf(step, graph, mapping) }));
   const actions = [...new Set(steps.flatMap(({ ids }) => ids))];
   if (steps.every(({ state }) => state === undefined)) return { actions, still: observation.still };
-  const has = (state: SpecState, logged: LoggedStep['state'] = {}): boolean => fits(state as TlaValue, logged);
+  const has = (state: SpecState, logged: LoggedStep['state'] = {}): boolean =>
+    Object.entries(logged).every(([name, value]) => name in state && matches(state[name], value, nullsOf(mapping)));
   const stutters = steps.filter(({ action }) => action === undefined);
   return {
     actions,

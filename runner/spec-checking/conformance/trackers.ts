@@ -63,7 +63,7 @@ const LOGGED_STATES_MAX = 50_000;
 
 /**
  * Explores the state graphs that neither the package nor this machine has, one on each processor. A command calls this before it starts threads, so
- * that they do not all explore the same graphs. `onExplore` is called before each. Rejects when `ModelChecker.graph` does for a spec of
+ * that they do not all explore the same graphs. `onExplore` is called before each. Rejects when `GraphExplorer.graph` does for a spec of
  * the package, after all have ended.
  */
 export async function prepareGraphs(mappings: readonly Mapping[], { signal, ...options }: PrepareOptions): Promise<void> {

@@ -12,6 +12,8 @@ export interface SourceModule {
 export interface Definition {
   readonly name: string;
   readonly file: SourceModule;
+  /** The left side. */
+  readonly head: readonly Token[];
   readonly parameters: readonly (readonly Token[])[];
   readonly body: readonly Token[];
   /** Set if it comes from an `INSTANCE`, whose names mean something else here. */
@@ -60,13 +62,44 @@ export function definitionsOf(model: Model): Definitions {
         for (const variable of variables) if (!kept.has(variable)) variables.delete(variable);
       } else if (body !== head && !byName.has(prefix + name) && (head.length === 1 || head[1]?.text === '(')) {
         const parameters = head.length === 1 ? [] : splitAt(head.slice(2, -1), ',');
-        byName.set(prefix + name, { name, file, parameters, body, ...(instance && { instance }) });
+        byName.set(prefix + name, { name, file, head, parameters, body, ...(instance && { instance }) });
       }
     }
   }
 
   read(model.module, undefined, []);
   return { byName, variables: [...variables] };
+}
+
+/** The name that ends at this token, with that of its instance: `Next` or `Abstract!Next`. Empty for a field, and for what is no name. */
+export function nameAt(tokens: readonly Token[], at: number): string {
+  const { kind, text = '' } = tokens[at] ?? {};
+  const before = tokens[at - 1]?.text;
+  if (kind !== 'name' || before === '.') return '';
+  return before === '!' ? `${nameAt(tokens, at - 2)}!${text}` : text;
+}
+
+/** Definitions, and those by which the configuration replaces some. */
+export interface Scope extends Definitions {
+  readonly replaced: ReadonlyMap<string, string>;
+}
+
+/** Whether a formula, or a definition that it uses, has a token that passes the test. @param prefix that of the formula's instance */
+export function reaches(
+  tokens: readonly Token[],
+  scope: Scope,
+  test: (name: string, at: number, within: readonly Token[]) => boolean,
+  prefix = '',
+  seen = new Set<Definition>(),
+): boolean {
+  return tokens.some((_, at) => {
+    const written = nameAt(tokens, at);
+    const own = scope.byName.has(prefix + written) ? prefix + written : written;
+    const name = scope.replaced.get(own) ?? own;
+    if (test(own, at, tokens) || test(name, at, tokens)) return true;
+    const used = scope.byName.get(name);
+    return used !== undefined && !seen.has(used) && reaches(used.body, scope, test, used.instance?.prefix, seen.add(used));
+  });
 }
 
 function substitutionsOf(instance: readonly Token[], { source }: SourceModule): ReadonlyMap<string, string> {

@@ -2,16 +2,17 @@
  * Has TLC say why it rejects a step. In place of that step, it evaluates the conjuncts of the action in order, then `Next`, the logged state,
  * the invariants and the action properties. It prints the number of each part that it reaches, and the last one is the reason.
  */
+import { isObject } from '../../../src/core/values.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import type { Definition } from './definitions.js';
 import { type Reason, stepsOf, valueText } from './follow.js';
 import { HIDDEN_MAX } from './follow-all.js';
-import { actionFormula, followModule, MARK, needsNext, type Probe, stateFormulas } from './follow-module.js';
+import { actionFormula, followModule, MARK, type Probe, stateFormulas } from './follow-module.js';
 import type { Requirement } from './followed-spec.js';
-import { copyOf, formOf, oneLineOf, placeOf, type Tokens } from './formula.js';
+import { callText, copyOf, formOf, oneLineOf, parametersOf, placeOf, type Tokens } from './formula.js';
 import { runModule, type Tlc } from './run-module.js';
+import { sentenceOf, sentenceOfDefinition, withoutBugs } from './sentences.js';
 import type { Follower, Shape } from './shapes.js';
-import { callText, parametersOf } from './ways.js';
 
 /** The reason, if this part is the last that TLC reaches. `shown` is what TLC has printed with it, and `line` the step. */
 type Part = (shown: string, line: string) => Omit<Reason, 'state'>;
@@ -21,9 +22,11 @@ const STATE_LENGTH_MAX = 1_200;
 const cut = (text: string, length = TEXT_LENGTH_MAX): string => (text.length <= length ? text : `${text.slice(0, length)}...`);
 
 class Probes implements Probe {
-  readonly parts: Part[] = [];
+  /** `depth` counts the parts of its alternative before it. Of several alternatives, the one that gets furthest has the reason. */
+  readonly parts: { readonly part: Part; readonly depth: number }[] = [];
   readonly init: string;
   readonly #follower: Follower;
+  #depth = 0;
 
   constructor(follower: Follower) {
     this.#follower = follower;
@@ -32,16 +35,22 @@ class Probes implements Probe {
   }
 
   step(shape: Shape, values: readonly string[], definitions: Set<string>): string {
-    const follower = this.#follower;
-    const { spec } = follower;
-    const { action, variables } = shape;
+    const { spec } = this.#follower;
+    const { action = '', variables } = shape;
+    const definition = spec.byName.get(action);
     const next = spec.next.trim();
-    const first = shape.args === 'matched' ? `${next} offers ${action} no such arguments` : `${action} is not enabled`;
+    const noStep = { why: `${next} has no such step; check its arguments` };
+    const notOffered: Part = (_, line) => {
+      const args = argsOf(action, line);
+      const isExact = args.length === definition?.parameters.length && !args.some(isObject);
+      return isExact ? noStep : { why: `${next} offers ${action} no such arguments` };
+    };
+    this.#depth = 0;
     return [
       `$TLC!PrintT(<<"${MARK}", $run, "state", [${spec.variables.map((name) => `${name} |-> ${name}`).join(', ')}]>>)`,
-      this.#reached(() => ({ why: first })),
-      actionFormula(shape, values, follower, definitions, this.#probed(action, definitions)),
-      ...(needsNext(shape, follower) ? [this.#reached(() => ({ why: `${next} has no such step; check its arguments` })), '$SpecNext'] : []),
+      this.#reached(notOffered),
+      actionFormula(shape, values, this.#follower, definitions, definition && this.#probed(action, definition, definitions, noStep)),
+      ...(shape.needsNext ? ['$SpecNext'] : []),
       ...stateFormulas(shape, values).flatMap((formula, at) => [this.#reached(differs(variables[at] ?? ''), `${variables[at]}'`), formula]),
       ...this.#required(spec.invariants, "'"),
       ...this.#required(spec.actionProperties, ''),
@@ -49,7 +58,7 @@ class Probes implements Probe {
   }
 
   #reached(part: Part, shown = '0'): string {
-    return `$Reached(${this.parts.push(part) - 1}, ${shown})`;
+    return `$Reached(${this.parts.push({ part, depth: this.#depth++ }) - 1}, ${shown})`;
   }
 
   #required(requirements: readonly Requirement[], prime: string): readonly string[] {
@@ -57,32 +66,48 @@ class Probes implements Probe {
       const definition = this.#follower.spec.byName.get(name);
       const place = definition === undefined ? '' : ` (${placeOf(definition.body, definition.file)})`;
       return [
-        this.#reached(() => ({ why: `it violates ${name}${place}`, violated: name })),
+        this.#reached(() => ({
+          why: `it violates ${name}${place}`,
+          violated: name,
+          sentence: definition && sentenceOfDefinition(definition),
+        })),
         `(IF (${formula})${prime} THEN TRUE ELSE FALSE)`,
       ];
     });
   }
 
-  /** The name of a copy of the action that prints its progress. */
-  #probed(action: string | undefined, definitions: Set<string>): string | undefined {
-    const definition = action === undefined ? undefined : this.#follower.spec.byName.get(action);
-    if (definition === undefined || definition.instance !== undefined) return undefined;
+  /** The name of a copy of the action that prints its progress. @param after the reason if `Next` rejects what the action allows */
+  #probed(action: string, definition: Definition, definitions: Set<string>, after: Reason): string {
     const name = `$Probe${this.parts.length}`;
-    definitions.add(`${callText(name, parametersOf(definition))} == ${this.#conjuncts(definition.body, definition)}`);
+    const parameters = parametersOf(definition);
+    const isCopied = definition.instance === undefined && !this.#follower.spec.replaced.has(action);
+    const body = isCopied
+      ? this.#conjuncts(definition.body, definition)
+      : `${this.#reached(() => ({ why: `${action} is not enabled` }))} /\\ ${callText(action, parameters)}`;
+    definitions.add(`${callText(name, parameters)} == (${body}) /\\ ${this.#reached(() => after)}`);
     return name;
   }
 
   #conjuncts(tokens: Tokens, definition: Definition): string {
     const { file } = definition;
+    const { spec, isExact } = this.#follower;
     const form = formOf(tokens);
     const inner = (part: Tokens): string => `(${this.#conjuncts(part, definition)})`;
     if (form.kind === 'and') return form.parts.map(inner).join(' /\\ ');
-    const reached = this.#reached(() => ({ why: `${cut(oneLineOf(tokens))} is false (${placeOf(tokens, file)})` }));
+    const reached = this.#reached((_, line) => ({
+      why: `${cut(isExact ? withoutBugs(tokens) : oneLineOf(tokens))} is false (${placeOf(tokens, file)})`,
+      sentence: sentenceOf(tokens, definition, spec)?.replaceAll(/\{(\w+)\}/g, (all, name: string) => {
+        const arg = argsOf(definition.name, line)[parametersOf(definition).indexOf(name)] ?? all;
+        return typeof arg === 'string' ? arg : valueText(arg);
+      }),
+    }));
     if (form.kind === 'binder') return `${reached} /\\ ${copyOf(form.head, file)}${inner(form.body)}`;
     if (form.kind === 'if') return `IF (${copyOf(form.condition, file)}) THEN ${form.branches.map(inner).join(' ELSE ')}`;
     return `${reached} /\\ (${copyOf(tokens, file)})`;
   }
 }
+
+const argsOf = (action: string, line: string): readonly unknown[] => stepsOf(line).find((step) => step.action === action)?.args ?? [];
 
 const differs =
   (variable: string): Part =>
@@ -107,18 +132,18 @@ export async function explainAll(
     if (error instanceof ModelCheckError) return undefined;
     throw error;
   });
-  const found = instances.map(() => ({ state: '', isProbed: false, best: -1, shown: '', bestState: '' }));
+  const found = instances.map(() => ({ state: '', isProbed: false, depth: -1, best: -1, shown: '', bestState: '' }));
   for (const { instance, what, rest } of result?.error === undefined ? (result?.printed ?? []) : []) {
     const own = found[instance];
     if (own === undefined) continue;
     // What was printed for the first states is no reason, if TLC gets to the step.
-    if (what === 'state') Object.assign(own, { state: rest }, own.isProbed ? {} : { isProbed: true, best: -1 });
+    if (what === 'state') Object.assign(own, { state: rest }, own.isProbed ? {} : { isProbed: true, depth: -1 });
     const [, number, shown = ''] = (what === 'reached' && /^(\d+), (.*)$/.exec(rest)) || [];
-    const rank = Number(number);
-    if (rank > own.best) Object.assign(own, { best: rank, shown, bestState: own.state });
+    const { depth = -1 } = probe.parts[Number(number)] ?? {};
+    if (depth > own.depth) Object.assign(own, { depth, best: Number(number), shown, bestState: own.state });
   }
   return found.map(({ best, shown, bestState }, at) => {
-    const reason = probe.parts[best]?.(shown, instances[at]?.split('\n').at(-1) ?? '');
+    const reason = probe.parts[best]?.part(shown, instances[at]?.split('\n').at(-1) ?? '');
     return reason && { ...reason, ...(bestState !== '' && { state: cut(bestState, STATE_LENGTH_MAX) }) };
   });
 }

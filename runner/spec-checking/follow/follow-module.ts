@@ -6,10 +6,11 @@
  * Here, `$` begins a name of the generated module. It becomes a prefix that the spec does not use.
  */
 import type { Model } from '../../../src/core/tla.js';
-import { stepsOf } from './follow.js';
+import { NO_STEP, stepsOf } from './follow.js';
+import { callText } from './formula.js';
 import { literalOf, VALUE_OPERATORS } from './logged-values.js';
 import { type Follower, modelValueName, type Shape, shapedStep, valueCount } from './shapes.js';
-import { callText, waysTo } from './ways.js';
+import { waysTo } from './ways.js';
 
 export interface Search {
   /** Hidden steps in a row. */
@@ -90,7 +91,8 @@ export function actionFormula(
   callee?: string,
 ): string {
   const { action, args } = shape;
-  if (action === undefined) return follower.isExact ? 'UNCHANGED $vars' : '(UNCHANGED $vars \\/ $SpecNext)';
+  if (action === NO_STEP) return 'UNCHANGED $vars';
+  if (action === undefined) return '(UNCHANGED $vars \\/ $SpecNext)';
   if (args !== 'matched') return callText(callee ?? action, values.slice(0, args));
   const name = `$Way_${(callee ?? action).replaceAll(/\W/g, '_')}`;
   const ways = waysTo(action, follower.spec, name, callee);
@@ -98,14 +100,12 @@ export function actionFormula(
   return `${name}(${values[0]})`;
 }
 
-/** `Next` also sets the variables that an inner action leaves to it, and limits the arguments. */
-export const needsNext = ({ action }: Shape, { isExact }: Follower): boolean => action !== undefined && !isExact;
-
 export const stateFormulas = ({ variables }: Shape, values: readonly string[]): readonly string[] =>
   variables.map((name, at) => `$AllFit(<<${name}'>>, <<${values.at(at - variables.length)}>>)`);
 
 function stepFormula(shape: Shape, values: readonly string[], follower: Follower, definitions: Set<string>): string {
-  const next = needsNext(shape, follower) ? ['$SpecNext'] : [];
+  // `Next` also sets the variables that an inner action leaves to it, and limits the arguments.
+  const next = shape.needsNext ? ['$SpecNext'] : [];
   return [actionFormula(shape, values, follower, definitions), ...next, ...stateFormulas(shape, values)].join(' /\\ ');
 }
 
@@ -153,7 +153,9 @@ VARIABLES
     $run,    \\* the instance that is followed
     $at,     \\* the position of its next step
     $hidden  \\* hidden steps since the last logged one
+$Nulls == ${literalOf({ $set: spec.nulls }, () => undefined)}
 ${VALUE_OPERATORS}
+${spec.operators.join('\n')}
 $Names == ${literalOf({ $set: names }, () => undefined)}
 $Values == <<
 ${values.join(',\n')}

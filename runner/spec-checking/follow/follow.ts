@@ -4,12 +4,15 @@
  * `explain.ts` has it name the reason for a rejection.
  */
 import type { LoggedStep } from '../../../src/core/mapping.js';
+import type { Verdict } from '../../../src/core/run.js';
 
 /** What a run shows of one instance, as little data that is quick to send to another thread. */
 export interface StepList {
   readonly instance: string;
   /** One line for each step: the JSON of its alternatives, see `lineOf`. */
   readonly lines: string;
+  /** What `key0`, `key1` and so on stand for in them, see `ValueSteps.key`. */
+  readonly keys?: readonly string[];
 }
 
 /** The instances of one spec in one run. */
@@ -21,12 +24,18 @@ export interface SpecSteps {
   /** The steps that name an action, and all steps. */
   readonly actions: number;
   readonly steps: number;
+  /** Instances whose judging has ended early, by reason. */
+  readonly left?: Readonly<Record<string, number>> | undefined;
+  /** They are those of a small model, see `path-recorder.ts`. */
+  readonly isPath?: true;
 }
 
 /** Why the spec does not allow a step. */
 export interface Reason {
   /** Completes "the step is not allowed, because ...". */
   readonly why: string;
+  /** The same in the words of the spec's comments. */
+  readonly sentence?: string | undefined;
   /** A candidate state before the step, as TLC prints it. */
   readonly state?: string;
   /** The invariant or property, if one is violated. */
@@ -38,6 +47,12 @@ export type Outcome =
   /** `at` counts the steps before the rejected one. It is -1 if there is no first state. */
   | { readonly kind: 'rejected'; readonly at: number; readonly reason?: Reason }
   | { readonly kind: 'undecided'; readonly why: string };
+
+/** Whether TLC can change this verdict. */
+export const awaitsTlc = (verdict: Verdict): boolean => !['violation', 'spec-divergence', 'nondeterminism'].includes(verdict);
+
+/** In place of an action, it says that the spec stays in its state. No definition can have this name. */
+export const NO_STEP = 'UNCHANGED';
 
 /** JSON has neither sets nor maps. */
 function plain(_key: string, value: unknown): unknown {

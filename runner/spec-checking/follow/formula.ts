@@ -1,7 +1,7 @@
 /** Reads the outermost form of a TLA+ formula. What it does not know is an `atom`, which callers copy as it is. */
 import type { Token } from '../model-checkers/tla/tokens.js';
 import { between, closing, outermost, splitAt } from './brackets.js';
-import type { SourceModule } from './definitions.js';
+import type { Definition, SourceModule } from './definitions.js';
 
 export type Tokens = readonly Token[];
 
@@ -84,6 +84,11 @@ export function copyOf(tokens: Tokens, { source }: SourceModule): string {
   const [first] = tokens;
   return first === undefined ? '' : `\n${' '.repeat(first.column)}${source.slice(first.from, tokens.at(-1)?.to)}\n`;
 }
+
+/** The parameters of a copy of this definition. */
+export const parametersOf = ({ parameters, file }: Definition): readonly string[] => parameters.map((one) => copyOf(one, file).trim());
+
+export const callText = (name: string, args: readonly string[]): string => (args.length === 0 ? name : `${name}(${args.join(', ')})`);
 
 /** The source in one line and without comments, for readers. */
 export const oneLineOf = (tokens: Tokens): string =>

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../src/sim/random.js';
 import { tlcPlace } from '../../fixtures/installed-tlc.js';
 import { lineOf } from './follow.js';
+import { followerOf } from './followers.js';
 import { followedOf, judgeAll } from './judge.js';
 
 function mappingOf(source, config, { hidden = [], others = [] } = {}) {
@@ -77,8 +78,89 @@ describe.skipIf(tlcPlace === undefined)('TLC', () => {
         ],
         'because it violates StaysFrozen',
       ],
-      [[pay('ann', 'much')], 'because TLC cannot evaluate it'],
+      [[pay('ann', 'much')], 'because Next has no such step'],
+      [[pay('ann', '2')], 'accepted'],
     ]));
+
+  test('takes an argument from an infinite set, and blames no run for what it cannot evaluate', { tags: 'full' }, () => {
+    const source = String.raw`---- MODULE Tickets ----
+EXTENDS Integers, TLC
+CONSTANT Numbers
+VARIABLES newest, calls
+Init == newest = 0 /\ calls = <<>>
+\* A ticket is new.
+Fresh(number) == number > newest
+Issue(number) == Fresh(number) /\ newest' = number /\ UNCHANGED calls
+Offer(n) == n # 13 /\ Issue(n) /\ n # 14
+Double == newest' = newest * 2 /\ UNCHANGED calls
+RECURSIVE Deep(_)
+Deep(n) == 1 + Deep(n + 1)
+Sink == newest' = Deep(0) /\ UNCHANGED calls
+Begin == \E id \in {"a", "b"} : calls' = (id :> 0) /\ UNCHANGED newest
+Call(id) == calls[id] = 0 /\ UNCHANGED <<newest, calls>>
+Next == Double \/ Sink \/ Begin \/ (\E id \in DOMAIN calls : Call(id)) \/ \E n \in Numbers : Offer(n)
+====`;
+    const issue = (number) => ({ action: 'Issue', args: [number] });
+    return expectAll(mappingOf(source, 'INIT Init\nNEXT Next\nCONSTANT Numbers <- Nat'), [
+      [[issue(3), issue('70000')], 'accepted'],
+      [
+        [issue(3), issue(3)],
+        'rejected: the condition "A ticket is new" does not hold: TLC rejects Issue(3), because Fresh(number) is false',
+      ],
+      ...[-1, 13, 14].map((number) => [[issue(number)], 'because Next has no such step']),
+      [[{ action: 'Begin' }, { action: 'Call', args: ['b'] }], 'accepted'],
+      [[issue(2 ** 30), { action: 'Double' }], 'undecided: TLC cannot evaluate step 2, Double: Overflow'],
+      [[{ ...issue(1), state: { newest: 2 ** 40 } }], "overflows TLC's integers"],
+      [[{ action: 'Sink' }], 'undecided: TLC cannot evaluate step 1, Sink: java.lang.StackOverflowError'],
+    ]);
+  });
+
+  test('judges the safety properties of a configuration, and lists the others', async () => {
+    const source = String.raw`---- MODULE Meters ----
+EXTENDS Naturals
+VARIABLE m
+Homes == {"a", "b", "c", "d", "e", "f"}
+Init == m = [h \in Homes |-> 0]
+Set(h, n) == m' = [m EXCEPT ![h] = n]
+Next == \E h \in Homes, n \in 0..3 : Set(h, n)
+Below(h, n) == [](m[h] < n)
+All == \A h \in Homes : [](m[h] < 3) /\ <>(m[h] = 1)
+Called == \A h \in {"a"} : Below(h, 2)
+Rises == \A h \in Homes : h = "b" => [][m'[h] >= m[h]]_m
+Never == LET h == "c" IN ~<>(m[h] = 2)
+Either == [](m["d"] = 0) \/ [](m["e"] = 0)
+Later == [](m["f"] = 1 => [](m["f"] = 1))
+====`;
+    const mapping = mappingOf(source, 'INIT Init\nNEXT Next\nPROPERTIES All Called Rises Never Either Later');
+    const set = (...args) => ({ action: 'Set', args });
+    await expectAll(mapping, [
+      [[set('a', 1), set('a', 0), set('b', 2), set('c', 1), set('d', 1)], 'accepted'],
+      [[set('e', 3)], 'violates All'],
+      [[set('a', 2)], 'violates Called'],
+      [[set('b', 1), set('b', 0)], 'violates Rises'],
+      [[set('c', 2)], 'violates Never'],
+    ]);
+    expect(followerOf(mapping).spec.dropped.map((text) => text.split(' ').at(-1))).toEqual(['All', 'Either', 'Later']);
+  });
+
+  test('follows a spec whose Next cannot be copied, or is replaced in part', { tags: 'full' }, async () => {
+    const source = String.raw`---- MODULE Own ----
+EXTENDS Naturals
+VARIABLE x
+LOCAL Small == 1..2
+Init == x = 0
+Set(n) == x' = n
+Some == \E n \in Small : Set(n)
+More == \E n \in 1..3 : Set(n)
+Next == Some
+====`;
+    const set = (n) => [{ action: 'Set', args: [n] }];
+    await expectAll(mappingOf(source, 'INIT Init\nNEXT Next'), [
+      [set(2), 'accepted'],
+      [set(3), 'Next has no such step'],
+    ]);
+    await expectAll(mappingOf(source.replace('LOCAL ', ''), 'INIT Init\nNEXT Next\nCONSTANT Some <- More'), [[set(3), 'accepted']]);
+  });
 
   test('says why it cannot evaluate a spec', { tags: 'full' }, () =>
     expect(

@@ -7,15 +7,14 @@ import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import { libraryOf } from '../model-checkers/tla-library.js';
 import { findTlc } from '../model-checkers/tlc.js';
 import { explainAll } from './explain.js';
-import { type Outcome, type SpecSteps, type StepList, stepsOf, stepText } from './follow.js';
-import { followAll } from './follow-all.js';
+import { awaitsTlc, type Outcome, type SpecSteps, type StepList } from './follow.js';
+import { followAll, linesUpTo, stepAt, stepTextAt } from './follow-all.js';
 import { followerOf } from './followers.js';
+import { joinedSpecs } from './joined-specs.js';
 import type { Tlc } from './run-module.js';
 
 /** What TLC says about one spec in one run. */
-export interface SpecJudgement {
-  readonly module: string;
-  readonly actions: number;
+export interface SpecJudgement extends Pick<SpecSteps, 'module' | 'actions' | 'left' | 'isPath'> {
   /** The instances that it does not accept, each with its outcome. */
   readonly objections: readonly (StepList & Exclude<Outcome, { readonly kind: 'accepted' }>)[];
 }
@@ -39,21 +38,30 @@ export async function judgeAll(
   mappings: readonly Mapping[],
   { explains, signal }: JudgeOptions,
 ): Promise<readonly (readonly SpecJudgement[])[]> {
-  const outcomes = new Map<string, ReadonlyMap<string, Outcome>>();
-  for (const mapping of new Map(mappings.map((one) => [one.module, one])).values()) {
-    const own = runs.flatMap((specs) => specs.filter(({ module }) => module === mapping.module));
-    if (own.every(({ instances }) => instances.length === 0)) continue;
+  if (known.size > KNOWN_MAX) Object.assign(known, { outcomes: new Map(), size: 0 });
+  const works = [...new Map(mappings.map((one) => [one.module, one])).values()].flatMap((mapping): readonly Work[] => {
+    const own = runs.flatMap((specs) => specs.filter(({ module, instances }) => module === mapping.module && instances.length > 0));
+    const outcomes = known.outcomes.get(mapping) ?? new Map<string, Outcome>();
+    known.outcomes.set(mapping, outcomes);
+    return own.length === 0 ? [] : [{ mapping, runs: own, outcomes }];
+  });
+  const withTlc = async (modules: string, work: (tlc: Tlc) => Promise<void>): Promise<void> => {
     try {
-      const place = await findTlc({ library: await libraryOf([]) });
-      outcomes.set(mapping.module, await outcomesOf(mapping, own, { place, signal }, explains));
+      await work({ place: await findTlc({ library: await libraryOf([]) }), signal });
     } catch (error) {
-      throw error instanceof ModelCheckError ? new UsageError(`TLC cannot follow runs through ${mapping.module}: ${error.message}`) : error;
+      throw error instanceof ModelCheckError ? new UsageError(`TLC cannot follow runs through ${modules}: ${error.message}`) : error;
     }
-  }
+  };
+  const paths = works.filter((work) => work.runs[0]?.isPath === true && openIn(work).length > 0);
+  if (paths.length > 1) await withTlc("Kelpie's small models", (tlc) => acceptTogether(paths, tlc));
+  for (const work of works) await withTlc(work.mapping.module, (tlc) => judge(work, tlc, explains));
+  const outcomes = new Map(works.map((work) => [work.mapping.module, work.outcomes]));
   return runs.map((specs) =>
-    specs.map(({ module, actions, instances }) => ({
+    specs.map(({ module, actions, instances, left, isPath }) => ({
       module,
       actions,
+      left,
+      ...(isPath && { isPath }),
       objections: instances.flatMap((instance) => {
         const outcome = outcomes.get(module)?.get(instance.lines) ?? { kind: 'undecided', why: 'TLC did not get its steps' };
         return outcome.kind === 'accepted' ? [] : [{ ...instance, ...outcome }];
@@ -62,24 +70,47 @@ export async function judgeAll(
   );
 }
 
-async function outcomesOf(
-  mapping: Mapping,
-  runs: readonly SpecSteps[],
-  tlc: Tlc,
-  explains: boolean,
-): Promise<ReadonlyMap<string, Outcome>> {
-  const follower = followerOf(mapping);
-  const names = [...new Set(runs.flatMap((run) => run.names))].sort();
-  if (known.size > KNOWN_MAX) Object.assign(known, { outcomes: new Map(), size: 0 });
-  const outcomes = known.outcomes.get(mapping) ?? new Map<string, Outcome>();
-  known.outcomes.set(mapping, outcomes);
-  const open = runs
+/** What TLC has to judge of one spec, and the outcomes so far. */
+interface Work {
+  readonly mapping: Mapping;
+  readonly runs: readonly SpecSteps[];
+  readonly outcomes: Map<string, Outcome>;
+}
+
+const openIn = ({ runs, outcomes }: Work): readonly string[] =>
+  runs
     .flatMap(({ instances }) => instances.map(({ lines }) => lines))
     .filter((lines) => (outcomes.get(lines)?.kind ?? 'undecided') === 'undecided');
-  for (const [lines, outcome] of await followAll(follower, open, names, tlc)) {
-    outcomes.set(lines, outcome);
-    known.size += lines.length;
-  }
+
+function keep({ outcomes }: Work, lines: string, outcome: Outcome): void {
+  outcomes.set(lines, outcome);
+  known.size += lines.length;
+}
+
+/** What it does not accept stays open for its own spec, which can say why. */
+async function acceptTogether(works: readonly Work[], tlc: Tlc): Promise<void> {
+  const joined = joinedSpecs(works.map((work) => [followerOf(work.mapping).spec, openIn(work)]));
+  const open = works.flatMap((work, nth) => [...new Set(openIn(work))].map((lines) => ({ work, lines, own: joined.linesOf(nth, lines) })));
+  const outcomes = await followAll(
+    joined.follower,
+    open.map(({ own }) => own),
+    [],
+    tlc,
+  );
+  for (const { work, lines, own } of open) if (outcomes.get(own)?.kind === 'accepted') keep(work, lines, { kind: 'accepted' });
+}
+
+async function judge(work: Work, tlc: Tlc, explains: boolean): Promise<void> {
+  const { mapping, runs, outcomes } = work;
+  let follower = followerOf(mapping);
+  const names = [...new Set(runs.flatMap((run) => run.names))].sort();
+  const found = await followAll(follower, openIn(work), names, tlc).catch((error: unknown) => {
+    // A copy cannot use a `LOCAL` definition, or bind a name that is defined later.
+    if (!(error instanceof ModelCheckError) || error.code !== 'parse' || follower.isExact) throw error;
+    follower = { ...follower, avoidsCopies: true };
+    return followAll(follower, openIn(work), names, tlc);
+  });
+  for (const [lines, outcome] of found) keep(work, lines, outcome);
   const rejectedIn = ({ instances }: SpecSteps): readonly (readonly [string, Extract<Outcome, { readonly kind: 'rejected' }>])[] =>
     instances.flatMap(({ lines }) => {
       const outcome = outcomes.get(lines);
@@ -88,20 +119,21 @@ async function outcomesOf(
   const rejected = [...new Map(explains ? runs.flatMap((run) => rejectedIn(run).slice(0, EXPLAINED_PER_RUN_MAX)) : [])].filter(
     ([, { reason }]) => reason === undefined,
   );
-  if (rejected.length === 0) return outcomes;
-  const beginnings = rejected.map(([lines, { at }]) => lines.split('\n', Math.max(at, 0) + 1).join('\n'));
+  if (rejected.length === 0) return;
+  const beginnings = rejected.map(([lines, { at }]) => linesUpTo(lines, at));
   const reasons = await explainAll(follower, beginnings, names, tlc);
   for (const [nth, [lines, outcome]] of rejected.entries()) {
     const reason = reasons[nth];
     if (reason !== undefined) outcomes.set(lines, { ...outcome, reason });
   }
-  return outcomes;
 }
 
 /** Finds the event behind a step. */
 export type EventFinder = (module: string, instance: string, step: number) => TraceEvent | undefined;
 
-const STEP_LENGTH_MAX = 300;
+/** Puts the real keys back into a message. */
+const withKeys = (text: string, { keys }: StepList): string =>
+  keys === undefined ? text : text.replaceAll(/\bkey(\d+)\b/g, (all, at: string) => JSON.stringify(keys[Number(at)] ?? all).slice(1, -1));
 
 /** The rejections of one spec, in the order in which their instances began. */
 export function violationsOf({ module, objections }: SpecJudgement, eventOf?: EventFinder): readonly Violation[] {
@@ -109,18 +141,21 @@ export function violationsOf({ module, objections }: SpecJudgement, eventOf?: Ev
   return objections
     .filter((objection) => objection.kind === 'rejected')
     .slice(0, EXPLAINED_PER_RUN_MAX)
-    .map(({ instance, lines, at, reason }) => {
-      const steps = stepsOf(lines.split('\n')[Math.max(at, 0)] ?? '[]');
+    .map((objection) => {
+      const { instance, lines, at, reason } = objection;
       const event = eventOf?.(module, instance, Math.max(at, 0));
-      const step = at < 0 ? 'the first state' : stepText(steps).slice(0, STEP_LENGTH_MAX);
+      const step = at < 0 ? 'the first state' : stepTextAt(lines, at);
       const where = at < 0 ? '' : `; it is step ${at + 1} of ${instance}`;
+      const seen = withKeys(`TLC rejects ${step}${reason === undefined ? '' : `, because ${reason.why}`}`, objection) + where;
+      const sentence = reason?.sentence && withKeys(reason.sentence, objection);
       return {
         invariant: module,
         statement,
         promise: statement,
-        expected: `a step that TLC accepts${reason?.state === undefined ? '' : ` in the state ${reason.state}`}`,
-        seen: `TLC rejects ${step}${reason === undefined ? '' : `, because ${reason.why}`}${where}`,
-        finding: at < 0 ? 'Init' : (steps[0]?.action ?? 'state'),
+        expected: `a step that TLC accepts${reason?.state === undefined ? '' : ` in the state ${withKeys(reason.state, objection)}`}`,
+        // A reworded comment must not change the id of a failure.
+        ...(sentence ? { sentence, seen: `${sentence}: ${seen}`, formerSeen: seen } : { seen }),
+        finding: at < 0 ? 'Init' : (stepAt(lines, at)[0]?.action ?? 'state'),
         atMicros: event?.at ?? 0,
         nodes: event === undefined || event.node === '' ? [] : [event.node],
         event: event?.index ?? 0,
@@ -130,25 +165,30 @@ export function violationsOf({ module, objections }: SpecJudgement, eventOf?: Ev
 }
 
 export function followedOf(judgement: SpecJudgement): FollowedByTlc {
-  const { actions, objections } = judgement;
+  const { actions, objections, left = {}, isPath } = judgement;
+  const counts = { actions, ...(Object.keys(left).length > 0 && { left }), ...(isPath && { isPath }) };
   const [violation] = violationsOf(judgement);
-  if (violation !== undefined) return { result: 'rejected', actions, reason: violation.seen };
+  if (violation !== undefined) return { result: 'rejected', ...counts, reason: violation.seen };
   const [open] = objections.filter((objection) => objection.kind === 'undecided');
-  return open === undefined ? { result: 'accepted', actions } : { result: 'undecided', actions, reason: `${open.why} (${open.instance})` };
+  if (open === undefined) return { result: 'accepted', ...counts };
+  return { result: 'undecided', ...counts, reason: `${withKeys(open.why, open)} (${open.instance})` };
 }
 
 type Judged = Pick<Run, 'verdict' | 'violations' | 'reason'>;
 
-/** What becomes of a run that has passed. Undefined if it still does. */
-export function verdictAfter(judgements: readonly SpecJudgement[], eventOf?: EventFinder): Judged | undefined {
+/**
+ * What becomes of a run with this verdict. Undefined if it stays. As with a state graph, a forbidden step counts before the hang or the error
+ * that follows it, and after a violated invariant.
+ */
+export function verdictAfter(verdict: Run['verdict'], judgements: readonly SpecJudgement[], eventOf?: EventFinder): Judged | undefined {
+  if (!awaitsTlc(verdict)) return undefined;
   const violations = judgements.flatMap((judgement) => violationsOf(judgement, eventOf));
   if (violations.length > 0) return { verdict: 'spec-divergence', violations };
   const open = judgements.find(({ objections }) => objections.length > 0);
-  return (
-    open && {
-      verdict: 'unknown',
-      violations: [],
-      reason: `it is undecided whether ${open.module} allows the run: ${followedOf(open).reason}`,
-    }
-  );
+  if (open === undefined || verdict !== 'pass') return undefined;
+  return {
+    verdict: 'unknown',
+    violations: [],
+    reason: `it is undecided whether ${open.module} allows the run: ${followedOf(open).reason}`,
+  };
 }

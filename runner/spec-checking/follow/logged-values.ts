@@ -5,50 +5,60 @@ import { isObject } from '../../../src/core/values.js';
 const INTEGER_MAX = 2 ** 31 - 1;
 const FIELD = /^[A-Za-z]\w*$/;
 
+const ESCAPES: Readonly<Record<string, string>> = { '"': '\\"', '\\': '\\\\', '\n': '\\n', '\t': '\\t', '\r': '\\r', '\f': '\\f' };
+
 /** TLC reads only Latin-1, so no spec has other characters. Equal strings stay equal, and others stay different. */
 const stringOf = (text: string): string =>
-  `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll(/[^ -~\u00a0-\u00ff]/g, (char) => `\\\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)}"`;
+  `"${text.replaceAll(/["\\]|[^ -~\u00a0-\u00ff]/g, (char) => ESCAPES[char] ?? `\\\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)}"`;
 
-/** Throws RangeError for what TLC has no value for. */
-function scalarOf(value: unknown): string {
-  if (typeof value === 'boolean') return value ? 'TRUE' : 'FALSE';
-  if (Number.isInteger(value) && Math.abs(value as number) <= INTEGER_MAX) return String(value);
-  if (typeof value === 'number')
-    throw new RangeError(`TLC has only integers of 32 bits, not ${value}; log it as a string, or number such values`);
-  throw new RangeError(`TLA+ has no value for ${String(value)}; leave it out, or log the name that the spec has for it`);
-}
+/** A scalar as TLC prints it, without quotes. */
+export const scalarText = (scalar: unknown): string => (typeof scalar === 'boolean' ? String(scalar).toUpperCase() : String(scalar));
 
-const itemsOf = (value: unknown, tag: '$set' | '$fn'): readonly unknown[] | undefined => {
+const isInteger = (text: string): boolean => /^(?:0|-?[1-9]\d*)$/.test(text) && Math.abs(Number(text)) <= INTEGER_MAX;
+
+export const hasLargeInteger = (value: unknown): boolean =>
+  isObject(value) ? Object.values(value).some(hasLargeInteger) : Number.isInteger(value) && !isInteger(String(value));
+
+export const itemsOf = (value: unknown, tag: '$set' | '$fn'): readonly unknown[] | undefined => {
   const items: unknown = isObject(value) ? Reflect.get(value, tag) : undefined;
   return Array.isArray(items) ? items : undefined;
 };
 
-const pairsOf = (value: object): readonly (readonly [unknown, unknown])[] =>
-  (itemsOf(value, '$fn') as readonly (readonly [unknown, unknown])[] | undefined) ?? Object.entries(value);
+/** Throws RangeError for a `$fn` that has something else. */
+export function pairsOf(value: object): readonly (readonly [unknown, unknown])[] {
+  const pairs = itemsOf(value, '$fn') ?? Object.entries(value);
+  if (pairs.every((pair): pair is [unknown, unknown] => Array.isArray(pair) && pair.length === 2)) return pairs;
+  throw new RangeError('$fn must be an array of pairs, as in { "$fn": [["key", 1]] }');
+}
 
-/** The exact value. `modelValue` gives the name under which the generated module knows a model value. Throws RangeError. */
-export function literalOf(value: unknown, modelValue: (name: string) => string | undefined): string {
-  const list = (items: readonly unknown[]): string => items.map((item) => literalOf(item, modelValue)).join(', ');
-  if (typeof value === 'string') return modelValue(value) ?? stringOf(value);
+/** Whether an object stands for a function with these keys and no others. An empty one would otherwise say nothing. */
+export const isWhole = (value: object): boolean => itemsOf(value, '$fn') !== undefined || Object.keys(value).length === 0;
+
+/** The exact value. `named` gives the expression for a string or `null` that stands for another value. Throws RangeError. */
+export function literalOf(value: unknown, named: (name: string | null) => string | undefined): string {
+  const list = (items: readonly unknown[]): string => items.map((item) => literalOf(item, named)).join(', ');
+  if (typeof value === 'string' || value === null) return named(value) ?? stringOf(String(value));
   if (Array.isArray(value)) return `<<${list(value)}>>`;
-  if (!isObject(value)) return scalarOf(value);
+  if (!isObject(value)) return typeof value === 'boolean' || isInteger(scalarText(value)) ? scalarText(value) : stringOf(scalarText(value));
   const members = itemsOf(value, '$set');
   if (members !== undefined) return `{${list(members)}}`;
   const pairs = pairsOf(value);
-  const isRecord = pairs.length > 0 && pairs.every(([key]) => typeof key === 'string' && FIELD.test(key) && modelValue(key) === undefined);
-  if (isRecord) return `[${pairs.map(([key, field]) => `${String(key)} |-> ${literalOf(field, modelValue)}`).join(', ')}]`;
+  const isRecord = pairs.length > 0 && pairs.every(([key]) => typeof key === 'string' && FIELD.test(key) && named(key) === undefined);
+  if (isRecord) return `[${pairs.map(([key, field]) => `${String(key)} |-> ${literalOf(field, named)}`).join(', ')}]`;
   return `$Function(<<${list(pairs)}>>)`;
 }
 
-/** A string for a scalar, `<<"items", <<...>>>>` for an array or set, and `<<"fields", <<...>>>>` with pairs for an object. Throws RangeError. */
+/**
+ * A tuple whose first item is its kind: `is` with the text of a scalar and, for an integer, its value; `null`; `items` for an array or set; and
+ * `fields` or `whole` with the pairs of an object. Throws RangeError.
+ */
 export function patternOf(value: unknown): string {
-  if (typeof value === 'string') return `<<"is", ${stringOf(value)}>>`;
+  if (value === null) return '<<"null">>';
   const items = Array.isArray(value) ? value : itemsOf(value, '$set');
   if (items !== undefined) return `<<"items", ${patternsOf(items)}>>`;
-  if (!isObject(value)) return `<<"is", "${scalarOf(value)}">>`;
-  return `<<"fields", <<${pairsOf(value)
-    .map((pair) => patternsOf(pair))
-    .join(', ')}>>>>`;
+  if (isObject(value)) return `<<"${isWhole(value) ? 'whole' : 'fields'}", <<${pairsOf(value).map(patternsOf).join(', ')}>>>>`;
+  const text = scalarText(value);
+  return `<<"is", ${stringOf(text)}${isInteger(text) ? `, ${text}` : ''}>>`;
 }
 
 export const patternsOf = (values: readonly unknown[]): string => `<<${values.map(patternOf).join(', ')}>>`;
@@ -66,8 +76,11 @@ $Fits($value, $logged) ==
         $isSet == $first = "{" \/ \E $i \in 2..$Seq!Len($text) : $first # "\"" /\ $Seq!SubSeq($text, $i, $i) = "."
         $parts == $logged[2]
     IN  IF $logged[1] = "is" THEN (IF $first = "\"" THEN $value = $parts ELSE $text = $parts)
-        ELSE IF $logged[1] = "fields" THEN
-            $isFunction /\ \A $i \in DOMAIN $parts : \E $key \in DOMAIN $value : $Fits($key, $parts[$i][1]) /\ $Fits($value[$key], $parts[$i][2])
+        ELSE IF $logged[1] = "null" THEN $text \in $Nulls
+        ELSE IF $logged[1] # "items" THEN
+            /\ $isFunction
+            /\ \A $i \in DOMAIN $parts : \E $key \in DOMAIN $value : $Fits($key, $parts[$i][1]) /\ $Fits($value[$key], $parts[$i][2])
+            /\ $logged[1] = "whole" => \A $key \in DOMAIN $value : \E $i \in DOMAIN $parts : $Fits($key, $parts[$i][1])
         ELSE IF $isFunction THEN
             /\ {$TLC!ToString($key) : $key \in DOMAIN $value} = {$TLC!ToString($i) : $i \in DOMAIN $parts}
             /\ \A $i \in DOMAIN $parts : $Fits($value[$i], $parts[$i])

@@ -11,6 +11,7 @@ import { shapedStep } from './shapes.js';
 interface Recording {
   readonly lines: string[];
   readonly events: TraceEvent[];
+  readonly keys: Map<string, string>;
   left: string | undefined;
 }
 
@@ -22,6 +23,8 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
   unreadable: Violation | undefined;
   /** Why a field `state` was not compared. */
   foreign: string | undefined;
+  /** Whether a line names an action, and is no step. */
+  hasUnreadLine = false;
   /** Whether an event has had the testimony of the mapping's witness. Traces from before 0.8.0 have none. */
   isWitnessed = false;
   readonly #isStrict: boolean;
@@ -75,6 +78,17 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
     this.#names.add(name);
   }
 
+  key(instance: string, key: string): string {
+    const { keys } = this.#recordingOf(instance);
+    const known = keys.get(key) ?? `key${keys.size}`;
+    keys.set(key, known);
+    return known;
+  }
+
+  unreadLine(): void {
+    this.hasUnreadLine = true;
+  }
+
   leave(instance: string, why: string): void {
     this.#recordingOf(instance).left ??= why;
   }
@@ -90,10 +104,17 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
   }
 
   steps(): SpecSteps {
-    const instances = [...this.#instances].flatMap(([instance, { lines }]) =>
-      lines.length === 0 ? [] : [{ instance, lines: lines.join('\n') }],
+    const instances = [...this.#instances].flatMap(([instance, { lines, keys }]) =>
+      lines.length === 0 ? [] : [{ instance, lines: lines.join('\n'), ...(keys.size > 0 && { keys: [...keys.keys()] }) }],
     );
-    return { module: this.mapping.module, instances, names: [...this.#names], actions: this.#actions, steps: this.#steps };
+    return {
+      module: this.mapping.module,
+      instances,
+      names: [...this.#names],
+      actions: this.#actions,
+      steps: this.#steps,
+      left: this.report().left,
+    };
   }
 
   /** The event behind a step, which is counted from 0. */
@@ -120,7 +141,7 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
   }
 
   #recordingOf(instance: string): Recording {
-    const recording = this.#instances.get(instance) ?? { lines: [], events: [], left: undefined };
+    const recording = this.#instances.get(instance) ?? { lines: [], events: [], keys: new Map<string, string>(), left: undefined };
     this.#instances.set(instance, recording);
     return recording;
   }

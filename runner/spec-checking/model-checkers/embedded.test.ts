@@ -27,7 +27,14 @@ describe('graph', () => {
     expect(graph.states.map(({ x }) => x)).toEqual([0, 1, 2, 3, 4, 5]);
     expect(graph.initial).toEqual([0]);
     expect(graph.steps).toBe(5 + 4 + 1);
-    expect(graph.stepsOf(3, graph.actionIdOf('Up', [2]) ?? -1).map((step) => graph.targetOf(step))).toEqual([5]);
+    expect(
+      graph
+        .stepsOf(
+          3,
+          graph.actions.findIndex(({ label }) => label === 'Up(2)'),
+        )
+        .map((step) => graph.targetOf(step)),
+    ).toEqual([5]);
     expect(graph.enabled(5).map((action) => graph.actions[action]?.label)).toEqual(['Reset']);
   });
 

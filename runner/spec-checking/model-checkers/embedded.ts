@@ -5,7 +5,7 @@
 import { EmbeddedSession } from './embedded-session.js';
 import { type LabelledModel, labelledModel } from './labelled-model.js';
 import { ModelCheckError } from './model-check-error.js';
-import { type Bounds, type CheckOptions, type CheckResult, DEFAULT_BOUNDS, type ModelChecker, type TraceStep } from './model-checker.js';
+import { type Bounds, type CheckOptions, type CheckResult, DEFAULT_BOUNDS, type GraphExplorer, type TraceStep } from './model-checker.js';
 import { StateGraph } from './state-graph.js';
 import { admit } from './tla/admit.js';
 import { inSourceWords, NO_INVARIANT } from './tla/corrections.js';
@@ -38,7 +38,7 @@ const NO_CONSTANTS = '{}';
 /** Bound on the depth of the search. Finite models are far less deep. */
 const PATH_MAX = 100_000;
 
-export const embeddedChecker: ModelChecker = {
+export const embeddedChecker: GraphExplorer = {
   name: 'embedded',
   check: (model, options = {}) => inSession(model, options, (session, bounds) => check(session, model, bounds, options.traceless === true)),
   graph: (model, options = {}) =>
@@ -340,8 +340,8 @@ function graphOf({ model, actions }: LabelledModel, { dot }: EngineReport, initi
 function nodeState(label: string): TlaState {
   return Object.fromEntries(
     label
-      .replaceAll('\\"', '"')
-      .split('\\n')
+      .replaceAll(/\\(.)/g, (_, char: string) => (char === 'n' ? '\0' : char))
+      .split('\0')
       .map((pair) => {
         const at = pair.indexOf('=');
         return [pair.slice(0, at), parseValue(pair.slice(at + 1))];

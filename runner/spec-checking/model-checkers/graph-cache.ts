@@ -10,13 +10,13 @@ import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { cacheFolder } from '../../files/cache-folder.js';
 import { writeWhole } from '../../files/write-whole.js';
 import { decodeGraph, encodeGraph } from './graph-file.js';
-import type { CheckOptions, ModelChecker } from './model-checker.js';
+import type { CheckOptions, GraphExplorer } from './model-checker.js';
 import { packageRoot } from './package-root.js';
 import type { StateGraph } from './state-graph.js';
 import type { Model } from '../../../src/core/tla.js';
 
 /** Must change with the format of the file, and with what a graph has for the same model. */
-const FORMAT = 6;
+const FORMAT = 7;
 
 export interface CacheOptions extends CheckOptions {
   /** Folder for the graphs that are explored here; in the cache of the user when absent. */
@@ -24,7 +24,7 @@ export interface CacheOptions extends CheckOptions {
   /** Folder of the graphs that come with the package. It is never written. */
   readonly packaged?: string;
   /** Explores a graph that is not stored yet; the embedded engine when absent. Both engines number states and steps in the same way. */
-  readonly checker?: ModelChecker;
+  readonly checker?: GraphExplorer;
   /** Called when a graph was explored and cannot be kept on disk. */
   readonly onUnstored?: (folder: string, error: Error) => void;
 }
@@ -46,7 +46,7 @@ export async function hasGraph(model: Model, options: Pick<CacheOptions, 'folder
   return (await readGraph(model, options)) !== undefined;
 }
 
-/** Reads the graph, or explores and keeps it. Rejects when `ModelChecker.graph` does. */
+/** Reads the graph, or explores and keeps it. Rejects when `GraphExplorer.graph` does. */
 export async function cachedGraph(model: Model, options: CacheOptions = {}): Promise<StateGraph> {
   const stored = await readGraph(model, options);
   if (stored !== undefined) return stored;

@@ -13,6 +13,8 @@ export type ModelCheckErrorCode =
   /** This engine lacks the feature. */
   | 'unsupported'
   | 'engine-failed'
+  /** Its process was ended from outside. */
+  | 'killed'
   | 'jar-missing'
   | 'jar-invalid'
   | 'java-missing'

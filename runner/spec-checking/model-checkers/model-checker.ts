@@ -1,6 +1,6 @@
 /**
- * Contract of this folder: a model checker takes a TLA+ module with a configuration, and gives a verdict or the complete state graph. Both
- * engines give equal results, so that they can be compared.
+ * Contract of this folder: a model checker takes a TLA+ module with a configuration, and gives a verdict. Both engines give equal
+ * results, so that they can be compared. The embedded one also gives the complete state graph.
  */
 import type { StateGraph } from './state-graph.js';
 import type { TlaState, Model, ActionCall } from '../../../src/core/tla.js';
@@ -52,6 +52,9 @@ export interface ModelChecker {
   readonly name: EngineName;
   /** Checks invariants, deadlock and, in TLC, temporal properties. Rejects with `ModelCheckError`. */
   check(model: Model, options?: CheckOptions): Promise<CheckResult>;
+}
+
+export interface GraphExplorer extends ModelChecker {
   /**
    * All reachable states and labelled steps. `Next` must be a list of actions, see `labelledModel`. Rejects with `ModelCheckError`, also
    * when an invariant is violated, because the graph is incomplete then.

@@ -5,7 +5,7 @@ import { fullUnless } from '../../../src/fixtures/effort.js';
 import { embeddedChecker } from './embedded.js';
 import { cachedGraph, packagedGraphs } from './graph-cache.js';
 import { encodeGraph } from './graph-file.js';
-import type { ModelChecker } from './model-checker.js';
+import type { GraphExplorer } from './model-checker.js';
 import { readSpecs, type Spec, type SpecConfig } from './spec-catalogue.js';
 import { resultOfTlc } from '../../fixtures/recorded-tlc.js';
 
@@ -75,7 +75,7 @@ const REQUIRED: Readonly<Record<string, { readonly invariants: readonly string[]
   },
 };
 
-const noExploration: ModelChecker = {
+const noExploration: GraphExplorer = {
   name: 'embedded',
   check: () => Promise.reject(new Error('a graph is asked for, not a check')),
   graph: ({ module }) => Promise.reject(new Error(`specs/graphs/ has no graph of ${module}; run npm run generate -- graphs`)),
@@ -103,6 +103,16 @@ function switchesOf({ source }: Spec): Set<string> {
     [...names.matchAll(/"(\w+)"/g)].map(([, name = '']) => name),
   );
   return new Set([...single, ...several]);
+}
+
+/** The number of states on the longest shortest path from an initial state. */
+function depthOf(graph): number {
+  const depths = new Map<number, number>(graph.initial.map((state) => [state, 1]));
+  for (const [state, depth] of depths) {
+    for (let step = graph.firstStep(state); step < graph.endStep(state); step++)
+      if (!depths.has(graph.targetOf(step))) depths.set(graph.targetOf(step), depth + 1);
+  }
+  return [...depths.values()].at(-1);
 }
 
 test('every required module exists', () => {
@@ -155,7 +165,7 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
     const taken = new Set<string | undefined>();
     for (let step = 0; step < graph.steps; step++) taken.add(graph.actions[graph.actionOf(step)]?.name);
     expect(taken).toEqual(new Set(graph.actions.map(({ name }) => name)));
-    expect(await resultOfTlc(good.model, context)).toMatchObject({ verdict: 'holds', distinctStates: graph.size, depth: graph.depth });
+    expect(await resultOfTlc(good.model, context)).toMatchObject({ verdict: 'holds', distinctStates: graph.size, depth: depthOf(graph) });
   });
 
   test('has the packaged graph', exploring, async () => {

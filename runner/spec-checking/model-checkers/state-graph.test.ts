@@ -26,18 +26,13 @@ const raw: RawGraph = {
 
 describe('a small graph', () => {
   const graph = StateGraph.build(raw);
-  const at = (x: number): number => graph.stateId({ x }) ?? -1;
-  const up = (arg: string): number => graph.actionIdOf('Up', [arg]) ?? -1;
+  const at = (x: number): number => graph.states.findIndex((state) => state.x === x);
+  const up = (arg: string): number => graph.actions.findIndex(({ label }) => label === `Up(${arg})`);
 
   test('finds states, actions and steps', () => {
     expect(graph.states).toEqual([{ x: 0 }, { x: 1 }, { x: 2 }]);
     expect(graph.initial).toEqual([at(0)]);
-    expect(graph.stateId({ x: 3 })).toBeUndefined();
-    expect(graph.actionId('Up(b)')).toBe(up('b'));
-    expect(graph.actionId('Down')).toBeUndefined();
-    expect(graph.actionIdOf('Up')).toBeUndefined();
     expect(graph.steps).toBe(4);
-    expect(graph.depth).toBe(3);
   });
 
   test('knows the allowed actions of a state', () => {

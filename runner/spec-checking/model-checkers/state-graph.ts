@@ -45,12 +45,9 @@ export class StateGraph {
   readonly #offsets: Uint32Array;
   readonly #stepActions: Uint32Array;
   readonly #stepTargets: Uint32Array;
-  readonly #actionIds: ReadonlyMap<string, number>;
   /** A copy of it is several times cheaper than an object that gets its fields one by one. */
   readonly #blank: TlaState;
   #states: readonly TlaState[] | undefined;
-  #stateIds: ReadonlyMap<string, number> | undefined;
-  #depth: number | undefined;
 
   private constructor(stored: StoredGraph) {
     this.module = stored.module;
@@ -61,7 +58,6 @@ export class StateGraph {
     this.#offsets = stored.offsets;
     this.#stepActions = stored.stepActions;
     this.#stepTargets = stored.stepTargets;
-    this.#actionIds = new Map(stored.actions.map(({ label }, id) => [label, id]));
     this.#blank = Object.fromEntries(stored.variables.map((name) => [name, 0]));
   }
 
@@ -134,24 +130,6 @@ export class StateGraph {
     return this.#stepTargets.length;
   }
 
-  /** The state with these values; undefined when it is not reachable. The first call builds an index. */
-  stateId(state: TlaState): number | undefined {
-    this.#stateIds ??= new Map(this.states.map((one, id) => [stateText(one), id]));
-    return this.#stateIds.get(stateText(state));
-  }
-
-  /** The action with this label, such as `ClaimRead("n1")`. */
-  actionId(label: string): number | undefined {
-    return this.#actionIds.get(label);
-  }
-
-  /** The action with this name and these arguments. */
-  actionIdOf(name: string, args: readonly TlaValue[] = []): number | undefined {
-    const text = valueText(args);
-    const id = this.actions.findIndex((action) => action.name === name && valueText(action.args) === text);
-    return id < 0 ? undefined : id;
-  }
-
   /** The steps of a state have the numbers from `firstStep` to `endStep - 1`, sorted by action. */
   firstStep(state: number): number {
     return this.#offsets[state] ?? 0;
@@ -199,31 +177,6 @@ export class StateGraph {
       else high = middle;
     }
     return low;
-  }
-
-  /** Number of states on the longest shortest path from an initial state. TLC calls it the depth of the search. */
-  get depth(): number {
-    this.#depth ??= this.#search();
-    return this.#depth;
-  }
-
-  #search(): number {
-    const seen = new Uint8Array(this.size);
-    let depth = 0;
-    let level: number[] = [];
-    const visit = (state: number): void => {
-      if (seen[state] === 1) return;
-      seen[state] = 1;
-      level.push(state);
-    };
-    for (const state of this.initial) visit(state);
-    while (level.length > 0) {
-      const current = level;
-      level = [];
-      depth++;
-      for (const state of current) for (let step = this.firstStep(state); step < this.endStep(state); step++) visit(this.targetOf(step));
-    }
-    return depth;
   }
 }
 

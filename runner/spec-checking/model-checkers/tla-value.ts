@@ -52,6 +52,9 @@ interface Token {
   readonly text: string;
 }
 
+/** By the letter of their escape. */
+const CONTROLS: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', f: '\f' };
+
 const END: Token = { kind: 'end', text: 'end' };
 
 class Reader {
@@ -76,7 +79,8 @@ class Reader {
     this.#at = TOKEN.lastIndex;
     const [, number, string, name, mark] = match;
     if (number !== undefined) this.#token = { kind: 'number', text: number };
-    else if (string !== undefined) this.#token = { kind: 'string', text: string.replaceAll(/\\(.)/g, '$1') };
+    else if (string !== undefined)
+      this.#token = { kind: 'string', text: string.replaceAll(/\\(.)/g, (_, char: string) => CONTROLS[char] ?? char) };
     else if (name !== undefined) this.#token = { kind: 'name', text: name };
     else this.#token = { kind: 'mark', text: mark ?? '' };
     return taken;
@@ -177,7 +181,7 @@ const IDENTIFIER = /^[A-Za-z]\w*$/;
 /** The value as a TLA+ expression that needs no standard module. */
 export function formatValue(value: TlaValue): string {
   if (typeof value === 'number') return String(value);
-  if (typeof value === 'string') return `"${value.replaceAll(/["\\]/g, '\\$&')}"`;
+  if (typeof value === 'string') return `"${value.replaceAll(/["\\\n\t\r\f]/g, (char) => JSON.stringify(char).slice(1, -1))}"`;
   if (typeof value === 'boolean') return value ? 'TRUE' : 'FALSE';
   if (Array.isArray(value)) return `<<${value.map(formatValue).join(', ')}>>`;
   if (isSet(value)) return `{${value.$set.map(formatValue).join(', ')}}`;

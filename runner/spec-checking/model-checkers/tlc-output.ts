@@ -25,6 +25,9 @@ export const TLC_CODE = {
   parseFailed: 3002,
 } as const;
 
+/** One of these follows the first states. */
+export const INITIAL_STATES_CODES: readonly number[] = [2190, 2191, 2207, 2208];
+
 /** The message class of errors. */
 const ERROR_CLASS = 1;
 

@@ -8,6 +8,7 @@ import { tlcPlace as place } from '../../fixtures/installed-tlc.js';
 import { checksSmallModels, COUNTER, smallModel } from '../../fixtures/small-models.js';
 import { type ModelCheckErrorCode } from './model-check-error.js';
 import { DEFAULT_BOUNDS } from './model-checker.js';
+import { tlcGraph } from '../../fixtures/tlc-graph.js';
 import { findTlc, installedJar, tlcChecker, type TlcPlace, tlcVersion } from './tlc.js';
 import type { Model } from '../../../src/core/tla.js';
 
@@ -153,7 +154,7 @@ The second argument of %% is 0
 const TLC_TIMEOUT_MS = 60_000;
 
 describe.skipIf(place === undefined)('TLC', { timeout: TLC_TIMEOUT_MS }, () => {
-  const tlc = tlcChecker(place ?? { jar: '', java: '' });
+  const tlc = { ...tlcChecker(place), graph: (given, options) => tlcGraph(place, given, options) };
 
   checksSmallModels(tlc);
 

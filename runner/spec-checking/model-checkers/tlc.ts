@@ -3,24 +3,21 @@
  * `tla2tools.jar`, which are not part of this project.
  */
 import { spawn } from 'node:child_process';
-import { createReadStream } from 'node:fs';
 import { mkdtemp, open, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { constants, tmpdir } from 'node:os';
 import { delimiter, join, resolve as absolute } from 'node:path';
-import { createInterface } from 'node:readline';
 import { cacheFolder } from '../../files/cache-folder.js';
-import { labelSteps, notAList, refuseIncomplete } from './embedded.js';
+import { labelSteps } from './embedded.js';
 import { type LabelledModel, withModelValues } from './labelled-model.js';
 import { ModelCheckError } from './model-check-error.js';
 import { type CheckOptions, type CheckResult, DEFAULT_BOUNDS, type ModelChecker, type TraceStep } from './model-checker.js';
-import { StateGraph } from './state-graph.js';
 import { fallbacksOf, type LibraryEntry } from './tla-library.js';
 import { admit } from './tla/admit.js';
 import { TlaSyntaxError } from './tla/tokens.js';
 import { TlaValueError } from './tla-value.js';
 import { bareConfig, parseConfig } from './tla-config.js';
 import { loopOf, messageOf, oneLine, parseFailure, parseOutput, parseState, TLC_CODE, type TlcOutput, traceOf } from './tlc-output.js';
-import type { TlaState, ActionCall, Model } from '../../../src/core/tla.js';
+import type { ActionCall, Model } from '../../../src/core/tla.js';
 
 /** The path at which `spec install-tlc` installs the jar. */
 export function installedJar(environment: NodeJS.ProcessEnv = process.env): string {
@@ -90,23 +87,16 @@ async function holdsTlc(path: string, size: number): Promise<boolean> {
   }
 }
 
-const SMALLEST: Model = {
-  module: 'Smallest',
-  source: '---- MODULE Smallest ----\nVARIABLE x\nInit == x = TRUE\nNext == UNCHANGED x\n====\n',
-  configName: 'Smallest.cfg',
-  config: 'INIT Init\nNEXT Next\n',
-};
-
-/** Runs TLC and reads its version, such as `2.15`. Rejects with the reason when it does not start. */
+/** Starts TLC with a flag at which it ends at once, and reads its version, such as `2.15`. Rejects with the reason when it does not start. */
 export async function tlcVersion(place: TlcPlace, options: CheckOptions = {}): Promise<string> {
-  const output = await inFolder((folder) => run(place, folder, SMALLEST, options, []));
+  const output = await tlcOutput(place, { module: 'None', source: '', configName: 'None.cfg', config: '' }, options, ['-workers', '0']);
   const version = messageOf(output, TLC_CODE.version)?.text ?? '';
   return /Version (\S+)/.exec(version)?.[1] ?? oneLine(version);
 }
 
 /** Runs TLC once, for a caller that reads its output. Rejects with ModelCheckError if it does not start, or reaches a bound. */
-export const tlcOutput = (place: TlcPlace, model: Model, options: CheckOptions): Promise<TlcOutput> =>
-  inFolder((folder) => run(place, folder, model, options, []));
+export const tlcOutput = (place: TlcPlace, model: Model, options: CheckOptions, flags: readonly string[] = []): Promise<TlcOutput> =>
+  inFolder((folder) => run(place, folder, model, options, flags));
 
 /** TLC at this place. */
 export function tlcChecker(place: TlcPlace): ModelChecker {
@@ -115,12 +105,6 @@ export function tlcChecker(place: TlcPlace): ModelChecker {
     check: async (model, options = {}) => {
       const labelled = options.traceless === true ? undefined : await namedSteps(model, options);
       return inFolder((folder) => check(place, folder, model, labelled, options));
-    },
-    graph: async (model, options = {}) => {
-      refuseIncomplete(model);
-      const labelled = await labelSteps(model, options);
-      if (labelled === undefined) throw notAList(model);
-      return inFolder((folder) => graph(place, folder, labelled, options));
     },
   };
 }
@@ -143,7 +127,7 @@ async function namedSteps(model: Model, options: CheckOptions): Promise<Labelled
   }
 }
 
-async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
+export async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), 'kelpie-dst-tlc-'));
   try {
     return await work(folder);
@@ -198,67 +182,11 @@ function actionOf(label: string, labelled: LabelledModel | undefined): ActionCal
   return labelled === undefined ? { name, args: [], label } : (labelled.actions.get(name) ?? null);
 }
 
-function figures(output: TlcOutput): { readonly distinctStates: number; readonly depth: number } {
+export function figures(output: TlcOutput): { readonly distinctStates: number; readonly depth: number } {
   const distinct = /([\d,]+) distinct states found/.exec(messageOf(output, TLC_CODE.stats)?.text ?? '')?.[1] ?? '0';
   const depth = /is (\d+)\./.exec(messageOf(output, TLC_CODE.searchDepth)?.text ?? '')?.[1] ?? '0';
   return { distinctStates: Number(distinct.replaceAll(',', '')), depth: Number(depth) };
 }
-
-async function graph(place: TlcPlace, folder: string, labelled: LabelledModel, options: CheckOptions): Promise<StateGraph> {
-  const { model, actions } = withModelValues(labelled);
-  const output = await run(place, folder, model, options, ['-dump', 'dot,actionlabels', join(folder, 'graph')]);
-  if (messageOf(output, TLC_CODE.success) === undefined) {
-    const broken = messageOf(output, TLC_CODE.invariantViolated) ?? messageOf(output, TLC_CODE.deadlock);
-    if (broken === undefined) throw errorOf(output, model);
-    throw new ModelCheckError('violated', `${model.configName}: ${oneLine(broken.text)} The state graph of ${model.module} is incomplete.`);
-  }
-  const { distinctStates } = figures(output);
-  const { states: statesMax } = options.bounds ?? DEFAULT_BOUNDS;
-  if (distinctStates > statesMax) {
-    throw new ModelCheckError(
-      'states-bound',
-      `${model.module} with ${model.configName} has ${distinctStates} states, more than the bound of ${statesMax} for a state graph; use a smaller model`,
-    );
-  }
-  const calls = [...actions.values()];
-  const actionIds = new Map([...actions.keys()].map((name, id) => [name, id]));
-  const numbers = new Map<string, number>();
-  const states: TlaState[] = [];
-  const initial: number[] = [];
-  const steps: (readonly [number, number, number])[] = [];
-  const waiting: (readonly [string, number, string])[] = [];
-  for await (const line of createInterface({ input: createReadStream(join(folder, 'graph.dot')) })) {
-    const edge = EDGE.exec(line);
-    if (edge !== null) {
-      const [, source = '', target = '', label = ''] = edge;
-      const action = actionIds.get(/^\w+/.exec(label)?.[0] ?? '');
-      if (action === undefined)
-        throw new ModelCheckError('engine-failed', `TLC gave a step of ${model.module} the unknown name '${label}'`);
-      // A step may come before its target state.
-      waiting.push([source, action, target]);
-      continue;
-    }
-    const [, id = '', label, rest = ''] = NODE.exec(line) ?? [];
-    if (label === undefined || numbers.has(id)) continue;
-    numbers.set(id, states.length);
-    if (rest.includes('filled')) initial.push(states.length);
-    states.push(parseState(label.replaceAll(/\\(.)/g, (_, char: string) => (char === 'n' ? '\n' : char))));
-  }
-  const numberOf = (id: string): number => {
-    const number = numbers.get(id);
-    if (number === undefined)
-      throw new ModelCheckError(
-        'engine-failed',
-        `the state graph that TLC gave for ${model.module} has a step with the unknown state ${id}`,
-      );
-    return number;
-  };
-  for (const [source, action, target] of waiting) steps.push([numberOf(source), action, numberOf(target)]);
-  return StateGraph.build({ module: model.module, states, initial, actions: calls, steps });
-}
-
-const NODE = /^(-?\d+) \[label="((?:[^"\\]|\\.)*)"(.*)\]/;
-const EDGE = /^(-?\d+) -> (-?\d+) \[label="((?:[^"\\]|\\.)*)"/;
 
 const OUTPUT_BYTES_MAX = 50_000_000;
 
@@ -342,23 +270,25 @@ async function runOnce(
   }, bounds.seconds * 1_000);
   const abort = (): void => void child.kill('SIGKILL');
   signal?.addEventListener('abort', abort);
-  try {
-    await new Promise<void>((resolve, reject) => {
-      child.on('error', (error: NodeJS.ErrnoException) => reject(startError(place, error)));
-      child.on('close', () => resolve());
-    });
-  } finally {
+  const killer = await new Promise<string | undefined>((resolve, reject) => {
+    child.on('error', (error: NodeJS.ErrnoException) => reject(startError(place, error)));
+    // Java and shells turn a signal into an exit code above 128. TLC's own codes are below that, or from 150 on.
+    child.on('close', (code, name) =>
+      resolve(name ?? (['SIGKILL', 'SIGTERM', 'SIGABRT'] as const).find((one) => code === 128 + constants.signals[one])),
+    );
+  }).finally(() => {
     clearTimeout(bound);
     signal?.removeEventListener('abort', abort);
-  }
+  });
   signal?.throwIfAborted();
   if (timedOut)
     throw new ModelCheckError(
       'time-bound',
       `TLC did not finish ${model.configName} within ${bounds.seconds} s; allow more time with --timeout`,
     );
-  if (tooMuch)
-    throw new ModelCheckError('engine-failed', `TLC printed more than ${OUTPUT_BYTES_MAX} bytes for ${model.configName} and was ended`);
+  if (tooMuch) throw new ModelCheckError('killed', `TLC printed more than ${OUTPUT_BYTES_MAX} bytes for ${model.configName} and was ended`);
+  if (killer !== undefined)
+    throw new ModelCheckError('killed', `TLC was killed by the signal ${killer}, perhaps for lack of memory; run it again`);
   return { output, errors };
 }
 

@@ -7,8 +7,8 @@ import { embeddedChecker } from '../model-checkers/embedded.js';
 import type { EngineChoice } from '../model-checkers/check-all.js';
 import { cachedGraph } from '../model-checkers/graph-cache.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
-import { type Bounds, type CheckOptions, DEFAULT_BOUNDS, type ModelChecker } from '../model-checkers/model-checker.js';
-import { findTlc, tlcChecker, type TlcWish } from '../model-checkers/tlc.js';
+import type { CheckOptions, ModelChecker } from '../model-checkers/model-checker.js';
+import { findTlc, tlcChecker } from '../model-checkers/tlc.js';
 import { type Followed, follow } from './follow.js';
 import { StateFormulas } from './state-formula.js';
 import { TRACE_INCOMPLETE, type TracedInstance, type TraceModule, traceModule } from './trace-module.js';
@@ -16,8 +16,6 @@ import type { ModuleInstances, RecordedInstance, Rejection, TraceRow, TraceVerdi
 import type { Model } from '../../../src/core/tla.js';
 
 export interface CheckTraceOptions {
-  readonly tlc?: TlcWish;
-  readonly bounds?: Bounds;
   readonly signal?: AbortSignal;
   /** Called for each row, in order. */
   readonly onRow?: (row: TraceRow) => void;
@@ -36,15 +34,15 @@ export async function checkTrace(
 ): Promise<TraceVerdict> {
   const checkers: ModelChecker[] = [];
   if (engine !== 'tlc') checkers.push(embeddedChecker);
-  if (engine !== 'embedded') checkers.push(tlcChecker(await findTlc(options.tlc)));
-  const { bounds = DEFAULT_BOUNDS, signal, onRow, onModule } = options;
-  const checking = { bounds, traceless: true, ...(signal === undefined ? {} : { signal }) };
+  if (engine !== 'embedded') checkers.push(tlcChecker(await findTlc()));
+  const { signal, onRow, onModule } = options;
+  const checking = { traceless: true, ...(signal === undefined ? {} : { signal }) };
   const rows: TraceRow[] = [];
   const rejections: Rejection[] = [];
   const disagreements: string[] = [];
   for (const one of modules) {
     const { spec } = one;
-    const graph = await cachedGraph(spec.good.model, { bounds, ...(signal === undefined ? {} : { signal }) });
+    const graph = await cachedGraph(spec.good.model, signal === undefined ? {} : { signal });
     const traced = traceModulesOf(one, new Tracker(graph, one.mapping), one.mapping.invariants ?? spec.good.parsed.invariants);
     rejections.push(...traced.rejections);
     for (const module of traced.modules) {
@@ -124,16 +122,9 @@ async function verdictOf(checker: ModelChecker, module: TracedModule, options: C
 /** The known execution guesses what no event shows. So a violation counts only if no other execution of that instance avoids it. */
 async function checked(checker: ModelChecker, module: TracedModule, options: CheckOptions): Promise<Omit<Found, 'seconds'>> {
   const { model, group } = module;
-  // To report a violation of `TraceIncomplete`, TLC would compute every state again and print it.
-  const config = checker.name === 'tlc' ? model.depthConfig : undefined;
-  const { invariant, depth, distinctStates } = await checker.check({ ...model, config: config ?? model.config }, options);
+  const { invariant, depth, distinctStates } = await checker.check(model, options);
   if (invariant === TRACE_INCOMPLETE) return { verdict: 'matched', distinctStates };
-  if (invariant === undefined) {
-    if (config === undefined) return { verdict: 'rejected', distinctStates };
-    if (depth === model.places.length) return { verdict: 'matched', distinctStates };
-    // A rejection must not rest on how a release of TLC counts the depth.
-    return checked(checker, { ...module, model: { ...model, depthConfig: undefined } }, options);
-  }
+  if (invariant === undefined) return { verdict: 'rejected', distinctStates };
   const place = model.places[depth - 1];
   const instance = group[place?.instance ?? -1]?.instance;
   const seen = instance?.seen[place?.observation ?? -1];

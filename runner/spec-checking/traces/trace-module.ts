@@ -48,8 +48,6 @@ export interface TraceModuleOptions {
 /** A trace module. `places` has for each state of a known execution the observation that it belongs to. */
 export interface TraceModule extends Model {
   readonly places: readonly { readonly instance: number; readonly observation: number }[];
-  /** For a known execution: the configuration without `TraceIncomplete`. The trace is matched if the search gets as deep as `places` is long. */
-  readonly depthConfig: string | undefined;
 }
 
 /** The name for a definition of the trace module, with underscores if the spec uses it already. */
@@ -98,7 +96,7 @@ export function traceModule(instances: readonly TracedInstance[], options: Trace
     const numbers: number[] = places.length === 0 ? [] : [0];
     places.push({ instance: index, observation: 0 });
     for (const [position, { observation }] of instance.seen.entries()) {
-      const before = execution?.[position] ?? [];
+      const before = execution?.[position]?.hidden ?? [];
       places.push(...Array.from({ length: before.length + 1 }, () => ({ instance: index, observation: position })));
       for (const action of before) {
         const { label = '' } = graph.actions[action] ?? {};
@@ -165,7 +163,6 @@ export function traceModule(instances: readonly TracedInstance[], options: Trace
     source: joined.source,
     configName: `${configName.slice(0, -'.cfg'.length)}Trace${suffix}.cfg`,
     config: `\\* expects: ${TRACE_INCOMPLETE}\n${configText(good, [...(isSearched ? [] : invariants), TRACE_INCOMPLETE], own)}`,
-    depthConfig: isSearched ? undefined : configText(good, invariants, own),
     places,
   };
 }

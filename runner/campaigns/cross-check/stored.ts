@@ -1,17 +1,9 @@
 /** The cross-check in the `report.json` of a storm, from which `report` reads it back. */
 import { z } from 'zod';
-import { CROSS_CHECK_RESULTS, type StormCrossCheck } from '../../../reports/cross-check.js';
+import { type StormCrossCheck } from '../../../reports/cross-check.js';
+import { SPEC_CROSS_CHECK_SCHEMA } from '../storm/seed-result.js';
 import { SEED_SCHEMA } from '../../cases/stored-fields.js';
 import { FollowedTally } from './followed-tally.js';
-
-const SPEC = z.object({
-  module: z.string(),
-  result: z.enum(CROSS_CHECK_RESULTS),
-  steps: z.int().min(0),
-  reason: z.string().optional(),
-  event: z.int().optional(),
-  hasValues: z.literal(true).optional(),
-});
 
 export const CROSS_CHECK_SCHEMA = z.object({
   version: z.string(),
@@ -23,12 +15,16 @@ export const CROSS_CHECK_SCHEMA = z.object({
       events: z.int().min(0),
       traceHash: z.string(),
       reproduce: z.string(),
-      specs: z.array(SPEC),
+      specs: z.array(SPEC_CROSS_CHECK_SCHEMA),
     }),
   ),
   unchecked: z.array(z.string()),
   followed: z
-    .object({ runs: z.int().min(0), specs: z.array(z.object({ module: z.string(), runs: z.int().min(0), actions: z.int().min(0) })) })
+    .object({
+      runs: z.int().min(0),
+      specs: z.array(z.object({ module: z.string(), runs: z.int().min(0), actions: z.int().min(0) })),
+      left: z.record(z.string(), z.int().min(0)).optional(),
+    })
     .optional(),
 });
 
