@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, renameSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { buildFetch } from './build-fetch.js';
@@ -23,7 +23,14 @@ const [config = 'tsconfig.build.json'] = process.argv.slice(2);
 const fresh = join(root, `dist.${process.pid}`);
 const old = join(root, `dist.${process.pid}.old`);
 
+/** `npx` runs `prepare` and hides its output. The command then rebuilds by itself, and says so. */
+const isLeftToCommand = () =>
+  process.env.npm_command === 'exec' &&
+  process.env.npm_lifecycle_event === 'prepare' &&
+  existsSync(join(root, 'dist', 'build-sources.json'));
+
 async function build() {
+  if (isLeftToCommand()) return 0;
   const sources = readSources(root);
   if (isCurrent(join(root, 'dist'), sources, config)) return 0;
   // `npm run types` checks the types, which would be most of the build's time.

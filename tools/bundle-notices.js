@@ -1,5 +1,5 @@
 /** A bundle that contains other people's packages begins with their licences. They are taken from its inputs, so none can be forgotten. */
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { build } from 'esbuild';
 
@@ -26,7 +26,9 @@ function noticeOf(directory, files) {
 /** @param {import('esbuild').BuildOptions & { absWorkingDir: string }} options */
 export async function bundleWithNotices(options) {
   const { outputFiles, metafile } = await build({ ...options, write: false, metafile: true });
-  const whole = (path) => resolve(options.absWorkingDir, path);
+  // esbuild follows links, such as a linked `node_modules`, before it makes paths relative.
+  const base = realpathSync(options.absWorkingDir);
+  const whole = (path) => resolve(base, path);
   for (const [path, { inputs }] of Object.entries(metafile.outputs)) {
     const packages = new Map();
     for (const [file, { bytesInOutput }] of Object.entries(inputs)) {
