@@ -6,6 +6,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { subjectOf } from '../meanings.js';
 import { plainWords, shownText, withError } from '../plain-events.js';
 import { type CutOff, cutOffNotes, unfinishedWords } from './cut-off.js';
+import { isOfOneProcess } from './one-process.js';
 import { continuesOutput, type Output, outputOf } from './output.js';
 
 export type Kind =
@@ -104,6 +105,8 @@ function kindOf(event: TraceEvent): Kind | undefined {
 
 export class Happenings {
   readonly all: Happening[] = [];
+  /** File calls, timers and aborts, if the run `isOfOneProcess`. `all` then has the same file calls. */
+  readonly steps: Happening[] = [];
   readonly trace: readonly TraceEvent[];
   /** The `request` events that have neither a response nor an error, by their client and number. */
   readonly unanswered = new Map<string, TraceEvent>();
@@ -115,14 +118,19 @@ export class Happenings {
   constructor(trace: readonly TraceEvent[]) {
     this.trace = trace;
     this.#cutOff = cutOffNotes(trace);
+    const hasSteps = isOfOneProcess(trace);
     for (const event of trace) {
       const closings = (event.observed?.closings ?? []).slice(0, CLOSINGS_PER_EVENT_MAX);
-      const notes = (event.observed?.notes ?? []).slice(0, NOTES_PER_EVENT_MAX - closings.length - 1);
+      const room = NOTES_PER_EVENT_MAX - closings.length - 1;
+      const notes = hasSteps ? (event.observed?.steps ?? []).slice(-room) : (event.observed?.notes ?? []).slice(0, room);
       // A key expires before the command that finds that out.
       const isEarlier = ({ kind, at }: Note): boolean => kind === 'expiry' && at <= event.at;
       for (const note of notes.filter(isEarlier)) this.#addNote(event, note, -1);
       this.#addEvent(event);
-      for (const [nth, note] of notes.entries()) if (!isEarlier(note)) this.#addNote(event, note, nth + 1);
+      for (const [nth, note] of notes.entries()) {
+        const one = isEarlier(note) ? undefined : this.#addNote(event, note, nth + 1);
+        if (hasSteps && one !== undefined) this.steps.push(one);
+      }
       for (const [nth, closing] of closings.entries()) this.#addClosing(event, closing, notes.length + nth + 1);
     }
   }
@@ -166,11 +174,11 @@ export class Happenings {
     return happening;
   }
 
-  #addNote(event: TraceEvent, note: Note, nth: number): void {
+  #addNote(event: TraceEvent, note: Note, nth: number): Happening {
     const { at, node, words, source, reads = [], writes = [] } = note;
     const index = event.index + nth / NOTES_PER_EVENT_MAX;
     const cutOff = this.#cutOff.get(note);
-    this.#add(event, 'access', {
+    const happening = this.#make(event, 'access', {
       index,
       at,
       host: node,
@@ -181,6 +189,8 @@ export class Happenings {
       reads,
       writes: cutOff?.hasEffect === false ? [] : writes,
     });
+    if (note.kind !== 'turn') this.all.push(happening);
+    return happening;
   }
 
   #addClosing(event: TraceEvent, { at, node, peer, error, source }: Closing, nth: number): void {

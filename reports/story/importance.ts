@@ -1,8 +1,8 @@
 /** How much one event explains by itself, from 0 to 100. A project gives the importance of its own events. */
 import type { TraceEvent, WorldEvent } from '../../src/core/trace.js';
 
-/** `telling` events belong in a story, and `filling` ones only where there are few others. */
-export const IMPORTANCE = { fatal: 90, undescribed: 55, unusual: 52, telling: 40, filling: 20, firstStart: 6 } as const;
+/** `telling` events belong in a story, a `detail` only just before the failure, and `filling` ones only where there are few others. */
+export const IMPORTANCE = { fatal: 90, undescribed: 55, unusual: 52, telling: 40, detail: 25, filling: 20, firstStart: 6 } as const;
 
 const OF_THE_WORLD: Readonly<Record<string, number>> = {
   kill: 90,

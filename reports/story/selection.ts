@@ -21,12 +21,14 @@ import {
   wordsOf,
 } from './happenings.js';
 import { barsOf, type InFlight, inFlightAt, partsOf, type Transaction } from './in-flight.js';
+import { latestSteps } from './one-process.js';
 import { type Operation, operationsOf, workOf } from './operations.js';
 import { actorOf, type Race, racesOn } from './races.js';
 import { isStall, type Loops, loopsOf, lostSubscriptions } from './stall.js';
 import { Subjects } from './subjects.js';
 import { Trail } from './trail.js';
 import { weighTrail } from './trail-weights.js';
+import { type Unfinished, unfinishedWork } from './unfinished.js';
 import { LINES, WEIGHT, Weights } from './weights.js';
 
 const [STRIKES_MAX, DATA_MAX, PARTS_MAX, LATEST_MAX, CAUSES_MAX] = [4, 3, 6, 3, 400];
@@ -66,6 +68,7 @@ export const isOfTraffic = ({ case: run, violations: [violation] }: Run, trace: 
 
 export class Selection {
   readonly happenings: Happenings;
+  readonly hasSubjects: boolean;
   readonly bars: readonly Transaction[];
   readonly failure: Happening | undefined;
   readonly hits: readonly Hit[];
@@ -80,6 +83,8 @@ export class Selection {
   readonly trail: Trail | undefined;
   /** The operations of a workload that contradict each other. */
   readonly witnesses: readonly Operation[];
+  /** Only of a run with subjects that did not converge. */
+  readonly unfinished: readonly Unfinished[];
   readonly weights = new Weights();
   readonly #all: readonly Happening[];
 
@@ -90,6 +95,7 @@ export class Selection {
     const shown = trace[violation?.event ?? -1];
     const crash = run.verdict === 'crash' ? happenings.all.findLast(({ kind }) => kind === 'crash') : undefined;
     this.happenings = happenings;
+    this.hasSubjects = hasSubjects;
     this.bars = barsOf(happenings);
     this.failure = shown === undefined ? crash : happenings.of(shown);
     this.#all = happenings.all.filter(({ index }) => index <= (this.failure?.index ?? Infinity));
@@ -114,7 +120,8 @@ export class Selection {
     this.#weighCrashes(isGuessing);
     this.#weigh(this.#changesOfVersion(trace).slice(-STRIKES_MAX), WEIGHT.crash);
     for (const operation of this.witnesses) this.#weighOperation(operation);
-    if (hasSubjects) new Subjects(run, trace).weigh(this.weights, happenings);
+    this.unfinished = hasSubjects && violation === undefined && run.pending.length > 0 ? unfinishedWork(run, trace) : [];
+    if (hasSubjects) new Subjects(run, trace, this.unfinished).weigh(this.weights, happenings);
     else this.#weigh(this.#working().slice(-RELATED_MAX), WEIGHT.related);
     if (this.trail !== undefined) weighTrail(this.trail, this.weights, this.#all, run.faults);
     if (!isGuessing) return;
@@ -125,6 +132,8 @@ export class Selection {
     this.#weighRaces();
     this.#weighData();
     this.#weighTrouble();
+    const steps = happenings.steps.filter(({ index }) => index <= (this.failure?.index ?? Infinity));
+    this.#weigh(latestSteps(steps), this.loops === undefined ? WEIGHT.error - 1 : WEIGHT.context);
     if (this.mainRaces.length === 0) this.#weigh(this.#working().slice(-LINES.min), WEIGHT.recent);
   }
 

@@ -7,8 +7,10 @@ import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { hasTrait, linksOf, subjectOf } from '../meanings.js';
 import { plainWords } from '../plain-events.js';
+import { latestTrouble } from './errors.js';
 import { fieldOf, type Happenings, wordsOf } from './happenings.js';
 import { IMPORTANCE, importanceOf, isAtStep, isPacket } from './importance.js';
+import type { Unfinished } from './unfinished.js';
 import { WEIGHT, type Weights } from './weights.js';
 import { writesOf } from './writes.js';
 
@@ -17,6 +19,8 @@ const CORE_MAX = 12;
 const CANDIDATES_MAX = 200;
 const STEPS_BACK_MAX = 60;
 const LATEST_MAX = 3;
+/** Of the steps that lead straight to the failure, and of the kinds of trouble on a host. */
+const [LAST_STEPS_MAX, TROUBLES_MAX] = [5, 6];
 /** What an event loses by its relation to the failure. A cause loses one for each step, up to `cause`. */
 const DISTANCE = { link: 4, host: 6, cause: 12, subject: 12, earlier: 24 } as const;
 const ACTS_ON_HOST: ReadonlySet<string> = new Set(['kill', 'crash', 'boot', 'pause', 'resume', 'stop', 'clock']);
@@ -34,6 +38,14 @@ const familyOf = ({ body: { type } }: TraceEvent): string | undefined => /^[^.]+
 const withoutRepetitions = (events: readonly TraceEvent[]): readonly TraceEvent[] =>
   [...new Map(events.map((event) => [`${event.node} ${plainWords(event)}`, event])).values()].sort((a, b) => a.index - b.index);
 
+/** A client may send one call several times at once. */
+function withoutCopies(events: readonly TraceEvent[], shown: readonly TraceEvent[]): readonly TraceEvent[] {
+  const keyOf = (event: TraceEvent): string =>
+    `${event.node} ${linksOf(event).join()} ${linksOf(event).length === 0 ? event.at : ''} ${plainWords(event)}`;
+  const keys = new Set(shown.map(keyOf));
+  return events.filter((event) => !keys.has(keyOf(event)) && keys.add(keyOf(event)));
+}
+
 /** An operation and the call below it say the same. Operations say more only where the scenario has sentences of its own for them. */
 function echoesIn(events: readonly TraceEvent[]): ReadonlySet<TraceEvent> {
   const isOperation = (event: TraceEvent): boolean => hasTrait(event, 'begins-operation', 'ends-operation');
@@ -49,15 +61,17 @@ export class Subjects {
   readonly #scores = new Map<TraceEvent, number>();
   /** Shown whatever their score is, the most important first. */
   readonly #context: TraceEvent[] = [];
+  /** Likely to be the step that went wrong, whatever their importance is: the last steps before the failure, and the latest errors. */
+  readonly #suspects: TraceEvent[] = [];
   /** The event that showed the failure, and its witnesses. None if work is unfinished. */
   #heads: readonly TraceEvent[] = [];
   #subjects: ReadonlySet<string> = new Set();
 
-  constructor(run: Run, trace: readonly TraceEvent[]) {
+  constructor(run: Run, trace: readonly TraceEvent[], unfinished: readonly Unfinished[]) {
     const [violation] = run.violations;
     this.#run = run;
     this.#trace = trace;
-    if (violation === undefined && run.pending.length > 0) this.#followUnfinished();
+    if (violation === undefined && run.pending.length > 0) this.#followUnfinished(unfinished);
     if (this.#scores.size > 0) return;
     const end = trace.findLast(({ body }) => body.type === 'crash') ?? trace.findLast((event) => !isPacket(event));
     const last = violation === undefined ? end : trace[violation.event];
@@ -72,13 +86,18 @@ export class Subjects {
       );
     const scoreOf = (event: TraceEvent): number => this.#scores.get(event) ?? 0;
     const best = [...this.#scores.keys()].sort((a, b) => scoreOf(b) - scoreOf(a) || b.index - a.index).slice(0, CANDIDATES_MAX);
-    const echoes = echoesIn([...best, ...this.#context]);
+    const echoes = echoesIn([...best, ...this.#context, ...this.#suspects]);
     const distinct = new Set(withoutRepetitions([...best.toReversed(), ...this.#heads]));
     const candidates = best.filter((event) => distinct.has(event) && !echoes.has(event) && !this.#heads.includes(event));
     const core = candidates.filter((event) => scoreOf(event) >= IMPORTANCE.telling).slice(0, Math.max(0, CORE_MAX - this.#heads.length));
     weigh(this.#heads, WEIGHT.failure);
+    weigh(
+      this.#suspects.filter((event) => !echoes.has(event)),
+      WEIGHT.inFlight,
+    );
     weigh(core, WEIGHT.observation);
-    for (const [nth, event] of this.#context.entries()) if (!echoes.has(event)) weigh([event], WEIGHT.error - nth / this.#context.length);
+    const context = withoutCopies(this.#context, [...this.#heads, ...this.#suspects, ...core]);
+    for (const [nth, event] of context.entries()) if (!echoes.has(event)) weigh([event], WEIGHT.error - nth / context.length);
     for (const event of best) weigh([event], WEIGHT.related + scoreOf(event) / 100);
     for (const event of candidates) if (scoreOf(event) >= IMPORTANCE.filling) weigh([event], WEIGHT.recent + scoreOf(event) / 10);
   }
@@ -109,12 +128,11 @@ export class Subjects {
   }
 
   /** The latest events of the subjects and hosts that it names, or else that the last operation without a response names. */
-  #followUnfinished(): void {
+  #followUnfinished(unfinished: readonly Unfinished[]): void {
     const trace = this.#trace.filter((event) => !isPacket(event));
     const nameOf = (event: TraceEvent): string => subjectOf(event) ?? event.meaning?.operation ?? '';
     const named = wordsOf(this.#run.pending[0] ?? '');
-    const ended = new Set(trace.filter((event) => hasTrait(event, 'ends-operation')).map(({ meaning }) => meaning?.operation));
-    const open = trace.findLast((event) => hasTrait(event, 'begins-operation') && !ended.has(event.meaning?.operation));
+    const open = unfinished[0]?.operation;
     const isInTrace = trace.some((event) => named.has(event.node) || named.has(nameOf(event)));
     const names = isInTrace ? named : wordsOf(JSON.stringify(open?.body) ?? '');
     const onHosts = trace.filter(({ node }) => names.has(node));
@@ -124,6 +142,16 @@ export class Subjects {
     const own = [...ofSubjects, ...(ofHosts.length > strikes.length ? ofHosts : onHosts)].sort((a, b) => a.index - b.index);
     this.#score(own.slice(-CANDIDATES_MAX), (importance) => importance / 4);
     this.#score([...strikes.slice(-LATEST_MAX), ...own.slice(-CORE_MAX)], (importance) => importance + IMPORTANCE.telling);
+    const subjects = [
+      ...unfinished.slice(0, 1).flatMap(({ subject }) => subject ?? []),
+      ...ofSubjects.flatMap((event) => subjectOf(event) ?? []),
+    ];
+    this.#subjects = new Set(subjects);
+    // Work that fails each time was spoilt before its first failure.
+    const working = trace.filter(({ index }) => index < (unfinished[0]?.failures[0]?.index ?? Infinity));
+    const last = working.filter((event) => this.#isOwn(event) && isTelling(event));
+    this.#suspects.push(...this.#trouble(working, names), ...withoutRepetitions(last).slice(-LAST_STEPS_MAX));
+    this.#context.push(...writesOf(this.#trace, this.#subjects).flat());
     // After such an error a host does not work. It comes with what the world last did to that host.
     const errors = trace.filter((event) => event.details?.['error'] !== undefined && importanceOf(event) >= IMPORTANCE.fatal);
     for (const error of [...new Map(errors.map((event) => [event.node, event])).values()].slice(-2)) {
@@ -165,6 +193,38 @@ export class Subjects {
     else this.#scoreWithoutSubjects(before, last, hosts);
     this.#scoreWorld(before, since, hosts);
     this.#context.push(...this.#surroundings(before, last), ...this.#work(before, last, since));
+    this.#suspects.push(...this.#lastSteps(before, last, causes[0] ?? []), ...this.#trouble(before, hosts));
+  }
+
+  /** What the subject last did on the host of the failure, or for a client on the host that served it. */
+  #lastSteps(before: readonly TraceEvent[], last: TraceEvent, causes: readonly TraceEvent[]): readonly TraceEvent[] {
+    const isServed = (event: TraceEvent): boolean =>
+      this.#isOwn(event) && !hasTrait(event, 'begins-operation', 'ends-operation', 'part-of-call');
+    const end = [last, ...causes].find(isServed);
+    const own = before.filter((event) => event.node === end?.node && event.index <= end.index && this.#isOwn(event));
+    return withoutRepetitions(
+      own
+        .filter((event) => causes.includes(event) || importanceOf(event) >= IMPORTANCE.detail)
+        .filter(({ body }) => body.type !== 'database')
+        .slice(-CANDIDATES_MAX),
+    ).slice(-LAST_STEPS_MAX);
+  }
+
+  /** Of the subjects since their last write but one, each with the start of its work. Without subjects, that of the hosts. */
+  #trouble(before: readonly TraceEvent[], hosts: ReadonlySet<NodeId>): readonly TraceEvent[] {
+    if (this.#subjects.size === 0) {
+      const latest = latestTrouble(before.filter(({ node }) => hosts.has(node)));
+      return latest.filter((event) => latest.find(({ body }) => body.type === event.body.type) === event).slice(0, TROUBLES_MAX);
+    }
+    const own = before.filter((event) => this.#isOwn(event));
+    const since = own.filter((event) => hasTrait(event, 'changes-subject')).at(-2)?.index ?? -1;
+    return latestTrouble(own.filter(({ index }) => index > since))
+      .slice(0, LATEST_MAX)
+      .flatMap((trouble) => {
+        const isStart = (event: TraceEvent): boolean =>
+          event.index < trouble.index && hasTrait(event, 'begins-work') && linksOf(event).some((link) => linksOf(trouble).includes(link));
+        return [trouble, own.findLast(isStart) ?? []].flat();
+      });
   }
 
   /** What else happened to the subjects, and who owned them just before. */
@@ -247,6 +307,7 @@ export class Subjects {
 /** Where no witness is known: the same step on the same subject by another process, or what the host did before of the same family. */
 function otherParty(before: readonly TraceEvent[], last: TraceEvent): readonly TraceEvent[] {
   const subject = subjectOf(last);
+  if (subject === undefined && hasTrait(last, 'reads-back')) return [];
   const party = before.findLast((event) => {
     const isSameType = event.body.type === last.body.type;
     if (subject === undefined)

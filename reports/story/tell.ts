@@ -3,10 +3,12 @@ import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { counted } from '../text.js';
 import { dataOf, distinct, doerOf, type Happening, Happenings, hostIn, isTrouble, patternOf, hasStatus5xx, shapeOf } from './happenings.js';
+import { EventNotes } from './event-notes.js';
 import { inFlightNotes } from './in-flight.js';
 import { Selection } from './selection.js';
 import { waitingOf } from './stall.js';
 import type { Parting, Story, StoryLine } from './story.js';
+import { unfinishedLines } from './unfinished.js';
 
 const PARTING_LINES_MAX = 4;
 
@@ -70,6 +72,10 @@ function linesOf(selection: Selection, run: Run): readonly StoryLine[] {
   const races = selection.mainRaces.filter(({ read, other, write }) => [read, other, write].every((one) => shown.includes(one)));
   const repeats = (one: Happening): number =>
     happenings.all.filter((other) => other.kind === one.kind && shapeOf(other) === shapeOf(one)).length;
+  const eventNotes = new EventNotes(
+    happenings.trace,
+    shown.map(({ words }) => words),
+  );
   return shown.map((one): StoryLine => {
     const hit = hits.find(({ line }) => line === one);
     const race = races.find(({ write }) => write === one);
@@ -81,6 +87,7 @@ function linesOf(selection: Selection, run: Run): readonly StoryLine[] {
       ...(selection.needless.includes(one) ? ['the run also fails without this'] : []),
       ...(one === failure ? (trail?.notes() ?? []) : []),
       ...(mayRepeat(one) && repeats(one) > 1 ? [`this happens ${counted(repeats(one), 'time')} in the run`] : []),
+      ...(selection.hasSubjects && one.kind === 'other' ? eventNotes.of(one.event, one === failure || witnesses.has(one.index)) : []),
     ];
     const isRace = races.some(({ read, other, write }) => [read, other, write].includes(one));
     return {
@@ -166,7 +173,10 @@ export function tell(run: Run, trace: readonly TraceEvent[], { needed, passing, 
     bars: bars
       .filter(({ statements }) => statements.some(({ index }) => shown.has(index)))
       .map(({ kind, host, from, to, title }) => ({ kind, host, from, to, title })),
-    waiting: loops === undefined ? (run.waiting ?? []) : waitingOf(happenings, bars, loops, run),
+    waiting:
+      loops === undefined
+        ? [...(run.waiting ?? []), ...selection.unfinished.flatMap(unfinishedLines)]
+        : waitingOf(happenings, bars, loops, run),
     ...(parting === undefined ? {} : { parting }),
   };
   return { story, related: selection.weights.related() };

@@ -75,7 +75,7 @@ test('a known bug diverges from the spec, and the report follows its subject in 
   const { status, stdout } = run('doors', '--bug', 'closes-twice');
   expect(status).toBe(1);
   expect(stdout).toContain('spec-divergence');
-  expect(stdout.match(/\w+s the \w+ door/g)).toEqual(['opens the front door', 'closes the front door']);
+  expect(stdout.match(/\w+s the \w+ door/g)).toEqual(['opens the front door', 'closes the front door', 'closes the front door']);
 });
 
 test('bugs measures the known bugs of the project', { tags: 'full' }, () => {

@@ -10,13 +10,13 @@ import type { CountedCaveat } from '../runs/caveat-counts.js';
 import { upgradeSentence, versionsSentence } from '../../reports/versions-text.js';
 import { verdictText } from '../../reports/headline.js';
 
-function caseText({ faults, network, timeOfDayMicros = 0, clockReadMicros = 0 }: Case): string {
+function caseText({ faults, network, timeOfDayMicros = 0, clockReadMicros = 0 }: Case, hasMessages: boolean): string {
   const parts = [faults.length === 0 ? 'no faults' : faults.map((fault) => `${fault.id} ${describeFault(fault)}`).join('; ')];
   return [
     ...parts,
     ...(timeOfDayMicros > 0 ? [`a start at ${timeOfDay(timeOfDayMicros)}`] : []),
     ...(clockReadMicros > 0 ? [`${duration(clockReadMicros)} for each read of a clock`] : []),
-    ...(isPlainNetwork(network) ? ['every message takes 1 ms'] : []),
+    ...(hasMessages && isPlainNetwork(network) ? ['every message takes 1 ms'] : []),
   ].join(', ');
 }
 
@@ -46,7 +46,15 @@ export function failureMessage(name: string, failure: SeedFailure, again: string
     ...(upgrade === undefined ? [] : [`  upgrade    ${upgrade}`]),
     ...events,
     ...(explanation?.outOfBudget === undefined ? [] : ['', explanation.outOfBudget]),
-    ...(shrunk === undefined ? [] : ['', `Smallest case: ${caseText(shrunk.case)}`]),
+    ...(shrunk === undefined
+      ? []
+      : [
+          '',
+          `Smallest case: ${caseText(
+            shrunk.case,
+            trace.some(({ body }) => body.type === 'send'),
+          )}`,
+        ]),
     ...(run.caveats ?? []).flatMap(({ text }) => ['', `Caveat: ${text}`]),
     '',
     `Version: ${originText(currentOrigin())}`,

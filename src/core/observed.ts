@@ -7,12 +7,12 @@ export interface Access {
   readonly writes?: readonly string[];
 }
 
-/** Something that is no event of the trace: an operation on a file, or the expiry of a key. */
+/** Something that is no event of the trace: an operation on a file, the expiry of a key, a timer or an abort. */
 export interface Note extends Access {
   readonly at: Micros;
   readonly node: NodeId;
-  /** `unsynced` changes a file or a name, and `sync` makes the changes of the same data durable. */
-  readonly kind: 'read' | 'unsynced' | 'sync' | 'expiry';
+  /** `unsynced` changes a file or a name, and `sync` makes the changes of the same data durable. A `turn` touches no data. */
+  readonly kind: 'read' | 'unsynced' | 'sync' | 'expiry' | 'turn';
   /** On a file, such as `read` or `rename`. */
   readonly operation?: string;
   readonly path?: string;
@@ -78,6 +78,8 @@ export interface Observed extends Access {
   readonly carrier?: 'tcp' | 'udp';
   /** What happened after this event and before the next one. */
   readonly notes?: readonly Note[];
+  /** The file calls, timers and aborts of the same stretch, each when it took effect. `notes` has file calls when they begin. */
+  readonly steps?: readonly Note[];
   /** Connections that were closed after this event and before the next one. */
   readonly closings?: readonly Closing[];
   /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */

@@ -459,3 +459,30 @@ test('requests over HTTP/2 have their statuses, even if one write has several re
   expect(story).toContain('handles GET /a from client -> 404');
   expect(new Happenings(trace).all.filter(({ kind, response }) => kind === 'request' && response !== undefined)).toHaveLength(2);
 });
+
+test('a bug within one process shows its timers, aborts and file calls, in the order in which they took effect', async () => {
+  const program = `const { open, stat, unlink } = require('node:fs/promises');
+    const controller = new AbortController();
+    setTimeout(() => controller.abort(new Error('too slow')), 100);
+    controller.signal.addEventListener('abort', async () => {
+      await (await open('job.lock', 'wx')).close();
+      await stat('job.lock');
+      await unlink('job.lock');
+      await unlink('job.lock');
+    });`;
+  const worker = programs({ 'worker.cjs': program })('worker.cjs');
+  const { story } = await report(async (sim) => {
+    sim.host('worker', worker);
+    await sim.sleep(1_000);
+  });
+  const steps = [
+    'runs a timer that was set 100 ms ago',
+    'aborts a signal: too slow',
+    'opens \\S*job.lock for writing',
+    'reads the status of',
+    'removes \\S*job.lock ',
+    'removes \\S*job.lock: ENOENT',
+  ];
+  expect(story).toMatch(new RegExp(steps.join('.*\\n.*')));
+  expect(Object.hasOwn(AbortSignal.prototype, 'dispatchEvent')).toBe(false);
+});

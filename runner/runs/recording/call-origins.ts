@@ -132,6 +132,11 @@ export class CallOrigins {
     return this.#context.parser !== undefined;
   }
 
+  /** Without a look at the stack. */
+  get origin(): Origin | undefined {
+    return this.#context.origin;
+  }
+
   /** As of the latest look at the stack, such as `here`. */
   get inPackage(): PackageFrames {
     return this.#context.inPackage;

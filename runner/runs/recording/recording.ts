@@ -21,23 +21,13 @@ import { HttpWire } from './http-wire.js';
 import { observe } from './observe.js';
 import { OwnMessages } from './own-messages.js';
 import { lineOfFrame, type PackageCall, tellingLines } from './package-lines.js';
+import { FILE_NOTES, namesOfFile, ProcessSteps } from './process-steps.js';
 import { type Stated, statingLines } from './query-helpers.js';
 import { RedisCommand } from './redis-command.js';
 
 /** The world does these to a process, whatever code of it ran last. */
 const WITHOUT_ORIGIN: ReadonlySet<string> = new Set(['boot', 'exit', 'stop', 'pause', 'resume', 'clock', 'connection', 'handle']);
 const ENDS: ReadonlySet<string> = new Set(['kill', 'crash', 'exit']);
-const FILE_NOTES: Readonly<Record<string, Note['kind']>> = {
-  read: 'read',
-  write: 'unsynced',
-  truncate: 'unsynced',
-  rename: 'unsynced',
-  remove: 'unsynced',
-  sync: 'sync',
-  'sync-directory': 'sync',
-};
-/** These change a directory, so a sync of their file does not make them durable. */
-const OF_NAMES: ReadonlySet<string> = new Set(['rename', 'remove', 'sync-directory']);
 /** A library for locks or caches, which the user's code calls, sends from about this many lines. */
 const LINES_OF_LIBRARY_CALL_MAX = 2;
 const NOTES_MAX = 50_000;
@@ -48,6 +38,7 @@ export class Recording implements CallTracker {
   onPlaced: ((event: TraceEvent, origin: Origin) => void) | undefined;
   /** Called before each event of the kernel, with its number. */
   onTurn: ((turn: number) => void) | undefined;
+  readonly #steps = new ProcessSteps(this.origins);
   readonly #http = new HttpWire();
   readonly #messages: OwnMessages;
   readonly #down = new Set<NodeId>();
@@ -68,10 +59,12 @@ export class Recording implements CallTracker {
 
   begin(): void {
     this.origins.begin();
+    this.#steps.begin();
   }
 
   end(): void {
     this.origins.end();
+    this.#steps.end();
     this.#http.describe();
     this.#messages.describe();
     this.#skipQueryHelpers();
@@ -81,11 +74,13 @@ export class Recording implements CallTracker {
 
   scheduled(event: object): void {
     this.origins.scheduled(event);
+    this.#steps.scheduled(event);
   }
 
   runs(event: { readonly at: Micros }): void {
     this.#command = undefined;
     this.origins.runs(event);
+    this.#steps.runs(event);
     this.onTurn?.(this.origins.turn);
   }
 
@@ -129,12 +124,13 @@ export class Recording implements CallTracker {
     if (origin === undefined || path.includes('node_modules/')) return;
     const source = origin.line ?? this.#lineInPackage(origin);
     if (source === undefined) return;
-    const names = [
-      ...(operation === 'sync-directory' ? [] : [`file ${node}:${path}`]),
-      ...(OF_NAMES.has(operation) ? [`names ${node}`] : []),
-    ];
+    const names = namesOfFile(node, operation, path);
     const access = kind === 'read' ? { reads: names } : { writes: names };
     this.#note({ at: this.origins.now, node, kind, operation, path, words, source, within: origin.request, ...access });
+  }
+
+  usedFile(node: NodeId, operation: string, path: string, outcome: string, mode?: string): void {
+    this.#steps.usedFile(node, operation, path, outcome, mode);
   }
 
   usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void {
@@ -152,6 +148,7 @@ export class Recording implements CallTracker {
   record(event: TraceEvent): void {
     const { node, body } = event;
     [this.#last, this.#notes] = [event, []];
+    this.#steps.after(event);
     if (node === '' || body.type === 'deliver') return;
     if (body.type === 'send') return this.#recordSend(event);
     if (body.type === 'kill' || body.type === 'pause')
@@ -261,8 +258,10 @@ function recordPlainly(event: TraceEvent): void {
 export function recordingOf(
   scenario: Described & Pick<Scenario, 'environment' | 'describeMessage'>,
   { events }: Pick<Catalogue, 'events'> = {},
+  omitsLines = false,
 ): Required<Pick<SimulateOptions, 'recorder'>> & Tracking & { readonly calls?: Recording } {
   const calls = scenario.environment === undefined ? undefined : new Recording(scenario.describeMessage);
+  if (calls === undefined && omitsLines) return { recorder: describerOf(scenario, events) };
   const record = calls === undefined ? recordPlainly : (event: TraceEvent): void => calls.record(event);
   return { recorder: toEach([describerOf(scenario, events), record]), ...(calls && { calls }) };
 }

@@ -89,10 +89,10 @@ const TRAITS: readonly (readonly [types: RegExp, trait: EventTrait])[] = [
   [/^(?:failover\.actor|migrate\.move)$/, 'moves-subject'],
   [/^commit\.done$/, 'changes-subject'],
   [/^(?:invoke\.start|deactivate\.start|reminder\.(?:find|fire))$/, 'begins-work'],
-  [/^(?:commit|call)\.start$/, 'part-of-write'],
+  [/^(?:commit\.start|call\.start|reminder\.write)$/, 'part-of-write'],
   [/^(?:forward\.fail|request\.(?:duplicate|refuse)|commit\.(?:unknown|conflict|fenced)|rollback)$/, 'retries'],
   [/^(?:node|member|failover|primary)\./, 'about-host'],
-  [/^audit\./, 'reads-back'],
+  [/^(?:audit\.|node\.sizes$)/, 'reads-back'],
   [/^(?:kv\.read|kv\.list|request\.duplicate|client\.attempt|lease\.renew)$/, 'routine'],
   [/^lease\./, 'depends-on-clocks'],
 ];

@@ -204,7 +204,8 @@ export class Session implements Disk {
   }
 
   /** Has the effect of an operation, or fails, as the verdict demands. Adds the outcome to the trace. */
-  #carryOut<T>({ operation, path, refusal }: Request, verdict: DiskVerdict | undefined, effect: Effect<T>): T {
+  #carryOut<T>({ operation, path, mode, refusal }: Request, verdict: DiskVerdict | undefined, effect: Effect<T>): T {
+    const { calls } = this.device.host;
     let outcome = 'ok';
     let value: T;
     try {
@@ -215,9 +216,11 @@ export class Session implements Disk {
       });
     } catch (error) {
       const failed = error instanceof PortError || error instanceof PathError;
+      if (failed) calls?.usedFile?.(this.owner.node, operation, path, error.code, mode);
       if (failed) this.#emit(operation, path, outcome === 'ok' ? error.code : outcome);
       throw error;
     }
+    calls?.usedFile?.(this.owner.node, operation, path, 'ok', mode);
     if (outcome !== 'ok' || TRACED.has(operation)) this.#emit(operation, path, outcome);
     return value;
   }
