@@ -85,7 +85,13 @@ const projectsOf = (mode: string) => [
 function configurationsOf(mode: string): TestProjectConfiguration[] {
   const { tier, ...selection } = MODES[mode] ?? {};
   const otherTiers = tier ? [...RELEASE_TESTS, ...FILES.filter(({ source }) => !mayHaveTests(source, tier)).map(({ path }) => path)] : [];
-  const env = { ...CERTIFICATES, KELPIE_DST_FULL: mode === 'full' ? '1' : '', KELPIE_DST_TIER: mode in MODES ? mode : '' };
+  // Lines of progress depend on the speed of the machine.
+  const env = {
+    ...CERTIFICATES,
+    KELPIE_DST_PROGRESS: '0',
+    KELPIE_DST_FULL: mode === 'full' ? '1' : '',
+    KELPIE_DST_TIER: mode in MODES ? mode : '',
+  };
   const projects = projectsOf(mode);
   return projects.map((project, nth) => {
     const taken = projects.slice(0, nth).flatMap(({ include }) => include);

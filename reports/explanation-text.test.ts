@@ -6,17 +6,28 @@ import { faultsSentence, turningSentence } from './explanation-text.js';
 const impact = (id: string, effect: FaultImpact['effect']): FaultImpact => ({ id, effect, verdict: 'pass', invariant: null });
 const explanation: Explanation = { headline: '', events: [0, 1], related: [] };
 
+const needing = (labels: readonly string[], confirmed: readonly string[]) => ({
+  neededFaults: { labels, names: labels, others: 1, isSmallest: true, confirmed, confirmedNames: confirmed },
+});
+
 test.each([
-  [[], undefined, 'no fault had an effect before it'],
-  [[impact('a/x', 'events'), impact('a/y', 'none')], true, 'none of the 2 faults is needed'],
-  [[impact('a/x', 'none')], true, 'it does not need a/x'],
-  [[impact('a/x', 'verdict')], false, 'it needs a/x'],
-  [[impact('a/x', 'verdict'), impact('a/y', 'verdict'), impact('a/z', 'none')], false, 'it needs a/x and a/y, but not the other one'],
-  [[impact('a/x', 'events'), impact('a/y', 'events')], false, 'it needs some fault, but none of the 2 in particular'],
-])('says which faults are needed', (faultEffects, failsWithoutFaults, sentence) => {
-  expect(faultsSentence({ ...explanation, faultEffects, ...(failsWithoutFaults === undefined ? {} : { failsWithoutFaults }) })).toBe(
-    sentence,
-  );
+  [{ faultEffects: [] }, 'no fault had an effect before it'],
+  [needing([], []), 'it needs no fault'],
+  [needing(['a', 'b'], ['a', 'b']), 'it needs a and b, but not the other one'],
+  [needing(['a'], []), 'it depends on timing: this run fails with a, but other schedules have not shown a need for it'],
+  [
+    needing([...'abcdefghi'], []),
+    'it depends on timing: this run fails with a, b, c and 6 more, but other schedules have not shown a need for them',
+  ],
+  [
+    needing(['a', 'b'], ['b']),
+    'it needs b. The rest depends on timing: this run fails with a and b, but other schedules have not shown a need for more',
+  ],
+  [{ neededAbsences: ['late-join'] as const }, 'it depends on timing, or needs a node that joins late, but no injected fault'],
+  // One pass without a fault proves nothing.
+  [{ faultEffects: [impact('a/x', 'verdict')], failsWithoutFaults: false }, undefined],
+])('says which faults are needed, %#', (findings, sentence) => {
+  expect(faultsSentence({ ...explanation, ...findings })).toBe(sentence);
 });
 
 test('says when the failure was decided, and nothing where that is not known', () => {

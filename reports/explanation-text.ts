@@ -1,32 +1,39 @@
 /** What an explanation says about faults and time, in one sentence each. */
 import { ABSENCES } from '../src/core/absence-kinds.js';
 import { roughly, type TraceEvent } from '../src/core/trace.js';
-import type { Explanation, LikelihoodPoint } from './explanation.js';
+import type { Explanation, LikelihoodPoint, NeededFaults } from './explanation.js';
 import { plainWords } from './plain-events.js';
 
 /** Share of failing continuations from which a failure counts as decided. */
 const DECIDED = 0.95;
 
+/** Of faults that may only shift the timing. */
+const NAMED_MAX = 3;
+
 const listed = (names: readonly string[]): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
 
+const someOf = (names: readonly string[]): string =>
+  listed(names.length <= NAMED_MAX + 1 ? names : [...names.slice(0, NAMED_MAX), `${names.length - NAMED_MAX} more`]);
+
 /** Which faults the failure needs. Undefined when that was not tried. */
-export function faultsSentence({ faultEffects, failsWithoutFaults, neededFaults, neededAbsences }: Explanation): string | undefined {
-  if (neededAbsences !== undefined) return `it needs ${listed(neededAbsences.map((kind) => ABSENCES[kind].words))}, but no injected fault`;
-  if (neededFaults !== undefined && neededFaults.names.length > 0) {
-    const { names, others, isSmallest } = neededFaults;
-    const rest = others === 0 ? '' : `, but not the other ${others === 1 ? 'one' : others}`;
-    return `it needs ${isSmallest ? '' : 'at most '}${listed(names)}${rest}`;
+export function faultsSentence(explanation: Explanation): string | undefined {
+  const { faultEffects, failsWithoutFaults, neededFaults, neededAbsences, areAbsencesConfirmed } = explanation;
+  if (neededAbsences !== undefined) {
+    const absences = listed(neededAbsences.map((kind) => ABSENCES[kind].words));
+    return `it ${areAbsencesConfirmed === true ? '' : 'depends on timing, or '}needs ${absences}, but no injected fault`;
   }
-  if (faultEffects === undefined && failsWithoutFaults === true) return 'it needs no fault';
-  if (faultEffects === undefined) return undefined;
-  const count = faultEffects.length;
-  if (count === 0) return 'no fault had an effect before it';
-  if (failsWithoutFaults === true) return count === 1 ? `it does not need ${faultEffects[0]?.id}` : `none of the ${count} faults is needed`;
-  const needed = faultEffects.filter(({ effect }) => effect === 'verdict').map(({ id }) => id);
-  const others = count - needed.length;
-  if (needed.length > 0) return `it needs ${listed(needed)}${others === 0 ? '' : `, but not the other ${others === 1 ? 'one' : others}`}`;
-  return `it needs some fault, but none of the ${count} in particular`;
+  if (neededFaults !== undefined && neededFaults.names.length > 0) return neededSentence(neededFaults);
+  if (faultEffects?.length === 0) return 'no fault had an effect before it';
+  return neededFaults !== undefined || failsWithoutFaults === true ? 'it needs no fault' : undefined;
+}
+
+function neededSentence({ labels, names, others, confirmed, confirmedNames }: NeededFaults): string {
+  const rest = others === 0 ? '' : `, but not the other ${others === 1 ? 'one' : others}`;
+  if (confirmed.length === labels.length) return `it needs ${listed(names)}${rest}`;
+  const timing = `depends on timing: this run fails with ${someOf(names)}, but other schedules have not shown`;
+  if (confirmed.length > 0) return `it needs ${listed(confirmedNames)}. The rest ${timing} a need for more`;
+  return `it ${timing} a need for ${labels.length === 1 ? 'it' : 'them'}`;
 }
 
 const percentOf = ({ failing, runs }: LikelihoodPoint): string => `${Math.round((100 * failing) / runs)} %`;

@@ -37,6 +37,8 @@ export interface Explanation {
   readonly failsWithoutFaults?: boolean;
   /** For a failure that needs no fault: what it needs of the options `lateJoins` and `restarts` of its workload. Absent if nothing. */
   readonly neededAbsences?: readonly ('late-join' | 'planned-restart')[];
+  /** Whether other schedules need them too. */
+  readonly areAbsencesConfirmed?: boolean;
   /** For hosts with two versions: the result of the same case, with the same restarts, on each version alone. */
   readonly versionsAlone?: Readonly<Partial<Record<'previous' | 'current', 'passes' | 'fails alike' | 'fails differently'>>>;
   readonly likelihood?: Likelihood;
@@ -44,7 +46,7 @@ export interface Explanation {
   readonly story?: Story;
   /** A set of faults with which it still fails; absent when none was looked for. */
   readonly neededFaults?: NeededFaults;
-  /** What was left undone because the budget of reruns ran out. */
+  /** What was left undone because the budget of reruns ran out, or the user interrupted them. */
   readonly outOfBudget?: string;
 }
 
@@ -64,6 +66,10 @@ export interface NeededFaults {
   readonly names: readonly string[];
   /** How many other faults began before the failure. */
   readonly others: number;
-  /** Whether it was seen to need each of them. */
+  /** Whether this run was seen to lose its failure without each of them. */
   readonly isSmallest: boolean;
+  /** The labels of those that other schedules need too. The others may only shift the timing. */
+  readonly confirmed: readonly string[];
+  /** Their names. */
+  readonly confirmedNames: readonly string[];
 }

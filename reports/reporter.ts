@@ -61,6 +61,8 @@ export interface RunReporter {
   readonly id: string;
   /** Printed before the run, so that the user can repeat a run that crashes this tool. */
   opening?(run: Case): string;
+  /** The beginning of the report of a failure, which needs no further run. */
+  head?(run: Run): string;
   /** Printed after the run. */
   report(input: RunReportInput): string;
 }

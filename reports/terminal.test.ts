@@ -196,7 +196,7 @@ describe('the report', () => {
         'Violated: an actor is active on at most one node.',
         '  expected   bank:a active on n1 alone',
         '  seen       bank:a active on n1 and n2',
-        '  faults     it does not need network/loss',
+        '  faults     it needs no fault',
         '',
         'What led there:',
         '      3.0 ms  n1  takes bank:a with token 1',

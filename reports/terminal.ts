@@ -57,6 +57,7 @@ export function terminal({ colour, verbose = false, origin }: TerminalOptions): 
   return {
     id: 'terminal',
     opening: (run) => joined(openingLines(run, paint, origin).slice(0, verbose ? undefined : 1)),
+    head: (run) => joined(headLines(run, paint)),
     report: (input) => joined(input.run.verdict === 'pass' ? passLines(input, paint, verbose) : failureLines(input, paint, verbose)),
   };
 }
@@ -78,7 +79,7 @@ export function fileReport(input: RunReportInput, shrinking: string, origin?: Or
     ...statistics(input, paint),
     ...(hasFailed ? detailLines(run, trace, explanation, specState) : []),
   ];
-  return `${joined([...summary, ...closingLines(input, paint)]).trimStart()}${shrinking}${joined(details)}`;
+  return `${joined([...summary, ...closingLines(input, paint, true)]).trimStart()}${shrinking}${joined(details)}`;
 }
 
 const joined = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
@@ -129,7 +130,7 @@ function passLines(input: RunReportInput, paint: ChalkInstance, verbose: boolean
     ...versionLines(input.run, labels(paint)),
     ...(verbose ? statistics(input, paint) : briefStatistics(input, labels(paint))),
     ...(input.overview === undefined ? [] : overviewLines(input.overview, paint, verbose)),
-    ...closingLines(input, paint),
+    ...closingLines(input, paint, verbose),
   ];
 }
 
@@ -140,14 +141,14 @@ function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: bool
     ...(verbose
       ? [...statistics(input, paint), ...detailLines(run, trace, explanation, specState)]
       : [...checkedLines(input, labels(paint)), '  --verbose also prints the case, the statistics and more events']),
-    ...closingLines(input, paint),
+    ...closingLines(input, paint, verbose),
   ];
 }
 
-const closingLines = (input: RunReportInput, paint: ChalkInstance): string[] => [
+const closingLines = (input: RunReportInput, paint: ChalkInstance, verbose: boolean): string[] => [
   ...tlcLines(input, paint),
   ...faultEffectLines(input),
-  ...endLines(input),
+  ...endLines(input, verbose),
 ];
 
 function versionLines(run: Run, label: Label, explanation?: Explanation): string[] {
@@ -155,21 +156,23 @@ function versionLines(run: Run, label: Label, explanation?: Explanation): string
   return Object.entries(sentences).flatMap(([name, text]) => (text === undefined ? [] : many(label, name, folded(text, WRAP_WIDTH))));
 }
 
+function headLines(run: Run, paint: ChalkInstance): string[] {
+  const [summary = '', ...details] = plainFailure(run);
+  return ['', paint.red.bold(summary), ...details];
+}
+
 /** First the failure in one sentence, then the few events that explain it. */
 function summaryLines(input: RunReportInput & { readonly explanation: Explanation }, paint: ChalkInstance, verbose: boolean): string[] {
   const { run, trace, explanation } = input;
   const label = labels(paint);
-  const [summary = '', ...details] = plainFailure(run);
   const faults = faultsSentence(explanation);
   const turning = turningSentence(explanation, trace);
   const log = plainLog(run, trace, { explanation, verbose });
   const others = [...new Set(run.violations.map(({ invariant }) => invariant))].slice(1);
   return [
-    '',
-    paint.red.bold(summary),
-    ...details,
+    ...headLines(run, paint),
     ...(turning === undefined ? [] : many(label, 'when', folded(turning, WRAP_WIDTH))),
-    ...(faults === undefined ? [] : [label('faults', faults)]),
+    ...(faults === undefined ? [] : many(label, 'faults', folded(faults, WRAP_WIDTH))),
     ...versionLines(run, label, explanation),
     ...many(label, 'also', folded(others.join(', '), WRAP_WIDTH).filter(Boolean)),
     ...many(label, 'waiting', (explanation.story === undefined ? (run.waiting ?? []) : []).map(printable)),
@@ -244,8 +247,9 @@ function statistics(input: RunReportInput, paint: ChalkInstance): string[] {
 }
 
 /** How to go on: the file with all events, a smaller case, and this one again. */
-function endLines({ run, traceFile, shrink, reproduce, explanation }: RunReportInput): string[] {
-  const lines = explanation?.story?.lines ?? [];
+function endLines({ run, traceFile, shrink, reproduce, explanation, tlc }: RunReportInput, verbose: boolean): string[] {
+  // A debugger cannot be used with --tlc, and the world has no code to pause in.
+  const lines = tlc === undefined ? (explanation?.story?.lines ?? []).filter(({ host }) => host !== '') : [];
   const stop =
     lines.findLast(({ mark }) => mark === 'race') ??
     lines.find(({ mark }) => mark === 'witness') ??
@@ -258,7 +262,7 @@ function endLines({ run, traceFile, shrink, reproduce, explanation }: RunReportI
       ? []
       : [
           '',
-          `To pause a debugger there, add --debug --at ${Math.round(stop.index)} to the next command. --verbose numbers the other events.`,
+          `To pause a debugger there, add --debug --at ${Math.round(stop.index)} to the next command.${verbose ? '' : ' --verbose numbers the other events.'}`,
         ]),
     '',
     'Run it again:',

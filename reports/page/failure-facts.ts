@@ -148,7 +148,7 @@ const hostsOf = ({ params }: FaultDraw): readonly NodeId[] =>
 function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): readonly FaultFacts[] {
   const chaosMicros = trace.find(({ body }) => body.type === 'phase' && 'phase' in body && body.phase === 'chaos')?.at ?? 0;
   const fired = new Map(run.faults.map((fault) => [fault.id, fault.fired]));
-  const effects = new Map((explanation.faultEffects ?? []).map((impact) => [impact.id, impact.effect]));
+  const { labels, confirmed = [] } = explanation.neededFaults ?? {};
   const beginOf = ({ before, label, params }: FaultDraw): Micros =>
     before === undefined
       ? chaosMicros + params.startMicros
@@ -157,9 +157,8 @@ function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): read
     .filter((fault) => beginOf(fault) <= endMicros)
     .map((fault): FaultFacts => {
       const times = fired.get(fault.id) ?? 0;
-      const effect = effects.get(fault.id);
-      const byKind = effect === undefined ? undefined : effect === 'verdict';
-      const needed = times === 0 ? false : (explanation.neededFaults?.labels.includes(fault.label) ?? byKind);
+      const isKept = times > 0 && labels?.includes(fault.label);
+      const needed = isKept === true ? confirmed.includes(fault.label) || undefined : isKept;
       const fromMicros = beginOf(fault);
       return {
         label: fault.label,
@@ -168,7 +167,7 @@ function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): read
         toMicros: fromMicros + fault.params.durationMicros,
         parameters: describeFault(fault),
         ...(needed === undefined ? {} : { needed }),
-        effect: effectText(times, needed),
+        effect: isKept === true && needed === undefined ? 'may only shift the timing' : effectText(times, needed),
       };
     });
 }
@@ -176,7 +175,7 @@ function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): read
 function effectText(times: number, needed: boolean | undefined): string {
   if (times === 0) return 'never struck';
   if (needed === undefined) return `struck ${counted(times, 'time')}`;
-  return needed ? 'needed: the run ends otherwise without it' : 'not needed for this failure';
+  return needed ? 'needed, in other schedules too' : 'not needed for this failure';
 }
 
 function settingsOf({ case: run }: Run): readonly Setting[] {

@@ -136,3 +136,7 @@ export const PAST_FLAG = {
     );
   },
 } as const;
+
+/** Whether a report has the parts that are slow to make: the state of a spec, and the lines of Kelpie's own code. */
+export const showsDetails = (args: { readonly verbose: boolean; readonly json: boolean; readonly html?: string | undefined }): boolean =>
+  args.verbose || args.json || args.html !== undefined;

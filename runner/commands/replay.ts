@@ -3,10 +3,11 @@ import { EXIT } from '../../src/core/run.js';
 import { optimiseLate } from '../../src/servers/postgres/engine/compiler-flags.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { Command } from './command.js';
+import { EarlyReport } from './early-report.js';
 import { interruptible } from '../signals/interrupt.js';
 import { REPLAY_FLAGS, REPLAY_HELP, type ReplayArguments } from './replay/flags.js';
-import { recordSavedFailure } from './replay/recording.js';
-import { printReport, writePage } from './replay/report.js';
+import { type Recording, recordSavedFailure } from './replay/recording.js';
+import { printInterrupted, printReport, writePage } from './replay/report.js';
 import { requestOf } from './replay/request.js';
 import { checkAndExplain, type Explained, judge, runAgain } from './replay/reruns.js';
 import { exitCodeOf } from './tlc-flags.js';
@@ -24,22 +25,28 @@ export const replayCommand: Command<ReplayArguments> = {
       })
       .options(REPLAY_FLAGS),
   handler: async (args) => {
-    process.exitCode = await interruptible((signal) => replay(args, signal));
+    const early = new EarlyReport(args.json || args.debug);
+    process.exitCode = await interruptible((signal) => replay(args, signal, early)).finally(() => early.end());
   },
 };
 
-async function replay(args: ReplayArguments, signal: AbortSignal): Promise<number> {
+async function replay(args: ReplayArguments, signal: AbortSignal, early: EarlyReport): Promise<number> {
   optimiseLate();
-  const request = await requestOf(args, signal);
-  await exploreFirst(signal, request.before.project.catalogue);
-  const recording = await recordSavedFailure(request);
+  const request = await requestOf(args, signal, early);
+  let recording: Recording | undefined;
   try {
+    await exploreFirst(signal, request.before.project.catalogue);
+    recording = await recordSavedFailure(request);
     const again = await runAgain(request, recording);
     const judged = await judge(again, request);
     const explained = await checkAndExplain(judged, request, recording);
     await writePage(explained, request);
     await printReport(explained, request);
-    return exitCodeBeside(explained.replayed.logged, exitCodeOfReplay(explained));
+    return signal.aborted ? EXIT.interrupted : exitCodeBeside(explained.replayed.logged, exitCodeOfReplay(explained));
+  } catch (error) {
+    const known = recording?.outcome ?? request.before.first;
+    if (signal.aborted && !args.json && known !== undefined && known.run.verdict !== 'pass') printInterrupted(known, request);
+    throw error;
   } finally {
     await recording?.explainer?.end();
   }

@@ -1,11 +1,12 @@
 /** `run`: one seed, one case, one verdict. */
+import { EXIT } from '../../src/core/run.js';
 import type { Command } from './command.js';
 import { interruptible } from '../signals/interrupt.js';
 import { runOnce } from './run/first-run.js';
 import { RUN_FLAGS, RUN_HELP, type RunArguments } from './run/flags.js';
 import { report, writeTrace } from './run/report.js';
 import { requestOf } from './run/request.js';
-import { checkDeterminismAndTlc, explainIfNeeded, recordIfNeeded } from './run/reruns.js';
+import { explainIfNeeded, recordAndCheck } from './run/reruns.js';
 
 export const runCommand: Command<RunArguments> = {
   flags: RUN_FLAGS,
@@ -18,10 +19,15 @@ export const runCommand: Command<RunArguments> = {
 
 async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   const request = await requestOf(args, signal);
-  const first = await runOnce(request);
-  const recorded = await recordIfNeeded(first, request);
-  const checked = await checkDeterminismAndTlc(recorded, request);
-  const unwritten = await writeTrace(checked, request);
-  const explanation = await explainIfNeeded(checked, request);
-  return report({ ...checked, explanation, unwritten }, request);
+  try {
+    const first = await runOnce(request);
+    const checked = await recordAndCheck(first, request);
+    const unwritten = await writeTrace(checked, request);
+    const explanation = await explainIfNeeded(checked, request);
+    const code = await report({ ...checked, explanation, unwritten }, request);
+    return signal.aborted ? EXIT.interrupted : code;
+  } finally {
+    request.early.end();
+    await Promise.all(request.threads.map((thread) => thread.end()));
+  }
 }

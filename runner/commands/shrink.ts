@@ -3,6 +3,7 @@ import { EXIT } from '../../src/core/run.js';
 import { CasePool } from '../runs/case-pool.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { Command } from './command.js';
+import { showsDetails } from './flags.js';
 import { interruptible } from '../signals/interrupt.js';
 import { SHRINK_FLAGS, SHRINK_HELP, type ShrinkArguments } from './shrink/flags.js';
 import { report, save } from './shrink/report.js';
@@ -24,7 +25,13 @@ export const shrinkCommand: Command<ShrinkArguments> = {
 async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<number> {
   const request = await requestOf(args, signal);
   await exploreFirst(signal, request.project.catalogue);
-  const pool = new CasePool({ ...request.project.workers, workers: request.workers, signal });
+  const pool = new CasePool({
+    ...request.project.workers,
+    workers: request.workers,
+    signal,
+    omitsOwnLines: !showsDetails(args),
+    onRun: request.early.onRun,
+  });
   try {
     const failed = await confirmFailure(request, pool);
     const shrunk = await findSmallest(failed, request, pool);
@@ -34,6 +41,7 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
     await report({ shrunk, outcome, ...saved, ...explained }, request);
     return signal.aborted ? EXIT.interrupted : EXIT.bug;
   } finally {
+    request.early.end();
     await pool.end();
   }
 }

@@ -2,6 +2,7 @@
 import type { RunReporter, RunReportInput, StormReporter } from '../../reports/reporter.js';
 import { fileReport, terminal } from '../../reports/terminal.js';
 import { printable, printableData, printableLines } from '../../reports/text.js';
+import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { currentOrigin } from '../files/current-origin.js';
 
@@ -10,6 +11,7 @@ export function terminalReporter(options: Parameters<typeof terminal>[0]): RunRe
   return {
     id: reporter.id,
     opening: (run) => reporter.opening?.(printableData(run)) ?? '',
+    head: (run) => reporter.head?.(printableRun(run)) ?? '',
     report: (input) => reporter.report(printableInput(input)),
   };
 }
@@ -20,15 +22,17 @@ export const savedReport = (input: RunReportInput, shrinking: string): string =>
 /** The same reporter. */
 export const printableStorm = ({ id, report }: StormReporter): StormReporter => ({ id, report: (storm) => report(printableData(storm)) });
 
-function printableInput({ trace, run, ...input }: RunReportInput): RunReportInput {
-  const { reason, ...others } = run;
-  return {
-    ...printableData(input),
-    // A reason may have the stack of an error.
-    run: { ...printableData(others), ...(reason === undefined ? {} : { reason: printableLines(reason) }) },
-    trace: printableTrace(trace),
-  };
-}
+const printableInput = ({ trace, run, ...input }: RunReportInput): RunReportInput => ({
+  ...printableData(input),
+  run: printableRun(run),
+  trace: printableTrace(trace),
+});
+
+/** A reason may have the stack of an error. */
+const printableRun = ({ reason, ...others }: Run): Run => ({
+  ...printableData(others),
+  ...(reason === undefined ? {} : { reason: printableLines(reason) }),
+});
 
 /** The reporter itself makes the bodies of events printable. A trace is long, and most of its names are right. */
 function printableTrace(trace: readonly TraceEvent[]): readonly TraceEvent[] {

@@ -19,6 +19,10 @@ export interface CasePoolOptions extends WatchedPoolOptions {
   readonly catalogueUrl: URL;
   /** A pool to use, with its own limits. It is not ended afterwards. When absent, a new one is created. */
   readonly pool?: WatchedPool;
+  /** See `Watching`. */
+  readonly omitsOwnLines?: boolean;
+  /** Called when a run has ended. */
+  readonly onRun?: () => void;
 }
 
 type Asked = Omit<CaseOrder, keyof Order>;
@@ -29,12 +33,14 @@ const DIED: CaseVerdict = { verdict: 'hang', invariant: null, signature: '', tra
 const WORKER = new URL('case-pool-worker.js', import.meta.url);
 
 export class CasePool {
+  readonly #options: CasePoolOptions;
   readonly #signal: AbortSignal | undefined;
   readonly #catalogueUrl: URL;
   readonly #pool: WatchedPool;
   readonly #isOwn: boolean;
 
   constructor(options: CasePoolOptions) {
+    this.#options = options;
     this.#signal = options.signal;
     this.#catalogueUrl = options.catalogueUrl;
     this.#isOwn = options.pool === undefined;
@@ -49,7 +55,7 @@ export class CasePool {
   until(deadline: AbortSignal): CasePool {
     const signal = AbortSignal.any([...(this.#signal === undefined ? [] : [this.#signal]), deadline]);
     setMaxListeners(0, signal);
-    return new CasePool({ pool: this.#pool, workers: this.workers, catalogueUrl: this.#catalogueUrl, signal });
+    return new CasePool({ ...this.#options, pool: this.#pool, signal });
   }
 
   /** Rejects when aborted, and if the catalogue cannot be loaded or lacks the parts of the case. */
@@ -57,9 +63,9 @@ export class CasePool {
     return this.judgeCandidate(run, undefined);
   }
 
-  /** Like `judge`, for a candidate of shrinking. It ends soon after the given moment of a failure. */
-  async judgeCandidate(run: Case, soonAfter: Moment | undefined): Promise<CaseVerdict> {
-    return (await this.#answer({ run, soonAfter }))?.verdict ?? verdictOf((await this.#alone(run, false)).run);
+  /** Like `judge`, for a candidate of shrinking. See `Variation` for the arguments. */
+  async judgeCandidate(run: Case, soonAfter: Moment | undefined, onlyCheck?: string): Promise<CaseVerdict> {
+    return (await this.#answer({ run, soonAfter, onlyCheck }))?.verdict ?? verdictOf((await this.#alone(run, false)).run);
   }
 
   /** Its reruns reject as `judge` does. A variation that ends its worker counts as a hang. */
@@ -124,8 +130,8 @@ export class CasePool {
   }
 
   #run(asked: Asked, loadsMax?: number): Promise<Attempt<CaseAnswer>> {
-    const order = { ...asked, catalogueUrl: this.#catalogueUrl.href };
-    return this.#pool.run<CaseOrder, CaseAnswer>(WORKER, order, undefined, this.#signal, loadsMax);
+    const order = { ...asked, catalogueUrl: this.#catalogueUrl.href, omitsOwnLines: this.#options.omitsOwnLines };
+    return this.#pool.run<CaseOrder, CaseAnswer>(WORKER, order, undefined, this.#signal, loadsMax).finally(this.#options.onRun);
   }
 
   /** A new worker also shows why a case has ended the previous one. */

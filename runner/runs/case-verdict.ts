@@ -19,6 +19,8 @@ export interface CaseVerdict extends Expected {
   readonly work?: number | undefined;
   /** A horizon has ended the run before any failure. It counts as a pass, but might have failed later. */
   readonly isCut?: true;
+  /** Only one check has judged the run, so another one might have failed first. `effects` says nothing then. */
+  readonly isScreened?: true;
 }
 
 export type { Expected };
@@ -63,6 +65,9 @@ export function failedCheckOf({ verdict, violations: [first], reason = '', throw
   const place = verdict === 'crash' ? placeOf({ stack: reason }, reason.split('\n    at ')[0]) : undefined;
   return { invariant: verdict, seen: reason, ...(place && { place, finding: thrown ?? '' }) };
 }
+
+/** The id of the invariant that a failure violates, or else its verdict. See `Variation.onlyCheck`. */
+export const checkOf = ({ verdict, invariant }: CaseVerdict): string => (verdict === 'violation' ? (invariant ?? verdict) : verdict);
 
 /** Each stands for any number of checks. */
 const UNNAMED: readonly string[] = ['assert', 'crash', 'unknown'];

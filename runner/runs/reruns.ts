@@ -1,8 +1,9 @@
 /** The contract by which searches run a case again with one thing changed, on a `CasePool` or in a test's thread, and a budget for that. */
 import type { HeldLink } from '../../src/core/hosts.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import type { Redraw } from '../../src/sim/simulate-options.js';
+import type { Redraw, Simulated } from '../../src/sim/simulate-options.js';
 import type { CaseVerdict } from './case-verdict.js';
+import type { Moment } from './horizon.js';
 import { type Limited, type RunLimit, startBusyClock } from './run-limit.js';
 import { WORK_PER_SECOND, WorkBudget } from './work.js';
 
@@ -11,6 +12,10 @@ export interface Variation {
   readonly disabled?: readonly string[];
   readonly heldLinks?: readonly HeldLink[];
   readonly redraw?: Redraw;
+  /** Ends the run soon after this moment of another one. */
+  readonly soonAfter?: Moment | undefined;
+  /** The other invariants and the specs may be left out, which saves much of the time. */
+  readonly onlyCheck?: string | undefined;
 }
 
 export interface Rerun {
@@ -19,6 +24,8 @@ export interface Rerun {
   readonly trace: readonly TraceEvent[];
   /** Whether any fault fired. Absent if the run did not complete. */
   readonly hasFired?: boolean;
+  /** See `Simulated.firedAt`. */
+  readonly firedAt?: Simulated['firedAt'] | undefined;
   /** How many statements its databases served. */
   readonly statements?: number;
   /** The limit that ended it. Its verdict says nothing then. */
@@ -41,7 +48,9 @@ export class Budgeted {
   readonly #rerun: Rerunner;
   readonly #budget: WorkBudget;
   readonly #msLeft: () => number;
+  readonly #workMax: number;
   readonly #verdicts = new Map<string, CaseVerdict>();
+  readonly #firedAt = new Map<string, Rerun['firedAt']>();
   /** Of the latest run. */
   #work = 0;
 
@@ -49,6 +58,15 @@ export class Budgeted {
     this.#rerun = rerun;
     this.#budget = new WorkBudget(work);
     this.#msLeft = startBusyClock(busyMs);
+    this.#workMax = work;
+  }
+
+  /** For a further search: as much work again, within the time that is left. It knows the runs so far. */
+  renewed(): Budgeted {
+    const next = new Budgeted(this.#rerun, this.#workMax, this.#msLeft());
+    for (const [key, verdict] of this.#verdicts) next.#verdicts.set(key, verdict);
+    for (const [key, firedAt] of this.#firedAt) next.#firedAt.set(key, firedAt);
+    return next;
   }
 
   /** Undefined if the budget does not cover so many runs; by default, this one and a recorded one. */
@@ -57,12 +75,18 @@ export class Budgeted {
     const known = this.#verdicts.get(key);
     if (known !== undefined) return known;
     if (!this.affords(runs)) return void (this.ranOutOf ??= 'work');
-    const verdict = (await this.#limited(variation, false, this.#budget.left))?.verdict;
+    const { verdict, firedAt } = (await this.#limited(variation, false, this.#budget.left)) ?? {};
+    this.#firedAt.set(key, firedAt);
     this.#budget.spend(verdict?.work);
     if (verdict === undefined) return undefined;
     this.#work = verdict.work ?? 0;
     this.#verdicts.set(key, verdict);
     return verdict;
+  }
+
+  /** Runs the variation, unless it has run. Undefined if the budget does not cover that. */
+  async firedAt(variation: Variation): Promise<Rerun['firedAt']> {
+    return (await this.verdict(variation, 1)) && (this.#firedAt.get(JSON.stringify(variation)) ?? {});
   }
 
   /** The variations that have been seen to pass, in the order in which they ran. */

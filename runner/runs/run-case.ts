@@ -10,6 +10,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { AskedCase } from '../cases/asked-case.js';
 import { adoptDiscoveries } from '../cases/discoveries.js';
+import { KeptThread } from './kept-thread.js';
 import { type Position, Progress } from './progress.js';
 import type { FromWorker, WorkOrder } from './run-worker.js';
 import { withSourceFiles } from './source-frames.js';
@@ -29,11 +30,16 @@ export interface RunCaseOptions {
   readonly heapMbMax?: number;
   /** A module that exports `catalogue`. */
   readonly catalogueUrl: URL;
+  /** Gets the function that says how far the run is. */
+  readonly onStart?: (position: () => Position) => void;
   /** Ends the worker. The promise then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 
-type WorkerOptions = Omit<RunCaseOptions, 'catalogueUrl'>;
+interface WorkerOptions extends Omit<RunCaseOptions, 'catalogueUrl'> {
+  /** Gets the thread of a failed run of Kelpie, and must end it. */
+  readonly keep?: (thread: KeptThread) => void;
+}
 
 export interface CaseOutcome {
   readonly run: Run;
@@ -96,11 +102,12 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
     worker.stdout.pipe(process.stderr, { end: false });
 
     let settled = false;
-    const settle = (then: () => void): void => {
+    const settle = (then: () => void, isKept = false): void => {
       if (settled) return;
       settled = true;
       watchdog.end();
       signal?.removeEventListener('abort', abort);
+      if (isKept) return then();
       // Continues only after the worker has ended, so that it takes no more processor time.
       void worker.terminate().finally(then);
     };
@@ -111,6 +118,7 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
       settle(() => resolve({ run: unfinished, trace: [], wallMs: performance.now() - begun, completed: false }));
     };
 
+    options.onStart?.(() => progress.read());
     // Preparing may start a database. Only a project whose own modules never finish loading is given up early.
     const isLoading = ({ events }: Position): boolean => events === 0 && (run !== undefined || progress.hasBegun);
     const watchdog = startWatchdog(hangTimeoutMs, {
@@ -131,8 +139,10 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
         onDrawn?.(run);
       } else if (message.kind === 'refused') settle(() => reject(new UsageError(message.reason)));
       else {
-        const { kind: _, ...simulated } = message;
-        settle(() => resolve({ ...simulated, wallMs: performance.now() - begun, completed: true }));
+        const { kind: _, staysWith, ...simulated } = message;
+        const isKept = staysWith !== undefined && options.keep !== undefined;
+        if (isKept) options.keep(new KeptThread(worker, new URL(staysWith)));
+        settle(() => resolve({ ...simulated, wallMs: performance.now() - begun, completed: true }), isKept);
       }
     });
     worker.on('error', (error: Error & { readonly code?: string }) => {

@@ -1,14 +1,16 @@
-/** The thread that runs one case: it loads the catalogue, simulates, and posts the result. Only `run-case.ts` loads it. */
+/** The thread that runs one case: it loads the catalogue, simulates, and posts the result. It may then stay as a `KeptThread`. Only `run-case.ts` loads it. */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Overview } from '../../reports/overview/overview.js';
 import type { Case, Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { expectRuns } from '../../src/servers/postgres/engine/compiler-flags.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
+import { BUILT_IN_URL } from '../cases/built-in.js';
 import { type Discoveries, discoveries } from '../cases/discoveries.js';
 import { loadProject } from '../cases/project.js';
 import type { LateTracker } from '../spec-checking/conformance/tracker.js';
 import { DamagedGraph, packagedTrackers } from '../spec-checking/conformance/trackers.js';
+import type { CaseOrder } from './case-pool-worker.js';
 import { overviewWatch } from './overview-watch.js';
 import { preparation, Progress } from './progress.js';
 import { loadCatalogue, type Refusal, simulateCase, progressReporter } from './simulate-case.js';
@@ -34,6 +36,8 @@ export type FromWorker =
       readonly work: number;
       readonly overview?: Overview;
       readonly refusal?: string;
+      /** The address of its catalogue, if it goes on to take orders for reruns. */
+      readonly staysWith?: string;
     }
   /** The catalogue does not have the parts of the case, or the package is damaged. */
   | { readonly kind: 'refused'; readonly reason: string };
@@ -47,6 +51,7 @@ interface Loaded {
   readonly run: Case;
   readonly catalogue: Catalogue | Refusal;
   readonly trackers?: readonly LateTracker[];
+  readonly isBuiltIn?: boolean;
 }
 
 /** Any error ends the worker before it has a case. */
@@ -54,17 +59,33 @@ async function drawn(asked: AskedCase): Promise<Loaded> {
   expectRuns(1);
   const project = await loadProject(asked.project);
   const { catalogue } = project;
-  const trackers = packagedTrackers(catalogue.mappings ?? []);
+  const trackers = packagedTrackers(catalogue.mappings ?? []).map(madeOnce);
   const run = drawAsked(asked, project);
   parentPort?.postMessage({ kind: 'drawn', run, discoveries: discoveries() } satisfies FromWorker);
-  return { run, catalogue, trackers };
+  return { run, catalogue, trackers, isBuiltIn: project.workers.catalogueUrl === BUILT_IN_URL };
+}
+
+function madeOnce(late: LateTracker): LateTracker {
+  let made: ReturnType<LateTracker['make']> | undefined;
+  return { mapping: late.mapping, make: () => (made ??= late.make()) };
+}
+
+/** An error of a rerun ends the thread, as an unhandled rejection. */
+function takeReruns(trackers: Loaded['trackers']): void {
+  parentPort?.on('message', (rerun: CaseOrder) => {
+    void import('./case-pool-worker.js').then(async ({ judge }) => parentPort?.postMessage(await judge(rerun, trackers)));
+  });
 }
 
 async function perform(work: WorkOrder['work']): Promise<FromWorker> {
   // Only a recorded run names lines of code.
   if (order.record) process.setSourceMapsEnabled(true);
-  const { run, catalogue, ...own }: Loaded =
-    'asked' in work ? await drawn(work.asked) : { run: work.run, catalogue: await loadCatalogue(work.catalogueUrl) };
+  const {
+    run,
+    catalogue,
+    isBuiltIn = false,
+    ...own
+  }: Loaded = 'asked' in work ? await drawn(work.asked) : { run: work.run, catalogue: await loadCatalogue(work.catalogueUrl) };
   if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   const watch = order.overview === true && scenario !== undefined ? overviewWatch(scenario, catalogue) : undefined;
@@ -80,6 +101,8 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
   const overview = simulated.run.verdict === 'pass' ? watch?.overviewOf(simulated.run) : undefined;
   const { refusal } = simulated;
+  const stays = isBuiltIn && simulated.run.verdict !== 'pass';
+  if (stays) takeReruns(own.trackers);
   return {
     kind: 'simulated',
     run: simulated.run,
@@ -87,6 +110,7 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
     work: workOf(simulated.run),
     ...(overview && { overview }),
     ...(refusal && { refusal }),
+    ...(stays && { staysWith: BUILT_IN_URL.href }),
   };
 }
 
@@ -94,6 +118,6 @@ const message = await perform(order.work).catch((error: unknown): FromWorker => 
   if (error instanceof DamagedGraph) return { kind: 'refused', reason: error.message };
   throw error;
 });
-// The thread is terminated after this message, and output waits here until the main thread asks for it.
+// The thread may be terminated after this message, and output waits here until the main thread asks for it.
 await new Promise((resolve) => process.stderr.write('', resolve));
 parentPort?.postMessage(message);

@@ -9,6 +9,7 @@ import { HANG_TIMEOUT_MS, LOADING_MS_MAX } from './stall.js';
 import { tuneEngine, type Tuning, YOUNG_MB } from './engine-flags.js';
 import { HEAP_MB_MAX, startWatchdog } from './watchdog.js';
 import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
+import type { KeptThread } from './kept-thread.js';
 import { printError } from '../output/print.js';
 
 export interface WatchedPoolOptions {
@@ -19,6 +20,8 @@ export interface WatchedPoolOptions {
   readonly heapMbMax?: number;
   /** Ends the running orders. `run` then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
+  /** For a `CasePool` with one worker: it takes the orders for as long as it lives. */
+  readonly kept?: KeptThread | undefined;
 }
 
 /** `died`: the order hung or ended its worker in the `nth` of its runs, from 0. */
@@ -32,29 +35,42 @@ export class WatchedPool {
   readonly workers: number;
   readonly hangTimeoutMs: number;
   readonly heapMbMax: number;
+  /** For each order that a signal has ended: in which of its runs it was, from 0. */
+  readonly cutOff = new WeakMap<object, number>();
   readonly #signal: AbortSignal | undefined;
-  readonly #pool: Tinypool;
+  readonly #kept: KeptThread | undefined;
+  readonly #tuning: Tuning | undefined;
+  #pool: Tinypool | undefined;
   #free: number;
   readonly #waiting: (() => void)[] = [];
 
-  constructor({ workers, hangTimeoutMs = HANG_TIMEOUT_MS, heapMbMax = HEAP_MB_MAX, signal }: WatchedPoolOptions, tuning?: Tuning) {
+  constructor({ workers, hangTimeoutMs = HANG_TIMEOUT_MS, heapMbMax = HEAP_MB_MAX, signal, kept }: WatchedPoolOptions, tuning?: Tuning) {
     this.workers = workers;
     this.#free = workers;
     this.hangTimeoutMs = hangTimeoutMs;
     this.heapMbMax = heapMbMax;
     this.#signal = signal;
-    tuneEngine(workers, tuning?.flags);
+    this.#kept = kept;
+    this.#tuning = tuning;
     // Each waiting order adds a listener.
     if (signal !== undefined) setMaxListeners(0, signal);
+    if (kept === undefined) this.#threads();
+  }
+
+  #threads(): Tinypool {
+    if (this.#pool !== undefined) return this.#pool;
+    const { workers, heapMbMax } = this;
+    tuneEngine(workers, this.#tuning?.flags);
     this.#pool = new Tinypool({
       minThreads: workers,
       maxThreads: workers,
       // A worker in an atomic wait cannot forward the output of its programs.
       useAtomics: false,
-      resourceLimits: { maxOldGenerationSizeMb: heapMbMax, maxYoungGenerationSizeMb: tuning?.youngMb ?? YOUNG_MB },
+      resourceLimits: { maxOldGenerationSizeMb: heapMbMax, maxYoungGenerationSizeMb: this.#tuning?.youngMb ?? YOUNG_MB },
     });
     // A worker that dies between two orders is replaced. No order is lost.
     this.#pool.on('error', (error: Error) => printError(`an idle worker died and was replaced: ${error.message}`));
+    return this.#pool;
   }
 
   /**
@@ -100,14 +116,14 @@ export class WatchedPool {
       stuck: abort,
     });
     try {
-      return {
-        kind: 'answered',
-        answer: (await this.#pool.run(
-          { ...order, batchProgress: batchProgress.buffers },
-          { filename: worker.href, signal: ending.signal },
-        )) as Answer,
-      };
+      const whole = { ...order, batchProgress: batchProgress.buffers };
+      const answering =
+        this.#kept?.isAlive === true
+          ? this.#kept.run(whole, ending.signal)
+          : this.#threads().run(whole, { filename: worker.href, signal: ending.signal });
+      return { kind: 'answered', answer: (await answering) as Answer };
     } catch (error) {
+      if (signal?.aborted === true) this.cutOff.set(order, Math.max(0, batchProgress.read().nth));
       signal?.throwIfAborted();
       if (isServerError(error)) throw serverError(error.message);
       const { nth, exited, events } = batchProgress.read();
@@ -137,6 +153,6 @@ export class WatchedPool {
   }
 
   async end(): Promise<void> {
-    await this.#pool.destroy();
+    await Promise.all([this.#kept?.end(), this.#pool?.destroy()]);
   }
 }

@@ -77,6 +77,7 @@ export function rerunHere(
     const hasFired = again.run.faults.some(({ fired }) => fired > 0);
     return {
       hasFired,
+      firedAt: again.firedAt,
       verdict: verdictWithin({ ...verdictOf(again.run), work }, horizon),
       trace: again.trace,
       limited: limitWatch?.reached,

@@ -96,6 +96,8 @@ export interface Simulated {
   readonly run: Run;
   /** Empty unless recorded. */
   readonly trace: readonly TraceEvent[];
+  /** When each fault first had an effect, by its label. */
+  readonly firedAt?: Readonly<Record<string, Micros>>;
   /** With `onStep`: the timeouts that programs have set, as in `StepContext`. */
   readonly timeouts?: readonly Micros[];
   /** The message of the UsageError with which a server such as `postgres()` has ended the run, or of a refused `import()`. */

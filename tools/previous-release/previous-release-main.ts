@@ -98,7 +98,7 @@ function runTests(tests: readonly string[]): readonly TestResult[] {
   const shard = flags.shard === undefined ? [] : [`--shard=${flags.shard}`];
   spawnSync(process.execPath, [...vitest, ...reporters, ...filters, ...shard, ...tests], {
     cwd: directory,
-    env: { ...process.env, ...variables },
+    env: { ...process.env, ...variables, KELPIE_DST_PROGRESS: '0' },
     stdio: 'inherit',
   });
   return resultsOf(JSON.parse(readFileSync(output, 'utf8')) as JsonTestResults);

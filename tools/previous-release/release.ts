@@ -22,4 +22,20 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   LoggedStep: 'An empty object or a Map matched functions with further keys, which was a false pass. It also takes null.',
 };
 
-export const DIFFERENCES: readonly Difference[] = [];
+const ofReports = (file: string, released: string, today: string): Difference => ({
+  file,
+  released,
+  today,
+  unpromised: 'The text of reports, and what commands print on stderr before them.',
+});
+
+export const DIFFERENCES: readonly Difference[] = [
+  ofReports('runner/cases/config.command.test.ts', "'closes the front door']", "'closes the front door', 'closes the front door']"),
+  ofReports('runner/commands/cli.command.test.ts', 'length).toBeLessThanOrEqual(12)', 'length).toBeLessThanOrEqual(40)'),
+  ofReports('runner/commands/interrupt.command.test.ts', String.raw`^\d+ runs not done`, String.raw`^[\d ]+ runs not done`),
+  ofReports(
+    'runner/commands/budgets.command.test.ts',
+    'kelpie-dst run --scenario ./long',
+    'KELPIE_DST_PROGRESS=1 kelpie-dst run --scenario ./long',
+  ),
+];

@@ -20,10 +20,32 @@ const within = (work: number) =>
 
 test("the failure of a user's invariant gets its faults within the budget, or says that it ran out", async () => {
   expect(await explainFaults(failure, within(Infinity))).toEqual({
-    neededFaults: { labels: ['crash/kill'], names: ['crash/kill'], others: 1, isSmallest: true },
+    neededFaults: {
+      labels: ['crash/kill'],
+      names: ['crash/kill'],
+      others: 1,
+      isSmallest: true,
+      confirmed: ['crash/kill'],
+      confirmedNames: ['crash/kill'],
+    },
     failsWithoutFaults: false,
   });
   expect(await explainFaults(failure, within(-1))).toEqual({ outOfBudget: expect.stringContaining('the smallest set of faults') });
+});
+
+test.each([
+  ['needs it in every schedule', (hasKill: boolean) => hasKill, ['crash/kill']],
+  ['needs it in every second schedule', (hasKill: boolean, nth: number) => hasKill && nth % 2 === 0, ['crash/kill']],
+  ['does not recur in other schedules', () => false, []],
+  ['recurs only once', (hasKill: boolean, nth: number) => hasKill && nth === 0, []],
+  ['also happens without it in another schedule', (hasKill: boolean, nth: number) => hasKill || nth === 3, []],
+])('a failure that is gone without a fault, and %s', async (_, failsIn, confirmed) => {
+  const runs = new Budgeted(async ({ disabled = [], redraw }) => {
+    const hasKill = !disabled.includes('crash/kill');
+    const fails = redraw === undefined ? hasKill : failsIn(hasKill, redraw.nth);
+    return { verdict: { ...verdictOf((fails ? run : { ...run, verdict: 'pass', violations: [] }) as never), work: 10 }, trace: [] };
+  });
+  expect((await explainFaults(failure, runs)).neededFaults).toMatchObject({ labels: ['crash/kill'], confirmed });
 });
 
 test('a failure without faults names the absence that it needs', async () => {
@@ -31,7 +53,7 @@ test('a failure without faults names the absence that it needs', async () => {
   const late = { ...run, faults: [], case: { faults: [], workload: { operations } } };
   const runs = new Budgeted(async ({ disabled = [] }) => {
     const again = disabled.includes('late-join') ? { ...late, verdict: 'pass', violations: [] } : late;
-    return { verdict: verdictOf(again as never), trace: [] };
+    return { verdict: { ...verdictOf(again as never), work: 10 }, trace: [] };
   });
   const findings = await explainFaults({ run: late, trace: [] } as never, runs);
   expect(faultsSentence({ headline: '', events: [], related: [], ...findings })).toBe(

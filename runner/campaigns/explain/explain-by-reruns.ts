@@ -5,22 +5,25 @@ import type { Run } from '../../../src/core/run.js';
 import type { Simulated } from '../../../src/sim/simulate-options.js';
 import { nearestPass } from './nearest-pass.js';
 import { neededAbsences } from './needed-absences.js';
-import { neededFaults, suspectsOf } from './needed-faults.js';
+import { type EnoughFaults, enoughFaults, namesOf, suspectsOf } from './needed-faults.js';
+import { confirmedFaults } from './other-schedules.js';
 import { type Budgeted, EXPLAINING_MS_MAX } from '../../runs/reruns.js';
 
-type Findings = Pick<Explanation, 'neededFaults' | 'neededAbsences' | 'failsWithoutFaults' | 'outOfBudget'>;
+type Recorded = Pick<Simulated, 'run' | 'trace'>;
+type Findings = Pick<Explanation, 'neededFaults' | 'neededAbsences' | 'areAbsencesConfirmed' | 'failsWithoutFaults' | 'outOfBudget'>;
 
-export async function explainByReruns({ run, trace }: Pick<Simulated, 'run' | 'trace'>, runs: Budgeted): Promise<Explanation> {
+export async function explainByReruns({ run, trace }: Recorded, runs: Budgeted): Promise<Explanation> {
   const suspects = suspectsOf(run, trace);
-  const needed = await neededFaults(run, suspects, runs);
-  const absences = await absencesIn(run, needed, runs);
+  const enough = await enoughFaults(run, suspects, runs);
+  const absences = await absencesIn(run, enough, runs);
   const passing = await nearestPass(
     run,
     trace,
-    suspects.filter(({ label }) => needed?.labels.includes(label) !== false),
+    suspects.filter((fault) => enough?.kept.includes(fault) !== false),
     runs,
   );
   const lacksPass = passing === undefined || (passing.change === 'without faults' && suspects.length > 1);
+  const needed = enough && (await neededOf(run, enough, suspects.length, runs));
   return {
     ...explain(run, trace, { needed: needed?.labels, passing }),
     ...absences,
@@ -29,15 +32,28 @@ export async function explainByReruns({ run, trace }: Pick<Simulated, 'run' | 't
 }
 
 /** Only the faults, for a failure whose invariant or spec names its own events. */
-export async function explainFaults({ run, trace }: Pick<Simulated, 'run' | 'trace'>, runs: Budgeted): Promise<Findings> {
+export async function explainFaults({ run, trace }: Recorded, runs: Budgeted): Promise<Findings> {
   const suspects = suspectsOf(run, trace);
-  const needed = await neededFaults(run, suspects, runs);
-  return { ...(await absencesIn(run, needed, runs)), ...findingsOf(suspects.length, needed, runs, false) };
+  const enough = await enoughFaults(run, suspects, runs);
+  const absences = await absencesIn(run, enough, runs);
+  const needed = enough && (await neededOf(run, enough, suspects.length, runs));
+  return { ...absences, ...findingsOf(suspects.length, needed, runs, false) };
 }
 
-async function absencesIn(run: Run, needed: NeededFaults | undefined, runs: Budgeted): Promise<Findings> {
-  const absences = needed?.labels.length === 0 ? await neededAbsences(run, runs) : [];
-  return absences.length === 0 ? {} : { neededAbsences: absences };
+async function neededOf(run: Run, { kept, isSmallest }: EnoughFaults, suspects: number, runs: Budgeted): Promise<NeededFaults> {
+  const confirmed = isSmallest ? await confirmedFaults(run, kept, runs.renewed()) : [];
+  return {
+    labels: kept.map(({ label }) => label),
+    names: namesOf(kept),
+    others: suspects - kept.length,
+    isSmallest,
+    confirmed: confirmed.map(({ label }) => label),
+    confirmedNames: namesOf(confirmed),
+  };
+}
+
+async function absencesIn(run: Run, enough: EnoughFaults | undefined, runs: Budgeted): Promise<Findings> {
+  return enough?.kept.length === 0 ? neededAbsences(run, runs) : {};
 }
 
 function findingsOf(suspects: number, needed: NeededFaults | undefined, runs: Budgeted, lacksPass: boolean): Findings {

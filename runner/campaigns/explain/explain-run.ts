@@ -2,24 +2,23 @@
 import { availableParallelism } from 'node:os';
 import { isServerError } from '../../../src/core/real-servers.js';
 import type { Case, Run } from '../../../src/core/run.js';
-import type { TraceEvent } from '../../../src/core/trace.js';
 import { isOfSimulation } from '../../../src/core/scenario-mode.js';
-import { type FaultStart, faultStartsIn } from '../../../reports/fault-starts.js';
 import { explain } from '../../../reports/explain.js';
-import type { Explanation, FaultImpact } from '../../../reports/explanation.js';
+import type { Explanation } from '../../../reports/explanation.js';
 import { CasePool, type CasePoolOptions } from '../../runs/case-pool.js';
-import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';
+import { type CaseVerdict, checkOf, verdictOf } from '../../runs/case-verdict.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
 import { type FaultImpacts, faultImpacts } from '../shrink/fault-impacts.js';
 import { likelihoodOf } from '../likelihood/likelihood.js';
 import { isOfTraffic } from '../../../reports/story/selection.js';
 import { explainByReruns, explainFaults } from './explain-by-reruns.js';
-import { neededFaults, suspectsOf } from './needed-faults.js';
-import { Budgeted } from '../../runs/reruns.js';
+import { Budgeted, type Rerunner } from '../../runs/reruns.js';
 import { versionsAlone } from './versions-alone.js';
 
 const WHEN_WORK = 240 * WORK_PER_SECOND;
+/** The story of a scenario hardly depends on its faults, so it gets less than a simulation. */
+const SCENARIO_WORK = 2 * WORK_PER_SECOND;
 
 /** The budget of the flag `--when`. */
 export const whenBudget = (isWanted: boolean): WorkBudget | undefined => (isWanted ? new WorkBudget(WHEN_WORK) : undefined);
@@ -29,40 +28,47 @@ export interface ExplainOptions {
   readonly when?: WorkBudget | undefined;
   /** Tries the run without each kind of fault, however long that takes. */
   readonly wantsEffects?: boolean;
+  /** Leaves out `faultEffects`, which only JSON has, unless they are wanted. */
+  readonly omitsEffects?: boolean;
   readonly signal?: AbortSignal;
 }
 
 /** Runs the case many times on the threads of the pool. A run that hung or took its worker down is not repeated. */
-export async function explainRun(
-  outcome: CaseOutcome,
-  pool: CasePool,
-  { when, signal, wantsEffects }: ExplainOptions,
-): Promise<Explanation> {
+export async function explainRun(outcome: CaseOutcome, pool: CasePool, options: ExplainOptions): Promise<Explanation> {
+  const { when, signal } = options;
   const { run, trace, completed } = outcome;
   if (!completed || run.verdict === 'nondeterminism') return explain(run, trace);
   const rerun = pool.rerunner(run.case);
-  const runs = new Budgeted(rerun);
-  const isTold = run.verdict !== 'pass' && isOfTraffic(run, trace);
-  const hasBudget = run.verdict !== 'pass' && isOfSimulation(run.case);
-  const told = isTold ? await explainByReruns(outcome, runs) : undefined;
-  const findings = hasBudget && !isTold ? await explainFaults(outcome, runs) : {};
-  // One run for each kind of fault is too slow for large programs, unless the user asks for it.
-  const impacts =
-    hasBudget && wantsEffects !== true
-      ? await impactsWithin(run, runs)
-      : await faultImpacts(run, async (disabled) => (await rerun({ disabled })).verdict);
-  const isOpen =
-    !hasBudget && impacts.failsWithoutFaults === false && impacts.faultEffects?.every(({ effect }) => effect !== 'verdict') === true;
-  const needed = isOpen && run.verdict !== 'pass' ? await neededFaults(run, suspectsOf(run, trace), new Budgeted(rerun)) : undefined;
+  const runs = isOfSimulation(run.case) ? new Budgeted(rerun) : new Budgeted(screening(rerun, run), SCENARIO_WORK);
+  const hasFailed = run.verdict !== 'pass';
+  const told = hasFailed && isOfTraffic(run, trace) ? await explainByReruns(outcome, runs) : undefined;
+  const findings = hasFailed && told === undefined ? await explainFaults(outcome, runs) : {};
+  const impacts = await impactsOf(run, rerun, runs, options);
   const likelihood =
     when === undefined
       ? undefined
       : await likelihoodOf(run, trace, verdictOf(run), rerun, { work: when, ...(signal === undefined ? {} : { signal }) });
   const turn = likelihood?.turningPoint?.event;
-  const labels = (needed ?? findings.neededFaults)?.labels ?? labelsOfNeeded(trace, impacts.faultEffects);
-  const shown = told === undefined ? explain(run, trace, { needed: labels, turn }) : withEvent(told, turn);
+  const shown = told === undefined ? explain(run, trace, { needed: findings.neededFaults?.labels, turn }) : withEvent(told, turn);
   const alone = await versionsAlone(run, rerun);
-  return { ...shown, ...findings, ...alone, ...(likelihood && { likelihood }), ...impacts, ...(needed && { neededFaults: needed }) };
+  return { ...shown, ...findings, ...alone, ...(likelihood && { likelihood }), ...impacts };
+}
+
+/** Reruns look only for this failure. Those that merely look for fewer faults end soon after its moment, since a later one would explain less. */
+function screening(rerun: Rerunner, run: Run): Rerunner {
+  const failure = verdictOf(run);
+  return (variation, isRecorded, limit) => {
+    const soonAfter = variation.redraw === undefined ? failure.end : undefined;
+    return rerun({ ...variation, soonAfter, onlyCheck: checkOf(failure) }, isRecorded, limit);
+  };
+}
+
+function impactsOf(run: Run, rerun: Rerunner, runs: Budgeted, { wantsEffects, omitsEffects }: ExplainOptions): Promise<FaultImpacts> {
+  const unbounded = (): Promise<FaultImpacts> => faultImpacts(run, async (disabled) => (await rerun({ disabled })).verdict);
+  if (wantsEffects === true || run.faults.every(({ fired }) => fired === 0)) return unbounded();
+  if (omitsEffects === true) return Promise.resolve({});
+  // One run for each kind of fault is too slow for large programs.
+  return isOfSimulation(run.case) ? impactsWithin(run, runs) : unbounded();
 }
 
 async function impactsWithin(run: Run, runs: Budgeted): Promise<FaultImpacts> {
@@ -79,7 +85,7 @@ export class Explainer {
   constructor(pool: Omit<CasePoolOptions, 'workers'>, options: Omit<ExplainOptions, 'signal'> = {}) {
     // Each thread would load and warm up the program, which takes longer than the few runs that follow.
     const isSerial = options.when === undefined && options.wantsEffects !== true;
-    this.#pool = new CasePool({ ...pool, workers: isSerial ? 1 : availableParallelism() });
+    this.#pool = new CasePool(isSerial ? { ...pool, workers: 1 } : { ...pool, kept: undefined, workers: availableParallelism() });
     this.#options = { ...options, ...(pool.signal && { signal: pool.signal }) };
   }
 
@@ -108,14 +114,6 @@ export class Explainer {
   end(): Promise<void> {
     return this.#pool.end();
   }
-}
-
-/** Of each kind of fault that the failure needs, the latest episode. */
-function labelsOfNeeded(trace: readonly TraceEvent[], impacts: readonly FaultImpact[] | undefined): readonly string[] | undefined {
-  const starts = faultStartsIn(trace).map(({ body }) => body as FaultStart);
-  return impacts
-    ?.filter(({ effect }) => effect === 'verdict')
-    .flatMap(({ id }) => starts.findLast(({ fault }) => fault === id)?.label ?? []);
 }
 
 function withEvent(explanation: Explanation, added: number | undefined): Explanation {

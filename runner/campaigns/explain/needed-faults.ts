@@ -1,5 +1,4 @@
 /** Finds a smallest set of the faults of a run with which it still fails, in few runs: the likeliest faults are tried first. */
-import type { NeededFaults } from '../../../reports/explanation.js';
 import type { FaultDraw, Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { failsAlike, verdictOf } from '../../runs/case-verdict.js';
@@ -35,11 +34,17 @@ export function nameOf({ id, params, before }: FaultDraw): string {
 }
 
 /** The labels of the others. */
-const allBut = (kept: readonly FaultDraw[], run: Run): readonly string[] =>
+export const allBut = (kept: readonly FaultDraw[], run: Run): readonly string[] =>
   run.case.faults.filter((fault) => !kept.includes(fault)).map(({ label }) => label);
 
+export interface EnoughFaults {
+  /** In the order of the case. */
+  readonly kept: readonly FaultDraw[];
+  readonly isSmallest: boolean;
+}
+
 /** Undefined if the budget ran out before a fault could be left out. */
-export async function neededFaults(run: Run, suspects: readonly FaultDraw[], runs: Budgeted): Promise<NeededFaults | undefined> {
+export async function enoughFaults(run: Run, suspects: readonly FaultDraw[], runs: Budgeted): Promise<EnoughFaults | undefined> {
   const failure = verdictOf(run);
   const failsWith = async (kept: readonly FaultDraw[]): Promise<boolean | undefined> => {
     const verdict = await runs.verdict({ disabled: allBut(kept, run) });
@@ -63,13 +68,11 @@ export async function neededFaults(run: Run, suspects: readonly FaultDraw[], run
       isSmallest = fails !== undefined;
     }
   }
-  const inOrder = run.case.faults.filter((fault) => kept.includes(fault));
-  const names = inOrder.map(nameOf);
+  return { kept: run.case.faults.filter((fault) => kept.includes(fault)), isSmallest };
+}
+
+export function namesOf(faults: readonly FaultDraw[]): readonly string[] {
+  const names = faults.map(nameOf);
   const timesOf = (name: string): number => names.filter((other) => other === name).length;
-  return {
-    labels: inOrder.map(({ label }) => label),
-    names: [...new Set(names)].map((name) => (timesOf(name) === 1 ? name : `${name} (${timesOf(name)} times)`)),
-    others: suspects.length - kept.length,
-    isSmallest,
-  };
+  return [...new Set(names)].map((name) => (timesOf(name) === 1 ? name : `${name} (${timesOf(name)} times)`));
 }

@@ -9,14 +9,18 @@ import { WatchedPool } from '../../runs/watched-pool.js';
 import type { Observed } from '../crash-points/crash-points.js';
 import type { TrialOrder } from '../crash-points/trial-worker.js';
 import { searchNearby } from './nearby-search.js';
-import type { Recheck } from './recheck.js';
+import type { Recheck, RecheckWatching } from './recheck.js';
 
 const STEPS_WORKER = new URL('../crash-points/trial-worker.js', import.meta.url);
 
-export async function searchInThreads(file: CaseFile, { catalogue, workers }: Project, signal: AbortSignal): Promise<Recheck> {
+export async function searchInThreads(
+  file: CaseFile,
+  { catalogue, workers }: Project,
+  { signal, onRun }: RecheckWatching,
+): Promise<Recheck> {
   const { catalogueUrl } = workers;
   const threads = new WatchedPool({ ...workers, workers: 1, signal });
-  const pool = new CasePool({ workers: 1, pool: threads, catalogueUrl });
+  const pool = new CasePool({ workers: 1, pool: threads, catalogueUrl, onRun });
   try {
     return await searchNearby(file, {
       faults: catalogue.faults,

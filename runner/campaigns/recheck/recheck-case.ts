@@ -10,7 +10,7 @@ import { find } from '../../cases/catalogue.js';
 import type { Project } from '../../cases/project.js';
 import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
-import type { Recheck } from './recheck.js';
+import type { Recheck, RecheckWatching } from './recheck.js';
 
 const DIRECTORY = join('.kelpie-dst', 'cases');
 
@@ -20,15 +20,17 @@ export interface Commands {
 }
 
 /**
- * Undefined unless a failure has turned into a pass. Nondeterminism is not a matter of the schedule, so it gets none.
+ * Whether a failure has turned into a pass. Nondeterminism is not a matter of the schedule, so it gets no recheck.
  * @param run of the saved case
  */
-export async function recheckOf(file: CaseFile, run: Run, project: Project, signal: AbortSignal): Promise<Recheck | undefined> {
-  if (run.verdict !== 'pass' || file.expected.verdict === 'pass' || file.expected.verdict === 'nondeterminism') return undefined;
+export const needsRecheck = ({ expected }: CaseFile, run: Run): boolean =>
+  run.verdict === 'pass' && expected.verdict !== 'pass' && expected.verdict !== 'nondeterminism';
+
+export async function recheckOf(file: CaseFile, run: Run, project: Project, watching: RecheckWatching): Promise<Recheck> {
   // Both take long to load, and most replays need neither.
   if ('observe' in find('scenario', project.catalogue.scenarios, run.scenario))
-    return (await import('./same-trials.js')).searchSameTrials(file, run, project, signal);
-  return (await import('./nearby-in-threads.js')).searchInThreads(file, project, signal);
+    return (await import('./same-trials.js')).searchSameTrials(file, run, project, watching.signal);
+  return (await import('./nearby-in-threads.js')).searchInThreads(file, project, watching);
 }
 
 /** @param original the path of the case that passes. That file stays as it is. */

@@ -14,3 +14,9 @@ export interface Recheck {
   /** Signatures of the failures that seem to have another cause. */
   readonly otherFailures: readonly string[];
 }
+
+export interface RecheckWatching {
+  readonly signal: AbortSignal;
+  /** Called when a run has ended. */
+  readonly onRun: () => void;
+}

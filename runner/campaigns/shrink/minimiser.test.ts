@@ -105,6 +105,16 @@ test('a candidate that fails in another way is not taken', async () => {
   expect(idsOf(minimiser.best)).toEqual([1, 2]);
 });
 
+test('a screened candidate is taken only if it fails alike with all checks', async () => {
+  const judge = async (run: Case, _: unknown, onlyCheck?: string): Promise<CaseVerdict> => {
+    if (onlyCheck === 'x') return { ...FAILS, isScreened: true };
+    return idsOf(run).includes(1) ? { ...FAILS, invariant: 'y' } : FAILS;
+  };
+  const minimiser = new Minimiser(caseOf([1, 2]), FAILS, judge, 1, UNBOUNDED);
+  expect(await minimiser.takeFirst([caseOf([1]), caseOf([2])], 'screened')).toBe(true);
+  expect({ ids: idsOf(minimiser.best), verdict: minimiser.verdict }).toEqual({ ids: [2], verdict: FAILS });
+});
+
 test('a candidate that was cut runs again only for a pass that needs whole runs', async () => {
   const end = { simMicros: 5, traceEvents: 7 };
   const horizons = [];
@@ -115,7 +125,6 @@ test('a candidate that was cut runs again only for a pass that needs whole runs'
   const minimiser = new Minimiser(caseOf([1, 2]), { ...FAILS, end }, failsLate, 1, UNBOUNDED);
   expect(await minimiser.takeFirst([caseOf([1])])).toBe(false);
   expect(await minimiser.takeFirst([caseOf([1])])).toBe(false);
-  expect(minimiser.verdicts.size).toBe(1);
   expect(await minimiser.takeFirst([caseOf([1])], 'whole')).toBe(true);
   expect(horizons).toEqual([end, undefined]);
 });

@@ -5,29 +5,34 @@
 import type { Case } from '../../../src/core/run.js';
 import { canonical } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
-import { failsAlike } from '../../runs/case-verdict.js';
+import { checkOf, failsAlike } from '../../runs/case-verdict.js';
 import type { Moment } from '../../runs/horizon.js';
 import type { Bounds } from './shrinking.js';
 
-/** Runs one case. With the moment of a failure, it may end the run soon after that. */
-export type Judge = (run: Case, soonAfter: Moment | undefined) => Promise<CaseVerdict>;
+/** Runs one case. See `Variation` for the arguments that save time. */
+export type Judge = (run: Case, soonAfter: Moment | undefined, onlyCheck?: string) => Promise<CaseVerdict>;
 
-/** Whether candidates run to their end, or only until soon after the moment at which the best case fails. */
-export type Extent = 'whole' | 'until-failure';
+/**
+ * Whether candidates run to their end, or only until soon after the moment at which the best case fails. `screened` also leaves out the other checks
+ * at first, which pays where few candidates fail.
+ */
+export type Extent = 'whole' | 'until-failure' | 'screened';
+
+/** Whether the run has come to its end with all checks. */
+export const isFinal = (verdict: CaseVerdict | undefined): verdict is CaseVerdict =>
+  verdict !== undefined && verdict.isCut !== true && verdict.isScreened !== true;
 
 export class Minimiser {
   best: Case;
   verdict: CaseVerdict;
   /** Cases run so far. */
   runs = 0;
-  /** Of the cases that ran to their end, by their canonical form. */
+  /** By the canonical form of the case. */
   readonly verdicts = new Map<string, CaseVerdict>();
   readonly #judge: Judge;
   readonly #isValid: (run: Case) => boolean;
   readonly #atOnce: number;
   readonly #bounds: Bounds;
-  /** Cases that had not failed when their run was cut. */
-  readonly #cut = new Set<string>();
 
   /** @param isValid leaves out the candidates for which it returns false. */
   constructor(
@@ -57,7 +62,7 @@ export class Minimiser {
   /** Takes the first candidate that fails in the same way. Candidates are made only when they are needed. */
   async takeFirst(candidates: Iterable<Case>, extent: Extent = 'until-failure'): Promise<boolean> {
     const soonAfter = extent === 'whole' ? undefined : this.verdict.end;
-    const hasRun = (key: string): boolean => this.verdicts.has(key) || (extent !== 'whole' && this.#cut.has(key));
+    const hasRun = (key: string): boolean => this.verdicts.has(key) && (extent !== 'whole' || isFinal(this.verdicts.get(key)));
     const waiting = candidates[Symbol.iterator]();
     for (;;) {
       const batch: Case[] = [];
@@ -67,12 +72,11 @@ export class Minimiser {
         if (!hasRun(canonical(value)) && this.#isValid(value)) batch.push(value);
       }
       if (batch.length === 0 || this.exhausted) return false;
-      const verdicts = await Promise.all(batch.map((candidate) => this.#judge(candidate, soonAfter)));
+      const verdicts = await Promise.all(batch.map((candidate) => this.#verdictOf(candidate, soonAfter, extent)));
       this.runs += batch.length;
       for (const [index, candidate] of batch.entries()) {
         const verdict = verdicts[index] as CaseVerdict; // one for each of the batch
-        if (verdict.isCut === true) this.#cut.add(canonical(candidate));
-        else this.verdicts.set(canonical(candidate), verdict);
+        this.verdicts.set(canonical(candidate), verdict);
         this.#bounds.work?.spend(verdict.work);
         if (failsAlike(this.verdict, verdict)) {
           this.best = candidate;
@@ -81,6 +85,12 @@ export class Minimiser {
         }
       }
     }
+  }
+
+  async #verdictOf(candidate: Case, soonAfter: Moment | undefined, extent: Extent): Promise<CaseVerdict> {
+    const verdict = await this.#judge(candidate, soonAfter, extent === 'screened' ? checkOf(this.verdict) : undefined);
+    // Another check may fail before this one.
+    return verdict.isScreened === true && failsAlike(this.verdict, verdict) ? this.#judge(candidate, soonAfter) : verdict;
   }
 
   /** Takes candidates until none fails; `candidatesOf` makes those of the best case so far. */
@@ -95,24 +105,29 @@ export class Minimiser {
    * "Simplifying and Isolating Failure-Inducing Input", 2002) without its subsets, which hardly ever fail here.
    */
   async thinOut<T>(listOf: (run: Case) => readonly T[], withList: (run: Case, list: readonly T[]) => Case): Promise<boolean> {
-    let taken = false;
-    let parts = 1;
-    for (let list = listOf(this.best); list.length > 0 && !this.exhausted; list = listOf(this.best)) {
-      const best = this.best;
-      const size = Math.ceil(list.length / parts);
-      const thinner = function* (): Iterable<Case> {
-        // From the end, because late items are the least likely causes.
-        for (let end = list.length; end > 0; end -= size)
-          yield withList(best, [...list.slice(0, Math.max(0, end - size)), ...list.slice(end)]);
+    const from = this.best;
+    for (let size = listOf(from).length; size > 1; size = Math.ceil(size / 2)) await this.#sweep(size, listOf, withList);
+    while (await this.#sweep(1, listOf, withList));
+    return this.best !== from;
+  }
+
+  /** Tries each stretch of this size once. It begins at the end, because late items are the least likely causes. */
+  async #sweep<T>(size: number, listOf: (run: Case) => readonly T[], withList: (run: Case, list: readonly T[]) => Case): Promise<boolean> {
+    const from = this.best;
+    for (let untried = listOf(from).length; untried > 0; ) {
+      const { best } = this;
+      const list = listOf(best);
+      const starts = new Map<Case, number>();
+      const thinner = function* (last: number): Iterable<Case> {
+        for (let end = last; end > 0; end -= size) {
+          const start = Math.max(0, end - size);
+          const candidate = withList(best, [...list.slice(0, start), ...list.slice(end)]);
+          starts.set(candidate, start);
+          yield candidate;
+        }
       };
-      if (await this.takeFirst(thinner())) {
-        taken = true;
-        parts = Math.max(parts - 1, 1);
-      } else {
-        if (size === 1) break;
-        parts = Math.min(parts * 2, list.length);
-      }
+      untried = (await this.takeFirst(thinner(untried))) ? (starts.get(this.best) ?? 0) : 0;
     }
-    return taken;
+    return this.best !== from;
   }
 }

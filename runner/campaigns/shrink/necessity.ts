@@ -6,9 +6,10 @@ import { isOfSimulation } from '../../../src/core/scenario-mode.js';
 import { canonical } from '../../../src/core/trace.js';
 import { ABSENCES } from '../../../src/core/absence-kinds.js';
 import type { CasePool } from '../../runs/case-pool.js';
-import { type CaseVerdict, failsAlike } from '../../runs/case-verdict.js';
+import { type CaseVerdict, checkOf, failsAlike } from '../../runs/case-verdict.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import { seedAfter } from '../../cases/seed.js';
+import { isFinal } from './minimiser.js';
 import type { Shrunk } from './shrinking.js';
 import { describeRollout } from '../../../reports/versions-text.js';
 
@@ -22,7 +23,7 @@ export interface Necessity {
   readonly verdict: CaseVerdict;
   /** Whether it still fails in the same way. */
   readonly failsAlike: boolean;
-  /** How many of `NECESSITY_SEEDS` other seeds fail in the same way; null when the case has too many parts to try them. */
+  /** How many of `NECESSITY_SEEDS` other seeds fail in the same way, by about the same moment; null when the case has too many parts to try them. */
   readonly failing: number | null;
 }
 
@@ -34,7 +35,9 @@ export const PARTS_IN_DETAIL_MAX = 20;
 export async function necessities(shrunk: Shrunk, pool: CasePool, scenario: Scenario): Promise<readonly Necessity[]> {
   const { case: run, verdict } = shrunk;
   // The last round of shrinking has run most of these cases.
-  const judge = async (one: Case): Promise<CaseVerdict> => shrunk.verdicts.get(canonical(one)) ?? pool.judge(one);
+  const known = (one: Case): CaseVerdict | undefined => shrunk.verdicts.get(canonical(one));
+  const whole = async (one: Case): Promise<CaseVerdict> => [known(one)].find(isFinal) ?? pool.judge(one);
+  const screened = async (one: Case): Promise<CaseVerdict> => known(one) ?? pool.judgeCandidate(one, verdict.end, checkOf(verdict));
   const everything = { kind: 'everything', what: 'with everything', without: run } as const;
   const { bug, ...correct } = run;
   const bugged = bug === undefined ? [] : [{ kind: 'bug', what: `bug ${bug}`, without: correct } as const];
@@ -42,8 +45,7 @@ export async function necessities(shrunk: Shrunk, pool: CasePool, scenario: Scen
   const inDetail = parts.length <= PARTS_IN_DETAIL_MAX;
   const rows: Necessity[] = [];
   for (const { without, ...part } of [everything, ...bugged, ...parts]) {
-    const verdicts = await Promise.all([without, ...(inDetail ? withOtherSeeds(without) : [])].map(judge));
-    const [own, ...others] = verdicts as [CaseVerdict, ...CaseVerdict[]]; // one for each case
+    const [own, others] = await Promise.all([whole(without), Promise.all((inDetail ? withOtherSeeds(without) : []).map(screened))]);
     const failing = inDetail ? others.filter((other) => failsAlike(verdict, other)).length : null;
     rows.push({ ...part, verdict: own, failsAlike: failsAlike(verdict, own), failing });
   }

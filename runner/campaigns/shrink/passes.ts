@@ -38,6 +38,16 @@ const mapValues = <T, U>(record: Readonly<Record<string, T>>, of: (value: T) => 
 const withOperations = (run: Case, operations: readonly Operation[]): Case => ({ ...run, workload: { ...run.workload, operations } });
 const withFaults = (run: Case, faults: readonly FaultDraw[]): Case => ({ ...run, faults });
 
+/** What begins after the failure cannot have caused it, so one run removes all of that. */
+const nothingLater: Pass = async (minimiser) => {
+  const { best, verdict } = minimiser;
+  // The times of a case count from the end of the setup, so this keeps a little too much.
+  const endMicros = verdict.end?.simMicros ?? Number.POSITIVE_INFINITY;
+  const faults = best.faults.filter(({ params, before }) => before !== undefined || params.startMicros <= endMicros);
+  const operations = best.workload.operations.filter(({ atMicros }) => atMicros <= endMicros);
+  return minimiser.takeFirst([withFaults(withOperations(best, operations), faults)]);
+};
+
 const fewerFaults: Pass = (minimiser) => minimiser.thinOut((run) => run.faults, withFaults);
 
 const fewerOperations: Pass = (minimiser) => minimiser.thinOut((run) => run.workload.operations, withOperations);
@@ -213,13 +223,11 @@ function* withSmaller(best: Case, index: number, name: string): Iterable<Case> {
  * Without a part, the case may fail later, or with another seed. Tries the runs of the necessity table, so that it has no part without which
  * one of them still fails.
  */
-const otherSeeds: Pass = (minimiser, { scenario }) =>
-  minimiser.takeAll(function* (best) {
-    const parts = partsOf(best, scenario);
-    if (parts.length > PARTS_IN_DETAIL_MAX) return;
-    for (const part of parts) yield part.without;
-    for (const part of parts) yield* withOtherSeeds(part.without);
-  }, 'whole');
+const otherSeeds: Pass = async (minimiser, { scenario }) => {
+  const smaller = partsOf(minimiser.best, scenario).map((part) => part.without);
+  if (smaller.length > PARTS_IN_DETAIL_MAX) return false;
+  return (await minimiser.takeFirst(smaller, 'whole')) || minimiser.takeFirst(smaller.flatMap(withOtherSeeds), 'screened');
+};
 
 /** Records the scheduling decisions, and keeps as few as possible that do not pick the first ready event. */
 const fewerDecisions: Pass = async (minimiser, { record }) => {
@@ -274,6 +282,7 @@ export type NamedPass = readonly [name: string, pass: Pass];
 
 /** Repeated in this order until none succeeds. Those that usually remove most come first. */
 export const COARSE_PASSES: readonly NamedPass[] = [
+  ['what follows the failure', nothingLater],
   ['faults', fewerFaults],
   ['rollout', simplerRollout],
   ['operations', fewerOperations],

@@ -14,7 +14,7 @@ export async function shrink(from: Case, verdict: CaseVerdict, options: ShrinkOp
   const opens = (run: Case): boolean => whyRefused(run, scenario, faults) === undefined;
   // `replay` must open the result. A case that it would refuse already can still become smaller.
   const isValid = opens(from) ? opens : undefined;
-  const minimiser = new Minimiser(from, verdict, (run, soonAfter) => pool.judgeCandidate(run, soonAfter), pool.workers, bounds, isValid);
+  const minimiser = new Minimiser(from, verdict, (...args) => pool.judgeCandidate(...args), pool.workers, bounds, isValid);
   const simplify = async ([name, pass]: NamedPass): Promise<boolean> => {
     const taken = await pass(minimiser, { scenario, faults, record: (run) => pool.record(run) });
     if (taken) onStep?.(name, sizesOf(minimiser.best, scenario), minimiser.runs);

@@ -52,7 +52,7 @@ export interface Shrunk {
   readonly from: Sizes;
   readonly to: Sizes;
   readonly runs: number;
-  /** Of the cases that ran to their end, by their canonical form. */
+  /** By the canonical form of the case. Some runs were cut or screened. */
   readonly verdicts: ReadonlyMap<string, CaseVerdict>;
   /** Why shrinking ended early; undefined when nothing more can be left out. */
   readonly cutShort: CutShort | undefined;

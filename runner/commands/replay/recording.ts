@@ -5,7 +5,8 @@
 import { Explainer, whenBudget } from '../../campaigns/explain/explain-run.js';
 import { judgeReplay } from '../../campaigns/recheck/replay.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
-import type { Request } from './request.js';
+import { showsDetails } from '../flags.js';
+import { type Request, showFailure } from './request.js';
 
 export interface Recording {
   readonly outcome: CaseOutcome;
@@ -15,19 +16,25 @@ export interface Recording {
   readonly explainer: Explainer | undefined;
 }
 
-export const explainerOf = ({ args, signal, before }: Request): Explainer =>
-  new Explainer({ ...before.project.workers, signal }, { when: whenBudget(args.when) });
+export const explainerOf = ({ args, signal, before, early }: Request): Explainer =>
+  new Explainer(
+    { ...before.project.workers, signal, omitsOwnLines: !showsDetails(args), onRun: early.onRun },
+    { when: whenBudget(args.when), omitsEffects: !args.json },
+  );
 
 /** Undefined for a seed, under a debugger, if no failure with a reliable trace hash was saved, and if the run does not complete. */
 export async function recordSavedFailure(request: Request): Promise<Recording | undefined> {
-  const { file, expected, run } = request.before;
+  const { file, expected, run, commands } = request.before;
   const isRepeatable = expected.verdict !== 'pass' && expected.verdict !== 'nondeterminism' && expected.traceHash !== '';
   if (file === undefined || request.debugging !== undefined || !isRepeatable) return undefined;
   const explainer = explainerOf(request);
   let hasFailed = false;
   try {
+    request.early.doing('running the saved case');
     const outcome = await explainer.tryToRecord(run);
     if (outcome === undefined) return undefined;
+    // The logs of the programs come before the report.
+    if (!request.args.logs) showFailure(outcome, commands.reproduce, request);
     hasFailed = outcome.run.verdict !== 'pass';
     return {
       outcome,

@@ -1,19 +1,19 @@
 /** What `replay` prints and writes. */
 import { jsonDocument } from '../../../reports/json-document.js';
 import { originDifferences, originText, storedOriginText } from '../../../reports/origin.js';
-import type { RunReportInput } from '../../../reports/reporter.js';
-import type { TerminalOptions } from '../../../reports/terminal.js';
+import type { RunReporter, RunReportInput } from '../../../reports/reporter.js';
 import { printable } from '../../../reports/text.js';
 import { caseCode } from '../../cases/case-code.js';
 import { find } from '../../cases/catalogue.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { printJson, printText } from '../../output/print.js';
-import { terminalReporter } from '../../output/printable-reporters.js';
 import { judgedRun } from '../../runs/judged-run.js';
 import type { FirstDifference, Replayed } from '../../campaigns/recheck/replay.js';
 import { specStateOf } from '../../spec-checking/spec-state.js';
-import { pageText, wantsColour } from '../flags.js';
-import type { Request } from './request.js';
+import type { CaseOutcome } from '../../runs/run-case.js';
+import { interruptedExplanation } from '../early-report.js';
+import { pageText, showsDetails } from '../flags.js';
+import { reporterOf, type Request } from './request.js';
 import { type Explained, record } from './reruns.js';
 import { comparisonText } from '../../runs/logged-run.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
@@ -31,21 +31,29 @@ export async function writePage({ run, outcome, commands, tlc, explanation }: Ex
 }
 
 export async function printReport(explained: Explained, request: Request): Promise<void> {
-  const { args, before, page } = request;
+  const { args, before, page, early } = request;
   const { run, outcome, replayed, commands, tlc, explanation } = explained;
   const { catalogue } = before.project;
   const input = {
     ...outcome,
     ...(tlc && { tlc }),
     ...(explanation && { explanation }),
-    ...(await specStateOf(outcome, catalogue)),
+    ...(showsDetails(args) ? await specStateOf(outcome, catalogue) : {}),
     ...commands,
   };
-  const style = { colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose };
   const code = outcome.run.verdict === 'pass' ? '' : caseCode(run, find('scenario', catalogue.scenarios, run.scenario));
   if (args.json) printJson(documentOf(replayed, input));
   else
-    printText(`${textOf(replayed, input, style)}${comparedText(replayed, request)}${code}${page === undefined ? '' : pageText(page.path)}`);
+    printText(
+      `${early.restOf(textOf(replayed, input, reporterOf(args)))}${comparedText(replayed, request)}${code}${page === undefined ? '' : pageText(page.path)}`,
+    );
+}
+
+/** For a failure that Ctrl-C has kept from being compared with a second run. */
+export function printInterrupted(outcome: CaseOutcome, { args, before, early }: Request): void {
+  const reporter = reporterOf(args);
+  const report = reporter.report({ ...outcome, ...before.commands, explanation: interruptedExplanation(outcome) });
+  printText(early.restOf(`${reporter.opening?.(outcome.run.case) ?? ''}${report}`));
 }
 
 function documentOf(replayed: Replayed, ran: RunReportInput): string {
@@ -69,9 +77,8 @@ function documentOf(replayed: Replayed, ran: RunReportInput): string {
   return jsonDocument(document);
 }
 
-function textOf(replayed: Replayed, ran: RunReportInput, style: TerminalOptions): string {
+function textOf(replayed: Replayed, ran: RunReportInput, reporter: RunReporter): string {
   const { outcome, explanation, recheck, differs, changedFiles, savedBy } = replayed;
-  const reporter = terminalReporter(style);
   const changed = changedFiles === undefined ? '' : `Changed since the case was saved: ${printable(changedFiles.join(', '))}\n`;
   return `${reporter.opening?.(ran.run.case) ?? ''}${reporter.report(ran)}\n${outcome}: ${printable(explanation)}\n${savedByText(savedBy)}${recheckText(recheck)}${changed}${differs === undefined ? '' : differenceText(differs)}`;
 }

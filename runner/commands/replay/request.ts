@@ -1,4 +1,5 @@
 /** What `replay` is to repeat, and what that did before. */
+import type { RunReporter } from '../../../reports/reporter.js';
 import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
 import type { Case } from '../../../src/core/run.js';
 import type { Commands } from '../../campaigns/recheck/recheck-case.js';
@@ -7,13 +8,16 @@ import { namedBy, type Project } from '../../cases/project.js';
 import { readSavedCase } from '../../cases/saved-case.js';
 import { refuseSeedFlags, seedCase, seedFlagsOf } from '../seed-case.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
+import { terminalReporter } from '../../output/printable-reporters.js';
 import { FailureFile } from '../../pages/failure-file.js';
 import { type Expected, expectedOf, verdictOf } from '../../runs/case-verdict.js';
-import { runCase } from '../../runs/run-case.js';
+import { type CaseOutcome, runCase } from '../../runs/run-case.js';
 import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
 import { openOneWithNotice } from '../built-in-notice.js';
 import { type Debugging, debuggingOf } from '../debug-flags.js';
+import type { EarlyReport } from '../early-report.js';
+import { wantsColour } from '../flags.js';
 import { caseFor, crossCheckerOf, wantsTlc } from '../tlc-flags.js';
 import type { ReplayArguments } from './flags.js';
 import { UsageError } from '../../../src/core/usage-error.js';
@@ -26,15 +30,26 @@ export interface Request {
   /** With --tlc only. */
   readonly checker: CrossChecker | undefined;
   readonly page: FailureFile | undefined;
+  readonly early: EarlyReport;
 }
 
-export async function requestOf(args: ReplayArguments, signal: AbortSignal): Promise<Request> {
+export async function requestOf(args: ReplayArguments, signal: AbortSignal, early: EarlyReport): Promise<Request> {
   const { what, html } = args;
   const debugging = debuggingOf(args);
   const usesTlc = wantsTlc(args, debugging !== undefined);
   const page = html === undefined ? undefined : await FailureFile.probe(html);
-  const { checker, ...before } = await beforeOf(what, { ...args, tlc: usesTlc }, signal);
-  return { args, signal, before, debugging, checker, page };
+  const { checker, ...before } = await beforeOf(what, { ...args, tlc: usesTlc }, signal, early);
+  return { args, signal, before, debugging, checker, page, early };
+}
+
+export const reporterOf = ({ color, verbose }: ReplayArguments): RunReporter =>
+  terminalReporter({ colour: wantsColour(color, process.stdout, process.env), verbose });
+
+/** Prints the failure of a run, unless one is printed already. */
+export function showFailure(outcome: CaseOutcome, reproduce: string, { args, early }: Pick<Request, 'args' | 'early'>): void {
+  const { opening, head } = reporterOf(args);
+  early.violation(outcome, reproduce, (run) => `${opening?.(run.case) ?? ''}${head?.(run) ?? ''}`);
+  early.story(outcome);
 }
 
 interface Before {
@@ -44,18 +59,26 @@ interface Before {
   readonly commands: Commands;
   /** Absent for a seed. */
   readonly file?: CaseFile;
+  /** Of a case without a saved result: the run that `expected` comes from. */
+  readonly first?: CaseOutcome;
 }
 
-async function beforeOf(what: string, flags: ReplayArguments, signal: AbortSignal): Promise<Before & Pick<Request, 'checker'>> {
+async function beforeOf(
+  what: string,
+  flags: ReplayArguments,
+  signal: AbortSignal,
+  early: EarlyReport,
+): Promise<Before & Pick<Request, 'checker'>> {
   /** Nothing is saved for such a case: what it does first is what it must do again. */
   async function unsaved(project: Project, given: Case, words: readonly string[]): Promise<Before & Pick<Request, 'checker'>> {
     const checker = await crossCheckerOf(flags, project.catalogue, [given.scenario], signal);
     const run = caseFor(checker, goingPast(flags.past, given));
     await exploreFirst(signal, project.catalogue);
-    const { run: first } = await runCase(run, { ...project.workers, signal });
+    const first = await runCase(run, { ...project.workers, signal, onStart: early.onStart });
     const same = [...words, ...flagWords('past', flags.past?.join())];
     const commands = { reproduce: toolCommand('replay', ...same), shrink: toolCommand('shrink', ...same) };
-    return { project, run, expected: expectedOf(verdictOf(first)), commands, checker };
+    if (!flags.logs) showFailure(first, commands.reproduce, { args: flags, early });
+    return { project, run, expected: expectedOf(verdictOf(first.run)), commands, checker, first };
   }
 
   if (isWrittenAsSeed(what)) {

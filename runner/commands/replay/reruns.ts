@@ -5,9 +5,9 @@ import { shellCommand } from '../../../reports/shell-command.js';
 import type { Case } from '../../../src/core/run.js';
 import { messageOf } from '../../../src/core/values.js';
 import { checkRun } from '../../campaigns/determinism/check-run.js';
-import { noticeIfSlow } from '../../campaigns/explain/early-notice.js';
 import type { Explainer } from '../../campaigns/explain/explain-run.js';
-import { type Commands, recheckOf, saveNearby } from '../../campaigns/recheck/recheck-case.js';
+import { type Commands, needsRecheck, recheckOf, saveNearby } from '../../campaigns/recheck/recheck-case.js';
+import type { Recheck } from '../../campaigns/recheck/recheck.js';
 import { logOf } from '../../cases/case-file.js';
 import type { CaseFile } from '../../cases/case.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
@@ -19,9 +19,10 @@ import { type CaseOutcome, runCase } from '../../runs/run-case.js';
 import { compared, withTrace } from '../../runs/with-trace.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
 import { printLogs } from '../debug-flags.js';
+import { interruptedExplanation, unlessInterrupted } from '../early-report.js';
 import { crossCheckOf } from '../tlc-flags.js';
 import { explainerOf, type Recording } from './recording.js';
-import type { Request } from './request.js';
+import { type Request, showFailure } from './request.js';
 import { commandOnNode, compareWithLogged } from '../../runs/logged-run.js';
 import { originDifferences } from '../../../reports/origin.js';
 
@@ -29,6 +30,8 @@ const NONDETERMINISTIC =
   'two runs of this seed differ, so the program is not deterministic; run --check-determinism looks for the first difference';
 
 const WITHOUT_LOGGED_FAILURE: Replayed = { outcome: 'unknown', explanation: 'the seed passes, after the events of the logged failure' };
+
+const INTERRUPTED_RECHECK: Recheck = { tried: 'the search of nearby cases was interrupted', runs: 0, otherFailures: [] };
 
 interface Again {
   /** The run of the given case. Of two that differ, it is one that fails. */
@@ -42,6 +45,8 @@ export async function runAgain(request: Request, recording: Recording | undefine
   const again = await runBeside(recording, request);
   const { own } = again;
   if (args.logs) printLogs(own.trace, args.json);
+  showFailure(own, before.commands.reproduce, request);
+  request.early.doing('repeating the run in another process');
   if (before.expected.verdict !== 'nondeterminism' || !own.completed) return again;
   // That it differs elsewhere is seen only there.
   return { own: (await checkRun(own, before.project, { signal })).outcome };
@@ -57,9 +62,9 @@ async function runBeside(recording: Recording | undefined, request: Request): Pr
     : { own: plain, other: recorded };
 }
 
-function runPlainly({ args, signal, before: { run, project }, debugging, checker }: Request): Promise<CaseOutcome> {
+function runPlainly({ args, signal, before: { run, project }, debugging, checker, early }: Request): Promise<CaseOutcome> {
   if (debugging !== undefined) return debugRun(run, project.catalogue, debugging);
-  return runCase(run, { ...project.workers, signal, record: args.logs || checker !== undefined, overview: true });
+  return runCase(run, { ...project.workers, signal, record: args.logs || checker !== undefined, overview: true, onStart: early.onStart });
 }
 
 interface Judged extends Again {
@@ -72,10 +77,14 @@ interface Judged extends Again {
 }
 
 /** If a saved case no longer fails, nearby cases show whether its bug is gone. */
-export async function judge(again: Again, { before, signal }: Request): Promise<Judged> {
+export async function judge(again: Again, { before, signal, early }: Request): Promise<Judged> {
   const { own } = again;
   const { expected, file, project } = before;
-  const recheck = file === undefined ? undefined : await recheckOf(file, own.run, project, signal);
+  const isOpen = file !== undefined && needsRecheck(file, own.run);
+  if (isOpen) early.say('the saved case passes. That may be luck, so nearby cases follow');
+  early.doing('trying nearby cases');
+  const searching = isOpen ? recheckOf(file, own.run, project, { signal, onRun: early.onRun }) : undefined;
+  const recheck = searching && ((await unlessInterrupted(searching, signal)) ?? INTERRUPTED_RECHECK);
   const nearby = recheck?.failing;
   const first = nearby === undefined ? own : await runCase(nearby, { ...project.workers, signal });
   const judgement = recheck === undefined ? judgeReplay(expected, first.run) : judgeRechecked(expected, first.run, recheck);
@@ -94,10 +103,12 @@ export interface Explained extends Pick<Judged, 'run' | 'isNearby'> {
 
 export async function checkAndExplain(judged: Judged, request: Request, recording: Recording | undefined): Promise<Explained> {
   const { own, other, isNearby, run, first, judgement } = judged;
-  const { args, before, checker } = request;
-  const endNotice = noticeIfSlow(own, before.commands.reproduce);
+  const { args, before, checker, signal, early } = request;
+  showFailure(first, before.commands.reproduce, request);
+  early.doing('recording the run');
   const explainer = first.run.verdict === 'pass' ? undefined : (recording?.explainer ?? explainerOf(request));
   const simulated = explainer === undefined ? first : await confirmed(judged, explainer);
+  early.story(simulated);
   const [outcome, tlc] = [simulated, crossCheckOf(checker, simulated)];
   const tlcDisagrees = outcome !== simulated;
   const commands = withTlc(isNearby ? await savedCommands(simulated, request) : before.commands, checker, tlcDisagrees);
@@ -112,10 +123,10 @@ export async function checkAndExplain(judged: Judged, request: Request, recordin
     ...otherOriginOf(before.file),
     ...(tlcDisagrees && { explanation: `${judgement.explanation}, but TLC disagrees` }),
     ...(isNondeterministic && { explanation: NONDETERMINISTIC }),
-    ...(judgement.outcome === 'reproduced' ? {} : await differenceOf(isNearby ? own : outcome, other, request)),
+    ...(judgement.outcome === 'reproduced' || signal.aborted ? {} : await differenceOf(isNearby ? own : outcome, other, request)),
   };
-  const explanation = await explainer?.explain(simulated);
-  endNotice();
+  early.doing('explaining the failure');
+  const explanation = explainer && ((await unlessInterrupted(explainer.explain(simulated), signal)) ?? interruptedExplanation(simulated));
   return { run, isNearby, outcome, tlc, replayed, isNondeterministic, commands, explanation };
 }
 

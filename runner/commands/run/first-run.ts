@@ -3,6 +3,7 @@ import type { Case } from '../../../src/core/run.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { type AskedCase, drawAsked } from '../../cases/asked-case.js';
 import { loadProject, type Project } from '../../cases/project.js';
+import type { KeptThread } from '../../runs/kept-thread.js';
 import { refusedRunText } from '../../runs/refused-run.js';
 import { type CaseOutcome, drawAndRun, runCase } from '../../runs/run-case.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
@@ -39,6 +40,8 @@ export interface FirstRun {
   readonly project: LazyProject;
   /** With --tlc only. */
   readonly checker?: CrossChecker | undefined;
+  /** Only if a scenario of Kelpie has failed. */
+  readonly kept?: KeptThread | undefined;
 }
 
 /** Throws UsageError for a program that cannot be simulated. */
@@ -65,10 +68,12 @@ async function runUnderDebugger(request: Request, debugging: Debugging): Promise
 async function runInWorker(request: Request): Promise<FirstRun> {
   const { args, asked, bounds, usesTlc, traceFile, page } = request;
   const record = usesTlc || args.logs || traceFile !== undefined || page !== undefined;
-  const running = { ...bounds, prints: !args.logs, overview: true, record };
+  const running = { ...bounds, prints: !args.logs, overview: true, record, onStart: request.early.onStart };
+  let kept: KeptThread | undefined;
+  const keep = (thread: KeptThread): void => void request.threads.push((kept = thread));
   // Whether TLC can check the scenario must be known before the run.
-  const outcome = usesTlc ? undefined : await drawAndRun(asked, running, (drawn) => printOpening(drawn, request));
-  if (outcome !== undefined) return { outcome, project: new LazyProject(asked, bounds.signal) };
+  const outcome = usesTlc ? undefined : await drawAndRun(asked, { ...running, keep }, (drawn) => printOpening(drawn, request));
+  if (outcome !== undefined) return { outcome, project: new LazyProject(asked, bounds.signal), kept };
   // If the worker could not generate the case, trying here shows the user why.
   const placed = { ...asked, project: await placeOfOne(asked.project, args.json) };
   // Before the graphs of specs are read or explored, so that a wrong name is refused at once.

@@ -3,7 +3,7 @@ import type { Explanation } from '../../../reports/explanation.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { errorOf } from '../../files/write-whole.js';
 import { printError, printText } from '../../output/print.js';
-import { pageText } from '../flags.js';
+import { pageText, showsDetails } from '../flags.js';
 import { exitCodeOf } from '../tlc-flags.js';
 import { shrinkCommandOf } from './next-commands.js';
 import type { Request } from './request.js';
@@ -22,7 +22,7 @@ interface Result extends Checked {
 }
 
 /** Returns the exit code. */
-export async function report(result: Result, { args, traceFile, page, reporter, print }: Request): Promise<number> {
+export async function report(result: Result, { args, traceFile, page, reporter, print, early }: Request): Promise<number> {
   const { first, reproduce, simulated, equalIn, outcome, tlc, explanation, unwritten } = result;
   const { overview, wallMs } = first.outcome;
   const isFailure = simulated.run.verdict !== 'pass';
@@ -35,21 +35,20 @@ export async function report(result: Result, { args, traceFile, page, reporter, 
     ...shrinkCommandOf(args, simulated.run, first.checker?.flags),
   };
   const withoutPage = page === undefined ? undefined : await errorOf(page.write({ outcome, ...shown }, await first.project.get()));
-  print(
-    reporter.report({
-      ...outcome,
-      ...(isFailure
-        ? await (await import('../../spec-checking/spec-state.js')).specStateOf(outcome, (await first.project.get()).catalogue)
-        : {}),
-      ...shown,
-      origin: currentOrigin(),
-      ...(logged && { logged }),
-      wallMs,
-      ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),
-      ...(equalIn === undefined ? {} : { determinismCheck: equalIn }),
-      ...(args['fault-effects'] && explanation?.faultEffects !== undefined ? { faultEffects: explanation.faultEffects } : {}),
-    }),
-  );
+  const text = reporter.report({
+    ...outcome,
+    ...(isFailure && showsDetails(args)
+      ? await (await import('../../spec-checking/spec-state.js')).specStateOf(outcome, (await first.project.get()).catalogue)
+      : {}),
+    ...shown,
+    origin: currentOrigin(),
+    ...(logged && { logged }),
+    wallMs,
+    ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),
+    ...(equalIn === undefined ? {} : { determinismCheck: equalIn }),
+    ...(args['fault-effects'] && explanation?.faultEffects !== undefined ? { faultEffects: explanation.faultEffects } : {}),
+  });
+  print(early.restOf(text));
   if (logged !== undefined && !args.json) printText(`\n${comparisonText(logged)}`);
   if (page !== undefined && withoutPage === undefined && !args.json) printText(pageText(page.path));
   if (traceFile !== undefined && !outcome.completed) {

@@ -14,6 +14,7 @@ import { TraceFile } from '../../runs/trace-file.js';
 import { noticeFallback } from '../built-in-notice.js';
 import { type Debugging, debuggingOf } from '../debug-flags.js';
 import { parseDuration } from '../duration.js';
+import { EarlyReport } from '../early-report.js';
 import { oneOf, wantsColour } from '../flags.js';
 import { wantsTlc } from '../tlc-flags.js';
 import type { RunArguments } from './flags.js';
@@ -29,6 +30,9 @@ export interface Request {
   readonly page: FailureFile | undefined;
   readonly reporter: RunReporter;
   readonly print: (text: string) => void;
+  readonly early: EarlyReport;
+  /** What the steps have started, to be ended with the command. */
+  readonly threads: { end(): Promise<void> }[];
 }
 
 export async function requestOf(args: RunArguments, signal: AbortSignal): Promise<Request> {
@@ -45,7 +49,8 @@ export async function requestOf(args: RunArguments, signal: AbortSignal): Promis
     ? json
     : terminalReporter({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose });
   const print = args.json ? printJson : printText;
-  return { args, asked, bounds: { hangTimeoutMs, signal }, debugging, usesTlc, traceFile, page, reporter, print };
+  const early = new EarlyReport(args.json || debugging !== undefined);
+  return { early, threads: [], args, asked, bounds: { hangTimeoutMs, signal }, debugging, usesTlc, traceFile, page, reporter, print };
 }
 
 /** Throws UsageError for a flag that is wrong, and for a module that does not compile. */

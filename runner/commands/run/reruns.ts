@@ -5,40 +5,49 @@ import type { RunReportInput } from '../../../reports/reporter.js';
 import type { Explainer } from '../../campaigns/explain/explain-run.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { withTrace } from '../../runs/with-trace.js';
+import { interruptedExplanation, unlessInterrupted } from '../early-report.js';
+import { showsDetails } from '../flags.js';
 import { crossCheckOf } from '../tlc-flags.js';
 import type { FirstRun } from './first-run.js';
 import { commandOf } from './next-commands.js';
 import type { Request } from './request.js';
 
-interface Recorded {
+export interface Checked {
   readonly first: FirstRun;
   /** With its trace, if it is to be explained. */
   readonly outcome: CaseOutcome;
-  readonly reproduce: string;
-  readonly explainer: Explainer | undefined;
-  /** Call it after the last rerun. */
-  readonly endNotice: (() => void) | undefined;
-}
-
-export async function recordIfNeeded(first: FirstRun, request: Request): Promise<Recorded> {
-  const { outcome: ran, checker } = first;
-  const hasFailed = ran.run.verdict !== 'pass';
-  const reproduce = commandOf(request.args, ran.run.case, checker?.flags);
-  const endNotice = hasFailed ? (await import('../../campaigns/explain/early-notice.js')).noticeIfSlow(ran, reproduce) : undefined;
-  const explainer = needsExplaining(ran, request) ? await explainerOf(first, request) : undefined;
-  const outcome = explainer === undefined ? ran : await withTrace(ran, () => explainer.record(ran.run.case));
-  return { first, outcome, reproduce, explainer, endNotice };
-}
-
-export interface Checked extends Recorded {
   /** Before TLC judged it. Reruns cannot explain a failure that only TLC sees. */
   readonly simulated: CaseOutcome;
-  readonly equalIn: RunReportInput['determinismCheck'];
-  readonly tlc: CrossCheck | undefined;
+  readonly reproduce: string;
+  readonly explainer: Explainer | undefined;
+  readonly equalIn?: RunReportInput['determinismCheck'];
+  readonly tlc?: CrossCheck | undefined;
 }
 
-export async function checkDeterminismAndTlc(recorded: Recorded, { args, bounds }: Request): Promise<Checked> {
+/** After Ctrl-C, a failure keeps what is known of it. A pass does not, since it lacks a check. */
+export async function recordAndCheck(first: FirstRun, request: Request): Promise<Checked> {
+  const { args, bounds, reporter, early } = request;
+  const { outcome: ran, checker } = first;
+  const reproduce = commandOf(args, ran.run.case, checker?.flags);
+  early.violation(ran, reproduce, reporter.head);
+  const explainer = needsExplaining(ran, request) ? await explainerOf(first, request) : undefined;
+  early.doing('recording the run');
+  const outcome =
+    (explainer &&
+      (await unlessInterrupted(
+        withTrace(ran, () => explainer.record(ran.run.case)),
+        bounds.signal,
+      ))) ??
+    ran;
+  early.story(outcome);
+  const recorded: Checked = { first, outcome, simulated: outcome, reproduce, explainer };
+  const checking = checkDeterminismAndTlc(recorded, request);
+  return ran.run.verdict === 'pass' ? checking : ((await unlessInterrupted(checking, bounds.signal)) ?? recorded);
+}
+
+async function checkDeterminismAndTlc(recorded: Checked, { args, bounds, early }: Request): Promise<Checked> {
   const { project, checker } = recorded.first;
+  early.doing('repeating the run in another process');
   const { outcome: simulated, equalIn } =
     args['check-determinism'] && recorded.outcome.completed
       ? await (await import('../../campaigns/determinism/check-run.js')).checkRun(recorded.outcome, await project.get(), bounds)
@@ -46,19 +55,25 @@ export async function checkDeterminismAndTlc(recorded: Recorded, { args, bounds 
   return { ...recorded, outcome: simulated, simulated, equalIn, tlc: crossCheckOf(checker, simulated) };
 }
 
-export async function explainIfNeeded(checked: Checked, request: Request): Promise<Explanation | undefined> {
-  const { first, simulated, endNotice } = checked;
+export async function explainIfNeeded({ first, simulated, ...checked }: Checked, request: Request): Promise<Explanation | undefined> {
+  if (!needsExplaining(simulated, request)) return undefined;
+  if (request.bounds.signal.aborted) return interruptedExplanation(simulated);
   // A run that only the determinism check fails has no explainer yet.
-  const explainer = needsExplaining(simulated, request) ? (checked.explainer ?? (await explainerOf(first, request))) : undefined;
-  const explanation = await explainer?.explain(simulated);
-  endNotice?.();
-  return explanation;
+  const explainer = checked.explainer ?? (await explainerOf(first, request));
+  request.early.doing(simulated.run.verdict === 'pass' ? 'trying the run without each fault' : 'explaining the failure');
+  return (await unlessInterrupted(explainer.explain(simulated), request.bounds.signal)) ?? interruptedExplanation(simulated);
 }
 
 const needsExplaining = ({ run }: CaseOutcome, { args }: Request): boolean => run.verdict !== 'pass' || args['fault-effects'];
 
-async function explainerOf({ outcome, project }: FirstRun, { args, bounds }: Request): Promise<Explainer> {
+async function explainerOf({ outcome, project, kept }: FirstRun, { args, bounds, early, threads }: Request): Promise<Explainer> {
   const explaining = await import('../../campaigns/explain/explain-run.js');
   const when = explaining.whenBudget(outcome.run.verdict !== 'pass' && args.when);
-  return new explaining.Explainer({ ...(await project.get()).workers, ...bounds }, { when, wantsEffects: args['fault-effects'] });
+  const { catalogueUrl } = kept ?? (await project.get()).workers;
+  const explainer = new explaining.Explainer(
+    { catalogueUrl, kept, ...bounds, omitsOwnLines: !showsDetails(args), onRun: early.onRun },
+    { when, wantsEffects: args['fault-effects'], omitsEffects: !args.json },
+  );
+  threads.push(explainer);
+  return explainer;
 }

@@ -17,7 +17,7 @@ import { expectedOf } from '../../runs/case-verdict.js';
 import { judgedRun } from '../../runs/judged-run.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { specStateOf } from '../../spec-checking/spec-state.js';
-import { pageText, wantsColour } from '../flags.js';
+import { pageText, showsDetails, wantsColour } from '../flags.js';
 import { commandOf, type Request } from './request.js';
 import type { Explained } from './search.js';
 
@@ -46,12 +46,13 @@ interface Result extends Saved, Explained {
   readonly outcome: CaseOutcome;
 }
 
-export async function report(result: Result, { args, path, project, scenario, page }: Request): Promise<void> {
+export async function report(result: Result, { args, path, project, scenario, page, early }: Request): Promise<void> {
   const { shrunk, outcome, reproduce, unwritten, explanation, rows } = result;
   const style = { colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose };
-  const input = { ...outcome, explanation, ...(await specStateOf(outcome, project.catalogue)), reproduce };
+  const input = { ...outcome, explanation, ...(showsDetails(args) ? await specStateOf(outcome, project.catalogue) : {}), reproduce };
   const withoutPage = page && (await errorOf(page.write({ outcome, reproduce, explanation }, project)));
   const ofPage = page === undefined || withoutPage !== undefined ? '' : pageText(page.path);
+  early.end();
   if (args.json) printJson(documentOf(shrunk, rows, input, path));
   else printText(`${textOf(shrunk, rows, input, style)}${caseCode(shrunk.case, scenario)}${ofPage}`);
   if (unwritten !== undefined) throw unwritten;

@@ -15,6 +15,7 @@ import { probeWritable } from '../../files/write-whole.js';
 import { FailureFile } from '../../pages/failure-file.js';
 import { openOneWithNotice } from '../built-in-notice.js';
 import { parseDuration } from '../duration.js';
+import { EarlyReport } from '../early-report.js';
 import { wholeNumber, workersOf } from '../flags.js';
 import { RUNS_DEFAULT, type ShrinkArguments } from './flags.js';
 import { caseFor, crossCheckerOf } from '../tlc-flags.js';
@@ -29,6 +30,7 @@ export interface Request extends Given {
   readonly runsMax: number;
   readonly budgetMs: number;
   readonly page: FailureFile | undefined;
+  readonly early: EarlyReport;
 }
 
 export async function requestOf(args: ShrinkArguments, signal: AbortSignal): Promise<Request> {
@@ -40,7 +42,18 @@ export async function requestOf(args: ShrinkArguments, signal: AbortSignal): Pro
   await probeWritable(given.path, 'small case');
   const page = args.html === undefined ? undefined : await FailureFile.probe(args.html);
   const checker = await crossCheckerOf(args, given.project.catalogue, [given.run.scenario], signal);
-  return { ...given, run: caseFor(checker, goingPast(args.past, given.run)), args, signal, scenario, workers, runsMax, budgetMs, page };
+  return {
+    ...given,
+    run: caseFor(checker, goingPast(args.past, given.run)),
+    args,
+    signal,
+    scenario,
+    workers,
+    runsMax,
+    budgetMs,
+    page,
+    early: new EarlyReport(args.json),
+  };
 }
 
 interface Given {

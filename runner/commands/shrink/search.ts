@@ -2,8 +2,8 @@
 import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
 import { counted, grouped } from '../../../reports/text.js';
+import { isOfSimulation } from '../../../src/core/scenario-mode.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import { printEarlyNotice } from '../../campaigns/explain/early-notice.js';
 import { explainRun, whenBudget } from '../../campaigns/explain/explain-run.js';
 import { deadlineAt, OutOfTime } from '../../campaigns/shrink/deadline.js';
 import { necessities, type Necessity } from '../../campaigns/shrink/necessity.js';
@@ -20,30 +20,34 @@ const OUT_OF_TIME =
   "The time of --budget ran out before the reruns that explain the failure. 'kelpie-dst replay' does them for the saved case.";
 
 interface Failed {
+  /** If it is recorded and no smaller case is found in time, the report needs no further run. */
   readonly first: CaseOutcome;
-  /** With --budget. If no smaller case is found in time, the report then needs no further run. */
-  readonly isRecorded: boolean;
   /** The time that the search must leave for the report. */
   readonly reportMs: number;
 }
 
 /** Throws UsageError if the case passes. */
-export async function confirmFailure({ args, run, flags }: Request, pool: CasePool): Promise<Failed> {
+export async function confirmFailure({ args, run, flags, early, signal }: Request, pool: CasePool): Promise<Failed> {
   const begunMs = performance.now();
-  const isRecorded = args.budget !== undefined;
-  const first = await pool.runHere(run, isRecorded);
+  early.doing('running the case');
+  // To record a simulation takes about twice as long, so its violation comes from a plain run.
+  const first = await pool.runHere(run, args.budget !== undefined || !isOfSimulation(run));
   const reportMs = REPORT_FACTOR * (performance.now() - begunMs);
   if (verdictOf(first.run).verdict === 'pass') {
     throw new UsageError(
       `${args.what} passes, so there is nothing to shrink${flags}; 'kelpie-dst storm --out DIR' finds and saves failures`,
     );
   }
-  if (!args.json) printEarlyNotice(first.run, commandOf('replay', args));
-  return { first, isRecorded, reportMs };
+  early.violation(first, commandOf('replay', args));
+  const recorded =
+    args.json || !first.completed || first.trace.length > 0 ? first : ((await unlessStopped(pool.record(run), signal)) ?? first);
+  early.story(recorded);
+  return { first, reportMs };
 }
 
 export function findSmallest({ first, reportMs }: Failed, request: Request, pool: CasePool): Promise<Shrunk> {
-  const { args, run, project, scenario, runsMax, budgetMs, signal } = request;
+  const { args, run, project, scenario, runsMax, budgetMs, signal, early } = request;
+  early.doing('shrinking');
   return shrink(run, verdictOf(first.run), {
     pool: pool.until(deadlineAt(budgetMs - reportMs)),
     scenario,
@@ -67,7 +71,7 @@ export async function recordSmallest(
   { run, project, signal }: Request,
   pool: CasePool,
 ): Promise<CaseOutcome> {
-  if (failed.isRecorded && shrunk.case === run) return failed.first;
+  if (failed.first.trace.length > 0 && shrunk.case === run) return failed.first;
   // An interruption ends the runs of the pool, and the smallest case so far must still be recorded.
   return (await unlessStopped(pool.record(shrunk.case), signal)) ?? runCase(shrunk.case, { ...project.workers, record: true });
 }
@@ -79,9 +83,13 @@ export interface Explained {
 }
 
 export async function explainSmallest(shrunk: Shrunk, outcome: CaseOutcome, request: Request, pool: CasePool): Promise<Explained> {
-  const { args, scenario, budgetMs, signal } = request;
+  const { args, scenario, budgetMs, signal, early } = request;
+  early.doing('explaining the smallest case');
   const explaining = pool.until(deadlineAt(budgetMs));
-  const explanation = (await unlessStopped(explainRun(outcome, explaining, { when: whenBudget(args.when), signal }), signal)) ?? {
+  const explanation = (await unlessStopped(
+    explainRun(outcome, explaining, { when: whenBudget(args.when), signal, omitsEffects: !args.json }),
+    signal,
+  )) ?? {
     ...explain(outcome.run, outcome.trace),
     ...(signal.aborted ? {} : { outOfBudget: OUT_OF_TIME }),
   };

@@ -49,6 +49,8 @@ interface AtStep {
 }
 
 export class FaultPlan implements Judge {
+  /** See `Simulated.firedAt`. */
+  readonly firedAt: Record<string, Micros> = {};
   readonly #kernel: Kernel;
   readonly #registry: ReadonlyMap<string, RunnableFault>;
   readonly #instances: Instance[];
@@ -228,6 +230,10 @@ export class FaultPlan implements Judge {
     return this.#instances.some(({ active }) => active) ? undefined : this.#healedAt;
   }
 
+  #fires(instance: Instance): void {
+    if (instance.fired++ === 0) this.firedAt[instance.draw.label] = this.#kernel.now();
+  }
+
   get hasFired(): boolean {
     return this.reports().some(({ fired }) => fired > 0);
   }
@@ -271,7 +277,7 @@ export class FaultPlan implements Judge {
       const wanted = fault.judge?.(this.#aimed(event, instance), params, random, now - startedAt);
       const verdict = wanted === undefined || this.#filter === undefined ? wanted : this.#filter.verdict(event, wanted, fault.effects);
       if (verdict !== undefined && this.#mayAnswer(event, verdict)) {
-        instance.fired++;
+        this.#fires(instance);
         this.#lastHolder = instance;
         if (verdict.kind === 'crash' && 'node' in event) {
           if (this.#filter?.mayLoseUnsynced(event.node) === false) this.#world?.keepUnsynced(event.node);
@@ -403,7 +409,7 @@ export class FaultPlan implements Judge {
     const { fault, draw } = instance;
     // Undoing a strike does not count as fired.
     const fired = (done: boolean): boolean => {
-      if (done && instance.active) instance.fired++;
+      if (done && instance.active) this.#fires(instance);
       return done;
     };
     return {

@@ -298,6 +298,7 @@ export class Simulation<Parts> {
     return {
       ...this.#realServers.withAnswers(this.#result(ending), this.#options.record === true, this.#scenario.preparedAnswers?.()),
       trace: correctCauses(this.#recording?.trace ?? []),
+      firedAt: this.#plan.firedAt,
       ...(timeouts && { timeouts }),
       ...(badInput !== undefined && { badInput }),
       ...(refusal !== undefined && { refusal }),
