@@ -167,6 +167,14 @@ function optionLines(causes: readonly FailureCause[]): readonly string[] {
   return [`if the system need not survive that, set ${option}: [${needs.map((need) => `'${need}'`).join(', ')}]`];
 }
 
+/** One seed may lose its failure only because the schedule changes. Other seeds must agree, and none of its kind may fail with less. */
+function isConfirmed({ kind, causes, count }: Pick<ListedGroup, 'kind' | 'causes' | 'count'>): boolean {
+  const isLess = (other: FailureCause, { needs }: FailureCause): boolean =>
+    other.needs !== null && needs !== null && other.needs.length < needs.length && other.needs.every((need) => needs.includes(need));
+  if (causes.every(({ needs }) => needs?.length === 0)) return true;
+  return count > 1 && !(kind.causes ?? []).some((other) => !causes.includes(other) && causes.some((own) => isLess(other, own)));
+}
+
 /** What a group needs and its share of the seeds, its ids, and how to leave it out. */
 function needLines({ kind, causes, count, runs, accepted }: ListedGroup): readonly string[] {
   const [first, ...others] = causes;
@@ -175,15 +183,16 @@ function needLines({ kind, causes, count, runs, accepted }: ListedGroup): readon
   const share = `${percent === 0 ? 'under 1' : percent} % of the seeds`;
   if (first.id === null) return [`${share}; not examined`];
   const options = kind.isBuiltIn === true ? [] : optionLines(causes);
+  const claim = isConfirmed({ kind, causes, count }) ? 'needs' : 'depends on timing, or needs';
   if (others.length === 0)
     return [
-      `${share}; needs ${effectsText(first)}`,
+      `${share}; ${claim} ${effectsText(first)}`,
       `id: ${first.id}`,
       ...(accepted === undefined ? options : [`accepted: ${accepted}`]),
       ...(first.cutShort ? [`it cut ${counted(first.cutShort, 'run')} short, so later checks may have been missed`] : []),
     ];
   return [
-    `${share}; needs a late or lost message, through one of these:`,
+    `${share}; ${claim} a late or lost message, through one of these:`,
     ...causes.map((cause) => `- ${effectsText(cause)}: ${counted(cause.count, 'seed')}, such as ${cause.smallest.seed}`),
     `ids: ${first.id}, and the same with ${others.map(({ needs }) => `@${needs?.join('+')}`).join(', ')}`,
     ...options,

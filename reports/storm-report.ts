@@ -125,6 +125,8 @@ export interface StormReport {
   readonly notRun: number;
   /** Why the storm ended early; null when it did not. */
   readonly stopped: 'budget' | 'fail-fast' | 'interrupted' | 'queue-lost' | null;
+  /** The runs that a signal has cut off. One of them may hang. Absent if there were none. */
+  readonly running?: readonly { readonly scenario: string; readonly seed: Seed; readonly reproduce: string }[];
   readonly passed: number;
   /** Includes the runs of accepted groups. */
   readonly failed: number;

@@ -45,7 +45,7 @@ export function stormTerminal({ colour, verbose = false }: TerminalOptions): Sto
       const open = groups.filter(isOpen);
       const lines = open.slice(0, GROUPS_MAX).flatMap((group, index) => [...groupLines(group, index + 1, open, paint.red.bold), '']);
       if (open.length > GROUPS_MAX) lines.push(`and ${counted(open.length - GROUPS_MAX, 'more group')} of failures`, '');
-      lines.push(...groups.filter((group) => !isOpen(group)).flatMap(acceptedLines), ...howToAccept(open));
+      lines.push(...groups.filter((group) => !isOpen(group)).flatMap(acceptedLines), ...howToAccept(open), ...runningLines(storm));
       const verdict = verdictText(storm, paint);
       lines.push(`${grouped(storm.passed)} of ${counted(storm.seeds, 'run')} passed, ${verdict}`);
       for (const [name, value] of verbose ? figures(storm, true) : briefFigures(storm)) lines.push(label(name, value));
@@ -76,6 +76,11 @@ function groupLines(group: ListedGroup, nth: number, all: readonly ListedGroup[]
     `   ${printedCommand(group)}`,
   ];
 }
+
+const runningLines = ({ running }: StormReport): string[] =>
+  running === undefined
+    ? []
+    : ['These seeds were still running, and have no result:', ...running.map(({ reproduce }) => `  ${reproduce}`), ''];
 
 const indented = (lines: readonly string[]): string[] => lines.map((line) => `   ${printable(line)}`);
 
@@ -141,7 +146,7 @@ function figures(storm: StormReport, verbose: boolean): (readonly [string, strin
       (storm.accepted?.unseen ?? []).map((id) => `accepted group ${printable(id)}`),
       true,
     ),
-    ['faults', `${fired} of ${faults.length} generated faults fired`],
+    ['faults', `${grouped(fired)} of ${grouped(faults.length)} generated faults fired`],
     ...notCovered('never fired', storm.inert, needsFaultEffects(coverage)),
     ...(storm.withoutEffect === null
       ? []
@@ -168,7 +173,7 @@ function figures(storm: StormReport, verbose: boolean): (readonly [string, strin
       : [
           [
             'checked',
-            `${determinismChecks.checked - determinismChecks.differed} of ${counted(determinismChecks.checked, 'repeated run')} equal in another process`,
+            `${grouped(determinismChecks.checked - determinismChecks.differed)} of ${counted(determinismChecks.checked, 'repeated run')} equal in another process`,
           ] as const,
         ]),
     ...Object.entries(storm.spec).map(([module, visited], at) => [at === 0 ? 'specs' : '', specText(module, visited)] as const),

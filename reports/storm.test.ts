@@ -66,7 +66,7 @@ const bad: StormReport = {
 test('the terminal shows a few lines for each failure, with the command, and the missing coverage', () => {
   const text = stormTerminal({ colour: false }).report(bad);
   expect(text).toContain(
-    '1. conservation: 5% <lost>, "all"\n   bank, 2 seeds: 3, 9; smallest: 9 with 12 events\n   npx kelpie-dst run --seed 9\n\n998 of 1000 runs passed, 2 failed\n',
+    '1. conservation: 5% <lost>, "all"\n   bank, 2 seeds: 3, 9; smallest: 9 with 12 events\n   npx kelpie-dst run --seed 9\n\n998 of 1 000 runs passed, 2 failed\n',
   );
   for (const line of [
     /stopped +by its budget of wall time; 7 runs not done/,

@@ -87,3 +87,8 @@ test('long text is broken at spaces, and a word is never cut', () => {
   expect(folded('one incomprehensibilities two', 7)).toEqual(['one', 'incomprehensibilities', 'two']);
   expect(folded('', 7)).toEqual(['']);
 });
+
+test('counts are grouped, and no line breaks within one', () => {
+  expect(counted(12_000, 'run')).toBe('12 000 runs');
+  expect(folded('only 235 of 1 000 runs', 13)).toEqual(['only 235 of', '1 000 runs']);
+});

@@ -16,15 +16,18 @@ export function duration(micros: Micros): string {
   return `${micros} us`;
 }
 
-/** `1 fault`, `2 faults`. */
+/** `1 fault`, `2 000 faults`. */
 export function counted(count: number, singular: string): string {
-  return `${count} ${singular}${count === 1 ? '' : 's'}`;
+  return `${grouped(count)} ${singular}${count === 1 ? '' : 's'}`;
 }
 
 /** `1 234 567`. */
 export function grouped(count: number): string {
-  return String(count).replace(/\B(?=(\d{3})+$)/g, ' ');
+  return String(count).replace(/^-?\d+/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ' '));
 }
+
+/** The spaces within `grouped` numbers, at which no line may break. */
+export const WITHIN_NUMBER = /(?<=(?<![\w.])\d{1,3}) (?=\d{3}(?![\w]))/g;
 
 /** `12.5 %` of a share between 0 and 1. */
 export const percent = (share: number): string => `${(share * 100).toFixed(1)} %`;
@@ -67,10 +70,12 @@ export const printableJson = (json: string): string =>
     .replace(/[\u007f-\u009f\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
     .replace(LOG_COMMAND, '#\\u0023');
 
-/** Wraps a text at spaces to lines of this width. A longer word gets a line of its own. */
+/** Wraps a text at spaces to lines of this width. A longer word gets a line of its own, and a number stays whole. */
 export function folded(text: string, width: number): readonly string[] {
   const lines: string[] = [];
-  for (const word of text.split(' ')) {
+  const joints = new Set([...text.matchAll(WITHIN_NUMBER)].map(({ index }) => index));
+  const words = text.replace(/ /g, (space, at: number) => (joints.has(at) ? space : '\0')).split('\0');
+  for (const word of words) {
     const last = lines.at(-1);
     if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
     else lines.push(word);
@@ -102,7 +107,7 @@ export function describeNetwork(network: NetworkShape): string {
   const { latencyMicrosMin, latencyMicrosMax, jitterMicros, tailOneIn, tailMicros, bytesPerSecond, lossPerMille = 0 } = network;
   const tail = tailOneIn === 0 ? '' : `, 1 in ${tailOneIn} messages takes ${duration(tailMicros)} longer`;
   const bandwidth = bytesPerSecond === 0 ? '' : `, ${grouped(bytesPerSecond)} bytes/s`;
-  const loss = lossPerMille === 0 ? '' : `, ${lossPerMille} of 1000 messages get lost`;
+  const loss = lossPerMille === 0 ? '' : `, ${lossPerMille} of 1 000 messages get lost`;
   return `${duration(latencyMicrosMin)} to ${duration(latencyMicrosMax)} one way, jitter ${duration(jitterMicros)}${tail}${bandwidth}${loss}`;
 }
 

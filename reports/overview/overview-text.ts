@@ -86,12 +86,13 @@ function checkLines({ specs, invariants }: Checks, verbose: boolean): string[] {
   const shown = verbose ? specs : specs.slice(0, SPECS_MAX);
   const others = specs.slice(shown.length).filter(({ steps }) => steps > 0);
   const width = Math.max(0, ...shown.map(({ module }) => module.length));
+  const stepsWidth = Math.max(10, ...shown.map(({ steps }) => counted(steps, 'step').length));
   const specLines = shown.flatMap((spec) => {
-    const head = `  ${spec.module.padEnd(width)}  ${counted(spec.steps, 'step').padStart(10)}  `;
+    const head = `  ${spec.module.padEnd(width)}  ${counted(spec.steps, 'step').padStart(stepsWidth)}  `;
     return hanging(head, head.length, specText(spec, verbose)).map((line) => line.trimEnd());
   });
   const otherSpecs = others
-    .map(({ module, steps, instancesLeft }) => `${module} ${steps}${instancesLeft === 0 ? '' : ' (in part)'}`)
+    .map(({ module, steps, instancesLeft }) => `${module} ${grouped(steps)}${instancesLeft === 0 ? '' : ' (in part)'}`)
     .join(', ');
   return [
     ...specLines,

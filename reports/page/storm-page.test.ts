@@ -53,3 +53,12 @@ test('a storm shows its caveats', () => {
     'Caveat in 3 runs: the database had &lt;one&gt; session',
   );
 });
+
+test('a storm begins with its failures and with what it has checked least, and keeps numbers whole', () => {
+  const html = stormPage({ storm: { ...storm, seeds: 1_000, sometimes: { often: 900, never: 0 } }, pages: [], style: '' });
+  const order = ['Failures,', 'What was checked least', '>never<', '>often<', '<h2>Scenarios'].map((part) => html.indexOf(part));
+  expect(order).toEqual(order.filter((at) => at > 0).toSorted((a, b) => a - b));
+  expect(html.slice(0, html.indexOf('</header>'))).not.toContain('bank');
+  expect(html).toContain('900 of 1\u00a0000');
+  expect(html.slice(html.indexOf('<body>'))).not.toContain('1 000');
+});

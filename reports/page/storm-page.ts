@@ -1,4 +1,4 @@
-/** The page of a storm: its failures with their own pages, its coverage, and what further seeds would add. */
+/** The page of a storm: its verdict, its failures with their own pages, what it has checked least, all its coverage, and what further seeds would add. */
 import { causeLines, isOpen, type ListedGroup, listedGroups, printedCommand, groupScenarios } from '../failure-groups.js';
 import { storedOriginText } from '../origin.js';
 import {
@@ -14,8 +14,8 @@ import {
 import { stormCrossCheckLines } from '../cross-check.js';
 import { counted, grouped, percent } from '../text.js';
 import { escaped, htmlOf } from './document.js';
-import { checksSection, crossCheckSection } from './storm-checks-section.js';
-import { bar, section, table, text } from './storm-markup.js';
+import { checksSection, crossCheckSection, leastCheckedSection } from './storm-checks-section.js';
+import { bar, code, number, section, table, text } from './storm-markup.js';
 
 export interface StormPageInput {
   readonly storm: StormReport;
@@ -32,11 +32,10 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
   const found =
     kinds === 0
       ? `No ${failed === 0 ? '' : 'new '}failure`
-      : `${counted(kinds, 'kind')} of failure${open.length === kinds ? '' : `, with ${open.length} groups,`}`;
+      : `${counted(kinds, 'kind')} of failure${open.length === kinds ? '' : `, with ${grouped(open.length)} groups,`}`;
   const headline = `${found} in ${counted(seeds, 'run')}.`;
   const accepted = failed - newFailuresOf(storm);
   const examined = examinationText(storm);
-  const scenarios = storm.scenarios.map(({ id, seeds: runs }) => `${id} ${grouped(runs)}`).join(', ');
   const objection = whyUndecided(storm) ?? (failsCoverage(storm) ? 'The storm fails because of a gap in its coverage.' : undefined);
   const body = [
     '<div class="storm">',
@@ -46,7 +45,6 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
     ...(objection === undefined ? [] : [`<p class="caveat">${text(objection)}</p>`]),
     ...singleShardCaveats(storm).map((caveat) => `<p class="caveat">${text(caveat)}</p>`),
     ...(storm.caveats ?? []).map((caveat) => `<p class="caveat">${text(`Caveat in ${counted(caveat.runs, 'run')}: ${caveat.text}`)}</p>`),
-    `<p class="hint">${text(scenarios)}</p>`,
     `<p class="hint">${text(`The seeds belong to ${storedOriginText(storm.origin)}.`)}</p></header>`,
     ...(groups.length === 0
       ? []
@@ -57,6 +55,10 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
             examined === undefined ? '' : `<p class="hint">${text(`Examined ${examined}.`)}</p>`,
           ),
         ]),
+    ...(storm.running === undefined
+      ? []
+      : [section('Seeds that were running at the end', ...storm.running.map(({ reproduce }) => `<p>${code(reproduce)}</p>`))]),
+    leastCheckedSection(storm),
     ...(storm.checks === undefined ? [] : [checksSection(storm.checks, storm.scenarios.length > 1)]),
     ...(storm.tlc === undefined ? [] : [crossCheckSection(storm.tlc)]),
     '<div class="columns">',
@@ -67,6 +69,7 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
     '<div>',
     section('States of the specs that were visited', specTable(storm)),
     section('Coverage goals, with the runs that reached them', goalTable(storm)),
+    section('Scenarios', scenarioTable(storm)),
     '</div></div></div>',
   ];
   return htmlOf({ title: `Storm: ${headline}`, body: body.join('\n'), style });
@@ -81,9 +84,9 @@ function failureTable(groups: readonly ListedGroup[], pages: readonly (string | 
       name,
       causeLines(group).map(text).join('<br>'),
       text(groupScenarios(group)),
-      grouped(count),
-      `${text(String(smallest.seed))}, ${counted(smallest.events, 'event')}`,
-      `<code>${text(printedCommand(group))}</code>`,
+      number(count),
+      text(`${smallest.seed}, with ${counted(smallest.events, 'event')}`),
+      code(printedCommand(group)),
     ];
   });
   return table(['Failure', 'Cause', 'Scenario', 'Runs', 'Smallest seed', 'Command'], rows);
@@ -97,7 +100,7 @@ const KINDS: Readonly<Record<string, string>> = {
 };
 
 function nextSeed({ newBehaviourEstimate: { probability, kinds } }: StormReport): string {
-  const rows = Object.entries(kinds).map(([kind, one]) => [text(KINDS[kind] ?? kind), percent(one.probability), grouped(one.behaviours)]);
+  const rows = Object.entries(kinds).map(([kind, one]) => [text(KINDS[kind] ?? kind), percent(one.probability), number(one.behaviours)]);
   return section(
     'The next seed',
     `<p><strong class="large">${percent(probability)}</strong> is about the probability that one more seed shows something new.</p>`,
@@ -129,7 +132,7 @@ function discoveryChart({ discoveries = {}, seeds }: StormReport): string {
     `<svg class="chart" viewBox="0 0 ${width} ${height}" role="img" aria-label="How soon the runs had shown what the storm has shown">`,
     `<line class="axis" x1="${x(0)}" x2="${x(runs)}" y1="${y(0)}" y2="${y(0)}"/>`,
     ...paths,
-    `<text x="${x(0)}" y="${height - 4}">first run</text><text x="${x(runs)}" y="${height - 4}" text-anchor="end">run ${grouped(runs)}</text></svg>`,
+    `<text x="${x(0)}" y="${height - 4}">first run</text><text x="${x(runs)}" y="${height - 4}" text-anchor="end">run ${number(runs)}</text></svg>`,
     `<p class="legend">${legend.join(' ')}</p>`,
   ].join('');
 }
@@ -160,6 +163,11 @@ function specTable({ spec }: StormReport): string {
     bar(statesVisited, statesReachable),
   ]);
   return rows.length === 0 ? '<p>These scenarios have no spec.</p>' : table(['Spec', 'States'], rows);
+}
+
+function scenarioTable({ scenarios, seeds }: StormReport): string {
+  const rows = scenarios.map(({ id, seeds: runs, failed }) => [text(id), bar(runs, seeds), failed === 0 ? '' : number(failed)]);
+  return table(['Scenario', 'Runs', 'Failed'], rows);
 }
 
 function goalTable({ sometimes, seeds }: StormReport): string {

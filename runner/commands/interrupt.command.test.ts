@@ -75,7 +75,7 @@ describe.each(WAYS)('%s', (way, end) => {
     const args = ['storm', '--scenario', 'wal-recovery', '--seeds', '5000', '--no-shrink', '--out', out];
     const { code, stdout, stderr } = await endedAt(args, () => read(out, 'results.jsonl') !== '', end);
     expect(code, stderr).toBe(130);
-    expect(stdout).toMatch(/^\d+ runs not done: add --resume to the same command to run them$/m);
+    expect(stdout).toMatch(/^[\d ]+ runs not done: add --resume to the same command to run them$/m);
   });
 
   test('ends the hunt for known bugs, which does not count the rest as missed', { tags: 'full' }, async () => {

@@ -1,4 +1,5 @@
 /** Arranges the parts of the page, and keeps them at the same event. */
+import { grouped } from '../../text.js';
 import { causesOf } from '../causes-shown.js';
 import type { PageEvent } from '../event-table.js';
 import type { OpenedPage } from '../page-source.js';
@@ -204,7 +205,7 @@ export class FailureView {
     const rows = this.#rows();
     this.#diagram.show(rows, this.#picked);
     this.#strip.draw(rows);
-    const total = this.#page.events.length.toLocaleString('en');
+    const total = grouped(this.#page.events.length);
     const next = LEVELS[this.#level + 1];
     this.#more.replaceChildren(
       `${rows.length} of ${total} events. `,

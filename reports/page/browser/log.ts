@@ -1,5 +1,6 @@
 /** All events, with a search and filters. Only the lines that can be seen exist, so 100,000 events cost no more than fifty. */
 import type { TraceValue } from '../../../src/core/ports.js';
+import { counted } from '../../text.js';
 import { type EventFields, type EventTable, isPacket, type PageEvent } from '../event-table.js';
 import { button, element } from './dom.js';
 import { inOrder, laneName } from './lanes.js';
@@ -82,7 +83,7 @@ export class Log {
       (type === ANY || event.type === type) &&
       (query === '' || `${event.host} ${event.type} ${event.words} ${this.#events.textOf(event.index)}`.toLowerCase().includes(query));
     this.found = all.filter(matches);
-    this.#count.textContent = `${this.found.length.toLocaleString('en')} ${this.found.length === 1 ? 'event' : 'events'}`;
+    this.#count.textContent = counted(this.found.length, 'event');
     this.#lines.style.height = `${this.found.length * LINE_HEIGHT}px`;
     this.#draw();
   }

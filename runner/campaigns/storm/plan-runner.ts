@@ -167,8 +167,17 @@ class PlanRunner {
       heapMbMax: this.#pool.heapMbMax,
       catalogueUrl: this.#catalogueUrl,
       ...(this.#options.signal === undefined ? {} : { signal: this.#options.signal }),
+    }).catch((error: unknown) => {
+      throw this.#cutOff(culprit, cases, error);
     });
-    return { results: [resultOf(run, culprit)], visits: [] };
+    return { results: [resultOf(run, culprit, this.#options.catalogue)], visits: [] };
+  }
+
+  /** Returns the error. */
+  #cutOff(position: number | undefined, cases: Batch['cases'], error: unknown): unknown {
+    const { signal, onCutOff } = this.#options;
+    if (position !== undefined && signal?.aborted === true && cases?.has(position) !== true) onCutOff?.(position);
+    return error;
   }
 
   async #deliver(batch: Batch, ran: Ran): Promise<void> {
@@ -209,13 +218,16 @@ class PlanRunner {
 
   /** When the worker was lost, the answer says during which run. */
   async #attempt(positions: readonly number[], cases: Batch['cases']): Promise<Attempt<Extract<BatchAnswer, { kind: 'done' }>>> {
-    const attempt = await this.#pool.run<BatchOrder, BatchAnswer>(WORKER, {
+    const order = {
       plan: this.#plan,
       positions,
       cases,
       catalogueUrl: this.#catalogueUrl.href,
       countsCode: this.#options.onCodeCounts !== undefined,
       tlc: this.#options.tlc === true,
+    };
+    const attempt = await this.#pool.run<BatchOrder, BatchAnswer>(WORKER, order).catch((error: unknown) => {
+      throw this.#cutOff(positions[this.#pool.cutOff.get(order) ?? -1], cases, error);
     });
     if (attempt.kind === 'died') return attempt;
     const { answer } = attempt;

@@ -1,5 +1,7 @@
 /** Shows the progress of a storm on stderr: a bar on a terminal, otherwise a line from time to time. */
 import cliProgress from 'cli-progress';
+import { grouped } from '../../../reports/text.js';
+import { LINE_EVERY_MS, showsProgress, SILENCE_MS_MAX } from '../../output/progress-lines.js';
 import { ownStream } from '../../output/program-output.js';
 
 export interface ProgressView {
@@ -8,12 +10,9 @@ export interface ProgressView {
   end(): void;
 }
 
-/** Rare enough for the log of a CI job. */
-const LINE_EVERY_MS = 10_000;
-
 export function progressView(total: number, done: number, stream: NodeJS.WriteStream, quiet: boolean, unit = 'runs'): ProgressView {
   if (stream.isTTY) return bar(total, done, ownStream(stream), unit);
-  return quiet ? { update: () => {}, end: () => {} } : lines(total, done, stream, unit);
+  return quiet || !showsProgress() ? { update: () => {}, end: () => {} } : lines(total, done, stream, unit);
 }
 
 function bar(total: number, done: number, stream: NodeJS.WriteStream, unit: string): ProgressView {
@@ -32,12 +31,12 @@ function bar(total: number, done: number, stream: NodeJS.WriteStream, unit: stri
 
 function lines(total: number, done: number, stream: NodeJS.WriteStream, unit: string): ProgressView {
   const rate = rateSince(done);
-  let lastMs = performance.now();
+  let nextMs = performance.now() + SILENCE_MS_MAX;
   return {
     update(runs, failed, now = total) {
-      if (performance.now() - lastMs < LINE_EVERY_MS) return;
-      lastMs = performance.now();
-      stream.write(`${runs} of ${now} ${unit}, ${rate(runs)} per second, ${failed} failed\n`);
+      if (performance.now() < nextMs) return;
+      nextMs = performance.now() + LINE_EVERY_MS;
+      stream.write(`${grouped(runs)} of ${grouped(now)} ${unit}, ${rate(runs)} per second, ${grouped(failed)} failed\n`);
     },
     end: () => {},
   };

@@ -5,7 +5,7 @@ import { CROSS_CHECK_RESULTS, type SpecCrossCheck } from '../../../reports/cross
 import { resultsOf } from '../../../reports/overview/checks.js';
 import { FORMER_INVARIANT_IDS } from '../../../src/core/former-fields.js';
 import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../../src/core/run.js';
-import type { Catalogue } from '../../../src/core/catalogue.js';
+import { type Catalogue, isBuiltIn } from '../../../src/core/catalogue.js';
 import { withoutReferences } from '../../../src/core/secrets/references.js';
 import { goingPast } from '../../cases/case.js';
 import { CASE_SCHEMA } from '../../cases/case-file.js';
@@ -15,7 +15,7 @@ import type { DeterminismOutcome } from '../determinism/determinism.js';
 import { placeIdentity } from '../../../src/core/failure-identity.js';
 import { failedCheckOf, identityOf } from '../../runs/case-verdict.js';
 import { messageOf, signatureOf } from '../../runs/signature.js';
-import { formKindOf, kindOfSignature } from './causes/kind.js';
+import { formKindOf, isKnownByFields, kindOfSignature } from './causes/kind.js';
 import type { StepSightings } from './step-coverage.js';
 
 export interface SeedResult {
@@ -35,6 +35,8 @@ export interface SeedResult {
   readonly message?: string | undefined;
   /** See `causes/kind.ts`. Absent before 0.6.0. */
   readonly kind?: string | undefined;
+  /** Its kind up to 0.8.0, if it has no place and that kind came from its message. */
+  readonly wordedKind?: string | undefined;
   /** Its kind in 0.6.0, and the lines of its place. Absent if it has no place. */
   readonly placed?: { readonly formerKind: string; readonly placeKind?: string | undefined; readonly lines: readonly string[] } | undefined;
   readonly identity?: string | undefined;
@@ -100,6 +102,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   signature: z.string().nullable(),
   message: z.string().optional(),
   kind: z.string().optional(),
+  wordedKind: z.string().optional(),
   placed: z.strictObject({ formerKind: z.string(), placeKind: z.string().optional(), lines: z.array(z.string()).readonly() }).optional(),
   identity: z.string().optional(),
   past: z.array(z.string()).readonly().optional(),
@@ -141,6 +144,7 @@ export const FAILURE_SCHEMA = z.object(SEED_RESULT_SCHEMA.shape).pick({
   signature: true,
   message: true,
   kind: true,
+  wordedKind: true,
   placed: true,
   identity: true,
   past: true,
@@ -155,18 +159,20 @@ export type Failure = Pick<SeedResult, keyof typeof FAILURE_SCHEMA.shape | 'case
 
 function failureOf(
   run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown' | 'assertion' | 'case'>,
-): Pick<SeedResult, 'message' | 'kind' | 'placed' | 'identity'> {
+  isOfKelpie = false,
+): Pick<SeedResult, 'message' | 'kind' | 'wordedKind' | 'placed' | 'identity'> {
   const formerKind = formKindOf(run);
   const identity = identityOf(run);
   const { place } = failedCheckOf(run);
-  const kindOf = (id: string | undefined): string => (place && id ? formerKind.slice(0, -id.length) + id : formerKind);
+  const hasFields = place !== undefined || isKnownByFields(run, isOfKelpie);
+  const kindOf = (id: string | undefined): string => (hasFields && id ? formerKind.slice(0, -id.length) + id : formerKind);
   const kind = kindOf(identity);
   const placeKind = kindOf(identityOf(run, placeIdentity));
   const placed = place && { formerKind, ...(placeKind !== kind && { placeKind }), lines: place.lines };
-  return { message: messageOf(run), kind, placed, identity };
+  return { message: messageOf(run), kind, ...(!place && kind !== formerKind && { wordedKind: formerKind }), placed, identity };
 }
 
-export function resultOf(run: Run, position: number): SeedResult {
+export function resultOf(run: Run, position: number, catalogue?: Catalogue): SeedResult {
   const absences = run.verdict === 'pass' ? [] : plannedNeedsOf(run.case);
   return {
     position,
@@ -177,7 +183,7 @@ export function resultOf(run: Run, position: number): SeedResult {
     traceHash: run.traceHash,
     ...(run.outputHash === undefined ? {} : { outputHash: run.outputHash }),
     signature: run.verdict === 'pass' ? null : signatureOf(run),
-    ...(run.verdict === 'pass' ? {} : failureOf(run)),
+    ...(run.verdict === 'pass' ? {} : failureOf(run, catalogue && isBuiltIn(catalogue, run.scenario))),
     invariant: run.violations[0]?.invariant ?? null,
     drawn: run.faults.map(({ id }) => id),
     fired: run.faults.filter(({ fired }) => fired > 0).map(({ id }) => id),
@@ -228,6 +234,7 @@ export function afterCheck(result: SeedResult, outcome: DeterminismOutcome): See
     signature: outcome.signature,
     message: outcome.signature,
     kind: kindOfSignature(outcome.signature, 'nondeterminism', []),
+    wordedKind: undefined,
     placed: undefined,
     identity: undefined,
     invariant: null,

@@ -20,6 +20,8 @@ export interface StormOptions extends WatchedPoolOptions {
   readonly tlc?: boolean;
   /** Takes the number of runs that have ended and wait for TLC. */
   readonly onWaiting?: (runs: number) => void;
+  /** Takes the position of each run that the signal has cut off, if a seed repeats it. */
+  readonly onCutOff?: (position: number) => void;
   /** Begins no more runs after the first failure. */
   readonly failFast?: boolean;
   /** The failures that count for `failFast`. All when absent. */

@@ -100,7 +100,7 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
     const { tlc: _, ...own } = simulated.run.case;
     const steps = stepWatch.sightings(simulated.run.case);
     results.push({
-      ...resultOf(simulated.run, position),
+      ...resultOf(simulated.run, position, catalogue),
       ...missed,
       // With the faults that it placed at steps, so that they shrink one by one.
       ...(order.cases?.has(position) === true ? { case: own } : {}),

@@ -11,14 +11,15 @@ import { exact } from '../../../src/core/secrets/exact-text.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { guidedCommandOf } from '../../campaigns/guided/guided-failures.js';
 import { Shrinkers } from '../../campaigns/shared-storm/sharing.js';
-import { runCommandOf } from '../../campaigns/storm/plan.js';
+import { runAt, runCommandOf } from '../../campaigns/storm/plan.js';
 import { saveFailures } from '../../campaigns/storm/save-failures.js';
 import { writeReports } from '../../campaigns/storm/write-reports.js';
 import { replayCommandOf } from '../../cases/case-module.js';
 import { mappingsOf } from '../../cases/spec-names.js';
 import { currentOrigin } from '../../files/current-origin.js';
-import { printError, printJson, printText } from '../../output/print.js';
+import { printJson, printText } from '../../output/print.js';
 import { printableStorm } from '../../output/printable-reporters.js';
+import { ProgressLines } from '../../output/progress-lines.js';
 import { ownStream } from '../../output/program-output.js';
 import { writeStormPage } from '../../pages/storm-file.js';
 import { pageText, wantsColour } from '../flags.js';
@@ -32,7 +33,7 @@ function commandsOf({ args, plan, project }: Begun): (scenario: string, seed: Se
     isGuided ? guidedCommandOf(args.out ?? '', scenario, seed) : runCommandOf(plan, project.flagsOf(scenario, seed), seed);
 }
 
-export function reportOf({ stopped, faultEffects }: Examined, storm: Begun): StormReport {
+export function reportOf({ stopped, cutOff, faultEffects }: Examined, storm: Begun): StormReport {
   const { plan, project, acceptance, gathered, shared, store } = storm;
   const { tally } = gathered;
   const tallied = tally.report(plan, project.catalogue, {
@@ -45,7 +46,11 @@ export function reportOf({ stopped, faultEffects }: Examined, storm: Begun): Sto
     ...(shared === undefined ? {} : { machines: gathered.machines() }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
-  return withCrossCheck(tallied, crossCheckOf(storm));
+  const running = cutOff
+    .toSorted((a, b) => a - b)
+    .map((position) => runAt(plan, position))
+    .map(({ scenario, seed }) => ({ scenario, seed, reproduce: commandsOf(storm)(scenario, seed, false) }));
+  return withCrossCheck({ ...tallied, ...(running.length > 0 && { running }) }, crossCheckOf(storm));
 }
 
 /** Undefined without `--tlc`. */
@@ -85,7 +90,7 @@ export async function printReport(report: StormReport, examined: Examined, { arg
   if (unwritten !== undefined) throw unwritten;
 }
 
-const SHRINKING = 'Shrinking the failures, which can take minutes; --no-shrink leaves that out.';
+const SHRINKING = 'shrinking the failures, which can take minutes; --no-shrink leaves that out';
 
 /** With --out: writes the reports, and the smallest failure of each group. */
 export async function saveReport(report: StormReport, storm: Begun): Promise<void> {
@@ -95,7 +100,8 @@ export async function saveReport(report: StormReport, storm: Begun): Promise<voi
   await writeReports(store.folder, report);
   const shrinkers = shared === undefined ? undefined : new Shrinkers(shared);
   const examples = gathered.tally.examples({ plan, catalogue, acceptance });
-  if (args.shrink && examples.length > 0 && !args.json && process.stderr.isTTY) printError(SHRINKING);
+  const progress = new ProgressLines(args.json);
+  progress.doing(() => (args.shrink ? SHRINKING : 'saving the failures'));
   const saved = await saveFailures(store.path('failures'), plan, examples, {
     ...project.workers,
     catalogue,
@@ -104,7 +110,7 @@ export async function saveReport(report: StormReport, storm: Begun): Promise<voi
     signal,
     ...(args.shrink ? { shrinkWorkers: workers } : {}),
     ...(shrinkers === undefined ? {} : { claims: (example) => shrinkers.claims(example) }),
-  });
+  }).finally(() => progress.end());
   const commands = saved.map((path, at) => replayCommandOf(path, project.moduleOf(examples[at]?.scenario ?? '')));
   const index = await writeStormPage(store.folder, report);
   if (!args.json) printText(`${savedText(store.folder, commands, [...(shrinkers?.others ?? [])], signal.aborted)}${pageText(index)}`);

@@ -22,6 +22,8 @@ const SHOW_EVERY_MS = 1_000;
 export interface Ran {
   /** Undefined if every seed has run. */
   readonly stopped: Stopped | undefined;
+  /** The positions of the runs that a signal has cut off. */
+  readonly cutOff: readonly number[];
   /** The error of a full disk. It ends the storm, but does not hide its failures. */
   readonly unwritten: UsageError | undefined;
   /** With --coverage only. */
@@ -37,15 +39,17 @@ export async function runSeeds(storm: Begun, pool: WatchedPool): Promise<Ran> {
   let waiting = 0;
   const show = (): void => view.update(tally.runs + waiting, tally.failed);
   const onWaiting = (runs: number): void => void (waiting = runs);
+  const cutOff: number[] = [];
+  const onCutOff = (position: number): void => void cutOff.push(position);
   const showing = setInterval(show, SHOW_EVERY_MS);
   try {
     // A resumed storm may already have its first failure.
-    const own = mustStop(storm) ? 'fail-fast' : await runStorm(plan, { ...optionsOf(storm, pool, show, coverage), onWaiting });
+    const own = mustStop(storm) ? 'fail-fast' : await runStorm(plan, { ...optionsOf(storm, pool, show, coverage), onWaiting, onCutOff });
     const stopped = shared === undefined ? own : await stoppedOf(shared, own, plan, gathered, signal);
-    return { stopped, unwritten: undefined, coverage };
+    return { stopped, cutOff, unwritten: undefined, coverage };
   } catch (error) {
     if (!(error instanceof UsageError && isOutOfSpace(error)) || tally.failed === 0) throw error;
-    return { stopped: 'interrupted', unwritten: error, coverage };
+    return { stopped: 'interrupted', cutOff, unwritten: error, coverage };
   } finally {
     clearInterval(showing);
     view.end();

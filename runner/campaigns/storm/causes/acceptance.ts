@@ -43,12 +43,12 @@ export async function readAcceptance(
   return { reasons, strays, fileOf };
 }
 
-const kindIdsOf = ({ scenario, kind, placed }: Failure, acceptance: Acceptance | undefined): readonly string[] =>
-  [kind, placed?.formerKind, placed?.placeKind].flatMap((one) =>
+const kindIdsOf = ({ scenario, kind, wordedKind, placed }: Failure, acceptance: Acceptance | undefined): readonly string[] =>
+  [kind, wordedKind, placed?.formerKind, placed?.placeKind].flatMap((one) =>
     one === undefined ? [] : namesOf(scenario, acceptance?.fileOf(scenario)).map((name) => kindIdOf(name, one)),
   );
 
-/** The id that accepts the failure if it has these needs: its own, or else that of 0.6.0 or 0.7.0. */
+/** The id that accepts the failure if it has these needs: its own, or else that of an earlier release. */
 export const acceptingId = (failure: Failure, needs: Needs, acceptance: Acceptance | undefined): string | undefined =>
   kindIdsOf(failure, acceptance)
     .map((kindId) => groupIdOf(kindId, needs))

@@ -98,12 +98,18 @@ test.each<[string, Seed, string]>([
 
 test('names the option behind a late join, which hides no other cause when it is accepted', async () => {
   const seed: Seed = [[SPLIT], (has) => split(has) || has('late-join'), ABSENT];
-  expect(listedGroups((await storm([seed])).report).flatMap(causeLines)).toEqual([
+  expect(listedGroups((await storm([seed, seed])).report).flatMap(causeLines)).toEqual([
     '100 % of the seeds; needs a node that joins late',
     expect.stringMatching(/@late-join$/),
     'if the system need not survive that, leave out the option lateJoins',
   ]);
   expect(await storm([seed], ['late-join'])).toMatchObject({ found: ['partition 1'], exit: 1 });
+});
+
+test('a group needs an effect only if several seeds agree', async () => {
+  const lineOf = async (...seeds: Seed[]) => listedGroups((await storm(seeds)).report).flatMap(causeLines)[0];
+  expect(await lineOf([[KILL], restart])).toContain('; depends on timing, or needs a killed process');
+  expect(await lineOf([[KILL], restart], [[PROCESS], restart])).toContain('; needs a killed process');
 });
 
 test('lists mild groups first, and the outages of a kind as one', async () => {
@@ -118,9 +124,9 @@ test('lists mild groups first, and the outages of a kind as one', async () => {
   expect(report.failures).toHaveLength(1);
   expect(listedGroups(report).map((group) => causeLines(group)[0])).toEqual([
     '16 % of the seeds; needs no fault',
-    '33 % of the seeds; needs a late or lost message, through one of these:',
-    '33 % of the seeds; needs a killed process (as in crash/kill-process)',
-    '16 % of the seeds; needs a killed process and the loss of unsynced data (as in crash/kill)',
+    '33 % of the seeds; depends on timing, or needs a late or lost message, through one of these:',
+    '33 % of the seeds; depends on timing, or needs a killed process (as in crash/kill-process)',
+    '16 % of the seeds; depends on timing, or needs a killed process and the loss of unsynced data (as in crash/kill)',
   ]);
   expect(listedGroups(report).map((group) => /set (.*)/.exec(causeLines(group).join('\n'))?.[1])).toEqual([
     undefined,

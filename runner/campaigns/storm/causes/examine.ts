@@ -151,7 +151,7 @@ async function goPast(failure: Failure, before: Examined | undefined, { plan, ca
   const { position, seed, identity = '' } = failure;
   const past = [...(failure.past ?? []), identity];
   const { run } = await pool.runHere(caseOfFailure({ ...failure, past }, plan, catalogue));
-  const next = FAILURE_SCHEMA.parse({ ...resultOf(run, position), seed, past });
+  const next = FAILURE_SCHEMA.parse({ ...resultOf(run, position, catalogue), seed, past });
   // The function of `sim.always` returns at its first complaint, so the rest of it has not run.
   const mayHideMore = failure.placed !== undefined && failure.invariant !== 'assert';
   const ending = run.verdict === 'pass' && !mayHideMore ? 'passes' : 'cut-short';

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Run } from '../../../../src/core/run.js';
 import { messageOf, signatureOf } from '../../../runs/signature.js';
+import { resultOf } from '../seed-result.js';
+import { acceptingId } from './acceptance.js';
 import { formKindOf, kindOfSignature } from './kind.js';
 
 const hosts = ['east', 'west', 'a'];
@@ -39,6 +41,29 @@ test('a reworded violation keeps its kind and its signature, and shows its new w
   expect(formKindOf(failing('n1 lost it'))).not.toBe(formKindOf(former));
   expect([formKindOf(reworded), signatureOf(reworded)]).toEqual([formKindOf(former), signatureOf(former)]);
   expect(messageOf(reworded)).toBe('check: n1 lost it; expected: no loss');
+});
+
+const stored = (seen: string, fields: object) => {
+  const { violations, ...run } = failing(seen);
+  const empty = { scenario: 'own', faults: [], sometimes: {}, spec: {}, judgements: {}, case: { workload: { hosts, operations: [] } } };
+  return resultOf({ ...run, ...empty, violations: [{ ...violations[0], ...fields }] } as never, 0);
+};
+
+test.each([{ finding: 'lost' }, { spec: 'Log!Durability' }])(
+  'with %j, the id comes from fields, and that of 0.8.0 still accepts',
+  (fields) => {
+    const failure = stored('it finds 0', fields);
+    expect(stored('n1 lost it', fields).kind).toBe(failure.kind);
+    const released = `own/${formKindOf(failing('it finds 0'))}@kill`;
+    const acceptance = { reasons: new Map([[released, 'known']]), fileOf: () => 'own.accepted.json' };
+    expect(acceptingId(failure, ['kill'], acceptance)).toBe(released);
+    expect(acceptingId(stored('it has too many', fields), ['kill'], acceptance)).toBeUndefined();
+  },
+);
+
+test("another finding, or another message of a user's own invariant, is another kind", () => {
+  expect(stored('wrong', { finding: 'lost' }).kind).not.toBe(stored('wrong', { finding: 'duplicated' }).kind);
+  expect(stored('it is lost', {}).kind).not.toBe(stored('it is late', {}).kind);
 });
 
 test('a check that is stated for each host is one kind, also in a stored signature', () => {

@@ -1,6 +1,6 @@
 /**
- * The kind of a failure, which names its groups. That is its identity if it has a place. Otherwise the form of its message divides the check
- * further. In 0.6.0 it did so for all failures, and the ids of that release keep matching.
+ * The kind of a failure, which names its groups. That is its identity, which comes from fields. Only where a user's message is all that is known,
+ * its form divides the check further. In 0.6.0 it did so for all failures, and the ids of every release keep matching.
  */
 import { masked } from '../../../../reports/credentials.js';
 import { FINDING_KINDS } from '../../../../src/checkers/weak/weak-checker.js';
@@ -17,6 +17,12 @@ const WORDS_MAX = 5;
 
 /** Checkers of histories name what is wrong, and then list operations. */
 const HISTORY_FINDING = new RegExp(`^(?:${FINDING_KINDS.join('|')})(?=: )|is impossible(?= after | at the beginning)`);
+
+/** The messages of this package may be reworded, so they name no group. A user's own invariant may have only its message to tell two bugs apart. */
+export function isKnownByFields({ verdict, violations: [first] }: Pick<Run, 'verdict' | 'violations'>, isOfKelpie: boolean): boolean {
+  if (first === undefined) return false;
+  return isOfKelpie || (first.finding ?? first.history) !== undefined || (verdict === 'violation' && first.spec !== undefined);
+}
 
 export function formKindOf({
   verdict,
