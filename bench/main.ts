@@ -6,6 +6,7 @@ import { UsageError } from '../src/core/usage-error.js';
 import { type BenchRow, ONCE } from './bench.js';
 import { coldStart, start, storms, stormWithTlc } from './commands.js';
 import { conformance } from './conformance.js';
+import { explaining } from './explaining.js';
 import { growth } from './growth.js';
 import { guided } from './guided.js';
 import { invocations } from './kelpie.js';
@@ -37,6 +38,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   'service-growth': serviceGrowth,
   storms,
   tlc: stormWithTlc,
+  explaining,
   growth,
   memory,
   guided,
@@ -53,6 +55,7 @@ const ONLY_BY_NAME: ReadonlySet<string> = new Set([
   'service-growth',
   'storms',
   'tlc',
+  'explaining',
   'growth',
   'memory',
   'guided',
