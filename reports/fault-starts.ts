@@ -7,6 +7,3 @@ export type FaultStart = Extract<WorldEvent, { readonly type: 'fault' }>;
 /** Whether the episode of this event did anything in its run. */
 export const hasFired = (faults: readonly FaultReport[], { fault, label }: Pick<FaultStart, 'fault' | 'label'>): boolean =>
   faults.some(({ id, fired, idleEpisodes }) => id === fault && fired > 0 && idleEpisodes?.includes(label) !== true);
-
-export const faultStartsIn = (trace: readonly TraceEvent[]): readonly TraceEvent[] =>
-  trace.filter(({ body }) => body.type === 'fault' && 'action' in body && body.action === 'begins');
