@@ -1,6 +1,20 @@
 /** What the compiler infers for users. `npm run types` checks it. */
 import { expect, expectTypeOf } from 'vitest';
-import { defineRaces, type HostHandle, postgres, type RaceHost, type RacesDefinition, type Sim, type SimulationProgram } from './index.js';
+import {
+  defineRaces,
+  defineScenario,
+  type HostHandle,
+  type Instances,
+  postgres,
+  type RaceHost,
+  type RacesDefinition,
+  type Scenario,
+  type Sim,
+  type SimulationProgram,
+  type SpecMapping,
+  type SpecOptions,
+  type Step,
+} from './index.js';
 import { simTest } from './vitest.js';
 
 const service = { app: './server.js', requests: {} };
@@ -42,3 +56,11 @@ simTest
 expectTypeOf<Parameters<typeof simTest>[2]>().toEqualTypeOf<SimulationProgram>();
 expectTypeOf<Parameters<Sim['host']>[1]>().toEqualTypeOf<string>();
 expectTypeOf<Parameters<typeof defineRaces>[0]>().toExtend<RacesDefinition>();
+
+// Programs of 0.7.0 read specs and fake `Instances`. Those of 0.8.0 leave out mappings, and give their steps a state.
+expectTypeOf<Scenario['specs']>().toEqualTypeOf<readonly SpecOptions[] | undefined>();
+const fake: Instances = { see: (_name, { steps }) => expectTypeOf(steps).toEqualTypeOf<readonly Step[]>(), leave: () => undefined };
+const annotated: SpecMapping = { start: (instances: Instances) => ({ observe: () => instances.see('one', { key: 'a', steps: [] }) }) };
+const logged: SpecMapping = { start: (instances) => ({ observe: () => instances.see('one', { key: 'a', steps: [{ state: { n: 1 } }] }) }) };
+for (const mapping of [annotated, logged]) mapping.start(fake);
+defineScenario({ id: 'logged', client: async () => undefined, specs: [{ module: './Lock.tla', hidden: ['Timeout'] }] });

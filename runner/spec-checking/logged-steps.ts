@@ -63,7 +63,7 @@ export const loggedSteps = (module: string, isAction: (name: string) => boolean)
 });
 
 /** Instances that want to know of a field `state` that is not compared, and of a line that resembles a step. */
-export interface WatchfulInstances extends Instances {
+export interface WatchfulInstances extends Instances<LoggedStep> {
   foreignState?(why: string): void;
   unreadLine?(): void;
 }

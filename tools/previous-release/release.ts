@@ -16,10 +16,17 @@ export const SAMPLE: readonly string[] = [
 /** The scenarios for which `.ci/run` tries the commands of the manual. `--all` tries every one. */
 export const SAMPLED_SCENARIOS: readonly string[] = ['kelpie-node', 'without-lease-check', 'wal-model'];
 
+const AS_BEFORE = 'Without its new type parameter, it has its type of 0.7.0 again, which programs implement.';
+
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
 export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   FollowedByTlc: "TLC also follows Kelpie's small models, for which the field was absent.",
   LoggedStep: 'An empty object or a Map matched functions with further keys, which was a false pass. It also takes null.',
+  'Scenario.specs': 'It has its type of 0.7.0 again, which programs read.',
+  ScenarioInput: 'It still takes specs without a mapping.',
+  Instances: AS_BEFORE,
+  'Instances.see': AS_BEFORE,
+  'SpecMapping.start': 'It still gets instances that take logged steps.',
 };
 
 const ofReports = (file: string, released: string, today: string): Difference => ({

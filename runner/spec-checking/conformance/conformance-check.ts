@@ -95,7 +95,7 @@ export class Conformance {
 }
 
 /** The check of one module in one run. */
-class Part implements Instances {
+class Part implements Instances<LoggedStep> {
   readonly module: string;
   readonly eventTypes: Mapping['eventTypes'];
   /** What a mapping of a user threw. It reads no further event then. */
