@@ -102,6 +102,7 @@ function openingLines(run: Case, paint: ChalkInstance, origin?: Origin, none = [
     label('chaos', `${duration(run.chaosMicros)} of simulated time, in steps of ${duration(run.quantumMicros)}`),
     ...(run.quietMicros ? [label('quiet', `at least ${duration(run.quietMicros)} after healing`)] : []),
     ...(run.clockReadMicros ? [label('clocks', `each read takes ${duration(run.clockReadMicros)}`)] : []),
+    ...(run.fastMachines ? [label('machines', 'fast disks and threads')] : []),
     ...(run.timeOfDayMicros ? [label('start', timeOfDay(run.timeOfDayMicros))] : []),
     ...(run.rollout ? [label('rollout', describeRollout(run.rollout))] : []),
     label('schedule', describeStrategy(run.strategy)),

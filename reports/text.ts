@@ -92,7 +92,9 @@ export function fieldsOf(record: object, except: readonly string[]): string {
 }
 
 /** The episode and the parameters of a drawn fault. */
-export function describeFault({ params, before, untilNext, once }: FaultDraw): string {
+export function describeFault({ params, before, untilNext, once, stepWeight }: FaultDraw): string {
+  if (stepWeight !== undefined)
+    return `for ${duration(params.durationMicros)} from a step  ${fieldsOf(params, ['startMicros', 'durationMicros', 'nodes'])}`.trimEnd();
   if (before !== undefined) {
     const rest = fieldsOf(params, ['startMicros', 'durationMicros', 'nodes', 'aim']);
     const length = `${untilNext === true ? 'until the next one, or ' : ''}for ${duration(params.durationMicros)}`;

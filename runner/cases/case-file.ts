@@ -62,6 +62,7 @@ export const CASE_SCHEMA = z.strictObject({
   quantumMicros: z.int().min(1),
   clockReadMicros: MICROS.optional(),
   pausesInCallbacks: z.literal(true).optional(),
+  fastMachines: z.literal(true).optional(),
   timeOfDayMicros: MICROS.optional(),
   lateMicros: MICROS.optional(),
   randomLabel: z.string().optional(),
@@ -82,6 +83,7 @@ export const CASE_SCHEMA = z.strictObject({
         })
         .optional(),
       before: z.strictObject({ host: z.string(), step: z.string(), occurrence: z.int().min(1) }).optional(),
+      stepWeight: COUNT.optional(),
       untilNext: z.literal(true).optional(),
       once: z.literal(true).optional(),
     }),
@@ -95,6 +97,7 @@ export const CASE_SCHEMA = z.strictObject({
       tailOneIn: COUNT,
       tailMicros: MICROS,
       bytesPerSecond: COUNT,
+      loopbackMicros: MICROS.min(1).optional(),
       connectionsMax: COUNT.optional(),
       lossPerMille: COUNT.max(1_000).optional(),
       tcpTimeoutMicros: MICROS.optional(),

@@ -7,6 +7,8 @@ import type { Budget } from '../../src/core/seams.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
 import type { DrawableScenario, DrawOptions } from './case.js';
 import { effectLimitsIn, withServersFor } from './draw-effects.js';
+import { killsOnly } from '../../src/core/fault.js';
+import { INNER_STEP_KINDS, STEP_WEIGHT } from '../../src/core/steps.js';
 
 /** What a fault costs a workload besides its own length, while clients wait for their timeouts. */
 const RECOVERY_MICROS: Micros = 10_000_000;
@@ -19,8 +21,20 @@ const SEEDS_OF_TEN = 7;
 const keptActions = (faults: DrawOptions['faults']) =>
   STEP_ACTIONS.filter((action) => faults.some(({ id }) => id === faultOfAction('', { action, durationMicros: 0 }).id));
 
+/** Moves kills from their times to steps. Their number and their lengths stay, so a test needs to survive no more than before. */
+function killsAtSteps(random: Random, draws: readonly FaultDraw[], faults: DrawOptions['faults'], { steps }: Budget): readonly FaultDraw[] {
+  const weight = STEP_WEIGHT * INNER_STEP_KINDS.reduce((sum, kind) => sum + (steps?.rare[kind] ?? 0), 0);
+  if (weight === 0 || !random.fork('in').chance(SEEDS_OF_TEN, 10)) return draws;
+  return draws.map((draw) => {
+    const isKill = actionOfFault(draw.id) === undefined && faults.some((fault) => fault.id === draw.id && killsOnly(fault));
+    const isMoved = isKill && draw.dormant === undefined && Array.isArray(draw.params['nodes']);
+    return isMoved ? { ...draw, stepWeight: random.fork(draw.label).int(weight) } : draw;
+  });
+}
+
 /**
  * The faults and the chaos phase of a seed. A list of faults that names a kill, a pause or an isolation gets just these at steps too.
+ * Where that places no `crash/kill`, or the list names another kind of kill, most seeds move their own kills to steps.
  * Other scenarios than simulations get faults at steps only by name, as any other fault.
  * @param atTimes draws the other faults of the seed.
  */
@@ -32,9 +46,12 @@ export function withStepFaults(
   { faults, only, chaosMicros: givenMicros }: DrawOptions,
   atTimes: () => readonly FaultDraw[],
 ): Pick<Case, 'faults' | 'chaosMicros'> {
-  const unchanged = (): Pick<Case, 'faults' | 'chaosMicros'> => ({ faults: atTimes(), chaosMicros: budget.chaosMicros });
   const { id } = rareSteps;
   const isPossible = budget.nodes.length > 0 && rareSteps.allowed?.(budget) !== false && faults.some((fault) => fault.id === id);
+  const choosesSteps = only === undefined && (profile === 'swarm' || profile === 'beyond-budget');
+  const movesKills = modeOf(scenario).isDiscovered && isPossible && !(choosesSteps && keptActions(faults).includes('kill'));
+  const others = (): readonly FaultDraw[] => (movesKills ? killsAtSteps(random.fork('kills'), atTimes(), faults, budget) : atTimes());
+  const unchanged = (): Pick<Case, 'faults' | 'chaosMicros'> => ({ faults: others(), chaosMicros: budget.chaosMicros });
   if (!modeOf(scenario).isDiscovered || !isPossible) return unchanged();
   const isNamed = only?.includes(id) === true;
   const actions = isNamed ? undefined : only?.flatMap((one) => actionOfFault(one) ?? []);
@@ -50,7 +67,7 @@ export function withStepFaults(
     givenMicros ?? budget.chaosMicros + 2 * params.longestMicros + Math.min(params.hitsMax, RECOVERIES_MAX) * RECOVERY_MICROS;
   const keepsOthers = only !== undefined || random.fork('others').chance(1, 6);
   return {
-    faults: [...(keepsOthers ? atTimes() : []), { id, label: `${id}#1`, params: { ...params, durationMicros: chaosMicros } }],
+    faults: [...(keepsOthers ? others() : []), { id, label: `${id}#1`, params: { ...params, durationMicros: chaosMicros } }],
     chaosMicros,
   };
 }

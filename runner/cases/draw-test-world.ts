@@ -1,4 +1,7 @@
-/** What a seed chooses for the function of a simulation itself: its faults, its time of day, and the turn of what it leaves pending. */
+/**
+ * What a seed chooses for the function of a simulation itself: its faults, its time of day, the speed of its machines, and the turn of what it
+ * leaves pending.
+ */
 import { hasDefaultsOf } from '../../src/core/defaults.js';
 import type { Fault } from '../../src/core/fault.js';
 import type { Micros, Random } from '../../src/core/ports.js';
@@ -41,6 +44,13 @@ export function drawTestWorld(
     ...(random.fork('pauses').chance(1, 2) && { pausesInCallbacks: true }),
   };
 }
+
+/** One seed in so many has machines without any delay of their own. Such a seed has few events at the same time. */
+const FAST_ONE_IN = 5;
+
+/** Whether the seed has the speed of an idle real machine, on which several calls share a millisecond. */
+export const drawsFastMachines = (random: Random, scenario: DrawableScenario): boolean =>
+  scenario.auditBaseline !== undefined && hasDefaultsOf(scenario, '0.8') && random.chance(1, FAST_ONE_IN);
 
 /** Faults of timers and of the disk, and pauses. The test is never killed. */
 function reachesTest({ seam, needs, effects = [] }: Fault): boolean {

@@ -1,7 +1,7 @@
 /** A world without randomness, for shrinking and exploring: every message takes equally long, and none is lost. */
 import type { Scenario } from '../../src/core/scenario.js';
 import type { Micros } from '../../src/core/ports.js';
-import type { NetworkShape } from '../../src/core/run.js';
+import type { Case, NetworkShape } from '../../src/core/run.js';
 import { canonical } from '../../src/core/trace.js';
 
 const PLAIN_NETWORK: NetworkShape = {
@@ -21,3 +21,8 @@ export const plainNetworkOf = ({ network }: Pick<Scenario, 'network'>): NetworkS
 
 export const isPlainNetwork = (network: NetworkShape, scenario: Pick<Scenario, 'network'> = {}): boolean =>
   canonical(network) === canonical(plainNetworkOf(scenario));
+
+export function withUsualMachines(run: Case): Case {
+  const { fastMachines: _fast, ...usual } = run;
+  return usual;
+}

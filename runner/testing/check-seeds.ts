@@ -77,6 +77,8 @@ const SLOW_RUN_MS = 100;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
+const asksForFaults = (faults: Scenario['faults']): boolean => faults !== undefined && faults !== 'none' && faults.length > 0;
+
 const isCaseFile = (kept: Seed): kept is string => typeof kept === 'string' && /[./\\]/.test(kept);
 
 function seedFrom(where: string, text: string): Seed {
@@ -181,6 +183,8 @@ export async function checkSeeds(
     const isPoisoned = failsAlike(verdictOf(again), verdictOf(failure.run));
     return isPoisoned ? { ...failure, keptState: passedAtFirst(sharedModules, label === undefined) } : failure;
   }
+  // A test may assert or await its faults. Each seed has a caveat about that run.
+  if (asksForFaults(options.faults ?? scenario.faults)) return undefined;
   // It has less time than some seeds, which only the new defaults hold against a test.
   const isUndecided = first?.verdict === 'unknown' && (first.pending.length === 0 || !hasDefaultsOf(scenario, '0.8'));
   const ofFirst = first === undefined || isUndecided ? undefined : await failureOf(first, scenario, false, true, context);

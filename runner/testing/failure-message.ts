@@ -10,11 +10,12 @@ import type { CountedCaveat } from '../runs/caveat-counts.js';
 import { upgradeSentence, versionsSentence } from '../../reports/versions-text.js';
 import { verdictText } from '../../reports/headline.js';
 
-function caseText({ faults, network, timeOfDayMicros = 0, clockReadMicros = 0 }: Case, hasMessages: boolean): string {
+function caseText({ faults, network, fastMachines, timeOfDayMicros = 0, clockReadMicros = 0 }: Case, hasMessages: boolean): string {
   const parts = [faults.length === 0 ? 'no faults' : faults.map((fault) => `${fault.id} ${describeFault(fault)}`).join('; ')];
   return [
     ...parts,
     ...(timeOfDayMicros > 0 ? [`a start at ${timeOfDay(timeOfDayMicros)}`] : []),
+    ...(fastMachines === true ? ['fast disks and threads'] : []),
     ...(clockReadMicros > 0 ? [`${duration(clockReadMicros)} for each read of a clock`] : []),
     ...(hasMessages && isPlainNetwork(network) ? ['every message takes 1 ms'] : []),
   ].join(', ');

@@ -106,3 +106,20 @@ test('seeds roll out after a request, however long the test waits before it', as
   };
   expect(await outcomeOf(program, { rollouts: ['all-at-once'] })).toBe('lost');
 });
+
+test('a rollout that can change no host is reported', async () => {
+  expect(await outcomeOf(upgrading(OLD_FORMAT), { rollouts: ['mixed'] })).toBe('idle-rollout');
+});
+
+test.each(['0.7', '0.8'] as const)('the run without faults fails only a test that asks for none, with defaults %s', async (defaults) => {
+  const onlyAtFirst = (): SimulationProgram => {
+    let runs = 0;
+    return async (sim) => {
+      sim.host('worker', (host) => host.handle(() => true));
+      await sim.sleep(1_000);
+      sim.assert(runs++ > 0, 'no restart');
+    };
+  };
+  expect(await outcomeOf(onlyAtFirst(), { defaults, faults: ['crash/kill'] })).toBe('never-happened/first-run-passes');
+  expect(await outcomeOf(onlyAtFirst(), { defaults })).not.toMatch(/^$|never-happened/);
+});

@@ -97,11 +97,31 @@ describe('what the test leaves pending', () => {
         after(20, () => assert.fail('late')),
       ),
     ).toContain('late');
-    expect(await outcomeOf({}, after(20, throws))).toBe('pass');
+    expect(await outcomeOf({}, after(20, throws))).toBe('pass fails-later');
     expect(await outcomeOf({ defaults: '0.8' }, after(20, throws))).toContain('late');
   });
 
-  test('does not get a long time', async () => expect(await outcomeOf({ defaults: '0.8' }, after(1_000, throws))).toBe('pass'));
+  test.each([
+    ['0.7', 1_000, /^pass$/],
+    ['0.8', 3_900, /Error: late/],
+    ['0.8', 4_200, /^pass fails-later$/],
+    ['0.8', 59_000, /^pass fails-later$/],
+    ['0.8', 61_000, /^pass$/],
+  ] as const)('with defaults %s, an error after %i ms', async (defaults, ms, outcome) => {
+    expect(await outcomeOf({ defaults, timeoutMs: 1_000 }, after(ms, throws))).toMatch(outcome);
+  });
+
+  test('has a bound on its events', async () => {
+    let ticks = 0;
+    const program: SimulationProgram = async () => {
+      await sleep(1);
+      ticks = 0;
+      setInterval(() => ticks++, 1);
+    };
+    expect(await outcomeOf({ defaults: '0.8' }, program, 1)).toBe('pass');
+    expect(ticks).toBeGreaterThan(1_500);
+    expect(ticks).toBeLessThan(2_500);
+  });
 
   test('does not make the errors of other hosts count', async () => {
     const program: SimulationProgram = async (sim) => {

@@ -52,6 +52,8 @@ export interface Ambient {
   readonly random: Random;
   /** Does real work while simulated time stands still. */
   readonly inRealTime?: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Like `inRealTime`, but the process continues before any other event, and the trace is the same as without the work. */
+  readonly withinEvent?: <T>(work: () => Promise<T>) => Promise<T>;
   /** Does synchronous work that may take long and is no hang, such as compiling. Watchdogs wait for it. */
   readonly unwatched?: <T>(work: () => T) => T;
   /** Takes what the program prints, one call of `console` at a time. Returns whether the real console prints it too. */

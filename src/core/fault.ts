@@ -2,7 +2,7 @@
  * The contract of the catalogue. A fault answers at one seam of the simulation (`judge`: drop this message, fail this read), or acts on the
  * world when its episode begins (`strike`: kill this server) and undoes that when the episode ends.
  */
-import type { FaultEffect } from './fault-effects.js';
+import { type FaultEffect, mainEffects } from './fault-effects.js';
 import type { Micros, Random, TraceValue } from './ports.js';
 import type { Episode } from './run.js';
 import type { Budget, Capability, Held, Seam, SeamEvent, Seams, SeamVerdict, World } from './seams.js';
@@ -84,6 +84,10 @@ export type RunnableFault = Omit<Pick<Fault, 'id' | 'effects' | 'seam' | 'target
   readonly id: string;
   check?: Fault['check'];
 };
+
+/** Whether the fault kills servers in its episode, and does nothing else than a crash or a power loss does. */
+export const killsOnly = (fault: RunnableFault): boolean =>
+  fault.strike !== undefined && fault.seam === undefined && mainEffects(fault.effects ?? []).includes('kill');
 
 /** A fault at an injection point (`seam`). `judge` receives its events and returns verdicts. */
 export type JudgingFault<S extends Seam, Params extends FaultParams> = Omit<Fault<Params>, 'seam' | 'judge'> & {

@@ -43,6 +43,11 @@ export interface FaultDraw {
   readonly dormant?: Dormancy;
   /** The episode begins directly before this step, and `startMicros` is ignored. */
   readonly before?: StepAddress;
+  /**
+   * The episode begins at the step at which the servers' writes, sends and statements have passed this weight, and hits the server of that step.
+   * A first occurrence weighs 1024, and repeated ones less. The case of the run gets `before` instead.
+   */
+  readonly stepWeight?: number;
   /** The episode ends early when another one with this mark begins. */
   readonly untilNext?: true;
   /** The fault gives only one verdict at its injection point. */
@@ -113,6 +118,8 @@ export interface Case {
   readonly clockReadMicros?: Micros;
   /** A pause of known length waits for a callback that reads a clock twice, and begins between the reads. */
   readonly pausesInCallbacks?: true;
+  /** Disks and Node's thread pool are as fast as on an idle real machine, so that many calls share a millisecond, and their files a time. */
+  readonly fastMachines?: true;
   /** The time since midnight in UTC at which the function of a simulation begins. When absent, the run begins at midnight. */
   readonly timeOfDayMicros?: Micros;
   /** For how long the timers and I/O that the function of a simulation has left pending go on. When absent, they are dropped. */
@@ -152,6 +159,8 @@ export interface NetworkShape {
   readonly tailMicros: Micros;
   /** Bandwidth of each ordered pair of nodes; 0 means no limit. */
   readonly bytesPerSecond: number;
+  /** The latency within one machine; 20 µs when absent. */
+  readonly loopbackMicros?: Micros;
   /** Number of peers with which a node may have connections at once. Messages to further peers are lost. No limit when absent or 0. */
   readonly connectionsMax?: number;
   /** Messages lost per 1,000; 0 by default. Connections retransmit theirs. */

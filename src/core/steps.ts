@@ -16,6 +16,16 @@ import type { Micros, NodeId } from './ports.js';
 export const STEP_KINDS = ['send', 'receive', 'disk', 'timer', 'statement'] as const;
 export type StepKind = (typeof STEP_KINDS)[number];
 
+/** The steps that a process takes in the middle of a callback, where a fault at a time cannot fall. */
+export const INNER_STEP_KINDS: readonly StepKind[] = ['send', 'disk', 'statement'];
+
+/** Of the first occurrence of a label. */
+export const STEP_WEIGHT = 1_024;
+
+/** Halves whenever the occurrence doubles, so that the weights of a run add up to about `STEP_WEIGHT` times `StepCounts.rare`. */
+export const weightOfStep = ({ operation, occurrence }: Step): number =>
+  INNER_STEP_KINDS.includes(operation.kind) ? Math.max(1, STEP_WEIGHT >> (31 - Math.clz32(occurrence))) : 0;
+
 /** Identifies one step of a run. */
 export interface StepAddress {
   readonly host: NodeId;

@@ -46,6 +46,7 @@ class World {
     for (const node of nodes) {
       const machine = new Machine({
         clockReadMicros: 0,
+        isFast: false,
         node,
         kernel: this.#kernel,
         network,

@@ -12,7 +12,7 @@ import { UsageError } from '../core/usage-error.js';
 import type { Watching } from '../core/watching.js';
 import { type AuditBaseline, NO_BASELINE } from '../core/workload-audit.js';
 import { type Pace, PaceMeter } from './pace.js';
-import { defaultsIn } from '../core/defaults.js';
+import { defaultsIn, hasDefaultsOf } from '../core/defaults.js';
 import { HASH_VERSION } from '../core/trace.js';
 
 export interface Discovery {
@@ -48,12 +48,14 @@ const LATENCY_MICROS: Micros = 500;
 const REQUESTS_MAX = 1_000;
 const CHAOS_MICROS: Micros = 3_600_000_000;
 
-/** Long enough for a few timers and requests. Longer timers are mostly timeouts, which a test runner would not live to see either. */
-const LATE_MICROS: Micros = 100_000;
+/** Long enough for heartbeats and usual timeouts. */
+const LATE_MICROS: Micros = 60_000_000;
+/** What a test has left may change the state of later ones, so earlier defaults only allow for a few timers and requests. */
+const SHORT_LATE_MICROS: Micros = 100_000;
 
 /** The function of a workload leaves its work to the clients. */
-export const lateTurnOf = ({ leadsPhases }: Pick<Scenario, 'leadsPhases'>): Pick<Case, 'lateMicros'> =>
-  leadsPhases === true ? {} : { lateMicros: LATE_MICROS };
+export const lateTurnOf = (scenario: Pick<Scenario, 'leadsPhases' | 'defaults'>): Pick<Case, 'lateMicros'> =>
+  scenario.leadsPhases === true ? {} : { lateMicros: hasDefaultsOf(scenario, '0.8') ? LATE_MICROS : SHORT_LATE_MICROS };
 
 /** That of the user's options, if they fix one. */
 export const firstLatencyOf = ({ network }: Pick<Scenario, 'network'>): Micros => network?.latencyMicrosMin ?? LATENCY_MICROS;

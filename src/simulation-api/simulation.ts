@@ -43,7 +43,7 @@ const UNSEEN_PREVIOUS: Caveat = {
 };
 
 const failedAtFirst = (failure: string): string =>
-  `No seed fails, but the run before them does, which has no faults: ${failure}. Run the simulation with check or simTest for its report.`;
+  `No seed fails, but the run before them does, which has no faults: ${failure}. That is expected if the test needs its faults. Otherwise, run it with check or simTest and faults: 'none' for its report.`;
 
 const NO_ROLLOUT = 'No seed has a rollout, since some test only the current version. Run more seeds.';
 

@@ -7,7 +7,7 @@ import { canonical } from '../../../src/core/trace.js';
 import { ABSENCES } from '../../../src/core/absence-kinds.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import { type CaseVerdict, checkOf, failsAlike } from '../../runs/case-verdict.js';
-import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
+import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf, withUsualMachines } from '../../cases/plain-world.js';
 import { seedAfter } from '../../cases/seed.js';
 import { isFinal } from './minimiser.js';
 import type { Shrunk } from './shrinking.js';
@@ -131,6 +131,7 @@ function* world(run: Case, scenario: Scenario): Iterable<CasePart> {
   if (quantumMicros !== PLAIN_QUANTUM_MICROS) {
     yield { kind: 'grid', what: `time in steps of ${duration(quantumMicros)}`, without: { ...run, quantumMicros: PLAIN_QUANTUM_MICROS } };
   }
+  if (run.fastMachines === true) yield { kind: 'grid', what: 'fast disks and threads', without: withUsualMachines(run) };
   if (clockReadMicros > 0)
     yield { kind: 'grid', what: `${duration(clockReadMicros)} for each read of a clock`, without: { ...run, clockReadMicros: 0 } };
   if (timeOfDayMicros > 0)

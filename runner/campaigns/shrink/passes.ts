@@ -5,7 +5,7 @@ import { operationKindOf, type Scenario, serverIds } from '../../../src/core/sce
 import type { TraceValue } from '../../../src/core/ports.js';
 import type { Case, FaultDraw, Operation, Workload } from '../../../src/core/run.js';
 import { modeOf } from '../../../src/core/scenario-mode.js';
-import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
+import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf, withUsualMachines } from '../../cases/plain-world.js';
 import type { Minimiser } from './minimiser.js';
 import { PARTS_IN_DETAIL_MAX, partsOf, withOtherSeeds } from './necessity.js';
 import type { Recording } from './shrinking.js';
@@ -115,6 +115,7 @@ const plainWorld: Pass = (minimiser, { scenario }) =>
   minimiser.takeAll(function* (best) {
     if (!isPlainNetwork(best.network, scenario)) yield { ...best, network: plainNetworkOf(scenario) };
     if (best.quantumMicros !== PLAIN_QUANTUM_MICROS) yield { ...best, quantumMicros: PLAIN_QUANTUM_MICROS };
+    if (best.fastMachines === true) yield withUsualMachines(best);
     if ((best.clockReadMicros ?? 0) > 0) yield { ...best, clockReadMicros: 0 };
     if ((best.timeOfDayMicros ?? 0) > 0) yield { ...best, timeOfDayMicros: 0 };
     if ((best.quietMicros ?? 0) > 0) yield { ...best, quietMicros: 0 };

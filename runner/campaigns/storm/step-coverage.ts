@@ -7,6 +7,8 @@ import type { Scenario } from '../../../src/core/scenario.js';
 import type { Step, StepAddress } from '../../../src/core/steps.js';
 import type { TraceListener } from '../../../src/core/trace.js';
 import { modeOf } from '../../../src/core/scenario-mode.js';
+import { faults as allFaults } from '../../../faults/index.js';
+import { killsOnly } from '../../../src/core/fault.js';
 
 const KINDS = ['seen', 'crashed', 'paused', 'isolated'] as const;
 type Kind = (typeof KINDS)[number];
@@ -31,7 +33,7 @@ export class StepWatch {
   /** Undefined for a case without faults at steps, which runs faster unobserved. */
   observersOf({ faults, workload, chaosMicros }: Case, scenario: Scenario): StepObservers | undefined {
     this.#steps = [];
-    if (!faults.some(({ id, before }) => id === rareSteps.id || before !== undefined)) return undefined;
+    if (!faults.some(({ id, before, stepWeight }) => id === rareSteps.id || (before ?? stepWeight) !== undefined)) return undefined;
     const { nodes } = scenario.budget(workload, chaosMicros);
     const seen = new Map(nodes.map((node) => [node, new Set<string>()]));
     const isLedByClient = modeOf(scenario).phasesLedBy === 'client';
@@ -61,7 +63,7 @@ export class StepWatch {
     };
     for (const step of this.#steps) add('seen', step);
     for (const { id, before } of faults) {
-      const action = actionOfFault(id);
+      const action = actionOfFault(id) ?? (allFaults.some((fault) => fault.id === id && killsOnly(fault)) ? 'kill' : undefined);
       const isReached = this.#steps.some(({ host, step }) => host === before?.host && step === before.step);
       if (before !== undefined && action !== undefined && isReached) add(KIND_OF[action], before);
     }

@@ -22,6 +22,8 @@ export interface SimDiskOptions {
   /** Bandwidth for reading and writing; 0, the default, means no limit. */
   readonly bytesPerSecond?: number;
   readonly latency?: Partial<DiskLatency>;
+  /** The times of files are multiples of this; 1 by default. */
+  readonly timeStepMicros?: Micros;
 }
 
 const BYTES_MAX = 256 * 1024 * 1024;
@@ -44,6 +46,25 @@ const LATENCY: DiskLatency = {
   stat: [1, 10],
   'set-attributes': [1, 10],
 };
+/** A file system in memory, or a disk whose controller has a cache of its own. */
+const FAST_LATENCY: DiskLatency = {
+  open: [1, 4],
+  read: [1, 2],
+  write: [1, 3],
+  truncate: [1, 3],
+  sync: [2, 100],
+  rename: [2, 6],
+  remove: [2, 6],
+  'make-directory': [2, 6],
+  list: [2, 6],
+  'sync-directory': [2, 100],
+  size: [1, 1],
+  close: [1, 1],
+  stat: [1, 2],
+  'set-attributes': [1, 2],
+};
+/** Linux takes the times of files from a clock that ticks every 1 to 10 ms, so quick writes get equal ones. */
+export const FAST_DISK: SimDiskOptions = { latency: FAST_LATENCY, timeStepMicros: 1_000 };
 /** One sync in this many waits for internal work of the disk, and takes this many times as long. */
 const SLOW_SYNC_ONE_IN = 200;
 const SLOW_SYNC_FACTOR = 20;
@@ -75,6 +96,7 @@ export class SimDisk {
       tree: new Tree(),
       bytesMax: this.#capacity,
       openFilesMax: options.openFilesMax ?? OPEN_FILES_MAX,
+      timeStepMicros: options.timeStepMicros ?? 1,
       failedSyncRandom: () => host.random(`disk/${name}/failed-sync/${++this.#failedSyncs}`),
       durationOf: (operation, bytes) => this.#durationOf(operation, bytes),
     };

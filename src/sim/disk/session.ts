@@ -24,6 +24,8 @@ export interface Device {
   tree: Tree;
   bytesMax: number;
   readonly openFilesMax: number;
+  /** See `SimDiskOptions`. */
+  readonly timeStepMicros: Micros;
   /** Decides what a failed sync has written. */
   failedSyncRandom(): Random;
   /** Draws the duration of an operation that moves this many bytes. */

@@ -75,7 +75,9 @@ export class SystemCalls {
 
   constructor(session: Session, wallMicros: () => Micros) {
     this.#session = session;
-    this.#wallMicros = wallMicros;
+    const step = session.device.timeStepMicros;
+    const stepped = (): Micros => Math.floor(wallMicros() / step) * step;
+    this.#wallMicros = step === 1 ? wallMicros : stepped;
   }
 
   /** Creates a directory, or a file with this content, unless it exists. It is durable, as if it had been there before the program ran. */

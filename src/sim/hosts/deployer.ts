@@ -10,6 +10,13 @@ import type { RolloutAudit } from '../audit/rollout-audit.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { Machine, Release } from './machine.js';
 
+const NO_CHANGE: Caveat = {
+  id: 'idle-rollout',
+  text: "The rollout changes the version of no host, so the upgrade is not tested: 'mixed' leaves one host behind, and there is only one. Add a host, or another kind to 'rollouts'.",
+};
+
+export const idleRollout = (rollout: Case['rollout']): readonly Caveat[] => (rollout?.waves.length === 0 ? [NO_CHANGE] : []);
+
 export interface DeployerOptions {
   readonly kernel: Kernel;
   readonly run: Pick<Case, 'rollout' | 'effectLimits' | 'defaults'>;

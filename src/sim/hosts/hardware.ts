@@ -1,7 +1,7 @@
 /** What the hosts on one machine share: its clocks, disk, power and numbers of processes. Most machines have one host. */
 import type { Micros, NodeId, Random } from '../../core/ports.js';
 import { NodeClock } from './clock.js';
-import { SimDisk } from '../disk/disk.js';
+import { FAST_DISK, SimDisk } from '../disk/disk.js';
 import type { Host } from '../kernel/host.js';
 import type { Process } from '../kernel/process.js';
 
@@ -32,9 +32,10 @@ export class Hardware {
     readonly name: NodeId,
     kernel: Host,
     random: Random,
+    isFast: boolean,
   ) {
     this.clock = new NodeClock(random.fork('uptime').int(UPTIME_MICROS_MAX));
-    this.disk = new SimDisk(kernel, name);
+    this.disk = new SimDisk(kernel, name, isFast ? FAST_DISK : {});
   }
 
   newPid(): number {

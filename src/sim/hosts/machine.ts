@@ -44,6 +44,8 @@ export interface MachineOptions {
   readonly hasEventLoop: boolean;
   /** See `Case.clockReadMicros`. */
   readonly clockReadMicros: Micros;
+  /** See `Case.fastMachines`. */
+  readonly isFast: boolean;
   /** See `Case.randomLabel`. */
   readonly randomLabel?: string | undefined;
   readonly kernel: Kernel;
@@ -127,7 +129,7 @@ export class Machine {
     this.#options = options;
     this.node = options.node;
     this.release = { program: options.program };
-    this.hardware = options.hardware ?? new Hardware(options.node, options.kernel, options.random);
+    this.hardware = options.hardware ?? new Hardware(options.node, options.kernel, options.random, options.isFast);
     this.hardware.hosts.push(this);
     this.clock = this.hardware.clock;
     this.disk = this.hardware.disk;
@@ -181,12 +183,12 @@ export class Machine {
   }
 
   #newProcess(incarnation: number, label: string, pid: number): Process {
-    const { kernel, random, hasEventLoop } = this.#options;
+    const { kernel, random, hasEventLoop, isFast } = this.#options;
     const process = kernel.newProcess(this.node, incarnation, this.clock);
     process.machine = this.hardware.name;
     process.label = label;
     process.pid = pid;
-    if (hasEventLoop) process.loop = new EventLoop(kernel, process, random.fork(`loop/${label}`));
+    if (hasEventLoop) process.loop = new EventLoop(kernel, process, random.fork(`loop/${label}`), isFast);
     return process;
   }
 
@@ -329,6 +331,7 @@ export class Machine {
       settings: { timeZone: undefined, originMicros: 0, warn: undefined },
       random: random.fork(`ambient/${process.label}${this.#options.randomLabel ?? ''}`),
       inRealTime: (work) => kernel.inRealTime(process, work),
+      withinEvent: (work) => kernel.inRealTime(process, work, true),
       unwatched: (work) => kernel.unwatched(work),
       ...(environment === undefined
         ? {}

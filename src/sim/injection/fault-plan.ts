@@ -5,10 +5,10 @@
  * is the same whether its faults at steps are chosen while it runs or written in its case.
  */
 import type { EffectLimits } from '../../core/effect-limits.js';
-import type { RunnableFault, StepChooser } from '../../core/fault.js';
+import { killsOnly, type RunnableFault, type StepChooser } from '../../core/fault.js';
 import type { Micros, NodeId, Random, TraceValue } from '../../core/ports.js';
 import type { Dormancy, FaultDraw, FaultReport } from '../../core/run.js';
-import { describeStep, type Step, type StepContext } from '../../core/steps.js';
+import { describeStep, type Step, type StepContext, weightOfStep } from '../../core/steps.js';
 import type { Incarnation } from '../kernel/host.js';
 import type { Kernel } from '../kernel/kernel.js';
 import { keepBeside } from '../trace/event-sources.js';
@@ -27,7 +27,8 @@ const PLACED_EPISODES = 200;
 
 interface Instance {
   readonly fault: RunnableFault;
-  readonly draw: FaultDraw;
+  /** Gets `before` when its `stepWeight` is reached. */
+  draw: FaultDraw;
   /** The drawn parameters, with the targets that were chosen when the episode began. */
   params: FaultDraw['params'];
   readonly random: Random;
@@ -41,7 +42,7 @@ interface Instance {
   fired: number;
 }
 
-const waitsForSteps = ({ draw, fault }: Instance): boolean => draw.before !== undefined || fault.chooseSteps !== undefined;
+const waitsForSteps = ({ draw, fault }: Instance): boolean => (draw.before ?? draw.stepWeight ?? fault.chooseSteps) !== undefined;
 
 interface AtStep {
   readonly step: Step;
@@ -58,6 +59,10 @@ export class FaultPlan implements Judge {
   readonly #scripted = new Map<string, Instance[]>();
   readonly #choosers: { readonly instance: Instance; readonly choose: StepChooser }[] = [];
   #placed = 0;
+  /** Faults that wait for a `stepWeight`. */
+  #weighing: Instance[] = [];
+  #stepWeight = 0;
+  #hasWeighed = false;
   /** The latest episode with `untilNext`. */
   #relayed: Instance | undefined;
   readonly #active = new Map<Seam, Instance[]>();
@@ -138,6 +143,8 @@ export class FaultPlan implements Judge {
       const { before, params } = instance.draw;
       if (before?.host === host && before.occurrence === occurrence) this.#run(instance, world, params.durationMicros, { step, owner });
     }
+    if (this.#weighing.length > 0 && world.nodes.includes(host))
+      this.#weigh({ step, owner }, world, this.#kernel.traceEvents === traceEvents);
     for (const { instance, choose } of this.#choosers) {
       const { startMicros, durationMicros } = instance.params;
       const elapsed = step.atMicros - this.#begunAt - startMicros;
@@ -149,6 +156,21 @@ export class FaultPlan implements Judge {
       this.#run(placed, world, chosen.params.durationMicros, { step, owner });
     }
     return this.#kernel.traceEvents > traceEvents;
+  }
+
+  /** @param isFree whether no other fault has begun at this step. The case of the run would not keep their order. */
+  #weigh(at: AtStep, world: SharedWorld, isFree: boolean): void {
+    const { host, step, occurrence } = at.step;
+    const weight = weightOfStep(at.step);
+    this.#stepWeight += weight;
+    const due = this.#weighing.find(({ draw }) => (draw.stepWeight ?? 0) < this.#stepWeight);
+    if (due === undefined || weight === 0 || !isFree || !world.mayFall(host) || this.#filter?.allows('kill', [host]) === false) return;
+    this.#weighing = this.#weighing.filter((other) => other !== due);
+    this.#hasWeighed = true;
+    const { id, label, params } = due.draw;
+    due.params = { ...params, nodes: [host] };
+    due.draw = { id, label, params: due.params, before: { host, step, occurrence } };
+    this.#run(due, world, params.durationMicros, at);
   }
 
   #freeLabel(id: string): string {
@@ -167,6 +189,10 @@ export class FaultPlan implements Judge {
       const { dormant, before, params, label } = instance.draw;
       if (before !== undefined) {
         this.#scripted.set(before.step, [...(this.#scripted.get(before.step) ?? []), instance]);
+        continue;
+      }
+      if (instance.draw.stepWeight !== undefined) {
+        this.#weighing.push(instance);
         continue;
       }
       if (instance.fault.chooseSteps !== undefined) {
@@ -197,7 +223,7 @@ export class FaultPlan implements Judge {
 
   /** Whether `awake` may differ from the faults of the case. */
   get changesCase(): boolean {
-    return this.#wakeUps !== undefined || this.#placed > 0;
+    return this.#wakeUps !== undefined || this.#placed > 0 || this.#hasWeighed;
   }
 
   /** The faults of the case without those that never woke, and with the faults that were placed at steps instead of what chose them. */
@@ -412,6 +438,8 @@ export class FaultPlan implements Judge {
       if (done && instance.active) this.#fires(instance);
       return done;
     };
+    // A kill at a step skips the wait with which its fault may begin.
+    let skipsWait = draw.before !== undefined && killsOnly(fault);
     return {
       nodes: shared.nodes,
       random: kernel.random(`fault/${draw.label}/strike`),
@@ -451,6 +479,9 @@ export class FaultPlan implements Judge {
       },
       database: { stallCommits: (node, stalled) => fired(shared.database.stallCommits(node, stalled)) },
       after: (micros: Micros, callback: () => void) => {
+        const isSkipped = skipsWait && instance.fired === 0;
+        skipsWait = false;
+        if (isSkipped) return callback();
         kernel.after(micros, undefined, 'fault goes on', () => {
           if (instance.active) callback();
         });

@@ -41,6 +41,8 @@ const SHORTEST_TIMER_MICROS: Micros = 1_000;
 const POOL_THREADS = 4;
 /** Waking another thread or process. Now and then the system has other work first. */
 const HANDOVER_MICROS = [10, 200] as const;
+/** On an idle real machine, a whole `stat` or `readFile` takes from about 10 µs. */
+const FAST_HANDOVER_MICROS = [3, 12] as const;
 const SLOW_HANDOVER_MICROS_MAX: Micros = 2_000;
 const SLOW_HANDOVER_ONE_IN = 8;
 /** The time of work in the pool, in percent of its estimate. */
@@ -52,6 +54,7 @@ export class EventLoop implements Loop {
   readonly #kernel: LoopKernel;
   readonly #process: Process;
   readonly #random: Random;
+  readonly #isFast: boolean;
   /** The events that came while the process computed. Undefined while it does not. */
   #waiting: QueuedEvent[] | undefined;
   /** Of the last callback. */
@@ -70,7 +73,8 @@ export class EventLoop implements Loop {
   #clockReads = 0;
   readonly #poolFreeAt: Micros[] = Array.from({ length: POOL_THREADS }, () => 0);
 
-  constructor(kernel: LoopKernel, process: Process, random: Random) {
+  constructor(kernel: LoopKernel, process: Process, random: Random, isFast: boolean) {
+    this.#isFast = isFast;
     this.#kernel = kernel;
     this.#process = process;
     this.#random = random;
@@ -129,6 +133,7 @@ export class EventLoop implements Loop {
   }
 
   handoverMicros(): Micros {
+    if (this.#isFast) return this.#random.between(...FAST_HANDOVER_MICROS);
     const [least, most] = HANDOVER_MICROS;
     return this.#random.between(least, this.#random.chance(1, SLOW_HANDOVER_ONE_IN) ? SLOW_HANDOVER_MICROS_MAX : most);
   }

@@ -251,10 +251,10 @@ export class Kernel implements Host {
 
   /**
    * Real work that takes no simulated time, such as loading WebAssembly: the run stands still until it is done. Results continue their processes
-   * in the order of the calls.
+   * in the order of the calls: each in an event of its own, or with `isWithinEvent` before the next event.
    */
-  inRealTime<T>(owner: Process, work: () => Promise<T>): Promise<T> {
-    return this.#realWork.add(owner, work);
+  inRealTime<T>(owner: Process, work: () => Promise<T>, isWithinEvent = false): Promise<T> {
+    return this.#realWork.add(owner, work, isWithinEvent);
   }
 
   /** Synchronous work within an event that may take long, such as compiling. Watchdogs treat it like the loading of a run. */
@@ -346,14 +346,14 @@ export class Kernel implements Host {
       this.judge.isHolding !== true &&
       !this.#ready.some(continues) &&
       !this.#queue.some(continues) &&
-      !this.#realWork.waiting.some(({ owner }) => owner === process)
+      !this.#realWork.continues(process)
     );
   }
 
   hasEventsOf(process: Process): boolean {
     // The end of a computation, such as a read of a clock, continues nothing.
     const isOwn = (event: QueuedEvent): boolean => event.owner === process && event.callback !== undefined && event.what !== COMPUTED;
-    return this.#ready.some(isOwn) || this.#queue.some(isOwn);
+    return this.#ready.some(isOwn) || this.#queue.some(isOwn) || this.#realWork.continues(process);
   }
 
   #lookIfIdle(process: Process): void {
@@ -373,6 +373,7 @@ export class Kernel implements Host {
   #step(): boolean {
     for (;;) {
       if (this.#ending !== undefined) return false;
+      if (this.#realWork.interrupted.length > 0 && this.#continueEvent()) return true;
       const event = this.#take();
       if (event === undefined) return false;
       const callback = event.callback;
@@ -413,6 +414,18 @@ export class Kernel implements Host {
       else if (!this.#waitsOn(event, process, callback)) this.#guarded(process, callback);
       return true;
     }
+  }
+
+  /** Continues the first living process whose event has waited for real work. */
+  #continueEvent(): boolean {
+    for (let next = this.#realWork.interrupted.shift(); next !== undefined; next = this.#realWork.interrupted.shift()) {
+      if (!next.owner.alive) continue;
+      this.current = next.owner;
+      this.#onProgress?.(this.#events, this.#now, next.owner.node);
+      this.#guarded(next.owner, next.proceed);
+      return true;
+    }
+    return false;
   }
 
   /** The clock may have been slowed down after a timer was set. */

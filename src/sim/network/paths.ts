@@ -103,7 +103,7 @@ export class Paths {
   }
 
   latency(pair: Pair, bytes: number): Micros {
-    if (pair.from === pair.to) return LOOPBACK_MICROS;
+    if (pair.from === pair.to) return pair.baseMicros;
     const fixed = this.links.find(pair.from, pair.to)?.latencyMicros;
     if (fixed !== undefined) return fixed;
     if (this.measurements > 0) return Math.min(this.shape.latencyMicrosMin, EVEN_MICROS_MAX);
@@ -135,8 +135,8 @@ export class Paths {
     let pair = row.get(to);
     if (pair === undefined) {
       const random = this.#kernel.random(`network/${from}->${to}`);
-      const { latencyMicrosMin, latencyMicrosMax } = this.shape;
-      const baseMicros = from === to ? LOOPBACK_MICROS : random.between(latencyMicrosMin, latencyMicrosMax);
+      const { latencyMicrosMin, latencyMicrosMax, loopbackMicros = LOOPBACK_MICROS } = this.shape;
+      const baseMicros = from === to ? loopbackMicros : random.between(latencyMicrosMin, latencyMicrosMax);
       pair = { from, to, what: `message to ${to}`, baseMicros, random, busyUntil: 0, stream: [], handed: [], inOrder: [], lastArrival: 0 };
       row.set(to, pair);
     }

@@ -8,10 +8,21 @@ import type { Thrown } from '../hosts/failures.js';
 import type { Machine } from '../hosts/machine.js';
 import type { Ending, Kernel } from '../kernel/kernel.js';
 import type { Process } from '../kernel/process.js';
+import type { Caveat } from '../../core/run.js';
 
 /** Bounds the cost of a loop that never ends, and of busy hosts. */
 const EVENTS_MAX = 2_000;
+/** Later errors are only caveats. They mostly come from timeouts of 5 s or more, which a test runner would not live to see either. */
+const FAILING_MICROS: Micros = 4_000_000;
+const EVENTS_AFTER_FAILING_MAX = 200;
 const LOOK_MICROS_MIN: Micros = 100;
+/** From here on, the rate of events says something about the rest of the turn. */
+const STEADY_MICROS: Micros = 100_000;
+
+const lateError = (micros: Micros, error: string): Caveat => ({
+  id: 'fails-later',
+  text: `What the test has left behind fails ${micros < 1_000_000 ? 'within a second' : `about ${Math.round(micros / 1_000_000)} s`} after its end: ${error}. Await it, or cancel it.`,
+});
 
 export class LateTurn {
   /** From the start of the turn on. */
@@ -19,10 +30,13 @@ export class LateTurn {
   readonly #kernel: Kernel;
   readonly #micros: Micros | undefined;
   readonly #countsAllErrors: boolean;
+  readonly #caveat: (caveat: Caveat) => void;
+  #begunMicros: Micros = 0;
   #kept: { readonly machine: Machine; readonly process: Process } | undefined;
 
   /** @param countsAllErrors otherwise only failed assertions count. */
-  constructor(kernel: Kernel, micros: Micros | undefined, countsAllErrors: boolean) {
+  constructor(kernel: Kernel, micros: Micros | undefined, countsAllErrors: boolean, caveat: (caveat: Caveat) => void) {
+    this.#caveat = caveat;
     this.#kernel = kernel;
     this.#micros = micros;
     this.#countsAllErrors = countsAllErrors;
@@ -37,17 +51,21 @@ export class LateTurn {
     return new Promise(() => undefined);
   }
 
-  /** Whether the error of the running process leaves the verdict as it is. */
-  excuses(thrown: Thrown | undefined): boolean {
+  /** Whether the error of the running process leaves the verdict as it is. One of the test is a caveat then. */
+  excuses(reason: string, thrown: Thrown | undefined): boolean {
     if (this.#kept === undefined || this.#kernel.current !== this.#kept.process) return this.hasBegun;
-    return !this.#countsAllErrors && thrown?.assertion === undefined;
+    if (this.#canFail() && (this.#countsAllErrors || thrown?.assertion !== undefined)) return false;
+    const [line = ''] = reason.split('\n');
+    this.#caveat(lateError(this.#elapsed(), thrown?.assertion?.summary ?? line.replace(`${this.#kept.machine.node} crashed: `, '')));
+    return true;
   }
 
   /** Whether invariants and specs get the event. */
   shows({ node, body }: TraceEvent): boolean {
-    return (
-      !this.hasBegun || (node === this.#kept?.machine.node && body.type === 'check.failed' && 'check' in body && body.check === 'assert')
-    );
+    if (!this.hasBegun) return true;
+    if (node !== this.#kept?.machine.node || body.type !== 'check.failed' || !('check' in body) || body.check !== 'assert') return false;
+    if (!this.#canFail()) this.#caveat(lateError(this.#elapsed(), 'seen' in body ? String(body.seen) : 'sim.assert'));
+    return this.#canFail();
   }
 
   /** Undefined if nothing is pending. */
@@ -56,13 +74,22 @@ export class LateTurn {
     const process = this.#kept?.process;
     if (process === undefined || !this.#isPending(process)) return undefined;
     this.hasBegun = true;
-    const begunMicros = kernel.now();
-    const eventsMax = kernel.eventsRun + EVENTS_MAX;
+    const micros = this.#micros ?? 0;
+    this.#begunMicros = kernel.now();
+    // The turn is no part of the test's own time.
+    kernel.simMicrosMax += micros;
+    let eventsMax = kernel.eventsRun + EVENTS_MAX;
+    let [lastMicros, lastEvents] = [0, kernel.eventsRun];
     const look = (): void => {
-      const elapsed = kernel.now() - begunMicros;
-      const left = (this.#micros ?? 0) - elapsed;
-      if (left <= 0 || kernel.eventsRun >= eventsMax || !this.#isPending(process)) kernel.stop();
-      else kernel.after(Math.min(left, Math.max(LOOK_MICROS_MIN, 3 * elapsed)), undefined, 'late turn', look);
+      const elapsed = this.#elapsed();
+      if (elapsed >= FAILING_MICROS) eventsMax = Math.min(eventsMax, kernel.eventsRun + EVENTS_AFTER_FAILING_MAX);
+      if (elapsed >= micros || kernel.eventsRun >= eventsMax || !this.#isPending(process)) return kernel.stop();
+      // The next look comes before the events would run out at their latest rate.
+      const affordable = Math.floor(((elapsed - lastMicros) * (eventsMax - kernel.eventsRun)) / Math.max(1, kernel.eventsRun - lastEvents));
+      const left = (elapsed < FAILING_MICROS ? Math.min(micros, FAILING_MICROS) : micros) - elapsed;
+      [lastMicros, lastEvents] = [elapsed, kernel.eventsRun];
+      const wait = Math.min(3 * elapsed, elapsed > STEADY_MICROS ? affordable : micros);
+      kernel.after(Math.min(left, Math.max(LOOK_MICROS_MIN, wait)), undefined, 'late turn', look);
     };
     look();
     return keepRunning();
@@ -75,6 +102,14 @@ export class LateTurn {
     if (kept === undefined) return;
     kept.process.alive = false;
     kept.machine.died(kept.process, 'process');
+  }
+
+  #elapsed(): Micros {
+    return this.hasBegun ? this.#kernel.now() - this.#begunMicros : 0;
+  }
+
+  #canFail(): boolean {
+    return this.#elapsed() <= FAILING_MICROS;
   }
 
   /** Sockets are among its holds. Callbacks that wait for the end of a computation are no events. */

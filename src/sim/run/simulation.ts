@@ -45,7 +45,7 @@ import { listenForIgnored } from '../../core/ignored-input.js';
 import { hostsOf, modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
 import { checkIdentity, type FailedCheck, placeIdentity, wentPast } from '../../core/failure-identity.js';
 import { hasDefaultsOf, ON_SINCE, optionOf, switchesIn } from '../../core/defaults.js';
-import { Deployer, versionsRunBy } from '../hosts/deployer.js';
+import { Deployer, idleRollout, versionsRunBy } from '../hosts/deployer.js';
 
 export class Simulation<Parts> {
   readonly #case: Case;
@@ -137,7 +137,9 @@ export class Simulation<Parts> {
       onKill: (process) => this.#machines.get(process.node)?.died(process, 'machine'),
       ...(scenario.settled === undefined ? {} : { settled: () => scenario.settled?.(this.#stage) }),
     });
-    this.#late = new LateTurn(this.#kernel, run.lateMicros, hasDefaultsOf(run, '0.8'));
+    this.#late = new LateTurn(this.#kernel, run.lateMicros, hasDefaultsOf(run, '0.8'), (caveat) => {
+      if (!this.#caveats.has(caveat.id)) this.#caveats.set(caveat.id, caveat);
+    });
     this.#calendar = new SimCalendar(this.#kernel);
     this.#network = new Network(this.#kernel, run.network, scenario.topicOf?.bind(scenario));
     // V8 allocates a function literal that is assigned to a property among the old objects, where it would keep the run alive.
@@ -164,6 +166,7 @@ export class Simulation<Parts> {
     this.#budget = scenario.budget(run.workload, run.chaosMicros);
     checkBudget(run, scenario, this.#budget.nodes);
     for (const input of ignoredParts(run, options, this.#budget)) this.#caveats.set(input.id, input);
+    for (const caveat of idleRollout(run.rollout)) this.#caveats.set(caveat.id, caveat);
     this.#withinBudget = run.profile !== 'beyond-budget';
     const machines = random.fork('machines');
     this.#servers = [];
@@ -428,6 +431,7 @@ export class Simulation<Parts> {
       hardware: on?.hardware,
       hasEventLoop: this.#mode.serversStartedBy === 'scenario',
       clockReadMicros: this.#case.clockReadMicros ?? 0,
+      isFast: this.#case.fastMachines === true,
       randomLabel: this.#case.randomLabel,
       kernel: this.#kernel,
       network: this.#network,
@@ -461,7 +465,7 @@ export class Simulation<Parts> {
   }
 
   #crash(reason: string, thrown?: Thrown): void {
-    if (this.#late.excuses(thrown)) return;
+    if (this.#late.excuses(reason, thrown)) return;
     this.#verdict ??= { verdict: 'crash', reason, thrown };
     this.#kernel.stop();
   }
