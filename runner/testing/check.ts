@@ -41,7 +41,8 @@ export interface CheckingTest {
     /** Gets the run that the test fails with, and returns further lines for its message. */
     reported(run: Run, isFirst: boolean): readonly string[];
     readonly sharedModules: SharedModules | undefined;
-    readonly caveats: readonly Caveat[];
+    /** Called once, when the test has passed. */
+    caveats(): readonly Caveat[];
   };
   /** The command that runs it again: with one seed, or with all seeds and kept cases. */
   again(seed: Seed | undefined): string;
@@ -120,7 +121,7 @@ export function checkOf(
     const loaded = isVariant(given) ? own : await withFreshModules(own, file);
     const failure = await checkSeeds(test.runs?.adapt(loaded) ?? loaded, options, process.env, context).catch(throwMasked);
     if (failure === undefined) {
-      caveats.add(test.runs?.caveats);
+      caveats.add(test.runs?.caveats());
       for (const caveat of [...caveats.all(), ...idle.caveats([scenario])]) console.warn(withoutSecrets(caveatMessage(name, caveat)));
       const skipped = await configCaveat(own, file);
       if (skipped !== undefined) console.warn(withoutSecrets(`${name}: caveat: ${skipped}`));

@@ -21,6 +21,7 @@ import type { Mapping } from '../../src/core/mapping.js';
 import type { Rerun, Variation } from '../runs/reruns.js';
 import { preparation } from '../runs/progress.js';
 import { ownPartsOf } from '../cases/built-in.js';
+import { withImports } from './vitest-modules.js';
 
 // Simulations of a test file run through this module, with `simTest` or with `simulate`.
 guardVitestImports();
@@ -49,7 +50,7 @@ const surroundings = new WeakMap<Scenario, AroundRun>();
 export const surroundRuns = (scenario: Scenario, around: AroundRun): void => void surroundings.set(scenario, around);
 
 const surrounded = <T extends Simulated | void>(scenario: Scenario, work: (watching: Watching) => Promise<T>): Promise<T> =>
-  surroundings.get(scenario)?.(() => watched(work)) ?? watched(work);
+  (surroundings.get(scenario) ?? ((run) => run()))(() => withImports(() => watched(work)));
 
 /** Waits for simulations that other tests of this thread have begun. Throws UsageError inside of one, which would wait for itself. */
 export function inTurn<T>(work: () => Promise<T>): Promise<T> {

@@ -1,4 +1,4 @@
-/** Vitest serves `import()` and `recordArtifact` from another process, which the guard cannot see. */
+/** Vitest serves `recordArtifact` from another process, which the guard cannot see. So it does imports, unless `vitest-modules.ts` has taken them. */
 import { asObject, framesBelow, globalObject, memberOf, REFUSED_IMPORT, type Rule, standIn, unguarded } from '../../src/sim/guard/gate.js';
 import type { Callable } from '../../src/core/ambient.js';
 

@@ -10,6 +10,22 @@ const project = new UserProject({
   'kelpie-dst.config.js': "export default { defaults: '0.8' };",
   'wrong.test.js': fixture('wrong.js'),
   'kept.test.js': fixture('kept.js'),
+  'hidden.test.js': `import { simTest } from 'kelpie-dst/vitest';
+    import { afterEach, describe, vi } from 'vitest';
+    const tax = { percent: () => 19, name: () => 'VAT', rate: () => 1 };
+    simTest('spy', () => void vi.spyOn(tax, 'percent').mockReturnValue(0));
+    simTest('variable', () => void vi.stubEnv('REGION', 'north'));
+    simTest('global', () => void vi.stubGlobal('region', 'north'));
+    simTest('timers', () => void vi.useFakeTimers());
+    simTest('own object', () => void vi.spyOn({ ...tax }, 'name').mockReturnValue(''));
+    simTest('restored', () => vi.spyOn(tax, 'name').mockReturnValue('').mockRestore());
+    simTest.concurrent('alone', () => {});
+    describe('suite', () => {
+      afterEach(() => vi.restoreAllMocks());
+      simTest('restored by a hook', () => void vi.spyOn(tax, 'name').mockReturnValue(''));
+    });
+    describe.concurrent('suite', () => simTest.each(['first', 'second'])('%s', () => {}));
+    simTest('last', () => void vi.spyOn(tax, 'rate').mockReturnValue(0));`,
   'own.test.js': `import { simTest } from 'kelpie-dst/vitest';
     import { expect } from 'vitest';
     const names = new Set();
@@ -38,7 +54,7 @@ test('what fails in test fails in simTest', () => {
   const titles = plain.tests.map(({ title }) => title);
   const failsInVitest = plain.tests.filter(({ title, status }) => status === 'failed' || plain.output.includes(`Error: ${title}\n`));
   expect(failsInVitest.map(({ title }) => title)).toEqual(titles);
-  expect(titles).toHaveLength(19);
+  expect(titles).toHaveLength(21);
 
   const { tests } = resultsOf('KELPIE_SEEDS=2', 'wrong');
   expect(tests.filter(({ status }) => status === 'failed').map(({ title }) => title)).toEqual(titles);
@@ -51,10 +67,12 @@ test('what fails in test fails in simTest', () => {
 test.each(['PLAIN=1', 'KELPIE_SEEDS=21'])('what modules keep fails no test with %s', (variable) => {
   const { code, output, tests } = resultsOf(variable, 'kept');
   expect(code, output).toBe(0);
-  expect(tests).toHaveLength(9);
+  expect(tests).toHaveLength(11);
   if (variable === 'PLAIN=1') return;
   expect(output).toContain('Found: a pool of random bytes in kept.test.js');
   expect(output).toMatch(/fails an assertion later: .*too late/);
+  expect(output).toMatch(/fails about 5 s after its end: .*no response/);
+  expect(output).toMatch(/fails about 30 s after its end: .*still running/);
 });
 
 test('what only several runs can show is named', () => {
@@ -66,4 +84,16 @@ test('what only several runs can show is named', () => {
     long: 'passed ',
     'slow report': expect.stringMatching(/^failed/),
   });
+});
+
+test('a caveat names what tests would do to each other in Vitest', () => {
+  const { code, output } = resultsOf('KELPIE_SEEDS=2', 'hidden');
+  expect(code, output).toBe(0);
+  expect(output.match(/^.*caveat.*$/gm)).toEqual([
+    expect.stringMatching(/^spy: .*the spy on 'percent'/),
+    expect.stringMatching(/^variable: .*the stub of 'REGION'/),
+    expect.stringMatching(/^global: .*the stub of 'region'/),
+    expect.stringMatching(/^timers: .*the fake timers/),
+    expect.stringMatching(/^(?:first|second): .*marked concurrent/),
+  ]);
 });

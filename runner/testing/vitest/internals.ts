@@ -44,6 +44,9 @@ interface RuntimeConfig {
   readonly sequence: { readonly hooks: 'stack' | 'list' | 'parallel' };
   readonly expect: { readonly requireAssertions?: boolean };
   readonly mockReset: boolean;
+  readonly restoreMocks: boolean;
+  readonly unstubEnvs: boolean;
+  readonly unstubGlobals: boolean;
   readonly testTimeout: number;
   readonly hookTimeout: number;
 }

@@ -28,6 +28,8 @@ import { listeningServers, serveInRun } from './real-servers.js';
 import { usersFrames } from '../simulation-failure.js';
 import { readRealSnapshots, type Task } from './internals.js';
 import { progressReported } from '../vitest-imports.js';
+import { keepImports, withImports } from '../vitest-modules.js';
+import { HiddenEffects } from './hidden-effects.js';
 
 const HOOKS_RAN_ONCE =
   "The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or defaults: '0.8'.";
@@ -58,7 +60,8 @@ const failsLater = (summary: string): Caveat => ({
 
 export class TestRuns {
   /** At most one for each run. */
-  readonly caveats: Caveat[] = [];
+  readonly #caveats: Caveat[] = [];
+  readonly #hidden: HiddenEffects;
   readonly #task: Task;
   readonly #body: ((sim: Sim) => unknown) | undefined;
   readonly #suites: readonly SuiteHooks[];
@@ -79,6 +82,7 @@ export class TestRuns {
   constructor(task: Task, body: ((sim: Sim) => unknown) | undefined, timeout: TestTimeout) {
     this.#task = task;
     this.#timeout = timeout;
+    this.#hidden = new HiddenEffects(task);
     this.#body = body;
     this.#suites = hooksOf(task);
     this.#counts = new AssertionCounts(task.context);
@@ -106,7 +110,11 @@ export class TestRuns {
     // Descriptors, because a simulation has getters for what its first run finds out.
     const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };
     const adapted = Object.create(Object.getPrototypeOf(scenario) as object, fields) as Scenario;
-    surroundRuns(adapted, (work) => this.#around(work, hasDefaultsOf(scenario, '0.8')));
+    surroundRuns(adapted, (work) => {
+      const around = (): ReturnType<typeof work> => this.#around(work, hasDefaultsOf(scenario, '0.8'));
+      // The hooks of a simulation from a file import in the real world.
+      return body === undefined ? around() : withImports(around, this);
+    });
     return adapted;
   }
 
@@ -119,6 +127,10 @@ export class TestRuns {
       hasPool: () => this.#kept.hasPool,
       kept: () => this.#kept.named(),
     };
+  }
+
+  caveats(): readonly Caveat[] {
+    return [...this.#caveats, ...this.#hidden.caveats()];
   }
 
   reported(run: Run, isFirst: boolean): readonly string[] {
@@ -147,6 +159,7 @@ export class TestRuns {
       task.onFailed = [...(task.onFailed ?? []), ...(this.#current?.onFailed ?? [])];
       throw error;
     } finally {
+      keepImports(this);
       Object.assign(context, { annotate });
       for (const args of this.#current?.annotations ?? []) await annotate(...args);
     }
@@ -191,7 +204,7 @@ export class TestRuns {
         run.onFailed = task.onFailed?.splice(callbacksBefore);
         this.#counts.endRun();
         unwatchSnapshots?.();
-        undoMocks?.();
+        this.#hidden.undone(undoMocks?.() ?? []);
       }
     }
   }
@@ -202,7 +215,7 @@ export class TestRuns {
     if (closing === undefined) return;
     const errorsBefore = this.#task.result?.errors?.length ?? 0;
     const { assertion } = (await cleanUpApart(closing)).run;
-    if (assertion !== undefined) this.caveats.push(failsLater(assertion.summary));
+    if (assertion !== undefined) this.#caveats.push(failsLater(assertion.summary));
     run.dropSoftErrors(errorsBefore);
   }
 }

@@ -156,10 +156,12 @@ describe('import() in a host function finishes in simulated time, or fails the r
   test("with the test runner's loader", async () => {
     const fresh: string = './swap.js?fresh';
     const scenario = simulation('imports', async (sim) => {
-      sim.host('one', () => import(fresh));
-      await sim.sleep(1_000);
+      sim.assert(await sim.host('one', async () => Object.keys(await import(fresh)).length > 0).finished, 'it has no exports');
     });
-    expect((await runHere(draw(1, scenario, { faults: [] }), { scenario, faults: [] })).run.reason).toMatch(/^one used import\(\)/);
+    const once = async () => (await runHere(draw(1, scenario, { faults: [] }), { scenario, faults: [] })).run;
+    const cold = await once();
+    expect(cold.verdict).toBe('pass');
+    expect((await once()).traceHash).toBe(cold.traceHash);
   });
 });
 
