@@ -57,7 +57,10 @@ export function stormTerminal({ colour, verbose = false }: TerminalOptions): Sto
 function verdictText(storm: StormReport, paint: ChalkInstance): string {
   const failed = newFailuresOf(storm);
   const accepted = storm.failed === failed ? '' : `${grouped(storm.failed - failed)} accepted, `;
-  if (failed > 0) return accepted + paint.red.bold(`${grouped(failed)} failed`);
+  const { undecided = 0 } = storm;
+  const open = undecided === 0 ? '' : `, ${grouped(undecided)} undecided`;
+  if (failed > undecided) return accepted + paint.red.bold(`${grouped(failed - undecided)} failed`) + open;
+  if (undecided > 0) return accepted + paint.yellow.bold(`${grouped(undecided)} undecided`);
   if (whyUndecided(storm) !== undefined) return accepted + paint.yellow.bold('but the storm is incomplete');
   return accepted + paint.green.bold(accepted === '' ? 'none failed' : 'no other failed');
 }

@@ -107,11 +107,10 @@ export async function checkAndExplain(judged: Judged, request: Request, recordin
   showFailure(first, before.commands.reproduce, request);
   early.doing('recording the run');
   const explainer = first.run.verdict === 'pass' ? undefined : (recording?.explainer ?? explainerOf(request));
-  const simulated = explainer === undefined ? first : await confirmed(judged, explainer);
-  early.story(simulated);
-  const [outcome, tlc] = [simulated, crossCheckOf(checker, simulated)];
-  const tlcDisagrees = outcome !== simulated;
-  const commands = withTlc(isNearby ? await savedCommands(simulated, request) : before.commands, checker, tlcDisagrees);
+  const outcome = explainer === undefined ? first : await confirmed(judged, explainer);
+  early.story(outcome);
+  const tlc = crossCheckOf(checker, outcome);
+  const commands = withTlc(isNearby ? await savedCommands(outcome, request) : before.commands, checker);
   const isNondeterministic = isWrittenAsSeed(args.what) && judgement.outcome !== 'reproduced';
   const logged = args.hash && compareWithLogged(args.hash, { ...own.run, verdict: outcome.run.verdict }, before.commands.reproduce);
   const onLoggedNode = judgement.outcome === 'reproduced' ? undefined : commandOnNode(before.file?.origin?.node, before.commands.reproduce);
@@ -121,12 +120,11 @@ export async function checkAndExplain(judged: Judged, request: Request, recordin
     ...(logged && { logged }),
     ...(onLoggedNode !== undefined && { onLoggedNode }),
     ...otherOriginOf(before.file),
-    ...(tlcDisagrees && { explanation: `${judgement.explanation}, but TLC disagrees` }),
     ...(isNondeterministic && { explanation: NONDETERMINISTIC }),
     ...(judgement.outcome === 'reproduced' || signal.aborted ? {} : await differenceOf(isNearby ? own : outcome, other, request)),
   };
   early.doing('explaining the failure');
-  const explanation = explainer && ((await unlessInterrupted(explainer.explain(simulated), signal)) ?? interruptedExplanation(simulated));
+  const explanation = explainer && ((await unlessInterrupted(explainer.explain(outcome), signal)) ?? interruptedExplanation(outcome));
   return { run, isNearby, outcome, tlc, replayed, isNondeterministic, commands, explanation };
 }
 
@@ -148,12 +146,11 @@ async function savedCommands(nearby: CaseOutcome, { args, before }: Request): Pr
   }
 }
 
-function withTlc(plain: Commands, checker: CrossChecker | undefined, tlcDisagrees: boolean): Commands {
+function withTlc(plain: Commands, checker: CrossChecker | undefined): Commands {
   if (checker === undefined) return plain;
   const flags = shellCommand(checker.flags);
   const reproduce = `${plain.reproduce} ${flags}`;
-  // `shrink` does not repeat the replay of a path through a graph.
-  return tlcDisagrees || plain.shrink === undefined ? { reproduce } : { reproduce, shrink: `${plain.shrink} ${flags}` };
+  return plain.shrink === undefined ? { reproduce } : { reproduce, shrink: `${plain.shrink} ${flags}` };
 }
 
 /** How the run of the given case differs from the saved one. */

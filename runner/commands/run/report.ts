@@ -23,16 +23,16 @@ interface Result extends Checked {
 
 /** Returns the exit code. */
 export async function report(result: Result, { args, traceFile, page, reporter, print, early }: Request): Promise<number> {
-  const { first, reproduce, simulated, equalIn, outcome, tlc, explanation, unwritten } = result;
+  const { first, reproduce, equalIn, outcome, tlc, explanation, unwritten } = result;
   const { overview, wallMs } = first.outcome;
-  const isFailure = simulated.run.verdict !== 'pass';
+  const isFailure = outcome.run.verdict !== 'pass';
   const logged = args.hash && compareWithLogged(args.hash, { ...first.outcome.run, verdict: outcome.run.verdict }, reproduce);
   const shown = {
     ...(overview && { overview }),
     ...(tlc && { tlc }),
     ...(isFailure && explanation !== undefined ? { explanation } : {}),
     reproduce,
-    ...shrinkCommandOf(args, simulated.run, first.checker?.flags),
+    ...shrinkCommandOf(args, outcome.run, first.checker?.flags),
   };
   const withoutPage = page === undefined ? undefined : await errorOf(page.write({ outcome, ...shown }, await first.project.get()));
   const text = reporter.report({

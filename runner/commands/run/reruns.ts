@@ -16,8 +16,6 @@ export interface Checked {
   readonly first: FirstRun;
   /** With its trace, if it is to be explained. */
   readonly outcome: CaseOutcome;
-  /** Before TLC judged it. Reruns cannot explain a failure that only TLC sees. */
-  readonly simulated: CaseOutcome;
   readonly reproduce: string;
   readonly explainer: Explainer | undefined;
   readonly equalIn?: RunReportInput['determinismCheck'];
@@ -40,7 +38,7 @@ export async function recordAndCheck(first: FirstRun, request: Request): Promise
       ))) ??
     ran;
   early.story(outcome);
-  const recorded: Checked = { first, outcome, simulated: outcome, reproduce, explainer };
+  const recorded: Checked = { first, outcome, reproduce, explainer };
   const checking = checkDeterminismAndTlc(recorded, request);
   return ran.run.verdict === 'pass' ? checking : ((await unlessInterrupted(checking, bounds.signal)) ?? recorded);
 }
@@ -48,20 +46,20 @@ export async function recordAndCheck(first: FirstRun, request: Request): Promise
 async function checkDeterminismAndTlc(recorded: Checked, { args, bounds, early }: Request): Promise<Checked> {
   const { project, checker } = recorded.first;
   early.doing('repeating the run in another process');
-  const { outcome: simulated, equalIn } =
+  const { outcome, equalIn } =
     args['check-determinism'] && recorded.outcome.completed
       ? await (await import('../../campaigns/determinism/check-run.js')).checkRun(recorded.outcome, await project.get(), bounds)
       : { outcome: recorded.outcome };
-  return { ...recorded, outcome: simulated, simulated, equalIn, tlc: crossCheckOf(checker, simulated) };
+  return { ...recorded, outcome, equalIn, tlc: crossCheckOf(checker, outcome) };
 }
 
-export async function explainIfNeeded({ first, simulated, ...checked }: Checked, request: Request): Promise<Explanation | undefined> {
-  if (!needsExplaining(simulated, request)) return undefined;
-  if (request.bounds.signal.aborted) return interruptedExplanation(simulated);
+export async function explainIfNeeded({ first, outcome, ...checked }: Checked, request: Request): Promise<Explanation | undefined> {
+  if (!needsExplaining(outcome, request)) return undefined;
+  if (request.bounds.signal.aborted) return interruptedExplanation(outcome);
   // A run that only the determinism check fails has no explainer yet.
   const explainer = checked.explainer ?? (await explainerOf(first, request));
-  request.early.doing(simulated.run.verdict === 'pass' ? 'trying the run without each fault' : 'explaining the failure');
-  return (await unlessInterrupted(explainer.explain(simulated), request.bounds.signal)) ?? interruptedExplanation(simulated);
+  request.early.doing(outcome.run.verdict === 'pass' ? 'trying the run without each fault' : 'explaining the failure');
+  return (await unlessInterrupted(explainer.explain(outcome), request.bounds.signal)) ?? interruptedExplanation(outcome);
 }
 
 const needsExplaining = ({ run }: CaseOutcome, { args }: Request): boolean => run.verdict !== 'pass' || args['fault-effects'];

@@ -287,8 +287,7 @@ async function runOnce(
       `TLC did not finish ${model.configName} within ${bounds.seconds} s; allow more time with --timeout`,
     );
   if (tooMuch) throw new ModelCheckError('killed', `TLC printed more than ${OUTPUT_BYTES_MAX} bytes for ${model.configName} and was ended`);
-  if (killer !== undefined)
-    throw new ModelCheckError('killed', `TLC was killed by the signal ${killer}, perhaps for lack of memory; run it again`);
+  if (killer !== undefined) throw new ModelCheckError('killed', `TLC was killed by the signal ${killer}, perhaps for lack of memory`);
   return { output, errors };
 }
 
