@@ -104,14 +104,16 @@ function verdictText({ version, specs }: CrossCheck): string {
   const among = specs.length === 1 ? '' : `, of ${counted(specs.length, 'spec')}`;
   if (rejected.length > 0) return `TLC ${version} rejects the run in ${namesOf(rejected)}${among}`;
   if (undecided.length > 0) return `TLC ${version} gives no verdict on ${namesOf(undecided)}${among}`;
-  const real = specs.filter(({ hasValues }) => hasValues).length;
+  // As in the overview, a spec of which only conditions were checked is not counted.
+  const followed = specs.some(({ steps }) => steps > 0) ? specs.filter(({ steps }) => steps > 0) : specs;
+  const real = followed.filter(({ hasValues }) => hasValues).length;
   const how =
-    real === specs.length
+    real === followed.length
       ? ', with real values'
       : real === 0
         ? ', as small models'
-        : `: ${real} with real values, and ${specs.length - real} as small models`;
-  return `TLC ${version} confirms ${stepsText(specs.reduce((sum, { steps }) => sum + steps, 0))} of ${counted(specs.length, 'spec')}${how}`;
+        : `: ${real} with real values, and ${followed.length - real} as small models`;
+  return `TLC ${version} confirms ${stepsText(followed.reduce((sum, { steps }) => sum + steps, 0))} of ${counted(followed.length, 'spec')}${how}`;
 }
 
 /** One sentence for all specs, and one for each that is not confirmed. @param shown a reason that the report has given already */
