@@ -142,6 +142,16 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(kelpie(`${storm} --resume`).status).toBe(0);
   });
 
+  test("a storm's sample has the small models of which a run took a step, and no others", { tags: 'full' }, () => {
+    const storm = kelpie('storm --scenario wal-model --scenario migration --seeds 1 --workers 1 --tlc --json');
+    expect(JSON.parse(storm.stdout).tlc.runs).toMatchObject([
+      {
+        scenario: 'migration',
+        specs: expect.arrayContaining([expect.objectContaining({ module: 'KelpieMigration', result: 'confirmed' })]),
+      },
+    ]);
+  });
+
   test('agrees that a run diverges', { tags: 'full' }, () => {
     const { status, stdout } = kelpie('run --scenario twice --seed 1 --tlc --json');
     expect(status).toBe(1);

@@ -104,7 +104,9 @@ export class TlcQueue {
     for (const [at, { result, resolve }] of batch.entries()) {
       const judgements = judged[at] ?? [];
       const whole = judgements.filter(({ isPath }) => !isPath);
-      const sampled = judgements.flatMap((one) => (one.isPath ? specCrossCheckOf(one.module, followedOf(one), 0) : []));
+      const sampled = judgements
+        .filter(({ isPath, actions }) => isPath === true && actions > 0)
+        .map((one) => specCrossCheckOf(one.module, followedOf(one), 0));
       const left = leftIn(whole);
       const counted = {
         ...result,
