@@ -7,10 +7,10 @@ import type { StormReport } from '../reports/storm-report.js';
 import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
 import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { EXIT } from '../src/core/run.js';
-import { type BenchRow, median, nodeCpuMs } from './bench.js';
+import { type BenchRow, isOnce, median, nodeCpuMs } from './bench.js';
 import { CLI, otherCheckout } from './commands.js';
 
-const ONE_BUG_IN = 3;
+const ONE_BUG_IN = isOnce ? 100 : 3;
 const SEEDS_MAX = 30;
 
 interface Times {
