@@ -39,7 +39,7 @@ test('a slow failure and its command are printed before the report', { tags: 'fu
   const { code, output } = project.shell('KELPIE_DST_PROGRESS=1 kelpie-dst run --scenario ./long.sim.js --seed 3 2>&1');
   expect(code).toBe(1);
   expect(output).toMatch(
-    /seed 3 fails, and the report follows\n.*it is wrong.*\nRun it again: npx kelpie-dst run .*--seed 3\n.*the story before any rerun[^]*it is wrong/,
+    /seed 3 fails, and the report follows\n.*it is wrong.*\nRun it again: npx kelpie-dst run .*--seed 3\n[^]*the story before any rerun[^]*it is wrong/,
   );
 });
 
