@@ -35,7 +35,7 @@ const BENCH_ENTRIES = [
   'bench/porcupine/compare.ts',
   'bench/porcupine/measure.ts',
 ];
-const TOOL_ENTRY = /-main\.ts$|^tools\/mutants\/(?:attempt|plugins)\.ts$/;
+const TOOL_ENTRY = /-main\.ts$/;
 
 /** Their functions wrap inner ones of the same name, and would be renamed. Keeping all names would slow down every closure. */
 const PUBLIC_WRAPPERS = /\/runner\/entries\/|\/src\/node\/simulation\.js$/;
@@ -62,13 +62,14 @@ const modulesNamedIn = (root, sources) =>
     .filter((path) => sources.includes(path));
 
 /** A module keeps the address that it would have without bundling, from which it finds other files. */
-const keepingPlaces = (root) => ({
+const keepingPlaces = (root, replaced) => ({
   name: 'keeping-places',
   setup(bundler) {
     bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
       const own = `${ROOT}/${slashed(relative(root, path)).replace(/\.ts$/, '.js')}`;
       const places = { url: `new URL('${own}', import.meta.url).href`, dirname: `(import.meta.dirname + '/${dirname(own)}')` };
-      const contents = readFileSync(path, 'utf8').replace(OWN_PLACE, (_, field) => places[field]);
+      const source = replaced.get(slashed(relative(root, path))) ?? readFileSync(path, 'utf8');
+      const contents = source.replace(OWN_PLACE, (_, field) => places[field]);
       if (!PUBLIC_WRAPPERS.test(own)) return { contents, loader: 'ts' };
       const named = transformSync(contents, { loader: 'ts', keepNames: true, sourcemap: 'inline', sourcefile: basename(path) });
       return { contents: named.code, loader: 'js' };
@@ -76,7 +77,7 @@ const keepingPlaces = (root) => ({
   },
 });
 
-async function bundle(root, out, entries, chunks) {
+async function bundle(root, out, entries, chunks, replaced) {
   const missing = entries.find((path) => !existsSync(join(root, path)));
   if (missing !== undefined) throw new Error(`the entry point ${missing} does not exist; correct package.json or tools/bundle-package.js`);
   const { outputFiles } = await build({
@@ -95,7 +96,7 @@ async function bundle(root, out, entries, chunks) {
     // The package ships the sources themselves, which keeps the maps quick to load.
     sourcesContent: false,
     write: false,
-    plugins: [keepingPlaces(root)],
+    plugins: [keepingPlaces(root, replaced)],
   });
   for (const { path, text } of outputFiles) {
     mkdirSync(dirname(path), { recursive: true });
@@ -104,7 +105,7 @@ async function bundle(root, out, entries, chunks) {
 }
 
 /** @param {string} out a directory directly in `root`. @param {boolean} withBench benchmarks share the chunks that they measure. */
-export async function bundlePackage(root, out, { bin, exports }, withBench) {
+export async function bundlePackage(root, out, { bin, exports }, withBench, replaced = new Map()) {
   const published = [...Object.values(bin), ...Object.values(exports).flatMap((target) => target.default ?? [])];
   const entries = [
     ...published.map((path) => slashed(relative('dist', path)).replace(/\.js$/, '.ts')),
@@ -112,8 +113,12 @@ export async function bundlePackage(root, out, { bin, exports }, withBench) {
     ...IMPORTED_BY_PATH,
     ...(withBench ? BENCH_ENTRIES : []),
   ];
-  await bundle(root, out, entries, 'runner');
+  await bundle(root, out, entries, 'runner', replaced);
   // Tools get their own copy of what they import, so that they neither split the shipped chunks further nor add any.
   const tools = sourcesIn(root, ['tools']);
-  await bundle(root, out, [...tools.filter((path) => TOOL_ENTRY.test(path)), ...modulesNamedIn(root, tools)], 'tools');
+  await bundle(root, out, [...tools.filter((path) => TOOL_ENTRY.test(path)), ...modulesNamedIn(root, tools)], 'tools', replaced);
 }
+
+/** @param {ReadonlyMap<string, string>} replaced other sources for some files, by their paths from the root. */
+export const bundleVariant = (root, out, replaced) =>
+  bundlePackage(root, out, JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')), false, replaced);

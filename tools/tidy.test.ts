@@ -33,7 +33,7 @@ const UNWRITTEN_SPECS: readonly string[] = [];
 const UNMAPPED_SPECS: readonly string[] = [];
 
 const root = join(import.meta.dirname, '..');
-const UNTRACKED = new Set(['node_modules', 'dist', '.git', '.kelpie-dst', 'kelpie-dst-failures', '.stryker-tmp']);
+const UNTRACKED = new Set(['node_modules', 'dist', '.git', '.kelpie-dst', 'kelpie-dst-failures']);
 const BYTES_MAX = 4_000_000;
 
 function filesUnder(folder: string): SourceFile[] {

@@ -1,175 +1,122 @@
-/**
- * `npm run mutants`: Stryker changes the runtime in one place at a time, and a storm must find the change. Writes
- * `docs/reports/mutants.md`.
- */
-import { readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { Stryker } from '@stryker-mutator/core';
-import { writeWhole } from '../../runner/files/write-whole.js';
+/** `npm run mutants`: measures what the default storm says about the runtime. Survivors are advice, so they leave the exit code at 0. */
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, sep } from 'node:path';
 import yargs from 'yargs';
-import { hideBin } from 'yargs/helpers';
-import { EXIT } from '../../src/core/run.js';
-import { counted } from '../../reports/text.js';
-import { catalogue } from '../../scenarios/kelpie-catalogue.js';
-import { exploreFirst } from '../../runner/spec-checking/conformance/explore-first.js';
-import { interruptible } from '../../runner/signals/interrupt.js';
-import { UsageError } from '../../src/core/usage-error.js';
-import { criticalFiles, SUBJECTS, testsOf } from './critical.js';
-import { parseSample } from './mutant.js';
-import { drawnOf, mutantsPage, plainScore, scoreOfInvariants, scoreWithTests, staleVerdicts, tallyOf, withoutVerdict } from './page.js';
-import type { StormOptions } from './plugins.js';
-import { digestOf, type MutantResult, ResultStore } from './results.js';
-import { TestResults } from './test-results.js';
-import { TestsBeside } from './tests-beside.js';
-import { verdicts } from './verdicts.js';
+import { tuneEngine } from '../../runner/runs/engine-flags.js';
+import { cpuMs } from '../../runner/runs/stall.js';
+import { packageRoot } from '../../runner/spec-checking/model-checkers/package-root.js';
+import { changedLines } from './changed-lines.js';
+import { compiling } from './compile-check.js';
+import { hunt } from './hunt.js';
+import { instrument, type Instrumented } from './instrument.js';
+import { inDrawnOrder, type Mutant } from './mutant.js';
+import { killTables, report } from './report.js';
+import { type SeedResult, withBuild } from './seed-runner.js';
 
-const RUNS_DEFAULT = 100;
-/**
- * A worker that takes longer than this plus `TIMEOUT_FACTOR` times the duration without the mutant is ended, and the mutant counts as a
- * hang.
- */
-const TIMEOUT_MS = 60_000;
-const TIMEOUT_FACTOR = 5;
-const DRY_RUN_MINUTES_MAX = 60;
+const RUNTIME = 'src/kelpie';
+const CORE = /^src\/kelpie\/(calls|ownership|actor|storage|repeats|wal|migration|reminders|membership)\//;
+const PROGRESS_EVERY_MS = 15_000;
+const DIFF_BYTES_MAX = 64 * 1024 * 1024;
 
-const root = fileURLToPath(new URL('../../../', import.meta.url));
-const folder = join(root, '.kelpie-dst', 'mutants');
+function refuse(message: string): never {
+  console.error(`mutants: ${message}`);
+  process.exit(2);
+}
 
-const flags = yargs(hideBin(process.argv))
-  .scriptName('npm run mutants --')
-  .strict()
+const flags = yargs(process.argv.slice(2))
+  .usage('npm run mutants -- [FLAGS]\n\nTests a random draw of mutants of the core of Kelpie, or those of changed lines.')
   .options({
-    files: { type: 'string', array: true, describe: `parts to mutate: ${SUBJECTS.join(', ')}; all by default` },
-    sample: { type: 'string', default: '1', describe: 'ONE_IN[/SEED]: run a random sample of one mutant in ONE_IN' },
-    only: { type: 'string', array: true, describe: 'run only the mutants with these keys' },
-    new: { type: 'boolean', default: false, describe: 'leave out mutants whose result is known, to extend a sample' },
-    runs: { type: 'number', default: RUNS_DEFAULT, describe: 'runs of the storm against each mutant' },
-    workers: { type: 'number', default: 1, describe: 'mutants that are tested at once' },
-    tests: {
-      type: 'boolean',
-      default: false,
-      describe: 'run the unit tests instead of a storm, against the survivors that they were not run against, or those of --only',
-    },
-    page: { type: 'boolean', default: false, describe: 'run nothing, and write the page again, after verdicts have changed' },
+    since: { type: 'string', requiresArg: true, describe: `Test the lines of ${RUNTIME} that have changed since this revision` },
+    only: { type: 'string', array: true, requiresArg: true, describe: 'Test the mutants with these keys' },
+    draw: { type: 'number', default: 0, describe: 'The seed of the draw' },
+    count: { type: 'number', default: 300, describe: 'Test at most this many mutants that compile' },
+    seeds: { type: 'number', default: 1000, describe: 'The size of the storm' },
+    depth: { type: 'number', default: 8, describe: 'Further runs for each mutant that survives its first four' },
+    tables: { type: 'boolean', describe: 'Also print the cost, reach and kills of each scenario, and the kills of each check' },
   })
+  .version(false)
+  .strict()
+  .fail((message) => refuse(`${message}; see --help`))
   .parseSync();
-
-const isCount = (number: number): boolean => Number.isSafeInteger(number) && number >= 1;
-
-/** Reads the flags. Throws UsageError. */
-function asked(): { readonly files: readonly string[]; readonly storm: StormOptions } {
-  const sample = parseSample(flags.sample);
-  if (sample === undefined) throw new UsageError(`--sample '${flags.sample}' is not valid; write ONE_IN or ONE_IN/SEED, such as 40/7`);
-  if (!isCount(flags.runs)) throw new UsageError(`--runs ${flags.runs} is not valid; give an integer from 1`);
-  if (!isCount(flags.workers)) throw new UsageError(`--workers ${flags.workers} is not valid; give an integer from 1`);
-  const only = (flags.only ?? []).flatMap((keys) => keys.split(','));
-  const files = criticalFiles(flags.files?.flatMap((names) => names.split(',')));
-  const known = flags.new
-    ? ResultStore.read(folder)
-        .current(textOf)
-        .results.map(({ key }) => key)
-    : [];
-  return { files, storm: { root, folder, runs: flags.runs, workers: flags.workers, sample, only, known } };
+for (const name of ['draw', 'count', 'seeds', 'depth'] as const) {
+  const least = name === 'seeds' ? 1 : 0;
+  if (!Number.isSafeInteger(flags[name]) || flags[name] < least) refuse(`--${name} must be an integer of at least ${least}`);
 }
 
-async function mutate(files: readonly string[], storm: StormOptions): Promise<void> {
-  process.chdir(root);
-  await new Stryker({
-    mutate: [...files],
-    plugins: [resolve(import.meta.dirname, 'plugins.js')],
-    testRunner: 'storm',
-    checkers: ['sample'],
-    reporters: ['stored'],
-    storm,
-    buildCommand: 'node tools/build.js',
-    coverageAnalysis: 'perTest',
-    concurrency: storm.workers,
-    disableTypeChecks: 'src/kelpie/**/*.ts',
-    // Stryker would rewrite the configuration with the API of the compiler, which TypeScript 7 does not have. Ours works in the sandbox as
-    // it is.
-    tsconfigFile: 'no-tsconfig.json',
-    ignorePatterns: ['dist', 'dist.*', 'docs', 'bench', '.ci', '.github', '.kelpie-dst', 'kelpie-dst-failures', '*.test.ts'],
-    cleanTempDir: 'always',
-    timeoutMS: TIMEOUT_MS,
-    timeoutFactor: TIMEOUT_FACTOR,
-    dryRunTimeoutMinutes: DRY_RUN_MINUTES_MAX,
-    allowConsoleColors: false,
-    // Stryker would warn about the few mutants that are slow to load.
-    warnings: { slow: false, unknownOptions: true, preprocessorErrors: true, unserializableOptions: true },
-  }).runMutationTest();
+const root = packageRoot();
+
+function git(...args: readonly string[]): string {
+  const { status, stdout, stderr } = spawnSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: DIFF_BYTES_MAX });
+  return status === 0 ? stdout : refuse(`--since needs a revision of this repository, and git says: ${stderr.trim()}`);
 }
 
-function textOf(file: string): string | undefined {
-  try {
-    return readFileSync(join(root, file), 'utf8');
-  } catch {
-    return undefined;
-  }
-}
-
-/** Digests of the current files. */
-const digestsOf = (): ReadonlyMap<string, string> => new Map(criticalFiles().map((file) => [file, digestOf(textOf(file) ?? '')]));
-
-const testResultsOf = (results: readonly MutantResult[]): TestResults => TestResults.read(folder, new Set(results.map(({ key }) => key)));
-
-/** Can run during a storm: it reads the results once, and stores its own in another file. */
-async function runTests(only: readonly string[], signal: AbortSignal): Promise<void> {
-  const { results } = ResultStore.read(folder).current(textOf);
-  const known = testResultsOf(results);
-  const wanted = results.filter(
-    ({ key, status }) =>
-      (status === 'survived' || status === 'unreached') && (only.length > 0 ? only.includes(key) : known.killer(key) === undefined),
+/** Whether these lines of a file are to be tested. */
+function selection(): (file: string, first: number, last: number) => boolean {
+  if (flags.since === undefined) return (file) => flags.only !== undefined || CORE.test(file);
+  const changed = changedLines(
+    git('diff', '--unified=0', '--no-prefix', '--dst-prefix=b/', '--end-of-options', flags.since, '--', RUNTIME),
   );
-  console.log(counted(wanted.length, 'survivor'));
-  if (wanted.length === 0) return;
-  const tests = new TestsBeside(root, folder, testsOf);
-  try {
-    for (const [at, { key, file, mutator, span, replacement }] of wanted.entries()) {
-      if (signal.aborted) return;
-      const killer = await tests.killer({ file, mutator, span, replacement });
-      known.put(key, killer);
-      console.log(`${at + 1}/${wanted.length} ${key} ${file}:${span.start.line + 1} ${mutator}: ${killer ?? 'all tests pass'}`);
-    }
-  } finally {
-    tests.remove();
-  }
+  const added = git('ls-files', '--others', '--exclude-standard', RUNTIME).split('\n');
+  return (file, first, last) => added.includes(file) || [...(changed.get(file) ?? [])].some((line) => first <= line && line <= last);
 }
 
-async function writePage(): Promise<void> {
-  const { keys, results } = ResultStore.read(folder).current(textOf);
-  const tests = testResultsOf(results);
-  const judged = tests.over(verdicts);
-  await writeWhole(join(root, 'docs', 'reports', 'mutants.md'), mutantsPage({ keys, results, digests: digestsOf(), verdicts: judged }));
-  const tally = tallyOf(drawnOf({ keys, results }), judged);
-  console.log(
-    `the storm kills ${tally.killed} of ${counted(tally.run, 'mutant')} (${plainScore(tally) ?? '-'} %; ${scoreOfInvariants(tally) ?? '-'} % without equivalent ones, ${scoreWithTests(tally) ?? '-'} % with unit tests); written to docs/reports/mutants.md`,
-  );
-  const survivors = withoutVerdict(results, judged);
-  if (survivors.length > 0)
-    console.error(`no verdicts on ${survivors.map(({ key }) => key).join(', ')}; add them to tools/mutants/verdicts.ts`);
-  for (const { key, why } of tests.refuted(verdicts))
-    console.error(`the tests do not find mutant ${key}, although its verdict says so (${why}); correct the verdict`);
-  // Verdicts can only be stale when all files were mutated.
-  if (criticalFiles().every((file) => keys.has(file))) {
-    for (const { key, why } of staleVerdicts(verdicts, keys))
-      console.error(`no file has mutant ${key} any more (${why}); remove its verdict, and judge the mutant that replaced it`);
-  }
+/** About six of ten compile. */
+function drawn(candidates: readonly Mutant[]): readonly Mutant[] {
+  const left = [...inDrawnOrder(candidates, flags.draw)];
+  const mutants: Mutant[] = [];
+  while (mutants.length < flags.count && left.length > 0)
+    mutants.push(...compiling(root, left.splice(0, 2 * (flags.count - mutants.length))));
+  return mutants.slice(0, flags.count);
 }
 
-try {
-  process.exitCode = await interruptible(async (signal) => {
-    const { files, storm } = asked();
-    if (flags.tests) await runTests(storm.only, signal);
-    else if (!flags.page) {
-      await exploreFirst(signal, catalogue);
-      await mutate(files, storm);
-    }
-    await writePage();
-    return EXIT.clean;
-  });
-} catch (error) {
-  if (!(error instanceof UsageError)) throw error;
-  console.error(error.message);
-  process.exitCode = EXIT.usage;
+let shownMs = performance.now();
+function progress(step: string, done: number, all: number): void {
+  if (performance.now() - shownMs < PROGRESS_EVERY_MS) return;
+  shownMs = performance.now();
+  console.error(`${step}: ${done} of ${all}`);
 }
+
+const isSelected = selection();
+const files: Instrumented[] = [];
+for (const path of readdirSync(join(root, RUNTIME), { recursive: true, encoding: 'utf8' }).sort()) {
+  const file = `${RUNTIME}/${path.replaceAll(sep, '/')}`;
+  if (!file.endsWith('.ts') || /\.test(-d)?\.ts$|\/fixtures\//.test(file) || !isSelected(file, 0, Number.POSITIVE_INFINITY)) continue;
+  files.push(await instrument(file, readFileSync(join(root, file), 'utf8'), files.at(-1)?.nextCounter ?? 0));
+}
+const branches = files
+  .flatMap((file) => file.branches)
+  .filter(({ file, line }) => flags.only === undefined && isSelected(file, line, line));
+const candidates = files
+  .flatMap((file) => file.mutants)
+  .filter(({ key, file, line, lastLine }) => isSelected(file, line, lastLine) && (flags.only?.includes(key) ?? true));
+const unknown = flags.only?.filter((key) => !candidates.some((mutant) => mutant.key === key)) ?? [];
+if (unknown.length > 0) console.log(`No mutant has these keys, since their lines have changed: ${unknown.join(' ')}`);
+if (candidates.length === 0 && branches.length === 0) {
+  console.log(`There is no code of ${RUNTIME} to test.`);
+  process.exit(0);
+}
+const mutants = drawn(candidates);
+
+tuneEngine(1);
+const probed = new Map(files.map(({ file, probed }) => [file, probed]));
+const storm = await withBuild(root, probed, files.at(-1)?.nextCounter ?? 0, async (run) => {
+  const results: SeedResult[] = [];
+  for (let seed = 0; seed < flags.seeds; seed++) {
+    results.push(await run({ seed, mutants: [], eventsMax: Number.POSITIVE_INFINITY }));
+    progress('seeds without mutants', seed + 1, flags.seeds);
+  }
+  return results;
+});
+const stormMs = cpuMs();
+
+const numbersIn = (file: string): ReadonlyMap<string, number> =>
+  new Map(mutants.flatMap((mutant, nth) => (mutant.file === file ? [[mutant.id, nth] as const] : [])));
+const switched = new Map(files.map((one) => [one.file, one.switched(numbersIn(one.file))]));
+const passing = storm.filter(({ failed }) => failed.length === 0);
+const outcomes = await withBuild(root, switched, 0, (run) => hunt({ mutants, storm: passing, depth: flags.depth, run, progress }));
+
+if (flags.tables === true) console.log(killTables({ storm, branches, outcomes }));
+console.log(report({ storm, branches, outcomes }));
+const seconds = (ms: number): number => Math.round(ms / 1_000);
+console.log(`CPU time: ${seconds(stormMs)} s until the end of the storm, and ${seconds(cpuMs() - stormMs)} s for the mutants.`);

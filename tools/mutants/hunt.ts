@@ -1,0 +1,150 @@
+/**
+ * Tries each mutant on the storm's own seeds, but only on those in which it can change a value. Most mutants die in their first few runs.
+ * Those that have not yet changed a trace run together, so they are tried on many more seeds for the same cost.
+ */
+import type { Mutant } from './mutant.js';
+import type { RunSeed, SeedResult } from './seed-runner.js';
+
+export interface Outcome {
+  readonly mutant: Mutant;
+  /** The number of the storm's seeds in which it can change a value. */
+  readonly seeds: number;
+  readonly runs: number;
+  readonly changedTraces: number;
+  readonly killedBy: Pick<SeedResult, 'seed' | 'scenario' | 'failed' | 'reason'> | undefined;
+}
+
+/** Runs that every mutant gets alone, the cheapest first. */
+const FIRST_RUNS = 4;
+/** Starting a run costs as much as this many events. */
+const START_EVENTS = 3_000;
+/** A run of `kelpie-node` loads the program for each process. */
+const SLOW_SCENARIOS: Readonly<Record<string, number>> = { 'kelpie-node': 10 };
+/** A mutant that loops would otherwise use the storm's limit, which takes minutes. */
+const eventsMaxFor = ({ events }: SeedResult): number => 10 * events + 200_000;
+
+const costOf = ({ events, scenario }: SeedResult): number => (events + START_EVENTS) * (SLOW_SCENARIOS[scenario] ?? 1);
+const hitsOf = ({ hits }: SeedResult, counters: readonly number[]): number => counters.reduce((sum, at) => sum + (hits[at] ?? 0), 0);
+
+/** The most promising first. Each seed of a scenario lowers the worth of its next, since another scenario has other checks. */
+function byWorth(seeds: readonly SeedResult[], worthOf: (seed: SeedResult) => number): readonly SeedResult[] {
+  const used = new Map<string, number>();
+  return seeds
+    .map((seed) => ({ seed, worth: worthOf(seed) }))
+    .sort((a, b) => b.worth - a.worth)
+    .map(({ seed, worth }) => {
+      const nth = (used.get(seed.scenario) ?? 0) + 1;
+      used.set(seed.scenario, nth);
+      return { seed, worth: worth / nth };
+    })
+    .sort((a, b) => b.worth - a.worth)
+    .map(({ seed }) => seed);
+}
+
+class Hunted {
+  /** The seeds that are left to try, in order. */
+  readonly untried: Set<SeedResult>;
+  readonly seeds: number;
+  runs = 0;
+  changedTraces = 0;
+  killedBy: Outcome['killedBy'];
+
+  constructor(
+    readonly mutant: Mutant,
+    readonly nth: number,
+    storm: readonly SeedResult[],
+  ) {
+    const hits = (seed: SeedResult): number => hitsOf(seed, mutant.differs);
+    const changing = storm.filter((seed) => hits(seed) > 0);
+    const cheap = byWorth(changing, (seed) => Math.log2(1 + hits(seed)) / costOf(seed)).slice(0, FIRST_RUNS);
+    // A condition with the same value can still lose a side effect.
+    const reaching = storm.filter((seed) => hits(seed) === 0 && hitsOf(seed, mutant.reached) > 0);
+    this.seeds = changing.length;
+    this.untried = new Set([
+      ...cheap,
+      ...byWorth(changing, (seed) => Math.sqrt(hits(seed) / costOf(seed))),
+      ...byWorth(reaching, (seed) => 1 / costOf(seed)).slice(0, 1),
+    ]);
+  }
+
+  get isSilent(): boolean {
+    return this.killedBy === undefined && this.changedTraces === 0;
+  }
+}
+
+/** An earlier mutant may have spoilt a cache of a module. So a failure counts only in a thread in which the seed runs as it did without mutants. */
+async function runWith(mutants: readonly number[], unchanged: SeedResult, run: RunSeed): Promise<SeedResult> {
+  const order = { seed: unchanged.seed, mutants, eventsMax: eventsMaxFor(unchanged) };
+  const result = await run(order);
+  if (result.failed.length === 0 || mutants.length > 1) return result;
+  const control = await run({ ...order, mutants: [] });
+  return control.traceHash === unchanged.traceHash && control.failed.length === 0 ? result : run({ ...order, isFresh: true });
+}
+
+/** Runs them together. If that changes the trace, each half runs again, until the mutants that change it have run alone. */
+async function attempt(group: readonly Hunted[], unchanged: SeedResult, run: RunSeed): Promise<void> {
+  const { seed, scenario } = unchanged;
+  const numbers = group.map(({ nth }) => nth);
+  const { failed, reason, traceHash } = await runWith(numbers, unchanged, run);
+  const isChanged = traceHash !== unchanged.traceHash;
+  if (group.length > 1 && (isChanged || failed.length > 0)) {
+    const half = group.length >> 1;
+    await attempt(group.slice(0, half), unchanged, run);
+    await attempt(group.slice(half), unchanged, run);
+    return;
+  }
+  for (const hunted of group) {
+    hunted.untried.delete(unchanged);
+    hunted.runs += 1;
+    if (isChanged) hunted.changedTraces += 1;
+    if (failed.length > 0) hunted.killedBy = { seed, scenario, failed, reason };
+  }
+}
+
+async function runAlone(hunted: Hunted, runs: number, run: RunSeed): Promise<void> {
+  for (const seed of [...hunted.untried].slice(0, runs)) if (hunted.killedBy === undefined) await attempt([hunted], seed, run);
+}
+
+/** The seed that tests the most silent mutants for its cost. Those with few runs count more. */
+function bestForAll(silent: readonly Hunted[]): SeedResult | undefined {
+  const worths = new Map<SeedResult, number>();
+  for (const { untried, runs } of silent)
+    for (const seed of untried) worths.set(seed, (worths.get(seed) ?? 0) + 1 / (runs + 1) ** 2 / Math.sqrt(costOf(seed)));
+  return [...worths].sort(([, a], [, b]) => b - a)[0]?.[0];
+}
+
+export interface Hunt {
+  /** The number of a mutant is its place here. */
+  readonly mutants: readonly Mutant[];
+  /** The passing runs of the storm without mutants, with their probes. */
+  readonly storm: readonly SeedResult[];
+  /** The runs that a mutant gets alone, after the first few, once it has changed a trace. The others share ten times as many. */
+  readonly depth: number;
+  readonly run: RunSeed;
+  readonly progress: (step: string, done: number, all: number) => void;
+}
+
+const SHARED_RUNS_PER_DEPTH = 10;
+
+export async function hunt({ mutants, storm, depth, run, progress }: Hunt): Promise<readonly Outcome[]> {
+  const all = mutants.map((mutant, nth) => new Hunted(mutant, nth, storm));
+  for (const hunted of all) {
+    await runAlone(hunted, FIRST_RUNS, run);
+    progress('first runs of each mutant', hunted.nth + 1, all.length);
+  }
+  const sharedRuns = SHARED_RUNS_PER_DEPTH * depth;
+  for (let round = 1; round <= sharedRuns; round++) {
+    const silent = all.filter(({ isSilent }) => isSilent);
+    const seed = bestForAll(silent);
+    if (seed === undefined) break;
+    const group = silent.filter(({ untried }) => untried.has(seed));
+    await attempt(group, seed, run);
+    progress('shared runs of those that change no trace', round, sharedRuns);
+  }
+  const noisy = all.filter(({ killedBy, isSilent }) => killedBy === undefined && !isSilent);
+  for (const [at, hunted] of noisy.entries()) {
+    await runAlone(hunted, depth, run);
+    progress('further runs of survivors', at + 1, noisy.length);
+  }
+  return all.map(({ mutant, seeds, runs, changedTraces, killedBy }) => ({ mutant, seeds, runs, changedTraces, killedBy }));
+}

@@ -1,0 +1,78 @@
+/** The text that `npm run mutants` prints. */
+import type { Outcome } from './hunt.js';
+import type { Branch } from './instrument.js';
+import type { SeedResult } from './seed-runner.js';
+import { wilson } from './wilson.js';
+
+export interface Measured {
+  /** The runs without mutants. */
+  readonly storm: readonly SeedResult[];
+  readonly branches: readonly Branch[];
+  readonly outcomes: readonly Outcome[];
+}
+
+const SOURCE_LENGTH_MAX = 160;
+
+function excerpt(source: string): string {
+  const line = source.replace(/\s+/g, ' ');
+  return line.length > SOURCE_LENGTH_MAX ? `${line.slice(0, SOURCE_LENGTH_MAX)} ...` : line;
+}
+
+const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
+const section = (title: string, lines: readonly string[]): readonly string[] => (lines.length === 0 ? [] : [title, ...lines, '']);
+const reaching = (storm: readonly SeedResult[], { counter }: Branch): readonly SeedResult[] =>
+  storm.filter(({ hits }) => (hits[counter] ?? 0) > 0);
+
+function survivorLines({ mutant, seeds, runs, changedTraces }: Outcome): readonly string[] {
+  const tried = seeds === 0 ? 'no seed gives it another value' : `${changedTraces} of ${runs} runs had another trace`;
+  return [
+    `  ${mutant.file}:${mutant.line} (${mutant.key}): ${tried}`,
+    `    - ${excerpt(mutant.original)}`,
+    `    + ${excerpt(mutant.replacement)}`,
+  ];
+}
+
+/** What a change of the shares of scenarios, or the retirement of a check, rests on. */
+export function killTables({ storm, branches, outcomes }: Measured): string {
+  const kills = outcomes.flatMap(({ killedBy }) => killedBy ?? []);
+  const cpuMs = (runs: readonly SeedResult[]): number => runs.reduce((sum, run) => sum + run.cpuMs, 0);
+  const reachedBy = branches.map((branch) => new Set(reaching(storm, branch).map(({ scenario }) => scenario)));
+  const scenarios = [...new Set(storm.map(({ scenario }) => scenario))].sort().map((id) => {
+    const runs = storm.filter(({ scenario }) => scenario === id);
+    const own = reachedBy.filter((ids) => ids.size === 1 && ids.has(id)).length;
+    const killed = kills.filter(({ scenario }) => scenario === id).length;
+    return `  ${id}: ${runs.length} seeds, ${percent(cpuMs(runs) / cpuMs(storm))} of the CPU time, ${own} own branches, ${killed} kills`;
+  });
+  const checks = [...new Set(kills.flatMap(({ failed }) => failed))].sort().map((id) => {
+    const own = kills.filter(({ failed }) => failed.includes(id));
+    return `  ${id}: ${own.length} kills, ${own.filter(({ failed }) => failed.length === 1).length} alone`;
+  });
+  return [...section('Scenarios', scenarios), ...section('Checks', checks)].join('\n');
+}
+
+export function report({ storm, branches, outcomes }: Measured): string {
+  const failing = storm.filter(({ failed }) => failed.length > 0);
+  const unreached = branches.filter((branch) => reaching(storm, branch).length === 0);
+  const survivors = outcomes
+    .filter(({ killedBy }) => killedBy === undefined)
+    .sort(({ mutant: a }, { mutant: b }) => a.file.localeCompare(b.file, 'en') || a.start - b.start);
+  const killed = outcomes.length - survivors.length;
+  const { low, high } = wilson(killed, Math.max(1, outcomes.length));
+  const score = `${percent(killed / outcomes.length)} (95 % interval: ${percent(low)} to ${percent(high)})`;
+  return [
+    ...section(
+      'Seeds that fail without a mutant, and were not used',
+      failing.map(({ seed, scenario, failed, reason }) => `  ${seed} (${scenario}), ${failed.join(', ')}: ${reason}`),
+    ),
+    ...section(
+      'Unreached branches',
+      unreached.map(
+        ({ file, line, kind, source }) =>
+          `  ${file}:${line} never ${kind === 'true' || kind === 'false' ? kind : 'entered'}: ${excerpt(source)}`,
+      ),
+    ),
+    ...section('Survivors', survivors.flatMap(survivorLines)),
+    `${storm.length} seeds leave ${unreached.length} of ${branches.length} branches unreached: ${percent(unreached.length / Math.max(1, branches.length))}.`,
+    outcomes.length === 0 ? 'There is no mutant that compiles.' : `They kill ${killed} of ${outcomes.length} mutants: ${score}.`,
+  ].join('\n');
+}
