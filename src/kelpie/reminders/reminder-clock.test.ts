@@ -181,3 +181,10 @@ test('a node that has missed many versions sets no reminder by its first, wide b
   }
   expect(await latest).toBeLessThan(47 * SECOND);
 });
+
+test('a node that tries again to continue the clock does not put it back', () => {
+  const candidate = new ReminderClock(new ManualClock(() => 0, SECOND));
+  const first = candidate.count(undefined);
+  const ofAnother = { ...writer, version: 3, micros: first.micros + SECOND, storedMicros: first.micros };
+  expect(candidate.count(ofAnother).micros).toBe(ofAnother.micros);
+});
