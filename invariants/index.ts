@@ -39,7 +39,6 @@ import { errorsTellTheTruth } from './decisions/errors-tell-the-truth.js';
 import { exactlyOnce } from './responses/exactly-once.js';
 import { exactlyOnceExecution } from './agent-service/exactly-once-execution.js';
 import { failoverIsExecuted } from './liveness/failover-is-executed.js';
-import { failoverWaitsCheaply } from './limits/failover-waits-cheaply.js';
 import { failuresHaveACause } from './responses/failures-have-a-cause.js';
 import { fencingTokenMonotonic } from './lease/fencing-token-monotonic.js';
 import { gracePeriodRespected } from './lease/grace-period-respected.js';
@@ -51,7 +50,6 @@ import { idleTimeoutRespected } from './actor-lifecycle/idle-timeout-respected.j
 import type { Invariant } from '../src/core/invariant.js';
 import { joinAtomicity } from './cluster-membership/join-atomicity.js';
 import { leaseExclusivity } from './registry/lease-exclusivity.js';
-import { leaseMarginsAreKept } from './limits/lease-margins-are-kept.js';
 import { leaseUniqueness } from './lease/lease-uniqueness.js';
 import { leaseValidityIfActive } from './single-activation/lease-validity-if-active.js';
 import { leasesAreRenewed } from './liveness/leases-are-renewed.js';
@@ -118,8 +116,10 @@ import { requestsFollowTheModel } from './requests/requests-follow-the-model.js'
 import { settingsAreKept } from './settings/settings-are-kept.js';
 import { alarmsMatchTroubles } from './alarms/alarms-match-troubles.js';
 import { withMerged } from './merged.js';
+import { assertionsHold } from './safety/assertions-hold.js';
 
 const all: readonly Invariant[] = [
+  assertionsHold,
   activationFindsCommits,
   actorLinearizability,
   agentLinearizability,
@@ -147,7 +147,6 @@ const all: readonly Invariant[] = [
   exactlyOnceExecution,
   exactlyOnce,
   failoverIsExecuted,
-  failoverWaitsCheaply,
   failuresHaveACause,
   fencingTokenMonotonic,
   gracePeriodRespected,
@@ -158,7 +157,6 @@ const all: readonly Invariant[] = [
   idleTimeoutRespected,
   joinAtomicity,
   leaseExclusivity,
-  leaseMarginsAreKept,
   leaseUniqueness,
   leaseValidityIfActive,
   leasesAreRenewed,

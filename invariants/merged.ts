@@ -5,6 +5,8 @@ import type { Invariant } from '../src/core/invariant.js';
 export const MERGED: Readonly<Record<string, string>> = {
   'calls-end-in-time': 'memory-returns',
   'claims-share-transactions': 'as-good-as-before',
+  'failover-waits-cheaply': 'assertions-hold',
+  'lease-margins-are-kept': 'assertions-hold',
   'no-lost-wake-up': 'work-succeeds',
   'placement-agrees-with-activation': 'single-activation',
   'reads-see-one-version': 'snapshot-reads',

@@ -26,7 +26,7 @@ export const withoutLeaseCheck: Scenario<KelpieParts> = {
     'conservation',
     'grace-period-respected',
     'lease-exclusivity',
-    'lease-margins-are-kept',
+    'assertions-hold',
     'lease-uniqueness',
     'lease-validity-if-active',
     'served-calls-do-not-run-again',

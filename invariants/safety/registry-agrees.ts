@@ -79,7 +79,11 @@ class RegistryAgreesChecker implements Checker {
     const [key] = misplaced;
     return key === undefined
       ? undefined
-      : violationAt(event, 'the database contains only intact keys that src/kelpie/storage/keys.ts declares', `it contains ${key}`);
+      : violationAt(
+          event,
+          'the database contains only intact keys that src/kelpie/storage/keys.ts declares, each with its owner',
+          `it contains ${key}`,
+        );
   }
 
   finish(): 'unknown' | undefined {

@@ -221,7 +221,7 @@ const remindersAreFound: Rule = {
 };
 
 const REACTIONS = { checkedBy: 'alarms-match-troubles' };
-const MARGINS = { checkedBy: 'lease-margins-are-kept' };
+const MARGINS = { checkedBy: 'assertions-hold' };
 const missedAtSuspicion = (): On<number> => ({ 'heartbeat.suspect': ({ missed }) => missed });
 
 export const LEASE_PROMISES = {

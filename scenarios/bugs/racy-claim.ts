@@ -8,9 +8,11 @@ import {
   type ClaimReading,
   type ClaimRequest,
   type ClaimResult,
+  decideClaim,
   emitClaimed,
   type NodeCounts,
-  readClaims,
+  readActor,
+  readOwnRecord,
   writeClaim,
   writeCounts,
 } from '../../src/kelpie/ownership/claims.js';
@@ -32,6 +34,20 @@ const isLeaseUnchanged: SecondCheck = async (transaction, { request, reading }) 
   const lease = leaseRecord.decode(await transaction.get(request.keys.lease), request.actor.key);
   return lease?.token === reading.lease?.token && lease?.version === reading.lease?.version;
 };
+
+/** Reads the records of actors, and decides about each as if it were the only one. Writes nothing. */
+async function readClaims(runtime: Runtime, transaction: Transaction, requests: readonly ClaimRequest[]): Promise<readonly Check[]> {
+  const read = async (request: ClaimRequest) => ({
+    request,
+    stored: await readActor(runtime, transaction, request, (node) => readNode(transaction, node)),
+  });
+  const [ownRecord, found] = await Promise.all([readOwnRecord(runtime, transaction), Promise.all(requests.map(read))]);
+  const readVersion = await transaction.getReadVersion();
+  return found.map(({ request, stored }) => ({
+    request,
+    reading: decideClaim(runtime, request, stored, ownRecord, new Map(), readVersion),
+  }));
+}
 
 /** Undefined if the node may take the actor. */
 function rejectionOf({ decision, target }: ClaimReading): ClaimResult | undefined {

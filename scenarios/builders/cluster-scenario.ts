@@ -1,6 +1,6 @@
 /** What the scenarios of a whole cluster share: its settings, what its nodes run, and its users. */
 import { invariants } from '../../invariants/index.js';
-import { auditDatabase } from '../../src/kelpie/storage/audit.js';
+import { auditDatabase } from '../audit/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
 import type { KelpieClient } from '../../src/kelpie/calls/client.js';
 import { PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
@@ -44,6 +44,7 @@ import { clusterProbe } from '../fitness/cluster-probe.js';
 import { measureCrowd } from '../fitness/crowd.js';
 import { meterType } from '../fitness/meter.js';
 import { nodesInService } from '../operators/fleet.js';
+import { CAPACITY_KNOBS } from './capacity-knobs.js';
 
 const OPENING = 100;
 /** With the longest settings below, a node waits 90 s for a migration whose source has died. */
@@ -56,6 +57,7 @@ const CHAOS_MICROS: readonly Micros[] = [4, 4, 4, 4, 8, 8, 8, 8, 16, 32].map((se
  */
 const KNOBS = {
   ...AGENT_KNOBS,
+  ...CAPACITY_KNOBS,
   capacity: { min: 12, max: 1_000, normal: 1_000 },
   placement: { min: 0, max: PLACEMENT_STRATEGIES.length - 1, normal: 0 },
   leaseMicros: { min: 5 * SECOND, max: 15 * SECOND, normal: 6 * SECOND },

@@ -3,7 +3,7 @@
  * which invariants must hold. Nodes, faults and settings are the same for all.
  */
 import type { Invariant } from '../../src/core/invariant.js';
-import { auditDatabase } from '../../src/kelpie/storage/audit.js';
+import { auditDatabase } from '../audit/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
 import type { ClientOptions } from '../../src/kelpie/calls/client.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
@@ -31,6 +31,7 @@ import { auditMemory } from './node-memory.js';
 import type { CoverageGoal, Scenario, SmallCase, Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import type { Hosts } from '../../src/core/hosts.js';
+import { CAPACITY_KNOBS } from './capacity-knobs.js';
 
 /** A client that performs the drawn operations of a scenario and records them in its history. */
 export interface WorkloadClient<Op> {
@@ -118,7 +119,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
     chaosMicros: options.chaosMicros ?? KELPIE_CHAOS_MICROS,
     ...KELPIE_TIMING,
     faultFactor: options.faultFactor ?? 1,
-    knobs: { ...KELPIE_KNOBS, ...options.knobs },
+    knobs: { ...KELPIE_KNOBS, ...CAPACITY_KNOBS, ...options.knobs },
     means: KELPIE_MEANS,
     buggify: BUGGIFY_POINTS,
     variants: KELPIE_VARIANTS,

@@ -11,6 +11,7 @@ import { ClusterClock } from '../../src/kelpie/storage/cluster-clock.js';
 import { type ExpireOutcomes, isPassDue } from '../../src/kelpie/storage/outcome-expiry.js';
 import { inTransaction } from '../../src/kelpie/storage/store.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
+import type { Capacities } from '../../src/kelpie/settings/capacities.js';
 
 const ages = new Attached<Calendar, { readonly micros: Micros }>();
 
@@ -37,6 +38,7 @@ export class AgeingClusterClock extends ClusterClock {
 /** As the nodes have them. */
 export interface Expiring {
   readonly config: KelpieConfig;
+  readonly capacities: Capacities;
   readonly expireOutcomes: ExpireOutcomes;
 }
 
@@ -44,14 +46,14 @@ export interface Expiring {
 export async function ageResults(
   platform: Platform,
   calendar: Calendar,
-  { config, expireOutcomes }: Expiring,
+  { config, capacities, expireOutcomes }: Expiring,
   micros: Micros,
 ): Promise<void> {
   const before = ageOf(calendar);
   ages.set(calendar, { micros: before + micros });
   if (!isPassDue(config, before, before + micros)) return;
   const clusterClock = new AgeingClusterClock(platform.clock, calendar);
-  const runtime = { platform, config, clusterClock, emitter: new Emitter(platform.tracer) };
+  const runtime = { platform, config, capacities, clusterClock, emitter: new Emitter(platform.tracer) };
   await clusterClock.start((body) => inTransaction(runtime, 'clock of the cluster', body));
   clusterClock.close();
   try {

@@ -8,7 +8,7 @@ import type { Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import type { Actor, ActorType } from '../../src/kelpie/actor/actor.js';
 import { AgentService } from '../../src/kelpie/agents/agent-service.js';
-import { ANY_ACTOR, keyText, patternOf } from '../../src/kelpie/storage/key-patterns.js';
+import { ANY_ACTOR, keyText, patternOf } from '../audit/key-patterns.js';
 import { span } from '../../src/kelpie/storage/keys.js';
 import { readRange } from '../../src/kelpie/storage/store.js';
 import { actorRef } from '../../src/kelpie/values/ids.js';

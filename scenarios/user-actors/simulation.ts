@@ -15,7 +15,7 @@ import {
 } from '../builders/kelpie-system.js';
 import type { Environment } from '../../src/core/environment.js';
 import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
-import { auditDatabase } from '../../src/kelpie/storage/audit.js';
+import { auditDatabase } from '../audit/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
 import { type Calls, callsThrough } from '../../src/kelpie/calls/calls.js';
 import { clusterServices } from '../../src/kelpie/cluster-services.js';

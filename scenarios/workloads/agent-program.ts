@@ -30,7 +30,10 @@ export function agentSettingsOf(knobs: Readonly<Record<string, number>>): Record
   return Object.fromEntries(own.map(([name, value]) => [name.slice(PREFIX.length), value]));
 }
 
-export function agentProgram(platform: Platform, { parts, knobs }: Stage<KelpieParts>): Required<Omit<KelpieProgram, 'config'>> {
+export function agentProgram(
+  platform: Platform,
+  { parts, knobs }: Stage<KelpieParts>,
+): Required<Pick<KelpieProgram, 'actors' | 'services'>> {
   const agents = new AgentNode(platform, parts, agentSettingsOf(knobs));
   return { actors: agents.actors, services: [agents] };
 }

@@ -76,7 +76,7 @@ export const correctParts: KelpieParts = {
   registryLane: () => new Lane(),
   // Leases, as their holders and as other nodes count them.
   leaseTerm: monotonicLeaseTerm,
-  leaseJudge: (clock: Clock) => new ObservingLeaseJudge(clock),
+  leaseJudge: (clock, leasesMax) => new ObservingLeaseJudge(clock, leasesMax),
   retryRemoval,
   awaitsTrial,
   // Activation, from the first read to the last write.

@@ -11,6 +11,7 @@ import type { TaskLane } from './primitives/lane.js';
 import type { LeaseJudge } from './ownership/lease-judge.js';
 import type { ReminderClock } from './reminders/reminder-clock.js';
 import type { TermStamps } from './ownership/term-stamps.js';
+import type { Capacities } from './settings/capacities.js';
 
 /** A place in which only one process can run at a time, such as a locked directory: see `ownership/namesakes.ts`. */
 export interface Home {
@@ -22,6 +23,7 @@ export interface Home {
 export interface Runtime<Parts = unknown> {
   readonly platform: Platform;
   readonly config: KelpieConfig;
+  readonly capacities: Capacities;
   readonly parts: Parts;
   readonly emitter: Emitter;
   readonly deadlines: Deadlines;
@@ -41,4 +43,4 @@ export interface Runtime<Parts = unknown> {
 }
 
 /** What work on the database needs that takes no claim. */
-export type StoreRuntime = Pick<Runtime, 'platform' | 'config' | 'emitter' | 'clusterClock'>;
+export type StoreRuntime = Pick<Runtime, 'platform' | 'config' | 'capacities' | 'emitter' | 'clusterClock'>;

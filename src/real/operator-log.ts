@@ -26,6 +26,11 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Events of the runtime that concern operators. */
 const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> = {
+  'assertion.fail': ({ statement }) => ({
+    level: 'error',
+    topic: `assertion ${String(statement)}`,
+    text: `an assertion of the runtime failed: ${String(statement)}. The node goes on; report this as a bug of Kelpie, with the log before it`,
+  }),
   'node.register-fail': ({ reason }) => ({ level: 'warn', text: `this node cannot start yet and tries again: ${String(reason)}` }),
   'node.memory-full': () => ({
     level: 'warn',

@@ -45,7 +45,7 @@ function onlyObserves(node: Node): boolean {
   if (node.type === 'ExpressionStatement' || node.type === 'ChainExpression') return onlyObserves(node.expression);
   if (node.type !== 'CallExpression') return false;
   const name = node.callee.type === 'MemberExpression' ? node.callee.property : node.callee;
-  return 'name' in name && OBSERVERS.test(name.name);
+  return (name.type === 'Identifier' || name.type === 'PrivateIdentifier') && OBSERVERS.test(name.name);
 }
 
 const defers = (node: Node): boolean => node.type.includes('Function') || (node.type === 'PropertyDefinition' && !node.static);

@@ -24,6 +24,7 @@ import type { ActorRef, RequestId } from '../values/ids.js';
 import { leaseRecord, type NamedTrial } from '../storage/records.js';
 import type { Runtime } from '../runtime.js';
 import { inTransaction } from '../storage/store.js';
+import { REAL_CAPACITIES } from '../settings/capacities.js';
 
 /** How long a node must show life beside the code of a call. */
 const TRIAL_MICROS: Micros = 100_000;
@@ -37,8 +38,6 @@ const TURN_MICROS: Micros = 1_000_000;
 const REMOVAL_PAUSE_MICROS: Micros = 100_000;
 /** How long a node that is still up takes to remove a name once the database is back: a backoff and a transaction. */
 const REMOVAL_MICROS: Micros = 2 * SECOND;
-/** Trials that a lease names: those that took their nodes down, newest last. */
-const NAMED_MAX = 8;
 /** Each further lost trial multiplies the time of the refusal by this. */
 const REFUSAL_GROWTH = 4;
 const REFUSAL_MICROS_MAX: Micros = 3_600 * SECOND;
@@ -90,6 +89,7 @@ export function judgeTrial(
     now,
     leaseMicros,
   }: { readonly request: RequestId; readonly token: number; readonly now: Micros; readonly leaseMicros: Micros },
+  namedMax = REAL_CAPACITIES.namedTrials,
 ): { readonly trials: readonly NamedTrial[]; readonly refusedMicros: Micros } {
   const trials = before
     .map((trial): NamedTrial => (trial[1] === token ? trial : [trial[0], trial[1], trial[2] ?? 0, trial[3] ?? now]))
@@ -102,7 +102,7 @@ export function judgeTrial(
     lost += 1;
   }
   const own: NamedTrial = lost === 0 ? [request, token] : [request, token, lost];
-  return { trials: [...trials.filter(([name]) => name !== request), own].slice(-NAMED_MAX), refusedMicros: 0 };
+  return { trials: [...trials.filter(([name]) => name !== request), own].slice(-namedMax), refusedMicros: 0 };
 }
 
 export class Trials {
@@ -131,6 +131,7 @@ export class Trials {
     const { config, deadlines, emitter, platform } = this.#runtime;
     const { clock } = platform;
     if (!(await this.#turn())) return NO_TRIAL;
+    emitter.assert(this.#busy, 'one call at a time is on trial', held.actor.key);
     let refusedMicros = 0;
     let isNew = false as boolean;
     const isJudged = await this.#change(held, (before) => {
@@ -138,8 +139,23 @@ export class Trials {
         !hasWaited &&
         before.some((trial) => trial[0] === request && trial[1] !== held.token && ageOf(trial, clock.wallMicros()) < REMOVAL_MICROS);
       if (isNew) return before;
-      const judged = judgeTrial(before, { request, token: held.token, now: clock.wallMicros(), leaseMicros: config.leaseMicros });
+      const call = { request, token: held.token, now: clock.wallMicros(), leaseMicros: config.leaseMicros };
+      const judged = judgeTrial(before, call, this.#runtime.capacities.namedTrials);
       ({ refusedMicros } = judged);
+      emitter.assert(judged.trials.filter(([name]) => name === request).length === 1, 'a lease names a judged call once', held.actor.key);
+      emitter.assert(
+        refusedMicros > 0 === judged.trials.some(([name, token]) => name === request && token !== held.token),
+        'a call is refused exactly while the lease names its trial under an earlier claim',
+        held.actor.key,
+      );
+      emitter.assert(
+        judged.trials.every(
+          ([name, token, lost = 0, found]) =>
+            lost >= 0 && (token === held.token || found !== undefined) && (name === request || before.some(([other]) => other === name)),
+        ),
+        'every lost trial has the time at which it was found',
+        held.actor.key,
+      );
       // Repeated refusals write nothing, so they do not conflict with renewals.
       return refusedMicros > 0 && JSON.stringify(judged.trials) === JSON.stringify(before) ? before : judged.trials;
     });
@@ -197,6 +213,7 @@ export class Trials {
   }
 
   #next(): void {
+    this.#runtime.emitter.assert(this.#busy, 'only a call that has its turn ends it');
     const [first] = this.#waiting;
     if (first === undefined) {
       this.#busy = false;
@@ -220,6 +237,11 @@ export class Trials {
         if (lease === undefined) return;
         const { trials: before = [], ...rest } = lease;
         const trials = change(before);
+        this.#runtime.emitter.assert(
+          trials.length <= Math.max(before.length, this.#runtime.capacities.namedTrials),
+          'a lease names a bounded number of trials',
+          actor.key,
+        );
         if (trials !== before) transaction.set(keys.lease, leaseRecord.encode(trials.length === 0 ? rest : { ...rest, trials }));
       });
       return true;

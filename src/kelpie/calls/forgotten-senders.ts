@@ -6,17 +6,17 @@ import type { Clock, Micros } from '../../core/ports.js';
 import { dropOldest } from '../primitives/oldest.js';
 import { OUTCOME_KEPT_MICROS } from '../settings/limits.js';
 
-const SENDERS_MAX = 100_000;
-
 export class ForgottenSenders {
   readonly #clock: Pick<Clock, 'monotonicMicros'>;
+  readonly #max: number;
   /** By the random number of the process, oldest first. */
   readonly #senders = new Map<number, { readonly highest: number; readonly sinceMicros: Micros }>();
   /** After this, a repetition by a dropped sender would find no stored outcome anyway. */
   #doubtUntilMicros: Micros | undefined;
 
-  constructor(clock: Pick<Clock, 'monotonicMicros'>) {
+  constructor(clock: Pick<Clock, 'monotonicMicros'>, max: number) {
     this.#clock = clock;
+    this.#max = max;
   }
 
   /** Whether any request may come from a sender of which nothing remains. */
@@ -26,7 +26,7 @@ export class ForgottenSenders {
 
   add(incarnation: number, highest: number): void {
     this.#senders.set(incarnation, { highest, sinceMicros: this.#clock.monotonicMicros() });
-    if (dropOldest(this.#senders, SENDERS_MAX).length === 0) return;
+    if (dropOldest(this.#senders, this.#max).length === 0) return;
     const [oldest] = this.#senders.values();
     this.#doubtUntilMicros = (oldest?.sinceMicros ?? 0) + OUTCOME_KEPT_MICROS;
   }

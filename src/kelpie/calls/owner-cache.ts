@@ -3,15 +3,12 @@ import type { NodeId } from '../../core/ports.js';
 import type { ActorKey } from '../values/ids.js';
 import { dropOldest } from '../primitives/oldest.js';
 
-/** Limit of remembered owners. A missing or outdated one costs one more hop. */
-const OWNERS_MAX = 100_000;
-
 /** Forgets the oldest entries beyond its limit. */
 export class OwnerCache {
   readonly #max: number;
   readonly #nodes = new Map<ActorKey, NodeId>();
 
-  constructor(max = OWNERS_MAX) {
+  constructor(max: number) {
     this.#max = max;
   }
 

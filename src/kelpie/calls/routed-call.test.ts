@@ -18,7 +18,7 @@ const turn = () => new Promise(setImmediate);
 async function route(deliveries, { call = {}, cached, active = false, closed = false, next = afterFailedForward } = {}) {
   const [answers, delivered, sent] = [[], [], []];
   const nodes = { suspect: vi.fn(), trust: vi.fn(), refuses: vi.fn() };
-  const owners = new OwnerCache();
+  const owners = new OwnerCache(100);
   if (cached) owners.set(actor.key, cached);
   const routed = new RoutedCall(
     {
@@ -106,7 +106,9 @@ test('chosen nodes without the type do not use up the forwards of a call', async
 test.each([
   [refusal('shutting-down'), 'shutting-down', undefined],
   [refusal('overloaded'), 'overloaded', 'n2'],
-  [refusal('not-owner', { unsure: true }), 'not-owner?', 'n2'],
+  [refusal('store-unavailable'), 'store-unavailable', undefined],
+  [refusal('not-found'), 'not-found', 'n2'],
+  [refusal('not-owner', { unsure: true }), 'not-owner?', undefined],
 ])('the refusal %j of a cached owner is the answer', async (refused, outcome, cached) => {
   const { answer, outcomes, owners, sent } = await route([served], { cached: 'n2' });
   await answer(refused);

@@ -1,5 +1,5 @@
 /**
- * Events of a database audit (`src/kelpie/storage/audit.ts`): the stored records at one version. `kelpie-events.ts` explains `token` and
+ * Events of a database audit (`scenarios/audit/audit.ts`): the stored records at one version. `kelpie-events.ts` explains `token` and
  * `nodeLife`.
  */
 import type { NodeId } from '../../core/ports.js';
@@ -42,8 +42,8 @@ export type AuditEvent =
       readonly damaged: readonly string[];
     }
   /**
-   * `complete` is false when there were too many keys or the database did not answer. `misplaced` lists keys that should not exist or whose
-   * records are damaged, up to a limit.
+   * `complete` is false when there were too many keys or the database did not answer. `misplaced` lists keys that should not exist, that lack
+   * their owner or whose records are damaged, up to a limit.
    */
   | { readonly type: 'audit.end'; readonly complete: boolean; readonly misplaced: readonly string[] };
 

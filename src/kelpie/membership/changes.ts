@@ -3,12 +3,11 @@
  * nodes.
  */
 import type { NodeId } from '../../core/ports.js';
-import { registryKeys } from '../storage/keys.js';
-import { nodeRecord } from '../storage/records.js';
 import { readNode } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
 import { inTransaction } from '../storage/store.js';
 import { changeView, type Decision, isCurrent, isPrimary, isVoter, type Member, memberOf, type View } from './view.js';
+import { changeNode } from '../ownership/registry-writes.js';
 
 /** Relation of an incarnation to the cluster that it wants to join. */
 export type Standing =
@@ -68,13 +67,12 @@ export async function resumeMembership(runtime: Runtime, change: string): Promis
   return decision !== null;
 }
 
-/** Makes this node active after its admission. Returns whether it did. Errors: `store-unavailable`, `corrupted`. */
-export async function becomeActive(runtime: Runtime, change: string): Promise<boolean> {
+/** Makes this node active after its admission. Errors: `store-unavailable`, `corrupted`. */
+export async function becomeActive(runtime: Runtime, change: string): Promise<void> {
   const { node, incarnation: life } = runtime;
-  const { decision } = await changeView(runtime, `member ${node} becomes active`, change, (view) =>
+  await changeView(runtime, `member ${node} becomes active`, change, (view) =>
     standingOf(view, node, life) === 'joining' ? { states: [{ node, life, to: 'active' }] } : null,
   );
-  return decision !== null;
 }
 
 /** A member's answer to a node that wants to join. `stale-life`: the registry has a later incarnation, or this one was failed. */
@@ -122,18 +120,17 @@ export async function endLeaving(runtime: Runtime, change: string): Promise<void
 
 /**
  * Fails a member, as the primary of this term. The same transaction marks the node's record, so that this incarnation can no longer claim
- * or renew, and queues its actors for failover. Returns whether it did. Errors: `store-unavailable`, `corrupted`.
+ * or renew, and queues its actors for failover. Errors: `store-unavailable`, `corrupted`.
  */
-export async function failMember(runtime: Runtime, change: string, term: number, { node, life }: Member): Promise<boolean> {
-  const { decision } = await changeView(runtime, `failure of member ${node}`, change, async (view, transaction) => {
+export async function failMember(runtime: Runtime, change: string, term: number, { node, life }: Member): Promise<void> {
+  await changeView(runtime, `failure of member ${node}`, change, async (view, transaction) => {
     const member = memberOf(view, node);
     if (!isPrimary(view, runtime.node, runtime.incarnation) || view.cluster.term !== term) return null;
     if (member?.life !== life || !isCurrent(member)) return null;
     const record = await readNode(transaction, node);
-    if (record?.life === life) transaction.set(registryKeys.node(node), nodeRecord.encode({ ...record, status: 'failed' }));
+    if (record?.life === life) changeNode(runtime, transaction, record, { status: 'failed' });
     return { states: [{ node, life, to: 'failed' }], queue: [{ node, life }] };
   });
-  return decision !== null;
 }
 
 /** Whether a node that reaches this many voters, itself included, may become or stay primary. */
@@ -183,6 +180,10 @@ export const electPrimary: ElectPrimary = async (runtime, change, candidacy) => 
     return votes === undefined ? null : { primary: { node, life, term } };
   });
   if (decision === null || votes === undefined) return undefined;
+  emitter.assert(
+    votes.reached >= 1 && 2 * votes.reached > votes.voters && votes.reached <= votes.voters,
+    'a primary is elected by a majority of the voters',
+  );
   emitter.emit({ type: 'primary.elect', term, nodeLife: life, ...votes, version });
   return term;
 };

@@ -12,16 +12,19 @@ import { type TakeOver, takeOver } from './takeover.js';
 export type AskSeeds = (runtime: Runtime, rpc: Rpc, seeds: readonly NodeId[], stopped: () => boolean) => Promise<NodeId | undefined>;
 
 /** A seed that does not answer within the time of a heartbeat holds up nobody: the next one is asked too. */
-const askSeeds: AskSeeds = async ({ config, incarnation, platform }, rpc, seeds, stopped) => {
+const askSeeds: AskSeeds = async ({ config, emitter, node, incarnation, platform }, rpc, seeds, stopped) => {
+  emitter.assert(!seeds.includes(node) && new Set(seeds).size === seeds.length, 'a node asks each other seed once');
   let admittedBy: NodeId | undefined;
   let admit = (): void => {};
   const admitted = new Promise<void>((resolve) => {
     admit = resolve;
   });
   const ask = async (seed: NodeId): Promise<void> => {
+    emitter.assert(admittedBy === undefined && !stopped(), 'a node that is admitted or stopping asks no further seed');
     const reply = await rpc.request(seed, JOIN, { life: incarnation }, config.forwardMicros);
     if (reply.kind !== 'reply' || !wasAccepted(reply.body)) return;
     admittedBy ??= seed;
+    emitter.assert(seeds.includes(admittedBy), 'a seed has admitted the node');
     admit();
   };
   const asked: Promise<void>[] = [];

@@ -1,14 +1,11 @@
 /** Messages between members. Every field from the network is checked. The field `life` is the stored name of a node's incarnation. */
 import type { NodeId } from '../../core/ports.js';
-import type { Json } from '../values/json.js';
 import { NODES_MAX } from '../settings/limits.js';
-import type { View } from './view.js';
 
 export const HEARTBEAT = 'heartbeat';
 export const HEARTBEAT_ACK = 'heartbeat-ack';
 export const JOIN = 'join';
 export const LEAVE = 'leave';
-export const CLUSTER_STATE = 'cluster-state';
 
 /** A member that the sender reports as gone. */
 export interface GoneMember {
@@ -64,10 +61,3 @@ export function decodeJoin(body: unknown): number | undefined {
 }
 
 export const wasAccepted = (body: unknown): boolean => fieldsOf(body).accepted === true;
-
-export const encodeView = ({ cluster, members }: View): Json => ({
-  version: cluster.version,
-  term: cluster.term,
-  primary: cluster.primary === '' ? null : cluster.primary,
-  members: members.map(({ node, life, state }) => ({ node, life, state })),
-});

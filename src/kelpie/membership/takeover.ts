@@ -6,13 +6,12 @@
  * living member keeps changing. Paused members and members without the database may be taken for dead. They serve no actor by then, and they
  * join again when they learn of it.
  */
-import { registryKeys } from '../storage/keys.js';
 import { readSign, type SilenceJudge } from '../ownership/presence.js';
-import { nodeRecord } from '../storage/records.js';
 import { readNode } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
 import { standingOf } from './changes.js';
 import { changeView, isCurrent } from './view.js';
+import { changeNode } from '../ownership/registry-writes.js';
 
 /** `alive`: some member shows life, or nothing can be concluded. `undecided`: the members were not watched for long enough. */
 export type Takeover = 'taken-over' | 'alive' | 'undecided';
@@ -40,7 +39,7 @@ export const takeOver: TakeOver = async (runtime, change, silence) => {
     members.forEach((member, index) => {
       const record = records[index];
       if (record?.life !== member.life || record.status === 'failed') return;
-      transaction.set(registryKeys.node(member.node), nodeRecord.encode({ ...record, status: 'failed' }));
+      changeNode(runtime, transaction, record, { status: 'failed' });
     });
     return {
       takeover: { silentSince: silence.changedVersion },

@@ -6,10 +6,11 @@ import type { Micros, NodeId } from '../../core/ports.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError } from '../values/errors.js';
 import { registryKeys } from '../storage/keys.js';
-import { HELD_RECORD, leaseRecord, nodeRecord, placementRecord } from '../storage/records.js';
+import { HELD_RECORD, leaseRecord, placementRecord } from '../storage/records.js';
 import { readNode } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
 import { inTransaction } from '../storage/store.js';
+import { changeNode, grantLease } from '../ownership/registry-writes.js';
 
 /** What the target answered when it agreed. */
 export interface MoveTarget {
@@ -61,26 +62,22 @@ export const movePlacement: MovePlacement = async (runtime, held, target) => {
       keys.placement,
       placementRecord.encode({ node: target.node, life: target.life, claim: target.claim, generation: next }),
     );
-    transaction.set(
-      keys.lease,
-      leaseRecord.encode({
-        holder: target.node,
-        life: target.life,
-        token: next,
-        version: 1,
-        micros: target.leaseMicros,
-        acquired,
-        expires: acquired + target.leaseMicros,
-        ...(held.trials === 'none' ? {} : { lost: true }),
-      }),
-    );
+    grantLease(runtime, transaction, actor.key, lease, {
+      holder: target.node,
+      life: target.life,
+      token: next,
+      version: 1,
+      micros: target.leaseMicros,
+      acquired,
+      expires: acquired + target.leaseMicros,
+      ...(held.trials === 'none' ? {} : { lost: true }),
+    });
     transaction.clear(registryKeys.held(runtime.node, actor.key));
     transaction.set(registryKeys.held(target.node, actor.key), HELD_RECORD);
-    transaction.set(registryKeys.node(target.node), nodeRecord.encode({ ...destination, count: destination.count + 1 }));
-    if (source?.life === placement.life) {
-      transaction.set(registryKeys.node(runtime.node), nodeRecord.encode({ ...source, count: source.count - 1 }));
-    }
+    changeNode(runtime, transaction, destination, { count: destination.count + 1 });
+    if (source?.life === placement.life) changeNode(runtime, transaction, source, { count: source.count - 1 });
     return next;
   });
+  runtime.emitter.assert(token === held.token + 1 && target.node !== runtime.node, 'a move gives another node the next token', actor.key);
   return { token, version };
 };

@@ -37,6 +37,11 @@ async function sweepPage(runtime: Runtime, from: Bytes): Promise<Bytes | undefin
         if (placement?.node === runtime.node && placement.life >= runtime.incarnation) return;
         transaction.clear(key);
         if (placement?.node !== runtime.node) return;
+        runtime.emitter.assert(
+          placement.node === runtime.node && placement.life < runtime.incarnation,
+          'a sweep removes only placements of earlier incarnations',
+          actor,
+        );
         transaction.clear(placementKey);
         swept.push({ actor, earlierLife: placement.life });
       }),

@@ -7,7 +7,6 @@
  */
 import type { ReadTransaction, Transaction } from '../../core/ports.js';
 import { nextKey, registryKeys } from '../storage/keys.js';
-import { NODES_MAX } from '../settings/limits.js';
 import { readSign, type SilenceJudge } from './presence.js';
 import { type NodeRecord, removedRecord } from '../storage/records.js';
 import { readNodes } from './registry-reads.js';
@@ -31,10 +30,14 @@ export async function removeGoneNodes(runtime: Runtime, transaction: Transaction
   // node with a new name.
   const removedBefore = removedRecord.decode(await transaction.get(registryKeys.removed));
   const records = await readNodes(transaction.snapshot);
-  const isFull = records.length >= NODES_MAX;
+  const isFull = records.length >= runtime.capacities.nodes;
   const ended = records.filter(({ status }) => status !== 'active');
   const candidates = isFull ? await goneNodes(transaction.snapshot, records, silence) : ended;
   const free = candidates.length > (isFull ? 0 : runtime.config.goneNodesKept) ? await withoutActors(transaction.snapshot, candidates) : [];
+  runtime.emitter.assert(
+    isFull || free.every(({ status }) => status !== 'active'),
+    'only a full registry forgets nodes that have not ended',
+  );
   for (const { node } of free) {
     const key = registryKeys.node(node);
     transaction.addReadConflictRange(key, nextKey(key));

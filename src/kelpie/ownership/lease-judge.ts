@@ -30,6 +30,7 @@ import type { ActorKey } from '../values/ids.js';
 import { NODES_MAX } from '../settings/limits.js';
 import { dropOldest } from '../primitives/oldest.js';
 import type { Lease } from '../storage/records.js';
+import { REAL_CAPACITIES } from '../settings/capacities.js';
 
 /** How long a holder serves. */
 export interface LeaseTerm {
@@ -65,7 +66,7 @@ export interface LeaseJudge {
 /** How holders and challengers count. */
 export interface LeaseParts {
   readonly leaseTerm: LeaseTerm;
-  readonly leaseJudge: (clock: Clock) => LeaseJudge;
+  readonly leaseJudge: (clock: Clock, leasesMax?: number) => LeaseJudge;
 }
 
 interface Observed {
@@ -74,8 +75,6 @@ interface Observed {
   readonly sinceMicros: Micros;
 }
 
-/** Leases that are remembered at once. */
-const OBSERVED_MAX = 100_000;
 /** A remembered lease may be forgotten after this many lengths of a lease. Until then, a node that wants the actor can come back and take it. */
 const KEPT_LEASES = 2;
 
@@ -89,7 +88,7 @@ export class ObservingLeaseJudge implements LeaseJudge {
   /** The incarnations that have ended, and since when this node knows it. */
   readonly #ended = new Map<NodeId, { readonly incarnation: number; readonly sinceMicros: Micros }>();
 
-  constructor(clock: Clock, max = OBSERVED_MAX) {
+  constructor(clock: Clock, max = REAL_CAPACITIES.observedLeases) {
     this.#clock = clock;
     this.#max = max;
   }

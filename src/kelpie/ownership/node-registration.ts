@@ -3,12 +3,12 @@ import { KelpieError } from '../values/errors.js';
 import { type Remaining, removeGoneNodes } from './gone-nodes.js';
 import { requireFreeName } from './namesakes.js';
 import { registryKeys } from '../storage/keys.js';
-import { NODES_MAX } from '../settings/limits.js';
 import { encodePresence, type SilenceJudge } from './presence.js';
 import { nodeRecord, type NodeStatus } from '../storage/records.js';
 import { readNode } from './registry-reads.js';
 import type { Runtime } from '../runtime.js';
 import { inTransaction } from '../storage/store.js';
+import { changeNode } from './registry-writes.js';
 
 /**
  * Registers this node and returns the number of its new incarnation. `boot` names the registration, the same for all its attempts.
@@ -29,10 +29,10 @@ export const registerNode: RegisterNode = async (runtime, boot, silence) => {
     if (record !== undefined) await requireFreeName(runtime, transaction, record, silence);
     earlier = record?.status ?? null;
     remaining = record === undefined ? await removeGoneNodes(runtime, transaction, silence) : undefined;
-    if (remaining !== undefined && remaining.nodes >= NODES_MAX) {
+    if (remaining !== undefined && remaining.nodes >= runtime.capacities.nodes) {
       throw new KelpieError(
         'overloaded',
-        `node ${node} cannot be registered: the registry has ${NODES_MAX} nodes, which is its limit, and none of them is known to be gone; ` +
+        `node ${node} cannot be registered: the registry has ${runtime.capacities.nodes} nodes, which is its limit, and none of them is known to be gone; ` +
           'stop some, or wait until those that died have shown no life for the length of a lease',
       );
     }
@@ -46,6 +46,7 @@ export const registerNode: RegisterNode = async (runtime, boot, silence) => {
     transaction.set(registryKeys.presence(node), encodePresence(runtime, next, 0));
     return next;
   });
+  emitter.assert(incarnation > runtime.incarnation, 'each registration has a higher incarnation');
   emitter.emit({ type: 'node.register', nodeLife: incarnation, capacity, version, earlier });
   for (const removed of remaining?.removed ?? []) {
     emitter.emit({ type: 'node.forget', member: removed.node, nodeLife: removed.life, version });
@@ -58,6 +59,7 @@ export async function leaveRegistry(runtime: Runtime): Promise<void> {
   await inTransaction(runtime, `leave of node ${runtime.node}`, async (transaction) => {
     const record = await readNode(transaction, runtime.node);
     if (record === undefined || record.life !== runtime.incarnation || record.status === 'failed') return;
-    transaction.set(registryKeys.node(runtime.node), nodeRecord.encode({ ...record, status: 'left' }));
+    runtime.emitter.assert(record.life === runtime.incarnation, 'a process changes only its own record');
+    changeNode(runtime, transaction, record, { status: 'left' });
   });
 }

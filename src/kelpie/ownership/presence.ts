@@ -54,6 +54,7 @@ export class Presence {
   async #show(): Promise<void> {
     const { leaseRenewMicros } = this.#runtime.config;
     this.#version += 1;
+    this.#runtime.emitter.assert(this.#version > 0 && !this.#stopped, 'signs of life count upwards until the node stops');
     try {
       await showLife(this.#runtime, this.#version);
       this.#schedule(leaseRenewMicros);

@@ -27,6 +27,11 @@ export async function countTime(runtime: Runtime): Promise<void> {
       const stored = await readRecord(transaction);
       if (stored !== undefined && !isOwn(runtime, stored) && !(await hasStopped(runtime, stored))) return stored;
       const next = { node, life, leaseMicros, ...reminderClock.count(stored) };
+      emitter.assert(
+        stored === undefined || (next.version === stored.version + 1 && next.micros >= stored.micros),
+        'the clock of reminders never goes back',
+      );
+      emitter.assert(next.storedMicros <= next.micros, 'the version before was stored before this one');
       transaction.set(reminderKeys.clock, clockRecord.encode(next));
       return next;
     });

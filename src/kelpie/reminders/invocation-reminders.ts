@@ -18,7 +18,6 @@ import {
   REMINDER_PAUSE_MICROS_MIN,
   REMINDER_PAYLOAD_BYTES_MAX,
   REMINDER_PERIOD_MICROS_MIN,
-  REMINDERS_PER_ACTOR_MAX,
 } from '../settings/limits.js';
 import { growingPauseMicros } from '../primitives/retry.js';
 import type { Runtime } from '../runtime.js';
@@ -123,7 +122,7 @@ class BufferedReminders implements InvocationReminders {
     const dueMicros = (await parts.reminderTime(reminderClock, config)) + afterMicros;
     check();
     const names = this.#names(stored);
-    if (!names.has(name) && names.size >= REMINDERS_PER_ACTOR_MAX) {
+    if (!names.has(name) && names.size >= this.#runtime.capacities.remindersPerActor) {
       throw new KelpieError(
         'too-large',
         `${held.actor.key} has ${names.size} reminders, as many as an actor may; cancel one before it sets ${name}`,
@@ -208,6 +207,11 @@ class BufferedReminders implements InvocationReminders {
     const pauseMicros = growingPauseMicros(stored.failures, PAUSE, platform.random);
     const attemptMicros = Math.max(stored.attemptMicros, reminderClock.earliest) + pauseMicros;
     const text = `${error.code}: ${error.message}`.slice(0, ERROR_LENGTH_MAX);
+    this.#runtime.emitter.assert(
+      text.length <= ERROR_LENGTH_MAX && pauseMicros <= PAUSE.max,
+      'the error and the pause of a failed reminder are bounded',
+      this.#options.held.actor.key,
+    );
     this.#changes.set(due.name, { why: 'retry', before: stored, after: { ...stored, failures, error: text, attemptMicros } });
   }
 

@@ -26,6 +26,33 @@ export const writeReminders: WriteReminders = async (runtime, transaction, { hel
   const actor = held.actor.key;
   for (const [name, { why, before, after }] of state === null ? await withDeletion(transaction, held, reminders) : reminders) {
     const next = after?.plannedBy === 0 ? { ...after, plannedBy: head.version } : after;
+    runtime.emitter.assert(
+      next === null || (next.plannedBy === head.version) === (why !== 'retry'),
+      'each new due time is named by the commit that plans it',
+      actor,
+    );
+    runtime.emitter.assert(
+      next === null ||
+        (why === 'retry'
+          ? next.failures === (before?.failures ?? 0) + 1 && next.attemptMicros > (before?.attemptMicros ?? 0)
+          : next.failures === 0 && next.attemptMicros === next.dueMicros),
+      'only a failure counts against a reminder and puts it off',
+      actor,
+    );
+    runtime.emitter.assert(
+      why !== 'repeat' ||
+        (before !== undefined &&
+          next !== null &&
+          next.dueMicros > before.dueMicros &&
+          (next.dueMicros - before.dueMicros) % next.everyMicros === 0),
+      'a periodic reminder keeps its rhythm',
+      actor,
+    );
+    runtime.emitter.assert(
+      (why === 'set' || before !== undefined) && (next === null) === (why === 'cancel' || why === 'end'),
+      'only a stored reminder is cancelled, served or put off',
+      actor,
+    );
     if (before !== undefined) transaction.clear(reminderKeys.due(before.attemptMicros, actor, name));
     if (next === null) {
       transaction.clear(reminderKeys.record(held, name));

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { type Micros, transact } from '../../core/ports.js';
-import { auditDatabase } from '../storage/audit.js';
 import type { Call } from '../calls/call.js';
 import { decodeCall, encodeCall } from '../calls/call-messages.js';
 import { requestId } from '../values/ids.js';
@@ -431,29 +430,6 @@ describe('reminders', () => {
       expect.stringMatching(/^too-large: lab:a has 100 reminders/),
       'ok',
     ]);
-  });
-
-  test('are stored whole, and an audit reports those that are not', async () => {
-    const damaged: (readonly string[])[] = [];
-    await remindedLab({
-      nodes: 1,
-      script: async ({ call, platform, eventLog: log }) => {
-        for (const name of ['kept', 'replaced', 'lost']) await call('a', 'set', { name, afterMicros: 3_600 * SECOND });
-        await call('a', 'set', { name: 'replaced', afterMicros: 1_800 * SECOND });
-        const audit = async (): Promise<void> => {
-          await auditDatabase(platform);
-          damaged.push(eventsOf(log, 'audit.actor').at(-1)?.body.damaged ?? ['not audited']);
-        };
-        await audit();
-        await transact(platform.database, async (transaction) => {
-          const { items } = await transaction.getRange(reminderKeys.dueFrom(0), reminderKeys.dueFrom(Number.MAX_SAFE_INTEGER));
-          const [lost] = items.filter(({ key }) => fromUtf8(key).endsWith('/lost'));
-          if (lost !== undefined) transaction.clear(lost.key);
-        });
-        await audit();
-      },
-    });
-    expect(damaged).toEqual([[], ['reminder lost, which has no due time']]);
   });
 
   test('do not reach the code of an actor on a node of an earlier version', () => {

@@ -2,7 +2,6 @@
 import type { Bytes, KeyValue, Transaction } from '../../core/ports.js';
 import { decodeReminder, reminderKeys } from '../reminders/reminder-records.js';
 import type { StoreRuntime } from '../runtime.js';
-import { OUTCOMES_DELETED_AT_ONCE } from '../settings/limits.js';
 import { ActorKeys, type KeySpan, nextKey } from '../storage/keys.js';
 import { encodeRecord } from '../storage/sealed.js';
 import { inTransaction } from '../storage/store.js';
@@ -29,8 +28,9 @@ export async function expireRepeats(runtime: StoreRuntime, isServing: () => bool
 /** Returns where the next page begins, or undefined after the last one. */
 async function visitPage(runtime: StoreRuntime, { begin, end }: KeySpan, visit: Visit): Promise<Bytes | undefined> {
   const { value } = await inTransaction(runtime, 'deletion of expired calls', async (transaction) => {
-    const limit = batchSize(runtime.platform, OUTCOMES_DELETED_AT_ONCE);
+    const limit = batchSize(runtime.platform, runtime.capacities.outcomesDeleted);
     const { items, more } = await transaction.snapshot.getRange(begin, end, { limit, mode: 'want-all' });
+    runtime.emitter.assert(items.length <= limit, 'one transaction visits a bounded number of journals');
     const visitOne = async (item: KeyValue): Promise<void> => {
       try {
         if (withoutSuffix(item.key).length === item.key.length) await visit(transaction, item);

@@ -67,6 +67,10 @@ export class StoredJournal {
     return this.#entries;
   }
 
+  get entriesMax(): number {
+    return this.#runtime.capacities.journaledCalls;
+  }
+
   /** Whether a reminder has begun the work. The called actors then keep the results of their effects as long as this journal. */
   get isOfReminder(): boolean {
     return this.#call !== null && dueTimeOf(this.#call) !== undefined;
@@ -78,6 +82,17 @@ export class StoredJournal {
   }
 
   set(number: number, entry: JournalEntry): void {
+    this.#runtime.emitter.assert(number >= 0 && number < this.entriesMax, 'a journal has a bounded number of calls', this.#held.actor.key);
+    this.#runtime.emitter.assert(
+      (entry.undone ?? 0) >= (this.#entries[number]?.undone ?? 0),
+      'a call that was undone keeps its new id',
+      this.#held.actor.key,
+    );
+    this.#runtime.emitter.assert(
+      entry.result === undefined || (entry.error === undefined && entry.mayHaveEffect),
+      'a call with a result has not failed',
+      this.#held.actor.key,
+    );
     this.#entries[number] = entry;
   }
 
@@ -90,6 +105,11 @@ export class StoredJournal {
     const name = nameOf(this.#call);
     const items = await readRange(transaction, nextKey(begin), end, decodeHeader(stored, name).entries);
     this.#entries = items.map(({ value }) => decodeRecord<JournalEntry>(value, name, ENTRY));
+    this.#runtime.emitter.assert(
+      items.length === decodeHeader(stored, name).entries,
+      'a stored journal has all its entries',
+      this.#held.actor.key,
+    );
     this.#mayBeStored = true;
   }
 
@@ -108,6 +128,16 @@ export class StoredJournal {
     const entries = [...this.#entries];
     const changed = [...entries.entries()].filter(([number, entry]) => entry !== this.#written[number]);
     if (changed.length === 0) return;
+    this.#runtime.emitter.assert(
+      keptMicros >= this.#runtime.config.outcomeKeptMicros,
+      'a journal is kept at least as long as the results of its calls',
+      this.#held.actor.key,
+    );
+    this.#runtime.emitter.assert(
+      changed.every(([, entry]) => typeof entry === 'object'),
+      'a journal has no gap',
+      this.#held.actor.key,
+    );
     const { begin } = repeatKeys.journal(call);
     await inTransaction(this.#runtime, nameOf(call), async (transaction) => {
       if ((await parts.fence(transaction, this.#held)) !== undefined) {

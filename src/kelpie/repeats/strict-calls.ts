@@ -6,7 +6,6 @@
 import type { Micros } from '../../core/ports.js';
 import type { CallResponse, OutgoingCall } from '../calls/call.js';
 import { type CallMismatch, MISMATCH_REMEDY, mismatchText } from '../events/repeat-events.js';
-import { JOURNALED_CALLS_MAX } from '../settings/limits.js';
 import { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 import { type CallRule, KEPT_FACTOR, type ReportMismatch, reportOmission } from './call-rule.js';
@@ -69,8 +68,8 @@ export class StrictCalls implements CallRule {
   }
 
   #refusal(number: number, entry: JournalEntry, earlier: JournalEntry | undefined): KelpieError | undefined {
-    if (number >= JOURNALED_CALLS_MAX) {
-      const message = `with strictCalls, an operation may make ${JOURNALED_CALLS_MAX} calls; continue its work in a reminder`;
+    if (number >= this.#journal.entriesMax) {
+      const message = `with strictCalls, an operation may make ${this.#journal.entriesMax} calls; continue its work in a reminder`;
       return new KelpieError('too-large', message, { unsure: true });
     }
     if (earlier === undefined) return undefined;

@@ -5,7 +5,6 @@
  */
 import type { Micros } from '../../core/ports.js';
 import type { CallResponse, OutgoingCall } from '../calls/call.js';
-import { JOURNALED_CALLS_MAX } from '../settings/limits.js';
 import { KelpieError } from '../values/errors.js';
 import { requestId } from '../values/ids.js';
 import type { Json } from '../values/json.js';
@@ -37,7 +36,7 @@ export class WatchedCalls implements CallRule {
     const undone = earlier?.undone;
     const hadEffect = earlier?.mayHaveEffect === true && earlier.target === target;
     if (earlier?.mayHaveEffect === true && !earlier.isRead && !hadEffect) this.#report(number, earlier, 'replaced');
-    const isJournaled = (): boolean => call.isAwaited() && number < JOURNALED_CALLS_MAX;
+    const isJournaled = (): boolean => call.isAwaited() && number < this.#journal.entriesMax;
     const note = (mayHaveEffect: boolean, isRead?: true): void => {
       if (!isJournaled()) return;
       const entry: JournalEntry = { target, operation: call.operation, mayHaveEffect: mayHaveEffect || hadEffect };

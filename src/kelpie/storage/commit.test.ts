@@ -7,7 +7,10 @@ import { lab, labActor, eventsOf } from '../fixtures/lab.js';
 import { inside } from '../fixtures/inside.js';
 import { ActorKeys } from './keys.js';
 import { CHUNK_BYTES, TRANSACTION_KEYS_MAX } from '../settings/limits.js';
-import { appliedBy, EARLIER_TOKENS_MAX, EMPTY_HEAD, type Head, headAfter, placementRecord } from './records.js';
+import { appliedBy, EMPTY_HEAD, type Head, headAfter, placementRecord } from './records.js';
+import { REAL_CAPACITIES } from '../settings/capacities.js';
+
+const EARLIER_TOKENS_MAX = REAL_CAPACITIES.earlierTokens;
 
 const ok = (result: unknown): unknown => ({ kind: 'ok', result });
 
@@ -244,7 +247,7 @@ describe('a head', () => {
             sequence = 0;
           }
           sequence += lost + 1;
-          head = headAfter(head, token, sequence);
+          head = headAfter(head, token, sequence, EARLIER_TOKENS_MAX);
           newest.set(token, sequence);
         }
         expect(head.version).toBe(steps.length);
@@ -252,10 +255,10 @@ describe('a head', () => {
         tokens.forEach((one, age) => {
           const number = newest.get(one) ?? 0;
           const remembered = age <= EARLIER_TOKENS_MAX;
-          expect(appliedBy(head, one, number)).toBe(remembered ? 'yes' : 'unknown');
-          if (remembered) expect(appliedBy(head, one, number + 1)).toBe('no');
+          expect(appliedBy(head, one, number, EARLIER_TOKENS_MAX)).toBe(remembered ? 'yes' : 'unknown');
+          if (remembered) expect(appliedBy(head, one, number + 1, EARLIER_TOKENS_MAX)).toBe('no');
         });
-        expect(appliedBy(head, token + 1, 1)).toBe('no');
+        expect(appliedBy(head, token + 1, 1, EARLIER_TOKENS_MAX)).toBe('no');
       }),
     );
   });

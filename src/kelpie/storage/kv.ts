@@ -10,7 +10,7 @@ import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError, checkCallOptions } from '../values/errors.js';
 import { checkTextBytes, type Json, toJsonText, utf8 } from '../values/json.js';
 import { nextKey, span } from './keys.js';
-import { KV_KEY_BYTES_MAX, KV_VALUE_BYTES_MAX, TRANSACTION_KEYS_MAX } from '../settings/limits.js';
+import { KV_KEY_BYTES_MAX, KV_VALUE_BYTES_MAX } from '../settings/limits.js';
 import type { Runtime } from '../runtime.js';
 import { chunkKey, parseStored, type ReadParts, type ReadValue, readSealed, type Sealed, seal, storedChecksum, unseal } from './sealed.js';
 import { newTransaction } from './store.js';
@@ -146,9 +146,6 @@ interface Found {
   readonly value: Json | undefined;
 }
 
-/** Stored keys that are read at once. */
-const PAGE_MAX = 1_000;
-
 class BufferedKv implements InvocationKv {
   readonly #runtime: Runtime;
   readonly #held: HeldClaim;
@@ -185,7 +182,7 @@ class BufferedKv implements InvocationKv {
     this.#change(key, () => {
       const text = toJsonText(value, `the value of key ${key.slice(0, 80)}`);
       checkTextBytes(text, KV_VALUE_BYTES_MAX, `the value of key ${key.slice(0, 80)}`);
-      this.#write(key, seal(utf8(text)), text);
+      this.#write(key, seal(utf8(text), this.#runtime.capacities.chunkBytes), text);
     });
   }
 
@@ -232,13 +229,31 @@ class BufferedKv implements InvocationKv {
   }
 
   writes(): WriteSet {
+    this.#runtime.emitter.assert(
+      this.#bytes ===
+        [...this.#entries].reduce(
+          (sum, [key, sealed]) =>
+            sum +
+            3 * key.length +
+            (sealed === null ? 0 : sealed.chunks.reduce((bytes, { length }) => bytes + length, sealed.stored.length)),
+          0,
+        ),
+      'the buffer knows the size of its writes',
+      this.#held.actor.key,
+    );
+    this.#runtime.emitter.assert(
+      this.#changes >= this.#entries.size && this.#view.reads >= 0,
+      'the buffer counts its reads and its changes',
+      this.#held.actor.key,
+    );
     return { cleared: this.#cleared, entries: this.#entries, bytes: this.#bytes };
   }
 
   #write(key: string, sealed: Sealed | null, text: string | undefined): void {
+    const { transactionKeys } = this.#runtime.capacities;
     const old = this.#entries.get(key);
-    if (old === undefined && this.#entries.size >= TRANSACTION_KEYS_MAX) {
-      throw new KelpieError('too-large', `one invocation may write at most ${TRANSACTION_KEYS_MAX} keys`);
+    if (old === undefined && this.#entries.size >= transactionKeys) {
+      throw new KelpieError('too-large', `one invocation may write at most ${transactionKeys} keys`);
     }
     this.#bytes += (sealed?.bytes ?? 0) - (old?.bytes ?? 0) + (old === undefined ? key.length * 3 : 0);
     this.#entries.set(key, sealed);
@@ -274,11 +289,12 @@ class BufferedKv implements InvocationKv {
     checkCallOptions(values ? 'kv.range' : 'kv.list', options, { limit: true, reverse: true });
     this.#check();
     const { limit, reverse = false } = options;
-    if (limit !== undefined && (!Number.isSafeInteger(limit) || limit < 1 || limit > TRANSACTION_KEYS_MAX)) {
-      throw new KelpieError('invalid-argument', `the limit of a list must be an integer from 1 to ${TRANSACTION_KEYS_MAX}, is ${limit}`);
+    const { transactionKeys } = this.#runtime.capacities;
+    if (limit !== undefined && (!Number.isSafeInteger(limit) || limit < 1 || limit > transactionKeys)) {
+      throw new KelpieError('invalid-argument', `the limit of a list must be an integer from 1 to ${transactionKeys}, is ${limit}`);
     }
     // Without a limit, one key more than allowed shows that there are too many.
-    const wanted = limit ?? TRANSACTION_KEYS_MAX + 1;
+    const wanted = limit ?? transactionKeys + 1;
     const within = (key: string): boolean =>
       end === undefined ? key.startsWith(begin) : compareUtf8(begin, key) <= 0 && compareUtf8(key, end) < 0;
     const direction = reverse ? -1 : 1;
@@ -305,11 +321,17 @@ class BufferedKv implements InvocationKv {
       }
     }
     takeBuffered(undefined);
+    this.#runtime.emitter.assert(
+      found.length <= wanted &&
+        found.every(({ key }, nth) => within(key) && (nth === 0 || direction * compareUtf8(found[nth - 1]?.key ?? key, key) < 0)),
+      'a list has keys of its range, in order and within its limit',
+      this.#held.actor.key,
+    );
     this.#check();
-    if (limit === undefined && found.length > TRANSACTION_KEYS_MAX) {
+    if (limit === undefined && found.length > transactionKeys) {
       throw new KelpieError(
         'too-large',
-        `a list without limit has more than ${TRANSACTION_KEYS_MAX} keys: give a limit and read on from the last key`,
+        `a list without limit has more than ${transactionKeys} keys: give a limit and read on from the last key`,
       );
     }
     if (changes !== this.#changes) return found;
@@ -331,7 +353,7 @@ class BufferedKv implements InvocationKv {
     let from = keys.kvKey(begin);
     let to = end === undefined ? span(from).end : keys.kvKey(end);
     for (;;) {
-      const limit = batchSize(this.#runtime.platform, Math.min(PAGE_MAX, wanted), 'kv/short-page');
+      const limit = batchSize(this.#runtime.platform, Math.min(this.#runtime.capacities.keysPerPage, wanted), 'kv/short-page');
       const page = await this.#view.read((transaction) => transaction.getRange(from, to, { limit, reverse, mode: 'want-all' }));
       this.#view.reads += page.items.length;
       for (const { key, value } of page.items) yield { key: keys.kvName(key), stored: value };

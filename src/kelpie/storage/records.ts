@@ -94,7 +94,7 @@ export interface Head {
   /** The last commit: its token, and its number under that token. */
   readonly token: number;
   readonly sequence: number;
-  /** The last commit under each earlier token, newest first; at most `EARLIER_TOKENS_MAX`. */
+  /** The last commit under each earlier token, newest first; at most `capacities.earlierTokens`. */
   readonly earlier: readonly (readonly [token: number, sequence: number])[];
   /** Outcomes of requests are kept for the current epoch and the one before. */
   readonly epoch: number;
@@ -107,9 +107,6 @@ export interface Head {
   /** `version` of the actor type whose code wrote the state; 0 when absent. */
   readonly schemaVersion?: number;
 }
-
-/** Earlier tokens that a head remembers. The activation waits for the resolution of its commits, so few are needed. */
-export const EARLIER_TOKENS_MAX = 8;
 
 export const EMPTY_HEAD: Head = { version: 0, token: 0, sequence: 0, earlier: [], epoch: 0, epochMicros: 0, chunked: false };
 
@@ -209,19 +206,19 @@ export const clockRecord = {
 } as const;
 
 /** The head after a commit. */
-export function headAfter(head: Head, token: number, sequence: number): Head {
+export function headAfter(head: Head, token: number, sequence: number, earlierMax: number): Head {
   if (head.token === token || head.version === 0) return { ...head, version: head.version + 1, token, sequence };
-  const earlier = [[head.token, head.sequence] as const, ...head.earlier].slice(0, EARLIER_TOKENS_MAX);
+  const earlier = [[head.token, head.sequence] as const, ...head.earlier].slice(0, earlierMax);
   return { ...head, version: head.version + 1, token, sequence, earlier };
 }
 
 /** Whether a commit was applied, by what the head remembers. `unknown` when too many others have followed. */
-export function appliedBy(head: Head, token: number, sequence: number): 'yes' | 'no' | 'unknown' {
+export function appliedBy(head: Head, token: number, sequence: number, earlierMax: number): 'yes' | 'no' | 'unknown' {
   if (head.token === token) return head.sequence >= sequence ? 'yes' : 'no';
   for (const [earlierToken, earlierSequence] of head.earlier) {
     if (earlierToken === token) return earlierSequence >= sequence ? 'yes' : 'no';
   }
-  if (head.token < token || head.earlier.length < EARLIER_TOKENS_MAX) return 'no';
+  if (head.token < token || head.earlier.length < earlierMax) return 'no';
   const oldest = head.earlier[head.earlier.length - 1];
   return oldest !== undefined && oldest[0] < token ? 'no' : 'unknown';
 }

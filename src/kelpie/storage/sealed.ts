@@ -12,7 +12,7 @@ import { KelpieError } from '../values/errors.js';
 import { fromUtf8 } from '../values/json.js';
 import { join } from './keys.js';
 import { keepRecord, knownRecord } from './known-records.js';
-import { CHUNK_BYTES } from '../settings/limits.js';
+import { CHUNK_BYTES, STATE_BYTES_MAX } from '../settings/limits.js';
 import { pooledUtf8 } from '../values/pooled-text.js';
 import { messageOf } from '../../core/values.js';
 
@@ -51,9 +51,13 @@ function writeHeader(stored: Bytes, kind: number, checksum: number): void {
   for (let at = CHECKSUM_AT; at < HEADER_BYTES; at++) stored[at] = checksum >>> (8 * (HEADER_BYTES - 1 - at));
 }
 
-export function seal(value: Bytes): Sealed {
+/** With a lowered `chunkBytesMax`, a value still gets no more chunks than the largest state has on a real node. */
+const CHUNKS_MAX = STATE_BYTES_MAX / CHUNK_BYTES;
+
+export function seal(value: Bytes, chunkBytesMax = CHUNK_BYTES): Sealed {
+  const chunkBytes = Math.min(CHUNK_BYTES, Math.max(chunkBytesMax, Math.ceil(value.length / CHUNKS_MAX)));
   const checksum = crc32c(value);
-  const inline = value.length + HEADER_BYTES <= CHUNK_BYTES;
+  const inline = value.length + HEADER_BYTES <= chunkBytes;
   const stored = new Uint8Array(inline ? HEADER_BYTES + value.length : CHUNKED_BYTES);
   writeHeader(stored, inline ? INLINE : CHUNKED, checksum);
   if (inline) {
@@ -61,7 +65,7 @@ export function seal(value: Bytes): Sealed {
     return { stored, chunks: [], checksum, bytes: stored.length };
   }
   const chunks: Bytes[] = [];
-  for (let at = 0; at < value.length; at += CHUNK_BYTES) chunks.push(value.subarray(at, at + CHUNK_BYTES));
+  for (let at = 0; at < value.length; at += chunkBytes) chunks.push(value.subarray(at, at + chunkBytes));
   const view = viewOf(stored);
   view.setUint32(HEADER_BYTES, value.length);
   view.setUint16(HEADER_BYTES + 4, chunks.length);
@@ -71,9 +75,7 @@ export function seal(value: Bytes): Sealed {
 const corrupted = (name: string, why: string, cause?: unknown): KelpieError =>
   new KelpieError('corrupted', `${name}: ${why}; it was left as it is`, { cause });
 
-/** The value; undefined if it was cut into chunks. */
-export const inlineValue = ({ stored, chunks }: Sealed): Bytes | undefined =>
-  chunks.length === 0 ? stored.subarray(HEADER_BYTES) : undefined;
+export const valueOf = ({ stored, chunks }: Sealed): Bytes => (chunks.length === 0 ? stored.subarray(HEADER_BYTES) : join(...chunks));
 
 /** Key of a chunk. */
 export const chunkKey = (chunks: Bytes, index: number): Bytes => join(chunks, Uint8Array.of(index >> 8, index & 255));

@@ -52,7 +52,7 @@ export const AIMED_MUTANTS: readonly AimedMutant[] = [
     scenarios: ['generated-actors', 'generated-faults'],
   },
   {
-    invariant: 'failover-waits-cheaply',
+    invariant: 'assertions-hold',
     defect: 'a failover reads all actors at each look',
     file: 'membership/failover.ts',
     original: 'let size = 1;',

@@ -1,11 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { type Transaction, transact } from '../../core/ports.js';
+import { type Transaction, transact } from '../../src/core/ports.js';
+import { SECOND } from '../../src/core/time.js';
+import { reminderKeys } from '../../src/kelpie/reminders/reminder-records.js';
+import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import { auditDatabase } from './audit.js';
-import { lab, labActor, type LabStage, eventsOf } from '../fixtures/lab.js';
-import { utf8 } from '../values/json.js';
-import { ActorKeys, registryKeys } from './keys.js';
-import { CHUNK_BYTES } from '../settings/limits.js';
-import { chunkKey, seal } from './sealed.js';
+import { lab, labActor, type LabStage, eventsOf } from '../../src/kelpie/fixtures/lab.js';
+import { fromUtf8, utf8 } from '../../src/kelpie/values/json.js';
+import { ActorKeys, registryKeys } from '../../src/kelpie/storage/keys.js';
+import { CHUNK_BYTES } from '../../src/kelpie/settings/limits.js';
+import { chunkKey, seal } from '../../src/kelpie/storage/sealed.js';
 
 const keys = new ActorKeys(labActor('x').key);
 
@@ -89,6 +92,41 @@ describe('an audit', () => {
         ],
       },
     ]);
+  });
+
+  test.each([
+    ['a lease', keys.lease, 'kelpie/actor/lab:x/head without kelpie/registry/leases/lab:x'],
+    ['a head', keys.head, 'kelpie/actor/lab:x/kv/short without kelpie/actor/lab:x/head'],
+    ['a node', registryKeys.node('n1'), 'kelpie/registry/presence/n1 without kelpie/registry/nodes/n1'],
+  ])('names the keys that are left without %s', async (_, owner, orphan) => {
+    const { last } = await audited({ change: (transaction) => transaction.clear(owner) });
+    expect(last[0].misplaced).toContain(orphan);
+  });
+
+  test('reports a reminder that is not stored whole', async () => {
+    const damaged: (readonly string[])[] = [];
+    await lab({
+      services: () => [new Reminders()],
+      hooks: { onReminder() {} },
+      operations: { set: (ctx, { name, ...options }) => ctx.reminders.set(name, options).then(() => null) },
+      nodes: 1,
+      script: async ({ call, platform, eventLog: log }) => {
+        for (const name of ['kept', 'replaced', 'lost']) await call('a', 'set', { name, afterMicros: 3_600 * SECOND });
+        await call('a', 'set', { name: 'replaced', afterMicros: 1_800 * SECOND });
+        const audit = async (): Promise<void> => {
+          await auditDatabase(platform);
+          damaged.push(eventsOf(log, 'audit.actor').at(-1)?.body.damaged ?? ['not audited']);
+        };
+        await audit();
+        await transact(platform.database, async (transaction) => {
+          const { items } = await transaction.getRange(reminderKeys.dueFrom(0), reminderKeys.dueFrom(Number.MAX_SAFE_INTEGER));
+          const [lost] = items.filter(({ key }) => fromUtf8(key).endsWith('/lost'));
+          if (lost !== undefined) transaction.clear(lost.key);
+        });
+        await audit();
+      },
+    });
+    expect(damaged).toEqual([[], ['reminder lost, which has no due time']]);
   });
 
   test('reports that it is incomplete when the database does not answer', async () => {

@@ -2,18 +2,18 @@
  * Audits the database: reads all records of Kelpie at one version and emits what they hold. It writes nothing and needs no node, so it may
  * run while the cluster works. Invariants judge the events; this file only reports.
  */
-import type { AuditEvent, StoredValue } from '../events/kelpie-events.js';
-import { type Bytes, DatabaseError, type KeyValue, type Micros, type NodeId, type Platform } from '../../core/ports.js';
-import { Emitter } from '../emitter.js';
-import { KelpieError } from '../values/errors.js';
-import { parseActorKey } from '../values/ids.js';
-import { utf8 } from '../values/json.js';
+import type { AuditEvent, StoredValue } from '../../src/kelpie/events/kelpie-events.js';
+import { type Bytes, DatabaseError, type KeyValue, type Micros, type NodeId, type Platform } from '../../src/core/ports.js';
+import { Emitter } from '../../src/kelpie/emitter.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { type ActorKey, parseActorKey } from '../../src/kelpie/values/ids.js';
+import { utf8 } from '../../src/kelpie/values/json.js';
 import { ANY_ACTOR, isDeclared, keyText, patternOf } from './key-patterns.js';
-import { ActorKeys, join, registryKeys, reminderIndexKeys, span } from './keys.js';
-import { EMPTY_HEAD, headRecord, leaseRecord, nodeRecord, placementRecord } from './records.js';
-import { decodeReminder, reminderKeys } from '../reminders/reminder-records.js';
-import { chunkCount, chunkKey, storedChecksum, unseal } from './sealed.js';
-import { readRange } from './store.js';
+import { ActorKeys, join, memberKeys, registryKeys, reminderIndexKeys, repeatPrefixes, span } from '../../src/kelpie/storage/keys.js';
+import { EMPTY_HEAD, headRecord, leaseRecord, nodeRecord, placementRecord } from '../../src/kelpie/storage/records.js';
+import { decodeReminder, reminderKeys } from '../../src/kelpie/reminders/reminder-records.js';
+import { chunkCount, chunkKey, storedChecksum, unseal } from '../../src/kelpie/storage/sealed.js';
+import { readRange } from '../../src/kelpie/storage/store.js';
 
 /** Limit of an audit, because one transaction must read everything before its version is too old. */
 const AUDIT_KEYS_MAX = 20_000;
@@ -32,6 +32,15 @@ const ACTOR_KEYS = (['head', 'state', 'kv', 'stateChunks', 'kvChunks', 'allOutco
   family,
   pattern: patternOf(ANY_ACTOR[family]),
 }));
+/** Each family of keys, with the key of the owner that its first name stands for. A lease is kept for as long as its actor has any key. */
+const OWNERS = (
+  [
+    [[registryKeys.presence, registryKeys.termStamp, memberKeys.member, memberKeys.failover], registryKeys.node],
+    [[ANY_ACTOR.all, ANY_ACTOR.expiry, `${repeatPrefixes.JOURNALS}*/`, `${repeatPrefixes.DUE_TIMES}*/`], registryKeys.lease],
+    [[ANY_ACTOR.state, ANY_ACTOR.kv, ANY_ACTOR.reminders, ANY_ACTOR.allOutcomes], (actor: ActorKey) => new ActorKeys(actor).head],
+    [[ANY_ACTOR.allOutcomes], (actor: ActorKey) => new ActorKeys(actor).expiry],
+  ] as const
+).flatMap(([families, ownerOf]) => families.map((family) => ({ pattern: patternOf(family), ownerOf })));
 /** What follows the prefix of due times. */
 const DUE_ENTRY = /^\d+\/([^/]+)\/[^/]+$/;
 /** What follows the prefix of outcomes. Chunks of an outcome follow its key and a zero byte. */
@@ -96,7 +105,7 @@ export async function auditDatabase({ database, tracer }: Pick<Platform, 'databa
 async function eventsOf(items: readonly KeyValue[], readVersion: number): Promise<readonly AuditEvent[]> {
   const nodes: AuditEvent[] = [];
   const actors = new Map<string, ActorFacts>();
-  const misplaced: string[] = [];
+  const misplaced = orphansOf(items);
   for (const item of items) {
     const text = keyText(item.key);
     try {
@@ -112,6 +121,17 @@ async function eventsOf(items: readonly KeyValue[], readVersion: number): Promis
   const events: AuditEvent[] = [];
   for (const facts of sorted) events.push(await actorOf(facts, readVersion));
   return [...nodes, ...events, { type: 'audit.end', complete: true, misplaced: misplaced.slice(0, MISPLACED_MAX) }];
+}
+
+function orphansOf(items: readonly KeyValue[]): string[] {
+  const keys = new Set(items.map(({ key }) => keyText(key)));
+  return [...keys].flatMap((key) =>
+    OWNERS.flatMap(({ pattern, ownerOf }) => {
+      const [, name] = pattern.exec(key) ?? [];
+      const owner = name === undefined ? key : keyText(ownerOf(name as ActorKey));
+      return keys.has(owner) ? [] : [`${key} without ${owner}`];
+    }),
+  );
 }
 
 /** The event for a node record; undefined for other keys. Errors: `corrupted`. */

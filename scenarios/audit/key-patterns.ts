@@ -1,7 +1,7 @@
 /** Recognizes stored keys by their declarations in `keys.ts`, so that no reader repeats the layout. */
-import type { Bytes } from '../../core/ports.js';
-import type { ActorKey } from '../values/ids.js';
-import { ActorKeys, KEY_TABLES, type KeySpan } from './keys.js';
+import type { Bytes } from '../../src/core/ports.js';
+import type { ActorKey } from '../../src/kelpie/values/ids.js';
+import { ActorKeys, KEY_TABLES, type KeySpan } from '../../src/kelpie/storage/keys.js';
 
 /** Stands for the name of any actor or node. */
 const ANY = '*' as ActorKey;

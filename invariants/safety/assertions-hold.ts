@@ -1,0 +1,24 @@
+/** The runtime states what must hold around its own steps. A failed assertion is an event and throws nothing, so no `catch` can hide it. */
+import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+
+export const assertionsHold: CountingInvariant<EventBody> = {
+  id: 'assertions-hold',
+  statement: 'No assertion inside the runtime fails.',
+  kind: 'always',
+  // An assertion that holds has no event, so steps that have passed some are counted instead.
+  eventTypes: ['assertion.fail', 'node.register', 'wal.recover', 'checkpoint.save'],
+  start: () => ({
+    comparisons: 0,
+    observe(event) {
+      this.comparisons++;
+      const body = bodyOf(event);
+      if (body.type !== 'assertion.fail') return undefined;
+      return violationAt(
+        event,
+        body.statement,
+        `the assertion '${body.statement}' fails${body.actor === null ? '' : ` for ${body.actor}`}`,
+      );
+    },
+  }),
+};
