@@ -130,7 +130,7 @@ class LoggedStorage implements Storage {
   }
 }
 
-export const walRecovery: Scenario<KelpieParts> = storageScenario({
+const scenario = storageScenario({
   id: 'wal-recovery',
   summary: 'Servers crash while they write, recover and clean up their write-ahead log',
   // These servers are no Kelpie nodes, so the database has no registry and no actors to audit.
@@ -150,3 +150,9 @@ export const walRecovery: Scenario<KelpieParts> = storageScenario({
     return new LoggedStorage(platform, parts, { ...options, keptMicros });
   },
 });
+
+/** A kill while a put is applied to the database leaves a pending entry. */
+export const walRecovery: Scenario<KelpieParts> = {
+  ...scenario,
+  mainFaults: { 'crash/kill-in-transaction': 3, 'crash/kill-after-write': 1 },
+};

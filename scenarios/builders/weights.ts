@@ -1,21 +1,28 @@
 /** How storms divide their runs among the scenarios. One that is not listed has the weight 1. */
 
 /**
- * For seeds that choose their scenario. Whole clusters get the most, since they find bugs that nobody has thought of. Most bugs show in the first
- * seeds of some scenario, so each gets some. The others get enough for about five runs in 1000 to find each bug that is named here. Measure such
- * rates only on seeds below 10,000,000, because `npm run generate -- bugs` uses later ones. A change gives many seeds another scenario.
+ * For seeds that choose their scenario. The first group has its shares from `npm run mutants -- --tables`: by the mutants that a scenario kills and
+ * the branches that only it reaches, for its time. A known bug sets the least share of the scenario that finds it, which is enough for about five
+ * runs in 1000. Measure such rates only on seeds below 10,000,000, because `npm run generate -- bugs` uses later ones. A change gives many seeds
+ * another scenario.
  */
 export const shares: ReadonlyMap<string, number> = new Map([
-  ['kelpie-cluster', 22],
-  ['ordinary-days', 3],
-  ['steady-load', 2],
   ['generated-actors', 10],
-  ['generated-faults', 7],
-  ['generated-agents', 6],
-  // A run takes about six times as long as others.
+  ['kelpie-cluster', 8],
+  ['generated-faults', 6],
+  ['generated-agents', 4],
+  ['ledger', 4],
+  ['kv-state-atomicity', 2],
+  ['mixed-nodes', 2],
+  ['ordinary-days', 2],
+  ['lost-members', 2],
+  ['repeated-calls', 2],
+  ['uncertain-commits', 2],
+  ['unreliable-peers', 2],
+  // A run takes about ten times as long as others.
   ['kelpie-node', 2],
-  // `wal-partial-replay`
-  ['wal-recovery', 10],
+  // Short runs, in which the invariants of recovery have something to judge.
+  ['wal-recovery', 20],
   // `wal-endless-cleanup`
   ['wal-model', 5],
   // `racy-register`
@@ -48,7 +55,7 @@ export const shares: ReadonlyMap<string, number> = new Map([
   // `racy-claim`
   ['single-activation-race', 2],
   // Short runs with rare coverage goals.
-  ['checkpoint-restore', 6],
+  ['checkpoint-restore', 5],
   ['snapshot-disks', 5],
 ]);
 

@@ -1,0 +1,276 @@
+/** The mistakes of operators and programmers: two processes under one name, another store, code that cannot read its state, and wrong arguments. */
+import { z } from 'zod';
+import type { Micros } from '../src/core/ports.js';
+import { SECOND } from '../src/core/time.js';
+import type { ActorType } from '../src/kelpie/actor/actor.js';
+import { defineActor, operation } from '../src/kelpie/actor/define-actor.js';
+import { actorCalls } from '../src/kelpie/calls/actor-proxy.js';
+import { KelpieClient } from '../src/kelpie/calls/client.js';
+import { Membership } from '../src/kelpie/membership/membership.js';
+import { StoreCheck } from '../src/kelpie/membership/store-check.js';
+import { Reminders } from '../src/kelpie/reminders/reminders.js';
+import type { Home } from '../src/kelpie/runtime.js';
+import { OUTCOME_KEPT_MICROS } from '../src/kelpie/settings/limits.js';
+import { registryKeys } from '../src/kelpie/storage/keys.js';
+import { actorRef } from '../src/kelpie/values/ids.js';
+import type { Json } from '../src/kelpie/values/json.js';
+import { add, cell, read, RUN } from './drills/cells.js';
+import { drill, type Step } from './drills/drill.js';
+import { CONFIG, MOMENT_MICROS, type NodePlan, outcomeOf, type Rig, settled } from './drills/rig.js';
+
+const { leaseMicros, leaseRenewMicros } = CONFIG;
+const INVALID = 'error invalid-argument';
+const ACTOR = cell('a');
+
+const asN1 = (home: Home): NodePlan => ({ home, platform: (given) => ({ ...given, node: 'n1' }) });
+
+/** Starts a further process under the name n1, and resolves to the time until it has registered. */
+async function startNamesake(rig: Rig, host: string, home: Home): Promise<Micros> {
+  const startMicros = rig.now;
+  await rig.start([host], asN1(home));
+  return rig.now - startMicros;
+}
+
+const namesakes: Step = async (rig) => {
+  await rig.start(['n1']);
+  await rig.attempt('n1', ACTOR, add);
+  rig.host('n1').crash();
+  const expectAtOnce = async (what: string, host: string, home: Home): Promise<void> =>
+    rig.expectBetween(`the start ${what}`, await startNamesake(rig, host, home), 0, MOMENT_MICROS);
+  await expectAtOnce('in the directory of an earlier release', 'n2', { id: 'first', isUsed: true });
+  rig.host('n2').crash();
+  await expectAtOnce('in the same directory', 'n2', { id: 'first', isUsed: true });
+  await rig.sleep(MOMENT_MICROS);
+  rig.expect('the placements that earlier incarnations have left', (await rig.store.keys(registryKeys.heldBy('n1').begin)).length, 0);
+  await rig.host('n2').stop();
+  await expectAtOnce('elsewhere, after a stop', 'n3', { id: 'second', isUsed: false });
+  await rig.attempt('n3', ACTOR, add);
+
+  const sinceMicros = rig.now;
+  const waiting = startNamesake(rig, 'n4', { id: 'third', isUsed: rig.random.chance(1, 2) });
+  await rig.sleep(leaseMicros + 2 * SECOND);
+  rig.expect('the registrations beside a living process', rig.events('node.register', sinceMicros).length, 0);
+  rig.host('n3').pause();
+  const pauseMicros = rig.now;
+  await waiting;
+  rig.expectBetween('the wait for a silent process', rig.now - pauseMicros, leaseMicros - leaseRenewMicros, leaseMicros + 2.5 * SECOND);
+  rig.expect('a call on its successor', await rig.attempt('n4', ACTOR, add), 3);
+  rig.host('n3').resume();
+  rig.expect('a call on the process that was replaced', await rig.attempt('n3', ACTOR, add), 'error node-unavailable');
+  await rig.host('n3').stop();
+  rig.expect('a new actor on the successor, after the other has stopped', await rig.attempt('n4', cell('b'), add), 1);
+  rig.expect(
+    'whether it is still listed',
+    await rig.on('n4', () =>
+      rig
+        .access('n4')
+        .nodes.refresh(true)
+        .then(() => rig.access('n4').nodes.answers('n1', ACTOR)),
+    ),
+    true,
+  );
+};
+
+const replacedMember: Step = async (rig) => {
+  const services = (): readonly Membership[] => [new Membership()];
+  await rig.start(['n1'], { home: { id: 'first', isUsed: false }, services });
+  await rig.until('it is a member', () => rig.events('member.join')[0]);
+  rig.host('n1').pause();
+  await rig.start(['n2'], { ...asN1({ id: 'second', isUsed: false }), services });
+  await rig.until('its successor is a member', () => rig.events('member.join')[1]);
+  rig.host('n1').resume();
+  await rig.until('the first process stops', () => rig.events('node.leave')[0]);
+  rig.expect(
+    'whether it knows why, and a call on its successor',
+    [rig.node('n1').wasReplaced, await rig.attempt('n2', ACTOR, add)],
+    [true, 1],
+  );
+};
+
+/** Early releases show no sign of life but the renewals of their leases. */
+const oldMember: Step = async (rig) => {
+  const services = (): readonly Membership[] => [new Membership()];
+  rig.store.onCommit = async ({ node, keys, send }) => {
+    if (node !== 'n1' || !keys.every((key) => key.includes('/presence/'))) return send();
+    await new Promise(() => {});
+  };
+  await rig.start(['n1'], { services });
+  await rig.attempt('n1', ACTOR, add);
+  await rig.store.set(registryKeys.presence('n1'), undefined);
+  rig.wires.drops = () => true;
+  await rig.start(['n2'], { services });
+  await rig.sleep(leaseMicros + 3 * SECOND);
+  rig.expect('the takeovers from a member that renews its leases', rig.events('primary.takeover').length, 0);
+  rig.host('n1').crash();
+  await rig.until('the cluster is taken over', () => rig.events('failover.done')[0]);
+  rig.expect('a call of its actor', await rig.attempt('n2', ACTOR, add), 2);
+};
+
+const otherStore: Step = async (rig) => {
+  let servedMicros: Json = 0;
+  await rig.startPeer('p1', (rpc) => rpc.handle('registration', () => ({ boot: 'another', servedMicros })));
+  const checks = [new StoreCheck(['n2']), new StoreCheck(['n1']), new StoreCheck(['p1'])];
+  for (const [nth, check] of checks.slice(0, 2).entries()) await rig.start([`n${nth + 1}`], { services: () => [check] });
+  await rig.sleep(8 * SECOND);
+  const asked = (): number => rig.wires.sent.filter(({ kind }) => kind === 'registration').length;
+  const before = asked();
+  await rig.sleep(2.5 * SECOND);
+  rig.expect('further checks and alarms between nodes with one store', [asked() - before, rig.events('node.other-store').length], [0, 0]);
+
+  servedMicros = null;
+  await rig.start(['n3'], { services: () => checks.slice(2) });
+  servedMicros = SECOND;
+  const first = await rig.until('the node finds the other store', () => rig.events('node.other-store')[0]);
+  rig.expect('whether a node yields to a peer that has served for less time', first.body.yields, false);
+  servedMicros = 5 * SECOND;
+  await rig.until('it stops for one that has served for longer', () => rig.events('node.leave')[0]);
+  rig.expect('the peer that it names', checks[2]?.yieldedTo ?? null, 'p1');
+};
+
+const versions: Step = async (rig) => {
+  let migrations = 0;
+  const withCode = (more: Partial<ActorType>): NodePlan => ({
+    actors: (cells) => cells.map((type) => ({ ...type, ...more })),
+    services: () => [new Reminders()],
+  });
+  const migrate = (state: unknown, from: number): unknown => [migrations++, Number(state) + 10 * from][1];
+  await rig.start(['n1'], withCode({ version: 1 }));
+  await rig.call(ACTOR, add);
+  const unusable = [{ version: 2 }, { version: 2, migrate: () => undefined }, { version: 2, migrate: () => JSON.parse('{') as unknown }];
+  for (const code of unusable) {
+    await rig.restart('n1', withCode(code));
+    rig.expect('a call whose state cannot be migrated', await rig.attempt('n1', ACTOR, add), 'error actor-error');
+  }
+  await rig.restart('n1', withCode({ version: 2, migrate }));
+  await rig.call(ACTOR, (ctx) => ctx.kv.set('only a key', 1));
+  await rig.restart('n1', withCode({ version: 1 }));
+  rig.expect('the state for the old code, after new code has left it alone', await rig.attempt('n1', ACTOR, read), 1);
+  await rig.restart('n1', withCode({ version: 2, migrate }));
+  rig.expect('the migrated state', await rig.call(ACTOR, add), 12);
+  migrations = 0;
+  await rig.restart('n1', withCode({ version: 2, migrate }));
+  rig.expect('the state, and its further migrations, after a restart', [await rig.call(ACTOR, add), migrations], [13, 0]);
+  await rig.host('n1').stop();
+  await rig.start(['n1'], withCode({ version: 1 }));
+  rig.expect('a call on old code', await rig.attempt('n1', ACTOR, add), 'error node-unavailable');
+  await rig.start(['n2'], withCode({ version: 2, migrate }));
+  rig.entries = ['n1'];
+  rig.expect('the same call once a node has the new code', await rig.call(ACTOR, add), 14);
+};
+
+const Profile = defineActor({
+  name: 'profile',
+  state: () => ({ address: { city: '' } }),
+  stateSchema: z.object({ address: z.object({ city: z.string() }) }),
+  operations: {
+    set: (ctx, state: Json) => void (ctx.state = state as never),
+    get: (ctx) => ctx.state,
+    sum: operation(z.object({ numbers: z.array(z.int()) }), (_, { numbers }) => numbers.length),
+  },
+  onEnd: () => Promise.reject(new Error('the hook fails')) as never,
+});
+
+const schemas: Step = async (rig) => {
+  await rig.start(['n1'], { actors: () => [Profile] });
+  const call = (name: string, argument: Json = null): ReturnType<KelpieClient['invoke']> =>
+    rig.client.invoke(actorRef('profile', 'a'), name, argument);
+  const stripped = (): Json => rig.events('state.stripped').map(({ body }) => [body.field, body.isLost]);
+  rig.expect(
+    'a state that fits, and what is stripped of it',
+    [outcomeOf(await call('set', { address: { city: 'a' } })), stripped()],
+    [null, []],
+  );
+  rig.expect('a state that does not fit', outcomeOf(await call('set', { address: 1 })), 'error actor-error');
+  for (const city of ['b', 'c']) await call('set', { address: { city, street: 'x' } });
+  await rig.deactivate('n1');
+  const expected = [
+    { address: { city: 'c' } },
+    [
+      ['address.street', false],
+      ['address.street', true],
+    ],
+  ];
+  rig.expect(
+    'a state with an unknown field after its next activation, and the warnings',
+    [outcomeOf(await call('get')), stripped()],
+    expected,
+  );
+  rig.expect('the reported errors of onEnd', rig.events('activate.end-fail').length, 1);
+  for (const [wrong, unlisted] of [
+    [5, 0],
+    [7, 2],
+  ] as const) {
+    const result = await call('sum', { numbers: Array<string>(wrong).fill('x') });
+    const message = result.kind === 'ok' ? '' : result.error.message;
+    const places = message.match(/numbers\.\d/g)?.length ?? 0;
+    rig.expect(
+      'the listed and the counted issues of an argument',
+      [outcomeOf(result), places, Number(/(\d+) more$/.exec(message)?.[1] ?? 0)],
+      [INVALID, 5, unlisted],
+    );
+  }
+};
+
+const misuse: Step = async (rig) => {
+  const valid = { name: 'a', state: () => 0, operations: {} };
+  const wrongFields = [
+    { name: '' },
+    { state: 0 },
+    { operations: null },
+    { operations: { run: 1 } },
+    { operations: { toJSON: read } },
+    { stateSchema: {} },
+    { stateSchema: null },
+  ];
+  const ignored = defineActor({
+    ...valid,
+    version: 'x',
+    strictCalls: 'yes',
+    onActivate: 1,
+    onDeactivate: 1,
+    onEnd: 1,
+    onReminder: 1,
+  } as never);
+  const proxy = actorCalls(() => Promise.resolve(1))(Profile, 'a');
+  const names = ['get', 'missing', 'then', Symbol.iterator].map((name) => typeof Reflect.get(proxy, name));
+  rig.expect(
+    'the fields of a definition that are unusable, and the methods of a proxy',
+    [Object.keys(ignored).toSorted(), names],
+    [
+      ['create', 'namespace', 'operations'],
+      ['function', 'undefined', 'undefined', 'undefined'],
+    ],
+  );
+  const noDurations = [0, 0.5, OUTCOME_KEPT_MICROS + 1];
+  const mistakes: readonly (() => unknown)[] = [
+    ...[null, ...wrongFields.map((fields) => ({ ...valid, ...fields }))].map((options) => () => defineActor(options as never)),
+    () => operation(z.int(), 1 as never),
+    () => operation({} as never, () => 1),
+    () => actorCalls(() => Promise.resolve(null))(undefined as never, 'a'),
+    () => new KelpieClient(rig.platform, { nodes: [] }),
+    ...noDurations.map((attemptMicros) => () => new KelpieClient(rig.platform, { nodes: ['n1'], attemptMicros })),
+    ...noDurations.map((deadlineMicros) => () => rig.client.invoke(ACTOR, RUN, null, { deadlineMicros })),
+  ];
+  for (const [nth, mistake] of mistakes.entries())
+    rig.expect(`mistake ${nth + 1}`, await settled(async () => void (await mistake())), INVALID);
+
+  rig.expect('a call while no node is known', await rig.call(ACTOR, add, { deadlineMicros: MOMENT_MICROS }), 'error node-unavailable');
+  await rig.start(['n1']);
+  const limits = [await rig.call(ACTOR, add, { deadlineMicros: OUTCOME_KEPT_MICROS }), await rig.call(ACTOR, add, { deadlineMicros: 1 })];
+  rig.expect('calls with the longest and the shortest deadline', limits, [1, 'unknown timeout']);
+  const open = rig.call(ACTOR, (_, { clock }) => clock.sleep(SECOND / 2));
+  await rig.sleep(MOMENT_MICROS);
+  await rig.client.close();
+  const closed = [await open, await rig.call(ACTOR, add), outcomeOf(await rig.client.migrate(ACTOR, 'n2'))];
+  rig.expect('an open call, a new one and a move, when their client is closed', closed, [
+    'unknown shutting-down',
+    'error shutting-down',
+    'error shutting-down',
+  ]);
+};
+
+export const wrongDeployments = drill({
+  id: 'wrong-deployments',
+  summary: 'Two processes have one name, a peer has another store, code cannot read its state, and programs pass wrong arguments',
+  steps: { namesakes, 'replaced member': replacedMember, 'old member': oldMember, 'other store': otherStore, versions, schemas, misuse },
+});
