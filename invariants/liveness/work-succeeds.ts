@@ -34,6 +34,8 @@ interface OpenOperation {
   readonly at: Micros;
   /** Indices of its invocation and of its call, from which a report learns the actor. */
   readonly events: number[];
+  /** Those that it has called. Its `writes` may name them otherwise, as they do for agents. */
+  readonly actors: string[];
 }
 
 /** The last operation that a target served. */
@@ -69,7 +71,7 @@ class WorkSucceedsChecker implements Checker {
     const body = bodyOf(event);
     switch (body.type) {
       case 'op.invoke':
-        this.#open.set(body.op, { invocation: body, at: event.at, events: [event.index] });
+        this.#open.set(body.op, { invocation: body, at: event.at, events: [event.index], actors: [] });
         if (this.#open.size >= CROWD) this.#crowdAt = event.at;
         this.#startedBy.set(event.index, body.op);
         return undefined;
@@ -78,6 +80,7 @@ class WorkSucceedsChecker implements Checker {
         if (op === undefined) return undefined;
         this.#requests.set(body.request, op);
         this.#open.get(op)?.events.push(event.index);
+        this.#open.get(op)?.actors.push(body.actor);
         return undefined;
       }
       case 'invoke.end':
@@ -122,7 +125,7 @@ class WorkSucceedsChecker implements Checker {
     return this.#violation;
   }
 
-  #judge(event: TraceEvent, { invocation, at: invokedAt, events }: OpenOperation, code: string): ViolationDetails | undefined {
+  #judge(event: TraceEvent, { invocation, at: invokedAt, events, actors }: OpenOperation, code: string): ViolationDetails | undefined {
     const { op, kind, client, refusals = [] } = invocation;
     const refusal = REFUSALS.get(code);
     const faultFreeSince = this.#faultFreeSince(invokedAt);
@@ -140,7 +143,7 @@ class WorkSucceedsChecker implements Checker {
     // Each further target is another call in a row.
     const furtherMicros = Math.max(0, invocation.writes.length - 1) * faultlessMicros(this.#knobs);
     const boundMicros = Math.max(this.#boundMicros(code) + furtherMicros, this.#crowdAt >= invokedAt ? crowdMicros(this.#knobs) : 0);
-    if (durationMicros < boundMicros || this.#servedOthersSince(faultFreeSince, invocation)) return undefined;
+    if (durationMicros < boundMicros || this.#servedOthersSince(faultFreeSince, invocation, actors)) return undefined;
     return violationAt(
       event,
       `${operation} succeeds within ${boundMicros} us without faults`,
@@ -172,9 +175,9 @@ class WorkSucceedsChecker implements Checker {
    * Whether the targets of the operation have served others since then. A read names its target only when it succeeds, so any target
    * counts.
    */
-  #servedOthersSince(since: Micros, { op, writes }: Invocation): boolean {
+  #servedOthersSince(since: Micros, { op, writes }: Invocation, actors: readonly string[]): boolean {
     const otherAt = (served: Served | undefined): Micros | undefined => (served?.op === op ? served.otherAt : served?.at);
-    const times = writes.length === 0 ? [this.#lastServedAt] : writes.map((target) => otherAt(this.#served.get(target)));
+    const times = writes.length === 0 ? [this.#lastServedAt] : [...writes, ...actors].map((target) => otherAt(this.#served.get(target)));
     return times.some((at) => at !== undefined && at >= since);
   }
 }
