@@ -118,6 +118,19 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'without-lease-check': [],
   'wrong-clocks': ['lease given up in time by its holder'],
   'zombie-owner': [],
+  'damaged-records': [],
+  'fatal-calls': [],
+  'full-store': [],
+  'kept-times': [],
+  'lost-members': [],
+  'malformed-messages': [],
+  'quiet-cluster': [],
+  'reached-limits': [],
+  'repeated-calls': [],
+  'repeated-messages': [],
+  'uncertain-commits': [],
+  'unreliable-peers': [],
+  'wrong-deployments': [],
 };
 
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, seed) => seed);

@@ -50,6 +50,24 @@ jobs:
           name: storm
           path: found
 
+  # Advice, never a gate: many survivors are equivalent.
+  mutants:
+    if: github.event_name == 'pull_request'
+    continue-on-error: true
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The merge commit, and the branch that it is merged into.
+          fetch-depth: 2
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+          cache: npm
+      - run: npm ci
+      - run: npm run --silent mutants -- --since HEAD^1 | sed 's/^/    /' | tee -a "$GITHUB_STEP_SUMMARY"
+
   platforms:
     strategy:
       fail-fast: false

@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import { hunt } from './hunt.js';
+
+const SEEDS = 40;
+const mutant = (counter) => ({ key: `m${counter}`, differs: [counter], reached: [counter] });
+/** Counter 0 counts in no seed, and counters 1 and 2 in all. Seeds cost more as they grow. */
+const storm = Array.from({ length: SEEDS }, (_, seed) => ({
+  seed,
+  scenario: 'any',
+  failed: [],
+  reason: '',
+  traceHash: 'same',
+  events: 1_000 * seed,
+  hits: Uint8Array.of(0, 1, 1),
+}));
+const FAILS = { failed: ['durability'], traceHash: 'other' };
+
+async function outcomes(mutants, changeOf) {
+  const run = async (order) => ({ ...storm[order.seed], ...changeOf(order) });
+  const found = await hunt({ mutants, storm, depth: 4, run, progress() {} });
+  return found.map(({ killedBy, runs, changedTraces }) => ({ seed: killedBy?.seed, runs, changedTraces }));
+}
+
+test('a mutant that no seed reaches gets no run, and one that fails gets no further run', async () => {
+  expect(await outcomes([mutant(0), mutant(1)], ({ mutants }) => mutants.includes(1) && FAILS)).toEqual([
+    { seed: undefined, runs: 0, changedTraces: 0 },
+    { seed: 0, runs: 1, changedTraces: 1 },
+  ]);
+});
+
+test('a failure of a shared run counts only for the mutant that causes it alone', async () => {
+  const found = await outcomes([mutant(1), mutant(2), mutant(2)], ({ mutants, seed }) => mutants.includes(1) && seed === 30 && FAILS);
+  expect(found.map(({ seed }) => seed)).toEqual([undefined, 30, undefined]);
+});
+
+test('another trace kills nothing', async () => {
+  expect(await outcomes([mutant(1)], () => ({ traceHash: 'other' }))).toEqual([{ seed: undefined, runs: 8, changedTraces: 8 }]);
+});
+
+test('a failure that an earlier mutant has left in the thread kills nothing', async () => {
+  const [{ seed }] = await outcomes([mutant(1)], ({ isFresh }) => isFresh !== true && FAILS);
+  expect(seed).toBeUndefined();
+});
