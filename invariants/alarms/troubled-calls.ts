@@ -1,6 +1,7 @@
 /** One rule for the layer of calls. A retry hides any failure there, so each needs a trouble that was at work during its call. */
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { alarm, type Causes, STORE_DELAYS } from './alarm.js';
 
@@ -14,62 +15,67 @@ const TROUBLES: ReadonlySet<string> = new Set([
   'store-unavailable',
   'timeout',
 ]);
+const LASTS: Micros = Number.POSITIVE_INFINITY;
+
+interface About {
+  readonly actor: string;
+  readonly request: string;
+}
 
 export const troubledCalls = alarm(
   'A call is rejected, times out or is sent again only if a fault, an absent node or its own actor has caused that.',
   ({ knobs, settings }) => {
-    const nodes = new Set<NodeId>();
-    /** When each request was last sent by its client, or else first accepted. */
-    const begun = new Map<string, Micros>();
-    const unanswered = new Set<string>();
-    /** Until when the code or a transaction of each actor was at work. What fails there has its own rules. */
-    const working = new Map<string, Micros>();
-    const actors = new Map<string, string>();
-    const work = ({ actor }: { readonly actor: string }): undefined => void working.set(actor, Number.POSITIVE_INFINITY);
-    const rest = ({ actor }: { readonly actor: string }, { at }: TraceEvent): undefined => void working.set(actor, at);
+    /** Until when each node was starting. */
+    const starting = new Map<NodeId, Micros>();
+    /** Until when the code or a transaction of each actor was at work on each node. What fails there has its own rules. */
+    const working = new Map<string, Map<NodeId, Micros>>();
+    const calls = new Map<string, { readonly actor: string; readonly sinceMicros: Micros; isAnswered?: true }>();
+    const worksUntil = (actor: string, node: NodeId, micros: Micros): undefined =>
+      void getOrInsert(working, actor, () => new Map()).set(node, micros);
+    const work = ({ actor }: Pick<About, 'actor'>, { node }: TraceEvent): undefined => worksUntil(actor, node, LASTS);
+    const rest = ({ actor }: Pick<About, 'actor'>, { node, at }: TraceEvent): undefined => worksUntil(actor, node, at);
+    const callOf = ({ actor, request }: About, { at }: TraceEvent) => getOrInsert(calls, request, () => ({ actor, sinceMicros: at }));
 
-    const causesOf = (event: TraceEvent, request: string, actor: string, code: string): Causes | undefined => {
-      const sinceMicros = begun.get(request) ?? event.at;
-      if (!TROUBLES.has(code) || (working.get(actor) ?? Number.NEGATIVE_INFINITY) >= sinceMicros) return undefined;
+    function causesOf(about: About, event: TraceEvent, code: string): Causes | undefined {
+      const { sinceMicros } = callOf(about, event);
+      if (!TROUBLES.has(code)) return undefined;
+      if (Math.max(...starting.values(), ...(working.get(about.actor)?.values() ?? [])) >= sinceMicros) return undefined;
       // A caller may allow less time than a healthy call needs.
       if (code === 'timeout' && !(event.at - sinceMicros >= settings.of(event, 'forwardMicros'))) return undefined;
       return {
-        does: `has trouble with the call ${request} of ${actor}: ${code}`,
+        does: `has trouble with the call ${about.request} of ${about.actor}: ${code}`,
         withinMicros: event.at - sinceMicros + recoveryMicros(knobs),
         troubles: STORE_DELAYS,
-        absent: [...nodes, event.node],
-        chosen: ['buggify-delay', 'start'],
+        absent: [...starting.keys(), event.node],
+        chosen: ['buggify-delay'],
         isNormalIfSlow: true,
       };
-    };
-    const answered = (event: TraceEvent, request: string, actor: string, code: string): Causes | undefined => {
-      unanswered.delete(request);
-      return causesOf(event, request, actor, code);
-    };
+    }
+    function answered(about: About, event: TraceEvent, code: string): Causes | undefined {
+      callOf(about, event).isAnswered = true;
+      return causesOf(about, event, code);
+    }
     return {
-      'node.register': (_, { node }) => void nodes.add(node),
+      'node.register': (_, { node, at }) => void starting.set(node, at),
       'activate.start': work,
       'invoke.start': work,
       'deactivate.start': work,
       'activate.done': rest,
       'activate.fail': rest,
       'claim.lost': rest,
-      'invoke.end': (body, event) => (body.codeRuns === true ? work(body) : rest(body, event)),
+      'invoke.end': (body, event) => (body.codeRuns === true ? work : rest)(body, event),
       'invoke.code-end': rest,
       'deactivate.done': rest,
-      'client.invoke': ({ request, actor }) => void actors.set(request, actor),
+      'client.invoke': (body, event) => void callOf(body, event),
       'client.attempt'({ request, attempt, to }, event) {
-        const causes =
-          attempt > 1 && unanswered.has(request) ? causesOf(event, request, actors.get(request) ?? '', 'node-unavailable') : undefined;
-        nodes.add(to);
-        unanswered.add(request);
-        begun.set(request, event.at);
-        return causes;
+        if (!starting.has(to)) starting.set(to, LASTS);
+        const { actor = '', isAnswered = false } = calls.get(request) ?? {};
+        return attempt === 1 || isAnswered ? undefined : causesOf({ actor, request }, event, 'node-unavailable');
       },
-      'request.accept': ({ request }, { at }) => void (begun.has(request) || begun.set(request, at)),
-      'request.refuse': ({ request, actor, code }, event) => answered(event, request, actor, code),
-      'request.answer': ({ request, actor, outcome }, event) => answered(event, request, actor, outcome),
-      'forward.fail': ({ request, actor, why }, event) => causesOf(event, request, actor, why),
+      'request.accept': (body, event) => void callOf(body, event),
+      'request.refuse': (body, event) => answered(body, event, body.code),
+      'request.answer': (body, event) => answered(body, event, body.outcome),
+      'forward.fail': (body, event) => causesOf(body, event, body.why),
     };
   },
 );

@@ -4,7 +4,7 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 
 export const assertionsHold: CountingInvariant<EventBody> = {
   id: 'assertions-hold',
-  statement: 'No assertion inside the runtime fails.',
+  statement: 'Every assertion holds that the runtime makes around its own steps.',
   kind: 'always',
   // An assertion that holds has no event, so steps that have passed some are counted instead.
   eventTypes: ['assertion.fail', 'node.register', 'wal.recover', 'checkpoint.save'],

@@ -3,7 +3,6 @@
  * with an empty store on a quick network, and states exactly what must happen. The seed chooses the steps, their targets and the schedule.
  */
 import { invariants } from '../../invariants/index.js';
-import { mappings } from '../../specs/index.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { Operation } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
@@ -27,13 +26,28 @@ type StepOperation = Operation & { readonly op: string; readonly kind: string; r
 /** An upper bound: the phase ends with the last step. */
 const CHAOS_MICROS: Micros = 600 * SECOND;
 const VARIANTS = 1_000_000;
+const SPECS = [
+  'KelpieActorLifecycle',
+  'KelpieActorState',
+  'KelpieAgentService',
+  'KelpieCheckpoint',
+  'KelpieClusterMembership',
+  'KelpieFDBTransaction',
+  'KelpieLease',
+  'KelpieMigration',
+  'KelpieRegistry',
+  'KelpieReminders',
+  'KelpieSandbox',
+  'KelpieSingleActivation',
+  'KelpieWAL',
+];
 
 export const drill = ({ id, summary, steps }: Drill): Scenario<KelpieParts> => ({
   id,
   summary,
   // The others, like the specs, assume one cluster on a store that only its nodes write.
   invariants: invariants.filter((invariant) => invariant.id === 'assertions-hold' || invariant.id === 'answers-fit-requests'),
-  withoutSpecs: mappings.map(({ module }) => module),
+  withoutSpecs: SPECS,
   offers: [],
   network: NEAR_NETWORK,
   quantumMicrosMax: 500,

@@ -4,6 +4,7 @@ import { AGAIN, failure } from './call.js';
 import { actorRef } from '../values/ids.js';
 import { OwnerCache } from './owner-cache.js';
 import { afterFailedForward, RoutedCall } from './routed-call.js';
+import { REAL_CAPACITIES } from '../settings/capacities.js';
 
 const actor = actorRef('lab', 'a');
 const stored = { ok: true, result: 1, durable: true };
@@ -26,7 +27,8 @@ async function route(deliveries, { call = {}, cached, active = false, closed = f
       config: { hops: 2, forwardMicros: 100 },
       parts: { afterFailedForward: next },
       platform: { clock: { monotonicMicros: () => 1_000 }, buggify: () => false },
-      emitter: { emit() {}, count() {} },
+      emitter: { emit() {}, count() {}, assert: (holds, statement) => expect(holds, statement).toBe(true) },
+      capacities: REAL_CAPACITIES,
     },
     {
       nodes,

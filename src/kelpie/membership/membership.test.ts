@@ -281,8 +281,7 @@ describe('a partition', () => {
   });
 
   test('into two halves elects somebody with the bug quorumless-election', async () => {
-    const { eventLog } = await halved({ ...correctParts, hasMajority: () => true });
-    expect(() => expectSafe(eventLog)).toThrow();
+    await expect(halved({ ...correctParts, hasMajority: () => true })).rejects.toThrow(/elected by a majority/);
   });
 });
 
@@ -445,8 +444,7 @@ describe('elections', () => {
       emitter.emit({ type: 'primary.elect', term, nodeLife: life, ...votes, version });
       return term;
     };
-    const { eventLog } = await slowCandidate({ ...correctParts, electPrimary: split });
-    expect(() => expectSafe(eventLog)).toThrow();
+    await expect(slowCandidate({ ...correctParts, electPrimary: split })).rejects.toThrow(/becomes primary in the next/);
   });
 });
 

@@ -11,6 +11,7 @@ import { ACTORS_PER_TRANSACTION_MAX } from '../settings/limits.js';
 import { correctParts } from '../parts.js';
 import type { Runtime } from '../runtime.js';
 import { SECOND } from '../../core/time.js';
+import { REAL_CAPACITIES } from '../settings/capacities.js';
 
 /** How long a node serves after a renewal that takes no time. */
 const TERM_MICROS: Micros = 25 * SECOND;
@@ -50,6 +51,7 @@ async function leasesShow(script: (context: Fixture) => Promise<void>, renewalTa
       const runtime = {
         platform,
         config: kelpieConfig(),
+        capacities: REAL_CAPACITIES,
         parts: { ...correctParts, renew },
         deadlines: new Deadlines(clock),
         emitter: new Emitter(platform.tracer),
@@ -134,7 +136,14 @@ test('many leases are renewed in several transactions within the limit of each',
         return claims.map(() => ({ kind: 'renewed' }));
       };
       const emitter = new Emitter(platform.tracer);
-      const runtime = { platform, config, emitter, parts: { ...correctParts, renew }, deadlines: new Deadlines(platform.clock) };
+      const runtime = {
+        platform,
+        config,
+        capacities: REAL_CAPACITIES,
+        emitter,
+        parts: { ...correctParts, renew },
+        deadlines: new Deadlines(platform.clock),
+      };
       const leases = new HeldLeases(runtime as unknown as Runtime<RenewalParts>);
       for (const name of names) {
         const actor = labActor(name.slice('lab:'.length));

@@ -16,6 +16,7 @@ import { correctParts } from '../parts.js';
 import { SilenceJudge } from '../ownership/presence.js';
 import { nodeRecord } from '../storage/records.js';
 import type { Runtime } from '../runtime.js';
+import { REAL_CAPACITIES } from './capacities.js';
 
 function codeOf(act: () => unknown): string {
   try {
@@ -244,7 +245,9 @@ test('the registry accepts nodes up to its limit, and known nodes beyond it', as
           platform,
           config: kelpieConfig(),
           parts: correctParts,
+          capacities: REAL_CAPACITIES,
           node,
+          incarnation: 0,
           namespaces: [],
           emitter: new Emitter(platform.tracer),
         };

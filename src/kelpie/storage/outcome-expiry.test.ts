@@ -5,7 +5,7 @@ import { eventsOf, lab, labActor, type LabStage } from '../fixtures/lab.js';
 import { OUTCOMES_DELETED_AT_ONCE } from '../settings/limits.js';
 import { utf8 } from '../values/json.js';
 import { ActorKeys, expiryKeys, span } from './keys.js';
-import { EMPTY_HEAD, headRecord } from './records.js';
+import { EMPTY_HEAD, headRecord, leaseRecord } from './records.js';
 import { readRange } from './store.js';
 
 const KEPT = 4 * SECOND;
@@ -93,7 +93,14 @@ test('the old epochs of a busy actor are deleted beside its commits, which neith
     async script(stage) {
       await stage.sleep(SECOND / 2);
       await transact(stage.platform.database, async (transaction) => {
-        transaction.set(KEYS.head, headRecord.encode({ ...EMPTY_HEAD, version: many, epoch: 9, epochMicros: KEPT }));
+        transaction.set(
+          KEYS.head,
+          headRecord.encode({ ...EMPTY_HEAD, version: many, token: 1, sequence: many, epoch: 9, epochMicros: KEPT }),
+        );
+        transaction.set(
+          KEYS.lease,
+          leaseRecord.encode({ holder: 'n1', life: 1, token: 1, version: 1, micros: 0, acquired: 0, expires: 0 }),
+        );
         for (let i = 0; i < many; i++) transaction.set(KEYS.outcome(8, `r${i}`), utf8('old'));
         transaction.set(KEYS.outcome(9, 'kept'), utf8('recent'));
       });

@@ -79,8 +79,8 @@ export const AIMED_MUTANTS: readonly AimedMutant[] = [
     invariant: 'leaving-is-recorded',
     defect: 'a stopped node stays active in the registry',
     file: 'ownership/node-registration.ts',
-    original: "{ ...record, status: 'left' }",
-    replacement: 'record',
+    original: "record, { status: 'left' }",
+    replacement: 'record, {}',
     scenarios: ['shutdown-restart', 'membership-churn'],
   },
   {
