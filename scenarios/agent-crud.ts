@@ -8,11 +8,12 @@ import { agentScenario } from './builders/agent-scenario.js';
 import { activationGoals, agentGoals, agentLifecycleGoals, goalsOf } from './builders/coverage-goals.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
+import { restartNodes, withOwnNodes } from './operators/own-nodes.js';
 
 const PERMANENT = ['g1', 'g2'] as const;
 const TEMPORARY = ['v1', 'v2'];
 
-export const agentCrud: Scenario<KelpieParts> = agentScenario({
+const scenario = agentScenario({
   id: 'agent-crud',
   summary: 'Agents are created, updated, listed and deleted again and again under the same names',
   sometimes: {
@@ -36,4 +37,7 @@ export const agentCrud: Scenario<KelpieParts> = agentScenario({
     });
     return { nodes: 3, clients: 3, operations };
   },
+  betweenRounds: restartNodes,
 });
+
+export const agentCrud: Scenario<KelpieParts> = withOwnNodes(scenario);

@@ -123,6 +123,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'full-store': [],
   'kept-times': [],
   'lost-members': [],
+  'lost-minority': [],
   'malformed-messages': [],
   'quiet-cluster': [],
   'reached-limits': [],

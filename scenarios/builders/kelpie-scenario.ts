@@ -67,6 +67,8 @@ export interface KelpieScenarioOptions<W extends Workload, Op extends Operation,
   setUp?(client: Client, workload: W): Promise<void>;
   /** Runs after healing and reads everything back. `days.sleep` lets reminders come due that are days away. */
   verify(client: Client, workload: W, days: Pick<Days, 'sleep'>): Promise<void>;
+  /** With it, `verify` runs a second time after this. */
+  betweenRounds?(platform: Platform, stage: Stage<KelpieParts>): Promise<void>;
 }
 
 export const KELPIE_OFFERS: readonly Capability[] = ['network', 'process', 'clock', 'schedule', 'database', 'resource', 'cluster'];
@@ -137,7 +139,12 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
     },
     async verify(platform, stage) {
       const days = new Days(platform, stage, { expiring: expiringBy(stage.knobs, stage.parts) });
-      await options.verify(openClient(platform, stage, VERIFY_SERIES), workloadOf(stage), days);
+      const client = openClient(platform, stage, VERIFY_SERIES);
+      await options.verify(client, workloadOf(stage), days);
+      if (options.betweenRounds !== undefined) {
+        await options.betweenRounds(platform, stage);
+        await options.verify(client, workloadOf(stage), days);
+      }
       days.close();
       await Promise.all([auditDatabase(platform), auditMemory(platform.clock, stage.hosts)]);
     },

@@ -16,6 +16,7 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['mixed-nodes', 2],
   ['ordinary-days', 2],
   ['lost-members', 2],
+  ['lost-minority', 2],
   ['repeated-calls', 2],
   ['uncertain-commits', 2],
   ['unreliable-peers', 2],

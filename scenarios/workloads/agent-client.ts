@@ -57,6 +57,7 @@ const MAYBE_SLOW = ['timeout'];
 export class AgentClient implements WorkloadClient<AgentOperation> {
   readonly #service: AgentService;
   readonly #history: History;
+  #hasNewcomer = false;
 
   constructor(client: KelpieClient, clock: Clock, history: History) {
     this.#service = new AgentService(client, clock);
@@ -168,6 +169,8 @@ export class AgentClient implements WorkloadClient<AgentOperation> {
   }
 
   async #createNewcomer(): Promise<void> {
+    if (this.#hasNewcomer) return;
+    this.#hasNewcomer = true;
     const key = this.#history.nextName();
     await this.#history.record({ op: key, kind: 'agent create', args: { agent: NEWCOMER, key }, answer: stampOf(NEWCOMER) }, () =>
       outcomeOf(this.#service.create(NEWCOMER, agentSpec(NEWCOMER), { key, deadlineMicros: LONG_DEADLINE_MICROS })),
