@@ -13,10 +13,11 @@ const BITS = 32;
 /** 2^32 divided by the golden ratio. Its multiples spread as evenly as any (Knuth, The Art of Computer Programming, section 6.4). */
 const GOLDEN_STEP = 0x9e37_79b9n;
 
-/** The lightest scenario comes first, so the order in which a catalogue lists them changes no choice. */
+/** The first scenario of `shares` comes last, so it keeps its seeds when others change. The order of the catalogue changes no choice. */
 export function mixOf({ scenarios, shares }: Pick<Catalogue, 'scenarios' | 'shares'>): Mix {
   const weightOf = (id: string): number => shares?.get(id) ?? 1;
-  const ids = scenarios.map(({ id }) => id).sort((a, b) => weightOf(a) - weightOf(b) || (a < b ? -1 : 1));
+  const listed = [...(shares?.keys() ?? [])].reverse();
+  const ids = scenarios.map(({ id }) => id).sort((a, b) => listed.indexOf(a) - listed.indexOf(b) || (a < b ? -1 : 1));
   return { scenarios: ids, weights: ids.map(weightOf) };
 }
 

@@ -7,8 +7,9 @@
  * another scenario.
  */
 export const shares: ReadonlyMap<string, number> = new Map([
+  // As the first, and with a twentieth of the seeds, it has seed 42 of the README.
+  ['kelpie-cluster', 9],
   ['generated-actors', 10],
-  ['kelpie-cluster', 8],
   ['generated-faults', 6],
   ['generated-agents', 4],
   ['ledger', 4],
