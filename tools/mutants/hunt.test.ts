@@ -3,21 +3,21 @@ import { hunt } from './hunt.js';
 
 const SEEDS = 40;
 const mutant = (counter) => ({ key: `m${counter}`, differs: [counter], reached: [counter] });
-/** Counter 0 counts in no seed, and counters 1 and 2 in all. Seeds cost more as they grow. */
+/** Counter 0 counts in no seed, and counters 1 and 2 in all, and counter 3 in the last. Seeds cost more as they grow. */
 const storm = Array.from({ length: SEEDS }, (_, seed) => ({
   seed,
-  scenario: 'any',
+  scenario: seed === 39 ? 'special' : 'any',
   failed: [],
   reason: '',
   traceHash: 'same',
   events: 1_000 * seed,
-  hits: Uint8Array.of(0, 1, 1),
+  hits: Uint8Array.of(0, 1, 1, Number(seed === 39)),
 }));
 const FAILS = { failed: ['durability'], traceHash: 'other' };
 
-async function outcomes(mutants, changeOf) {
+async function outcomes(mutants, changeOf, branches = []) {
   const run = async (order) => ({ ...storm[order.seed], ...changeOf(order) });
-  const found = await hunt({ mutants, storm, depth: 4, run, progress() {} });
+  const found = await hunt({ mutants, storm, branches, depth: 4, run, progress() {} });
   return found.map(({ killedBy, runs, changedTraces }) => ({ seed: killedBy?.seed, runs, changedTraces }));
 }
 
@@ -33,8 +33,18 @@ test('a failure of a shared run counts only for the mutant that causes it alone'
   expect(found.map(({ seed }) => seed)).toEqual([undefined, 30, undefined]);
 });
 
+test('an expensive seed is tried early if it reaches a rare branch of the file', async () => {
+  const changeOf = ({ mutants, seed }) => mutants.length > 0 && (seed === 39 ? FAILS : { traceHash: 'other' });
+  const [{ seed, runs }] = await outcomes(
+    [mutant(1)],
+    changeOf,
+    [1, 3, 3, 3, 3].map((counter) => ({ counter })),
+  );
+  expect([seed, runs <= 3]).toEqual([39, true]);
+});
+
 test('another trace kills nothing', async () => {
-  expect(await outcomes([mutant(1)], () => ({ traceHash: 'other' }))).toEqual([{ seed: undefined, runs: 8, changedTraces: 8 }]);
+  expect(await outcomes([mutant(1)], () => ({ traceHash: 'other' }))).toEqual([{ seed: undefined, runs: 9, changedTraces: 9 }]);
 });
 
 test('a failure that an earlier mutant has left in the thread kills nothing', async () => {

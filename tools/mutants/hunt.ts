@@ -2,6 +2,7 @@
  * Tries each mutant on the storm's own seeds, but only on those in which it can change a value. Most mutants die in their first few runs.
  * Those that have not yet changed a trace run together, so they are tried on many more seeds for the same cost.
  */
+import type { Branch } from './instrument.js';
 import type { Mutant } from './mutant.js';
 import type { RunSeed, SeedResult } from './seed-runner.js';
 
@@ -14,8 +15,8 @@ export interface Outcome {
   readonly killedBy: Pick<SeedResult, 'seed' | 'scenario' | 'failed' | 'reason'> | undefined;
 }
 
-/** Runs that every mutant gets alone, the cheapest first. */
-const FIRST_RUNS = 4;
+/** Runs that every mutant gets alone. The first are the cheapest. */
+const [CHEAP_RUNS, FIRST_RUNS] = [2, 5];
 /** Starting a run costs as much as this many events. */
 const START_EVENTS = 3_000;
 /** A run of `kelpie-node` loads the program for each process. */
@@ -41,6 +42,17 @@ function byWorth(seeds: readonly SeedResult[], worthOf: (seed: SeedResult) => nu
     .map(({ seed }) => seed);
 }
 
+/** For each seed, how many branches of the file it reaches that few scenarios do. Such a scenario was made for that code, and judges it best. */
+function raritiesIn(branches: readonly Branch[], storm: readonly SeedResult[]): ReadonlyMap<SeedResult, number> {
+  const rarities = new Map<SeedResult, number>();
+  for (const { counter } of branches) {
+    const reaching = storm.filter((seed) => hitsOf(seed, [counter]) > 0);
+    const scenarios = new Set(reaching.map(({ scenario }) => scenario)).size;
+    for (const seed of reaching) rarities.set(seed, (rarities.get(seed) ?? 0) + 1 / scenarios);
+  }
+  return rarities;
+}
+
 class Hunted {
   /** The seeds that are left to try, in order. */
   readonly untried: Set<SeedResult>;
@@ -53,16 +65,17 @@ class Hunted {
     readonly mutant: Mutant,
     readonly nth: number,
     storm: readonly SeedResult[],
+    rarities: ReadonlyMap<SeedResult, number> | undefined,
   ) {
     const hits = (seed: SeedResult): number => hitsOf(seed, mutant.differs);
     const changing = storm.filter((seed) => hits(seed) > 0);
-    const cheap = byWorth(changing, (seed) => Math.log2(1 + hits(seed)) / costOf(seed)).slice(0, FIRST_RUNS);
+    const cheap = byWorth(changing, (seed) => Math.log2(1 + hits(seed)) / costOf(seed)).slice(0, CHEAP_RUNS);
     // A condition with the same value can still lose a side effect.
     const reaching = storm.filter((seed) => hits(seed) === 0 && hitsOf(seed, mutant.reached) > 0);
     this.seeds = changing.length;
     this.untried = new Set([
       ...cheap,
-      ...byWorth(changing, (seed) => Math.sqrt(hits(seed) / costOf(seed))),
+      ...byWorth(changing, (seed) => (rarities?.get(seed) ?? 1) / Math.sqrt(costOf(seed))),
       ...byWorth(reaching, (seed) => 1 / costOf(seed)).slice(0, 1),
     ]);
   }
@@ -105,12 +118,13 @@ async function runAlone(hunted: Hunted, runs: number, run: RunSeed): Promise<voi
   for (const seed of [...hunted.untried].slice(0, runs)) if (hunted.killedBy === undefined) await attempt([hunted], seed, run);
 }
 
-/** The seed that tests the most silent mutants for its cost. Those with few runs count more. */
-function bestForAll(silent: readonly Hunted[]): SeedResult | undefined {
+/** The seed that tests the most silent mutants for its cost. Those with few runs count more, and scenarios that were used count less. */
+function bestForAll(silent: readonly Hunted[], used: readonly SeedResult[]): SeedResult | undefined {
   const worths = new Map<SeedResult, number>();
   for (const { untried, runs } of silent)
     for (const seed of untried) worths.set(seed, (worths.get(seed) ?? 0) + 1 / (runs + 1) ** 2 / Math.sqrt(costOf(seed)));
-  return [...worths].sort(([, a], [, b]) => b - a)[0]?.[0];
+  const usesOf = ({ scenario }: SeedResult): number => used.filter((seed) => seed.scenario === scenario).length;
+  return byWorth([...worths.keys()], (seed) => (worths.get(seed) ?? 0) / (1 + usesOf(seed)) ** 2)[0];
 }
 
 export interface Hunt {
@@ -118,6 +132,7 @@ export interface Hunt {
   readonly mutants: readonly Mutant[];
   /** The passing runs of the storm without mutants, with their probes. */
   readonly storm: readonly SeedResult[];
+  readonly branches: readonly Branch[];
   /** The runs that a mutant gets alone, after the first few, once it has changed a trace. The others share ten times as many. */
   readonly depth: number;
   readonly run: RunSeed;
@@ -126,17 +141,25 @@ export interface Hunt {
 
 const SHARED_RUNS_PER_DEPTH = 10;
 
-export async function hunt({ mutants, storm, depth, run, progress }: Hunt): Promise<readonly Outcome[]> {
-  const all = mutants.map((mutant, nth) => new Hunted(mutant, nth, storm));
+export async function hunt({ mutants, storm, branches, depth, run, progress }: Hunt): Promise<readonly Outcome[]> {
+  const raritiesOf = (file: string) =>
+    raritiesIn(
+      branches.filter((branch) => branch.file === file),
+      storm,
+    );
+  const rarities = new Map([...new Set(mutants.map(({ file }) => file))].map((file) => [file, raritiesOf(file)]));
+  const all = mutants.map((mutant, nth) => new Hunted(mutant, nth, storm, rarities.get(mutant.file)));
   for (const hunted of all) {
     await runAlone(hunted, FIRST_RUNS, run);
     progress('first runs of each mutant', hunted.nth + 1, all.length);
   }
+  const used: SeedResult[] = [];
   const sharedRuns = SHARED_RUNS_PER_DEPTH * depth;
   for (let round = 1; round <= sharedRuns; round++) {
     const silent = all.filter(({ isSilent }) => isSilent);
-    const seed = bestForAll(silent);
+    const seed = bestForAll(silent, used);
     if (seed === undefined) break;
+    used.push(seed);
     const group = silent.filter(({ untried }) => untried.has(seed));
     await attempt(group, seed, run);
     progress('shared runs of those that change no trace', round, sharedRuns);

@@ -32,7 +32,7 @@ const flags = yargs(process.argv.slice(2))
     draw: { type: 'number', default: 0, describe: 'The seed of the draw' },
     count: { type: 'number', default: 300, describe: 'Test at most this many mutants that compile' },
     seeds: { type: 'number', default: 1000, describe: 'The size of the storm' },
-    depth: { type: 'number', default: 8, describe: 'Further runs for each mutant that survives its first four' },
+    depth: { type: 'number', default: 5, describe: 'Further runs for each mutant that survives its first five' },
     tables: { type: 'boolean', describe: 'Also print the cost, reach and kills of each scenario, and the kills of each check' },
   })
   .version(false)
@@ -114,7 +114,9 @@ const numbersIn = (file: string): ReadonlyMap<string, number> =>
   new Map(mutants.flatMap((mutant, nth) => (mutant.file === file ? [[mutant.id, nth] as const] : [])));
 const switched = new Map(files.map((one) => [one.file, one.switched(numbersIn(one.file))]));
 const passing = storm.filter(({ failed }) => failed.length === 0);
-const outcomes = await withBuild(root, switched, 0, (run) => hunt({ mutants, storm: passing, depth: flags.depth, run, progress }));
+const outcomes = await withBuild(root, switched, 0, (run) =>
+  hunt({ mutants, storm: passing, branches: files.flatMap((file) => file.branches), depth: flags.depth, run, progress }),
+);
 
 if (flags.tables === true) console.log(killTables({ storm, branches, outcomes }));
 console.log(report({ storm, branches, outcomes }));
