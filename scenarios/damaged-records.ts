@@ -14,7 +14,9 @@ import { type Json, utf8 } from '../src/kelpie/values/json.js';
 import { keyText } from './audit/key-patterns.js';
 import { add, cell, type Code, read } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
-import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './drills/rig.js';
+import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig, settled } from './drills/rig.js';
+import { STATE_BYTES_MAX } from '../src/kelpie/settings/limits.js';
+import { CheckpointStore } from '../src/kelpie/wal/checkpoint.js';
 
 type Damage = (stored: Bytes) => Bytes | undefined;
 
@@ -209,8 +211,32 @@ const ofNode: Step = async (rig) => {
   rig.expect('calls after the repair', await addToAll(rig, 'n2', [cell('x'), cell('y')]), [2, 2]);
 };
 
+const checkpoints: Step = async (rig) => {
+  const { disk, tracer } = rig.platform;
+  const directory = `checkpoints-${rig.now}`;
+  const open = (keep = 2): CheckpointStore => new CheckpointStore(disk, tracer, { directory, keep });
+  const restored = (): Promise<Json> => settled(async () => (await open().restore())?.state);
+  const store = open();
+  const save = (sequence: number, state = `state ${sequence}`): Promise<Json> => settled(() => store.save({ sequence, state }));
+  for (const sequence of [0, 9, 10]) await save(sequence);
+  const mistakes = [await settled(() => open(0)), await save(10), await save(10.5), await save(11, 'x'.repeat(STATE_BYTES_MAX))];
+  rig.expect('wrong uses of checkpoints', mistakes, [...Array<string>(3).fill('error invalid-argument'), 'error too-large']);
+  const [older = '', newest = ''] = (await disk.list(directory)).map((name) => `${directory}/${name}`).toSorted();
+  const seen = [await restored()];
+  await disk.rename(newest, newest.replace('10.', '12.'));
+  seen.push(await restored());
+  await disk.rename(older, newest);
+  seen.push(await restored());
+  await save(13);
+  rig.expect(
+    'what is restored as files get wrong names, and after a new one',
+    [...seen, await restored()],
+    ['state 10', 'state 9', 'error corrupted', 'state 13'],
+  );
+};
+
 export const damagedRecords = drill({
   id: 'damaged-records',
   summary: 'Stored records are damaged and restored, and only the work that needs them fails meanwhile',
-  steps: { values, renewal, release, sweep, failover, 'without a lease': withoutLease, background, 'of a node': ofNode },
+  steps: { values, renewal, release, sweep, failover, 'without a lease': withoutLease, background, 'of a node': ofNode, checkpoints },
 });

@@ -195,6 +195,20 @@ const results: Step = async (rig) => {
   rig.expect('its repeat after a restart', [await send(1), await rig.call(busy, read)], [[BUSY_REQUESTS + 1, 'pad'], BUSY_REQUESTS + 1]);
 };
 
+/** Releases up to 0.6.0 stored results without a record of their expiry. */
+const unrecorded: Step = async (rig) => {
+  const plan = { config: { outcomeKeptMicros: KEPT_MICROS }, capacities: { actorsExpired: 2 } };
+  await rig.start(['n1'], plan);
+  const actors = numbered('a', 5).map(cell);
+  await Promise.all(actors.map((actor) => rig.call(actor, add)));
+  await rig.host('n1').stop();
+  for (const key of await rig.store.keys('kelpie/expiry/')) await rig.store.set(key, undefined);
+  await rig.start(['n1'], plan);
+  await rig.sleep(2 * (KEPT_MICROS + EXPIRY_LATE_MICROS));
+  const left = await Promise.all(actors.map(({ key }) => rig.store.keys(new ActorKeys(key).allOutcomes.begin)));
+  rig.expect('the results of an earlier release after the kept time', left.flat().length, 0);
+};
+
 const journals: Step = async (rig) => {
   const keptMicros = KEPT_MICROS / 4;
   await rig.start(['n1'], {
@@ -226,5 +240,13 @@ const journals: Step = async (rig) => {
 export const keptTimes = drill({
   id: 'kept-times',
   summary: 'Reminders come due, and results and journals expire, at the true time, through wrong wall clocks and handovers',
-  steps: { 'wall clocks': wallClocks, stop: handover('stop'), kill: handover('kill'), outage: handover('outage'), results, journals },
+  steps: {
+    'wall clocks': wallClocks,
+    stop: handover('stop'),
+    kill: handover('kill'),
+    outage: handover('outage'),
+    results,
+    unrecorded,
+    journals,
+  },
 });

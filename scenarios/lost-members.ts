@@ -12,6 +12,7 @@ import { add, cell } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './drills/rig.js';
 import { numbered } from './workloads/draw-operations.js';
+import { keyText } from './audit/key-patterns.js';
 
 const ROUND_MICROS: Micros = CONFIG.heartbeatMicros;
 const { heartbeatsMissedFailed: MISSED, leaseMicros, leaseRenewMicros } = CONFIG;
@@ -99,6 +100,8 @@ const killed =
     await rig.attempt(cluster.names[0] ?? '', cell('a1'), add);
     rig.host(victim).crash();
     const killMicros = rig.now;
+    // The primary must find out what its own transaction has freed.
+    if (rig.random.chance(1, 2)) rig.store.loseResponse((keys) => keys.includes(keyText(registryKeys.lease(cell('a2').key))));
     const failed = await rig.until('the member is failed', () => rig.events('failover.plan', killMicros)[0]);
     cluster.expectRounds('a dead member is failed', failed.atMicros - killMicros, MISSED - 1, MISSED + 2);
     cluster.expectRounds('all know that', await cluster.agreement(), 0, 3);
@@ -111,6 +114,12 @@ const killed =
       leaseMicros + 4 * ROUND_MICROS + MOMENT_MICROS,
     );
     rig.expect('the failed and the elected members', cluster.changes(killMicros), [[victim], isPrimary ? cluster.names.slice(0, 1) : []]);
+    const freed = rig.events('failover.actor', killMicros).map(({ body }) => body.actor);
+    rig.expect(
+      'the actors that are reported as free',
+      freed.toSorted(),
+      ACTORS.map(({ key }) => key),
+    );
     const looks = rig.events('failover.page', killMicros).filter(({ body }) => body.waiting > 0);
     rig.expectBetween(
       'the actors that the primary reads in vain',

@@ -44,7 +44,7 @@ const notebooks = notebookScenario({
 export const lostMinority: Scenario<KelpieParts> = withOwnNodes({
   ...notebooks,
   client(platform, stage, operations) {
-    const losses = operations.filter(({ client }) => client === OPERATOR) as readonly Loss[]; // `draw` made them
+    const losses = operations.filter(({ client }) => client === OPERATOR) as unknown as readonly Loss[]; // `draw` made them
     if (losses.length === 0) return notebooks.client(platform, stage, operations);
     return performOnSchedule(platform, losses, async ({ node }) => loseNode(stage, node));
   },

@@ -223,6 +223,28 @@ const refunded =
     }
   };
 
+/** Of two withdrawals, a run refunds only one. No repeat may make the other again. */
+const halfRefunded: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  const { caller, a, b } = await setting.next(false);
+  const frozen: Code = () => Promise.reject(new KelpieError('invalid-argument', 'the account is frozen'));
+  const transfer: Code = async (ctx) => {
+    for (const account of [a, b]) await rig.codes.call(ctx, account, add, -30);
+    await rig.codes.call(ctx, cell('frozen'), frozen).catch(async (error: unknown) => {
+      await rig.codes.call(ctx, a, add, 30);
+      throw error;
+    });
+  };
+  for (const run of [1, 2]) {
+    rig.expect(
+      `run ${run}, and the balances`,
+      [await setting.send(caller, transfer), await setting.totals(a, b)],
+      ['error invalid-argument', [0, -30]],
+    );
+    await setting.forget();
+  }
+};
+
 const uncertain: Step = async (rig) => {
   const setting = await new Setting(rig, { config: { invocationMicros: SECOND } }).start();
   for (const isStrict of [false, true]) {
@@ -259,6 +281,7 @@ export const repeatedCalls = drill({
     'diverging, strict': diverging(true),
     refunded: refunded(false),
     'refunded, strict': refunded(true),
+    'half refunded': halfRefunded,
     uncertain,
   },
 });

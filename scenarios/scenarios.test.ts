@@ -124,6 +124,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'kept-times': [],
   'lost-members': [],
   'lost-minority': [],
+  'mistaken-code': [],
   'malformed-messages': [],
   'quiet-cluster': [],
   'reached-limits': [],

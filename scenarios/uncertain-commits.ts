@@ -1,5 +1,5 @@
 /** The response to a commit is lost, and the commit is applied before, long after, or never. The caller must learn the truth, or that nobody can tell. */
-import { DatabaseError, databaseErrorCode } from '../src/core/ports.js';
+import { type Bytes, DatabaseError, databaseErrorCode } from '../src/core/ports.js';
 import { SECOND } from '../src/core/time.js';
 import { LocalCaller } from '../src/kelpie/calls/local-caller.js';
 import type { Json } from '../src/kelpie/values/json.js';
@@ -7,6 +7,7 @@ import { add, cell, type Code, read, RUN } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
 import { CONFIG, MOMENT_MICROS, outcomeOf, type Rig } from './drills/rig.js';
 import { type Commit, lostResponse } from './drills/store.js';
+import { ActorKeys } from '../src/kelpie/storage/keys.js';
 
 const ACTOR = cell('a');
 
@@ -120,6 +121,32 @@ const superseded: Step = async (rig) => {
   );
 };
 
+/** Only the head can tell whether the commit was applied. */
+const unreadable: Step = async (rig) => {
+  await rig.start(['n1']);
+  await rig.attempt('n1', ACTOR, add);
+  const { head } = new ActorKeys(ACTOR.key);
+  const heads: (Bytes | undefined)[] = [];
+  const damage = async (): Promise<void> => {
+    const stored = await rig.store.get(head);
+    await rig.store.set(head, stored?.slice(1));
+    heads.push(stored);
+  };
+  atNextCommit(rig, async ({ send }) => {
+    await send();
+    rig.platform.clock.after(0, () => void damage());
+    while (heads.length === 0) await rig.access('n1').runtime.platform.clock.sleep(MOMENT_MICROS);
+    throw lostResponse();
+  });
+  const outcome = await rig.attempt('n1', ACTOR, add);
+  await rig.store.set(head, heads[0]);
+  rig.expect(
+    'a commit whose head is damaged, and the total after a repair',
+    [outcome, await rig.call(ACTOR, read)],
+    ['unknown commit-unknown', 2],
+  );
+};
+
 const keyed: Step = async (rig) => {
   await rig.start(['n1', 'n2']);
   await rig.attempt('n1', ACTOR, read);
@@ -141,5 +168,5 @@ const keyed: Step = async (rig) => {
 export const uncertainCommits = drill({
   id: 'uncertain-commits',
   summary: 'The response to a commit is lost, and the commit is applied at once, late, never, or before other claims',
-  steps: { resolved, overtaken, superseded, 'superseded again': superseded, keyed },
+  steps: { resolved, overtaken, superseded, 'superseded again': superseded, unreadable, keyed },
 });

@@ -2,7 +2,7 @@
  * Peers respond from a script: with errors of every kind, with nonsense, as an older release, or not at all. Every layer that repeats a call must
  * go on exactly while that may help, and report an indeterminate result exactly if some attempt may have taken effect.
  */
-import type { NodeId } from '../src/core/ports.js';
+import { type NodeId, PortError } from '../src/core/ports.js';
 import { INVOKE } from '../src/kelpie/calls/call-messages.js';
 import { LocalCaller } from '../src/kelpie/calls/local-caller.js';
 import { ADMIN } from '../src/kelpie/migration/messages.js';
@@ -11,10 +11,11 @@ import { nodeRecord } from '../src/kelpie/storage/records.js';
 import { isRetriable, type KelpieErrorCode } from '../src/kelpie/values/errors.js';
 import { actorRef } from '../src/kelpie/values/ids.js';
 import type { Json } from '../src/kelpie/values/json.js';
-import { cell } from './drills/cells.js';
+import { add, cell } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
 import type { Fields } from './drills/raw-peer.js';
-import { outcomeOf, type Rig, settled } from './drills/rig.js';
+import { MOMENT_MICROS, outcomeOf, type Rig, settled } from './drills/rig.js';
+import { Migrations } from '../src/kelpie/migration/migrations.js';
 
 const PEERS = ['p1', 'p2'];
 const REMOTE = actorRef('remote', 'a');
@@ -210,6 +211,42 @@ const withoutType: Step = async (rig) => {
   await expectCall('by a node, after one has restarted', [], byNode, [null, 1, 1]);
 };
 
+/** A message that was never sent has had no effect. */
+const unsendable: Step = async (rig) => {
+  await rig.start(['n1', 'n2'], { services: () => [new Migrations()] });
+  const actor = cell('a');
+  await rig.attempt('n2', actor, add);
+  const error = rig.random.pick([new PortError('too-large', 'the message is too large'), new RangeError('Invalid string length')]);
+  rig.wires.drops = ({ kind }) => {
+    if (kind !== 'reply') throw error;
+    return false;
+  };
+  const outcomes = [
+    await rig.call(actor, add, { deadlineMicros: MOMENT_MICROS }),
+    await rig.attempt('n1', actor, add),
+    outcomeOf(await rig.client.migrate(actor, 'n1', { deadlineMicros: MOMENT_MICROS })),
+  ];
+  rig.expect('a call, a forward and a move that cannot be sent', [...new Set(outcomes)], ['error node-unavailable']);
+  rig.wires.drops = undefined;
+  rig.expect('the next call', await rig.call(actor, add), 2);
+};
+
+/** A node passes on what its peer has said about the error. */
+const throughNode: Step = async (rig) => {
+  const peers = await new Peers().start(rig);
+  await rig.start(['n1']);
+  const errors = [
+    [{ code: 'node-unavailable', unsure: false, unserved: true }, 'error node-unavailable'],
+    [{ code: 'not-found', unsure: true }, 'unknown not-found'],
+  ] as const;
+  for (const [error, outcome] of errors) {
+    peers.play([{ kind: 'error', ...error }]);
+    const seen = outcomeOf(await rig.client.invoke(REMOTE, 'any', null, { requestId: error.code }));
+    const marks = peers.requests.map(({ body }) => body['chosenId'] === true);
+    rig.expect('a forwarded error, and whether each attempt has a chosen id', [seen, marks], [outcome, [true]]);
+  }
+};
+
 export const unreliablePeers = drill({
   id: 'unreliable-peers',
   summary: 'Peers respond with errors, nonsense or silence, and each caller repeats and reports its call as those responses allow',
@@ -219,5 +256,7 @@ export const unreliablePeers = drill({
     'of an actor': ofActor,
     'of an operator': ofOperator,
     'without the type': withoutType,
+    'through a node': throughNode,
+    unsendable,
   },
 });

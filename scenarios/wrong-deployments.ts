@@ -1,25 +1,18 @@
-/** The mistakes of operators and programmers: two processes under one name, another store, code that cannot read its state, and wrong arguments. */
-import { z } from 'zod';
+/** The mistakes of operators: two processes under one name, another store, and code that does not fit what is stored. */
 import type { Micros } from '../src/core/ports.js';
 import { SECOND } from '../src/core/time.js';
 import type { ActorType } from '../src/kelpie/actor/actor.js';
-import { defineActor, operation } from '../src/kelpie/actor/define-actor.js';
-import { actorCalls } from '../src/kelpie/calls/actor-proxy.js';
-import { KelpieClient } from '../src/kelpie/calls/client.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
 import { StoreCheck } from '../src/kelpie/membership/store-check.js';
 import { Reminders } from '../src/kelpie/reminders/reminders.js';
 import type { Home } from '../src/kelpie/runtime.js';
-import { OUTCOME_KEPT_MICROS } from '../src/kelpie/settings/limits.js';
 import { registryKeys } from '../src/kelpie/storage/keys.js';
-import { actorRef } from '../src/kelpie/values/ids.js';
 import type { Json } from '../src/kelpie/values/json.js';
-import { add, cell, read, RUN } from './drills/cells.js';
+import { add, cell, nodeOf, read } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
-import { CONFIG, MOMENT_MICROS, type NodePlan, outcomeOf, type Rig, settled } from './drills/rig.js';
+import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './drills/rig.js';
 
 const { leaseMicros, leaseRenewMicros } = CONFIG;
-const INVALID = 'error invalid-argument';
 const ACTOR = cell('a');
 
 const asN1 = (home: Home): NodePlan => ({ home, platform: (given) => ({ ...given, node: 'n1' }) });
@@ -111,7 +104,10 @@ const otherStore: Step = async (rig) => {
   await rig.startPeer('p1', (rpc) => rpc.handle('registration', () => ({ boot: 'another', servedMicros })));
   const checks = [new StoreCheck(['n2']), new StoreCheck(['n1']), new StoreCheck(['p1'])];
   for (const [nth, check] of checks.slice(0, 2).entries()) await rig.start([`n${nth + 1}`], { services: () => [check] });
-  await rig.sleep(8 * SECOND);
+  rig.store.cutOff.add('n1');
+  await rig.sleep(1.5 * SECOND);
+  rig.store.cutOff.clear();
+  await rig.sleep(10 * SECOND);
   const asked = (): number => rig.wires.sent.filter(({ kind }) => kind === 'registration').length;
   const before = asked();
   await rig.sleep(2.5 * SECOND);
@@ -158,119 +154,47 @@ const versions: Step = async (rig) => {
   rig.expect('the same call once a node has the new code', await rig.call(ACTOR, add), 14);
 };
 
-const Profile = defineActor({
-  name: 'profile',
-  state: () => ({ address: { city: '' } }),
-  stateSchema: z.object({ address: z.object({ city: z.string() }) }),
-  operations: {
-    set: (ctx, state: Json) => void (ctx.state = state as never),
-    get: (ctx) => ctx.state,
-    sum: operation(z.object({ numbers: z.array(z.int()) }), (_, { numbers }) => numbers.length),
-  },
-  onEnd: () => Promise.reject(new Error('the hook fails')) as never,
-});
-
-const schemas: Step = async (rig) => {
-  await rig.start(['n1'], { actors: () => [Profile] });
-  const call = (name: string, argument: Json = null): ReturnType<KelpieClient['invoke']> =>
-    rig.client.invoke(actorRef('profile', 'a'), name, argument);
-  const stripped = (): Json => rig.events('state.stripped').map(({ body }) => [body.field, body.isLost]);
-  rig.expect(
-    'a state that fits, and what is stripped of it',
-    [outcomeOf(await call('set', { address: { city: 'a' } })), stripped()],
-    [null, []],
-  );
-  rig.expect('a state that does not fit', outcomeOf(await call('set', { address: 1 })), 'error actor-error');
-  for (const city of ['b', 'c']) await call('set', { address: { city, street: 'x' } });
+/** A node that is full keeps no new actor for itself. */
+const fullNode: Step = async (rig) => {
+  await rig.start(['n1'], { config: { capacity: 1, nodeListMicros: 0 } });
+  await rig.start(['n2']);
+  const placed = [await rig.attempt('n1', ACTOR, nodeOf), await rig.attempt('n1', cell('b'), nodeOf)];
   await rig.deactivate('n1');
-  const expected = [
-    { address: { city: 'c' } },
-    [
-      ['address.street', false],
-      ['address.street', true],
-    ],
-  ];
   rig.expect(
-    'a state with an unknown field after its next activation, and the warnings',
-    [outcomeOf(await call('get')), stripped()],
-    expected,
+    'the nodes of new actors, before and after there is room again',
+    [...placed, await rig.attempt('n1', cell('c'), nodeOf)],
+    ['n1', 'n2', 'n1'],
   );
-  rig.expect('the reported errors of onEnd', rig.events('activate.end-fail').length, 1);
-  for (const [wrong, unlisted] of [
-    [5, 0],
-    [7, 2],
-  ] as const) {
-    const result = await call('sum', { numbers: Array<string>(wrong).fill('x') });
-    const message = result.kind === 'ok' ? '' : result.error.message;
-    const places = message.match(/numbers\.\d/g)?.length ?? 0;
-    rig.expect(
-      'the listed and the counted issues of an argument',
-      [outcomeOf(result), places, Number(/(\d+) more$/.exec(message)?.[1] ?? 0)],
-      [INVALID, 5, unlisted],
-    );
-  }
 };
 
-const misuse: Step = async (rig) => {
-  const valid = { name: 'a', state: () => 0, operations: {} };
-  const wrongFields = [
-    { name: '' },
-    { state: 0 },
-    { operations: null },
-    { operations: { run: 1 } },
-    { operations: { toJSON: read } },
-    { stateSchema: {} },
-    { stateSchema: null },
-  ];
-  const ignored = defineActor({
-    ...valid,
-    version: 'x',
-    strictCalls: 'yes',
-    onActivate: 1,
-    onDeactivate: 1,
-    onEnd: 1,
-    onReminder: 1,
-  } as never);
-  const proxy = actorCalls(() => Promise.resolve(1))(Profile, 'a');
-  const names = ['get', 'missing', 'then', Symbol.iterator].map((name) => typeof Reflect.get(proxy, name));
-  rig.expect(
-    'the fields of a definition that are unusable, and the methods of a proxy',
-    [Object.keys(ignored).toSorted(), names],
-    [
-      ['create', 'namespace', 'operations'],
-      ['function', 'undefined', 'undefined', 'undefined'],
-    ],
-  );
-  const noDurations = [0, 0.5, OUTCOME_KEPT_MICROS + 1];
-  const mistakes: readonly (() => unknown)[] = [
-    ...[null, ...wrongFields.map((fields) => ({ ...valid, ...fields }))].map((options) => () => defineActor(options as never)),
-    () => operation(z.int(), 1 as never),
-    () => operation({} as never, () => 1),
-    () => actorCalls(() => Promise.resolve(null))(undefined as never, 'a'),
-    () => new KelpieClient(rig.platform, { nodes: [] }),
-    ...noDurations.map((attemptMicros) => () => new KelpieClient(rig.platform, { nodes: ['n1'], attemptMicros })),
-    ...noDurations.map((deadlineMicros) => () => rig.client.invoke(ACTOR, RUN, null, { deadlineMicros })),
-  ];
-  for (const [nth, mistake] of mistakes.entries())
-    rig.expect(`mistake ${nth + 1}`, await settled(async () => void (await mistake())), INVALID);
-
-  rig.expect('a call while no node is known', await rig.call(ACTOR, add, { deadlineMicros: MOMENT_MICROS }), 'error node-unavailable');
-  await rig.start(['n1']);
-  const limits = [await rig.call(ACTOR, add, { deadlineMicros: OUTCOME_KEPT_MICROS }), await rig.call(ACTOR, add, { deadlineMicros: 1 })];
-  rig.expect('calls with the longest and the shortest deadline', limits, [1, 'unknown timeout']);
-  const open = rig.call(ACTOR, (_, { clock }) => clock.sleep(SECOND / 2));
-  await rig.sleep(MOMENT_MICROS);
-  await rig.client.close();
-  const closed = [await open, await rig.call(ACTOR, add), outcomeOf(await rig.client.migrate(ACTOR, 'n2'))];
-  rig.expect('an open call, a new one and a move, when their client is closed', closed, [
-    'unknown shutting-down',
-    'error shutting-down',
-    'error shutting-down',
-  ]);
+const withoutHook: Step = async (rig) => {
+  const plan: NodePlan = { services: () => [new Reminders()] };
+  await rig.start(['n1'], plan);
+  await rig.call(ACTOR, (ctx) => ctx.reminders.set('r', { afterMicros: SECOND, payload: rig.codes.payload(add) }));
+  const withoutOnReminder = (type: ActorType): ActorType => ({
+    ...type,
+    create(actor) {
+      const { initialState, invoke } = type.create(actor);
+      return { initialState, invoke };
+    },
+  });
+  await rig.restart('n1', { ...plan, actors: (cells) => cells.map(withoutOnReminder) });
+  await rig.until('the reminder fails', () => rig.events('reminder.fail')[0]);
+  await rig.restart('n1', plan);
+  await rig.until('it fires on code that has the hook again', () => rig.events('reminder.fire')[0]);
+  rig.expect('its effects', await rig.call(ACTOR, read), 1);
 };
 
 export const wrongDeployments = drill({
   id: 'wrong-deployments',
-  summary: 'Two processes have one name, a peer has another store, code cannot read its state, and programs pass wrong arguments',
-  steps: { namesakes, 'replaced member': replacedMember, 'old member': oldMember, 'other store': otherStore, versions, schemas, misuse },
+  summary: 'Two processes have one name, a peer has another store, and new code cannot use what old code has stored',
+  steps: {
+    namesakes,
+    'replaced member': replacedMember,
+    'old member': oldMember,
+    'other store': otherStore,
+    versions,
+    'full node': fullNode,
+    'without a hook': withoutHook,
+  },
 });

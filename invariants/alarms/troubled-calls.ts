@@ -22,6 +22,12 @@ interface About {
   readonly request: string;
 }
 
+interface Call {
+  readonly actor: string;
+  readonly sinceMicros: Micros;
+  isAnswered?: true;
+}
+
 export const troubledCalls = alarm(
   'A call is rejected, times out or is sent again only if a fault, an absent node or its own actor has caused that.',
   ({ knobs, settings }) => {
@@ -29,12 +35,12 @@ export const troubledCalls = alarm(
     const starting = new Map<NodeId, Micros>();
     /** Until when the code or a transaction of each actor was at work on each node. What fails there has its own rules. */
     const working = new Map<string, Map<NodeId, Micros>>();
-    const calls = new Map<string, { readonly actor: string; readonly sinceMicros: Micros; isAnswered?: true }>();
+    const calls = new Map<string, Call>();
     const worksUntil = (actor: string, node: NodeId, micros: Micros): undefined =>
       void getOrInsert(working, actor, () => new Map()).set(node, micros);
     const work = ({ actor }: Pick<About, 'actor'>, { node }: TraceEvent): undefined => worksUntil(actor, node, LASTS);
     const rest = ({ actor }: Pick<About, 'actor'>, { node, at }: TraceEvent): undefined => worksUntil(actor, node, at);
-    const callOf = ({ actor, request }: About, { at }: TraceEvent) => getOrInsert(calls, request, () => ({ actor, sinceMicros: at }));
+    const callOf = ({ actor, request }: About, { at }: TraceEvent): Call => getOrInsert(calls, request, () => ({ actor, sinceMicros: at }));
 
     function causesOf(about: About, event: TraceEvent, code: string): Causes | undefined {
       const { sinceMicros } = callOf(about, event);

@@ -67,6 +67,16 @@ export class Store {
     return items.map(({ key }) => key);
   }
 
+  /** The next commit whose keys match is applied, and its node does not learn that. */
+  loseResponse(matches: (keys: readonly string[]) => boolean): void {
+    this.onCommit = async ({ keys, send }) => {
+      await send();
+      if (!matches(keys)) return;
+      this.onCommit = undefined;
+      throw lostResponse();
+    };
+  }
+
   clear(): Promise<void> {
     const { begin, end } = span(utf8('kelpie/'));
     return transact(this.#database, async (transaction) => transaction.clearRange(begin, end));
