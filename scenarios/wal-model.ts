@@ -56,7 +56,7 @@ function drawStep(random: Random, index: number): LogStep {
 export const walModel: Scenario<KelpieParts> = {
   id: 'wal-model',
   summary: 'A write-ahead log is filled, cleaned up, reopened and damaged on a failing disk, and compared with a model',
-  invariants: invariants.filter(({ id }) => id === 'answers-fit-requests' || id === 'monotonicity'),
+  invariants: invariants.filter(({ id }) => ['answers-fit-requests', 'assertions-hold', 'monotonicity'].includes(id)),
   sometimes: {
     ...goalsOf(
       walGoals,

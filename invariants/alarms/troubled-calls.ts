@@ -63,6 +63,9 @@ export const troubledCalls = alarm(
     }
     return {
       'node.register': (_, { node, at }) => void starting.set(node, at),
+      boot(_, { node, at }) {
+        for (const nodes of working.values()) if (nodes.get(node) === LASTS) nodes.set(node, at);
+      },
       'activate.start': work,
       'invoke.start': work,
       'deactivate.start': work,

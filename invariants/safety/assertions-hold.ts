@@ -14,11 +14,8 @@ export const assertionsHold: CountingInvariant<EventBody> = {
       this.comparisons++;
       const body = bodyOf(event);
       if (body.type !== 'assertion.fail') return undefined;
-      return violationAt(
-        event,
-        body.statement,
-        `the assertion '${body.statement}' fails${body.actor === null ? '' : ` for ${body.actor}`}`,
-      );
+      const seen = `this assertion fails${body.actor === null ? '' : ` for ${body.actor}`}`;
+      return { ...violationAt(event, body.statement, seen), finding: body.statement };
     },
   }),
 };

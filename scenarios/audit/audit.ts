@@ -9,7 +9,7 @@ import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { type ActorKey, parseActorKey } from '../../src/kelpie/values/ids.js';
 import { utf8 } from '../../src/kelpie/values/json.js';
 import { ANY_ACTOR, isDeclared, keyText, patternOf } from './key-patterns.js';
-import { ActorKeys, join, memberKeys, registryKeys, reminderIndexKeys, repeatPrefixes, span } from '../../src/kelpie/storage/keys.js';
+import { ActorKeys, join, registryKeys, reminderIndexKeys, repeatPrefixes, span } from '../../src/kelpie/storage/keys.js';
 import { EMPTY_HEAD, headRecord, leaseRecord, nodeRecord, placementRecord } from '../../src/kelpie/storage/records.js';
 import { decodeReminder, reminderKeys } from '../../src/kelpie/reminders/reminder-records.js';
 import { chunkCount, chunkKey, storedChecksum, unseal } from '../../src/kelpie/storage/sealed.js';
@@ -32,10 +32,13 @@ const ACTOR_KEYS = (['head', 'state', 'kv', 'stateChunks', 'kvChunks', 'allOutco
   family,
   pattern: patternOf(ANY_ACTOR[family]),
 }));
-/** Each family of keys, with the key of the owner that its first name stands for. A lease is kept for as long as its actor has any key. */
+/**
+ * Each family of keys, with the key of the owner that its first name stands for. A lease is kept for as long as its actor has any key. Members
+ * are left out, since they and their nodes are forgotten by different transactions.
+ */
 const OWNERS = (
   [
-    [[registryKeys.presence, registryKeys.termStamp, memberKeys.member, memberKeys.failover], registryKeys.node],
+    [[registryKeys.presence, registryKeys.termStamp], registryKeys.node],
     [[ANY_ACTOR.all, ANY_ACTOR.expiry, `${repeatPrefixes.JOURNALS}*/`, `${repeatPrefixes.DUE_TIMES}*/`], registryKeys.lease],
     [[ANY_ACTOR.state, ANY_ACTOR.kv, ANY_ACTOR.reminders, ANY_ACTOR.allOutcomes], (actor: ActorKey) => new ActorKeys(actor).head],
     [[ANY_ACTOR.allOutcomes], (actor: ActorKey) => new ActorKeys(actor).expiry],

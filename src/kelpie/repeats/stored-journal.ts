@@ -134,7 +134,7 @@ export class StoredJournal {
       this.#held.actor.key,
     );
     this.#runtime.emitter.assert(
-      changed.every(([, entry]) => typeof entry === 'object'),
+      entries.every((entry) => typeof entry === 'object'),
       'a journal has no gap',
       this.#held.actor.key,
     );
