@@ -144,6 +144,23 @@ const handover =
     await clocks.expectBounds();
   };
 
+/** Periods that pass during an outage are left out, and the rhythm stays. */
+const periodic: Step = async (rig) => {
+  const clocks = await startClocks(rig);
+  const everyMicros = 2 * SECOND;
+  await rig.call(cell('a'), (ctx) => ctx.reminders.set('r', { afterMicros: 0, everyMicros, payload: rig.codes.payload(add) }));
+  const first = await rig.until('the reminder fires', () => rig.events('reminder.fire')[0]);
+  await rig.sleep(MOMENT_MICROS);
+  for (const node of clocks.nodes) rig.store.cutOff.add(node);
+  await rig.sleep(rig.random.between(2 * everyMicros, 3 * everyMicros));
+  rig.store.cutOff.clear();
+  const late = await rig.until('it fires after the outage', () => rig.events('reminder.fire')[1]);
+  const next = await rig.until('it fires again', () => rig.events('reminder.fire')[2]);
+  const periods = (next.body.dueMicros - first.body.dueMicros) / everyMicros;
+  rig.expect('whether it keeps its rhythm, and leaves periods out', [Number.isInteger(periods), periods > 2], [true, true]);
+  rig.expectBetween('the time between these two firings', next.atMicros - late.atMicros, 0, everyMicros + LATE_MICROS + STORE_MICROS);
+};
+
 const KEPT_MICROS: Micros = SECOND;
 const TICK_MICROS: Micros = 100_000;
 /** A stamp lies ahead of the clock, and the next pass may be a quarter of the kept time away. */
@@ -245,6 +262,7 @@ export const keptTimes = drill({
     stop: handover('stop'),
     kill: handover('kill'),
     outage: handover('outage'),
+    periodic,
     results,
     unrecorded,
     journals,

@@ -28,6 +28,8 @@ interface Call {
   isAnswered?: true;
 }
 
+const namespaceOf = ({ actor }: Pick<About, 'actor'>): string => actor.slice(0, actor.indexOf(':'));
+
 export const troubledCalls = alarm(
   'A call is rejected, times out or is sent again only if a fault, an absent node or its own actor has caused that.',
   ({ knobs, settings }) => {
@@ -35,6 +37,8 @@ export const troubledCalls = alarm(
     const starting = new Map<NodeId, Micros>();
     /** Until when the code or a transaction of each actor was at work on each node. What fails there has its own rules. */
     const working = new Map<string, Map<NodeId, Micros>>();
+    /** The types of actors that some node has. */
+    const namespaces = new Set<string>();
     const calls = new Map<string, Call>();
     const worksUntil = (actor: string, node: NodeId, micros: Micros): undefined =>
       void getOrInsert(working, actor, () => new Map()).set(node, micros);
@@ -59,7 +63,7 @@ export const troubledCalls = alarm(
     }
     function answered(about: About, event: TraceEvent, code: string): Causes | undefined {
       callOf(about, event).isAnswered = true;
-      return causesOf(about, event, code);
+      return code === 'node-unavailable' && !namespaces.has(namespaceOf(about)) ? undefined : causesOf(about, event, code);
     }
     return {
       'node.register': (_, { node, at }) => void starting.set(node, at),
@@ -69,7 +73,10 @@ export const troubledCalls = alarm(
       'activate.start': work,
       'invoke.start': work,
       'deactivate.start': work,
-      'activate.done': rest,
+      'activate.done'(body, event) {
+        namespaces.add(namespaceOf(body));
+        return rest(body, event);
+      },
       'activate.fail': rest,
       'claim.lost': rest,
       'invoke.end': (body, event) => (body.codeRuns === true ? work : rest)(body, event),
