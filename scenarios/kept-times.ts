@@ -152,13 +152,14 @@ const periodic: Step = async (rig) => {
   const first = await rig.until('the reminder fires', () => rig.events('reminder.fire')[0]);
   await rig.sleep(MOMENT_MICROS);
   for (const node of clocks.nodes) rig.store.cutOff.add(node);
-  await rig.sleep(rig.random.between(2 * everyMicros, 3 * everyMicros));
+  await rig.sleep(rig.random.between(4 * everyMicros, 5 * everyMicros));
   rig.store.cutOff.clear();
+  // A node whose lower bound of the time is from before the outage makes up one period.
   const late = await rig.until('it fires after the outage', () => rig.events('reminder.fire')[1]);
-  const next = await rig.until('it fires again', () => rig.events('reminder.fire')[2]);
+  const next = await rig.until('it fires twice more', () => rig.events('reminder.fire')[3]);
   const periods = (next.body.dueMicros - first.body.dueMicros) / everyMicros;
-  rig.expect('whether it keeps its rhythm, and leaves periods out', [Number.isInteger(periods), periods > 2], [true, true]);
-  rig.expectBetween('the time between these two firings', next.atMicros - late.atMicros, 0, everyMicros + LATE_MICROS + STORE_MICROS);
+  rig.expect('whether it keeps its rhythm, and leaves periods out', [Number.isInteger(periods), periods > 3], [true, true]);
+  rig.expectBetween('the time of these firings', next.atMicros - late.atMicros, 0, 2 * everyMicros + LATE_MICROS + STORE_MICROS);
 };
 
 const KEPT_MICROS: Micros = SECOND;
