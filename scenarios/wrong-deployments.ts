@@ -123,6 +123,21 @@ const otherStore: Step = async (rig) => {
   rig.expect('the peer that it names', checks[2]?.yieldedTo ?? null, 'p1');
 };
 
+/** The peer has served for longer, or for less time. That decides only between stores that are alike. */
+const emptyStore: Step = async (rig) => {
+  const [knowsPeer, isKnown, hadActors, peerHadActors, isFirst] = [0, 1, 2, 3, 4].map(() => rig.random.chance(1, 2));
+  const response = { boot: isKnown ? 'another' : null, hadActors: peerHadActors === true, servedMicros: isFirst ? -1 : 60 * SECOND };
+  const earlier = knowsPeer ? 'p1' : 'n9';
+  await rig.start([earlier]);
+  if (hadActors) await rig.call(ACTOR, add);
+  await rig.host(earlier).stop();
+  await rig.startPeer('p1', (rpc) => rpc.handle('registration', () => response));
+  rig.launchNode('n1', { services: () => [new StoreCheck(['p1'])] });
+  const { body } = await rig.until('the node finds the other store', () => rig.events('node.other-store')[0]);
+  const prevails = knowsPeer !== isKnown ? knowsPeer : hadActors !== peerHadActors ? hadActors : isFirst;
+  rig.expect(`whether a node yields, given ${JSON.stringify({ knowsPeer, hadActors, response })}`, body.yields, !prevails);
+};
+
 const versions: Step = async (rig) => {
   let migrations = 0;
   const withCode = (more: Partial<ActorType>): NodePlan => ({
@@ -193,6 +208,7 @@ export const wrongDeployments = drill({
     'replaced member': replacedMember,
     'old member': oldMember,
     'other store': otherStore,
+    'empty store': emptyStore,
     versions,
     'full node': fullNode,
     'without a hook': withoutHook,

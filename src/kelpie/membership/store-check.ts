@@ -2,16 +2,19 @@
  * Makes sure that a node and its peers use one database. Otherwise each would found a cluster, and the same actor would be active in both.
  *
  * A node asks each peer which registration of the asker it finds. The name of a registration is random and new at each start, so this also tells
- * a store from its copy. Of two nodes that differ, the one that has served for less time stops. That one has started later, so it is still asking.
+ * a store from its copy. Of two nodes that differ, the one with the weaker claim stops. A store that knows both nodes is the cluster's. Then comes one
+ * that had actors when its node started, and then the node that has served for longer.
  */
-import type { Micros, NodeId, Timer } from '../../core/ports.js';
+import type { Micros, NodeId, ReadTransaction, Timer } from '../../core/ports.js';
 import { SECOND } from '../../core/time.js';
 import { isObject } from '../../core/values.js';
 import type { Rpc } from '../calls/rpc.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
 import { readNode } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
-import { inTransaction } from '../storage/store.js';
+import { registryKeys } from '../storage/keys.js';
+import type { NodeRecord } from '../storage/records.js';
+import { inTransaction, readRange } from '../storage/store.js';
 import { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 
@@ -30,6 +33,8 @@ export class StoreCheck implements NodeService {
   readonly #pauses = new Map<NodeId, Timer>();
   #runtime: Runtime | undefined;
   #servesSinceMicros: Micros | undefined;
+  /** Undefined until the store has been read. */
+  #hadActors: boolean | undefined;
   #isStopped = false;
 
   constructor(peers: readonly NodeId[]) {
@@ -45,7 +50,7 @@ export class StoreCheck implements NodeService {
     this.#runtime = access.runtime;
     await new Promise<void>((resolve, reject) => {
       const limit = deadlines.at(platform.clock.monotonicMicros() + START_MICROS_MAX, resolve);
-      const asked = Promise.all(this.#peers.map((peer) => this.#check(access, peer)));
+      const asked = Promise.all([this.#readHadActors(access.runtime), ...this.#peers.map((peer) => this.#check(access, peer))]);
       asked.finally(() => limit.clear()).then(() => resolve(), reject);
     });
   }
@@ -80,21 +85,38 @@ export class StoreCheck implements NodeService {
     const servedMicros = this.#servedMicros(runtime);
     const patience = { micros: RESPONSE_MICROS_MAX, contactMicros: RESPONSE_MICROS_MAX, over: () => undefined };
     const reply = await rpc.request(peer, REGISTRATION, null, RESPONSE_MICROS_MAX, patience);
-    const found: { readonly boot?: unknown; readonly servedMicros?: unknown } =
+    const found: { readonly boot?: unknown; readonly servedMicros?: unknown; readonly hadActors?: unknown } =
       reply.kind === 'reply' && isObject(reply.body) ? reply.body : {};
     if (typeof found.servedMicros !== 'number') return 'unknown';
     const own = await registrationOf(runtime, node);
     // This node or a namesake has registered meanwhile, so the peer may have read either registration.
     if (own?.life !== incarnation) return 'unknown';
     if (own.boot === found.boot) return 'same';
-    return servedMicros > found.servedMicros ? 'prevails' : 'yields';
+    const [ofPeer, hadActors] = [await registrationOf(runtime, peer), await this.#readHadActors(runtime)];
+    if (ofPeer === undefined || hadActors === undefined) return 'unknown';
+    // A peer of 0.8.0 goes by the time alone, and both must come to the same conclusion.
+    const leads =
+      typeof found.hadActors === 'boolean'
+        ? [Number(ofPeer !== null) - Number(found.boot !== null), Number(hadActors) - Number(found.hadActors)]
+        : [];
+    return (leads.find((lead) => lead !== 0) ?? servedMicros - found.servedMicros) > 0 ? 'prevails' : 'yields';
   }
 
   async #respond(asker: NodeId): Promise<Json> {
     const runtime = this.#runtime;
     if (runtime === undefined || this.#isStopped || this.yieldedTo !== undefined) return null;
     const found = await registrationOf(runtime, asker);
-    return found === undefined ? null : { boot: found?.boot ?? null, servedMicros: this.#servedMicros(runtime) };
+    const hadActors = await this.#readHadActors(runtime);
+    if (found === undefined || hadActors === undefined) return null;
+    return { boot: found?.boot ?? null, servedMicros: this.#servedMicros(runtime), hadActors };
+  }
+
+  /** Every actor that was ever active has a lease. */
+  async #readHadActors(runtime: Runtime): Promise<boolean | undefined> {
+    const { begin, end } = registryKeys.leases;
+    const found =
+      this.#hadActors ?? (await lookUp(runtime, 'actors', async (snapshot) => (await readRange(snapshot, begin, end, 1)).length > 0));
+    return (this.#hadActors ??= found);
   }
 
   #servedMicros({ platform }: Runtime): Micros {
@@ -102,17 +124,17 @@ export class StoreCheck implements NodeService {
   }
 }
 
-/** Null if there is none, and undefined if it cannot be read now. */
-async function registrationOf(
-  runtime: Runtime,
-  node: NodeId,
-): Promise<{ readonly boot: string; readonly life: number } | null | undefined> {
+/** Undefined if it cannot be read now. */
+async function lookUp<T>(runtime: Runtime, what: string, read: (snapshot: ReadTransaction) => Promise<T>): Promise<T | undefined> {
   try {
-    const { value } = await inTransaction(runtime, `look-up of node ${node}`, ({ snapshot }) => readNode(snapshot, node));
-    return value ?? null;
+    return (await inTransaction(runtime, `look-up of ${what}`, ({ snapshot }) => read(snapshot))).value;
   } catch (error) {
     if (!(error instanceof KelpieError)) throw error;
     runtime.emitter.workFailed('membership', error);
     return undefined;
   }
 }
+
+/** Null if there is none. */
+const registrationOf = (runtime: Runtime, node: NodeId): Promise<NodeRecord | null | undefined> =>
+  lookUp(runtime, `node ${node}`, async (snapshot) => (await readNode(snapshot, node)) ?? null);
