@@ -167,3 +167,24 @@ test('a model that rejects parallel_tool_calls gets this and later requests with
   expect([(await adapter.call(request)).status, (await adapter.call(request)).status]).toEqual([200, 200]);
   expect(sent).toEqual([true, false, false]);
 });
+
+test.each([
+  ['rejects its own fields gets the whole conversation without them', (message) => ('reasoning' in message ? 400 : 200), 200],
+  ['rejects both forms has its first error passed on', (message) => ('reasoning' in message ? 400 : 422), 400],
+  ['fails at the second form has that failure passed on', (message) => ('reasoning' in message ? 400 : 503), 503],
+])('a provider that %s', async (_, statusOf, status) => {
+  const sent = [];
+  const call = ({ body }) => {
+    const { messages } = JSON.parse(Buffer.from(body).toString());
+    sent.push(messages);
+    return Promise.resolve({ status: statusOf(messages[1]), headers: {}, body: Buffer.from('{}') });
+  };
+  const [question, said] = [
+    { role: 'user', content: 'Hi' },
+    { role: 'assistant', content: 'Hello' },
+  ];
+  const providerMessage = JSON.stringify({ model: 'm', message: { ...said, reasoning: 'A greeting' } });
+  const body = Buffer.from(JSON.stringify({ messages: [question, { ...said, providerMessage }, question], tools: [] }));
+  expect((await new ChatCompletions({ call }, { model: 'm', options: {} }).call({ service: 'model', body })).status).toBe(status);
+  expect(sent.slice(1)).toEqual([[question, said, question]]);
+});

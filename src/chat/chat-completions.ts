@@ -3,7 +3,7 @@
  * the requests of agents to the service `model`, and passes all others on.
  */
 import type { ServiceRequest, ServiceResponse, Services } from '../core/ports.js';
-import { chatMessages } from './chat-messages.js';
+import { chatMessages, withStandardFields } from './chat-messages.js';
 import { chatTool } from './chat-tools.js';
 import { answerOf, errorStatusOf } from './completion.js';
 import { type Fields, fieldsIn, type PlainRequest, parsed } from './plain-protocol.js';
@@ -19,6 +19,7 @@ const SERVICE = 'model';
 const PATH = 'chat/completions';
 /** A completion may carry reasoning or log probabilities. The agent limits only the part that it keeps. */
 const COMPLETION_BYTES_MAX = 4_000_000;
+const INVALID: readonly number[] = [400, 422];
 
 export class ChatCompletions implements Services {
   readonly #services: Services;
@@ -35,19 +36,21 @@ export class ChatCompletions implements Services {
     if (request.service !== SERVICE) return this.#services.call(request);
     const { model, options } = this.#chat;
     const { messages, tools } = JSON.parse(decoder.decode(request.body)) as PlainRequest;
-    const body = { ...options, model, messages: chatMessages(messages, model) };
-    const send = (toolFields: Fields): Promise<ServiceResponse> =>
-      this.#services.call({
-        ...request,
-        operation: PATH,
-        body: encode(tools.length === 0 ? body : { ...body, tools: tools.map(chatTool), ...toolFields }),
-        responseBytesMax: COMPLETION_BYTES_MAX,
-      });
-    const sent = this.#oneAtATime;
-    let response = await send(sent);
-    if (Object.hasOwn(sent, rejectedField(response))) {
+    const send = async (conversation: readonly Fields[]): Promise<ServiceResponse> => {
+      const sent = this.#oneAtATime;
+      const body = encode({ ...options, model, messages: conversation, ...(tools.length > 0 && { tools: tools.map(chatTool), ...sent }) });
+      const response = await this.#services.call({ ...request, operation: PATH, body, responseBytesMax: COMPLETION_BYTES_MAX });
+      if (!Object.hasOwn(sent, rejectedField(response))) return response;
       this.#oneAtATime = {};
-      response = await send({});
+      return send(conversation);
+    };
+    const asSaid = chatMessages(messages, model);
+    let response = await send(asSaid);
+    // Some providers demand their own fields back and others reject them, with errors that have nothing in common.
+    if (INVALID.includes(response.status)) {
+      const standard = withStandardFields(asSaid);
+      const second = encode(standard).length === encode(asSaid).length ? response : await send(standard);
+      if (!INVALID.includes(second.status)) response = second;
     }
     if (response.status < 200 || response.status >= 300) return response;
     const completion = parsed(decoder.decode(response.body));

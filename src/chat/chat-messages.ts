@@ -19,6 +19,19 @@ export const chatMessages = (messages: readonly PlainMessage[], model: string): 
     return callWithResult(original ?? rebuiltCall(content), next.content, at);
   });
 
+/** The same without the fields that a provider has added, such as reasoning and signatures. */
+export const withStandardFields = (messages: readonly Fields[]): readonly Fields[] =>
+  messages.map((message) => {
+    const { role, content, tool_calls: calls } = message;
+    if (role !== 'assistant') return message;
+    const standard = objectsIn(calls).map(({ id, type, function: called }) => ({
+      id,
+      type,
+      function: { name: fieldsIn(called)['name'], arguments: fieldsIn(called)['arguments'] },
+    }));
+    return { role, content, tool_calls: standard.length === 0 ? undefined : standard };
+  });
+
 /** Another model may reject its ids and extra fields. */
 function originalOf({ providerMessage = '{}' }: PlainMessage, model: string): Fields | undefined {
   const { model: author, message } = fieldsIn(parsed(providerMessage));

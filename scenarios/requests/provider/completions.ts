@@ -46,7 +46,9 @@ function saidOf({ text, name, arguments: given = {} }: Fields, completing: Compl
 /** @param answer in the plain protocol. */
 export function completionOf(answer: Fields, model: string, completing: Completing): ChatCompletion {
   const { finish, ...said } = saidOf(answer, completing);
-  const reasoning = completing.traits.includes('reasoning') ? { reasoning_content: REASONING } : {};
+  const reasoning = completing.traits.some((trait) => trait === 'reasoning' || trait === 'unwanted-reasoning')
+    ? { reasoning_content: REASONING }
+    : {};
   const message: ChatCompletionMessage = { role: 'assistant', content: null, refusal: null, ...said, ...reasoning };
   const choice = { index: 0, message, finish_reason: finish, logprobs: null };
   return { id: 'chatcmpl-simulated', object: 'chat.completion', created: 0, model, choices: [choice] };

@@ -9,6 +9,9 @@ export const errorOf = (code: string, message: string, param: string | null = nu
 /** OpenAI's o3-mini and o4-mini: https://github.com/evalstate/fast-agent/issues/279 */
 export const NO_PARALLEL_FIELD = errorOf('unsupported_parameter', 'this model lacks the parameter', 'parallel_tool_calls');
 
+/** Cerebras sends its reasoning, and rejects it in a request: https://github.com/NousResearch/hermes-agent/issues/34716 */
+export const NO_REASONING = errorOf('wrong_api_format', 'a message has a field that is not supported');
+
 const TOO_LONG = 'the messages do not fit into the context';
 
 /** All have status 400, and no field is common to them. */

@@ -88,6 +88,9 @@ const RULES: readonly Rule[] = [
   },
 ];
 
+/** The traits of providers that demand their own fields back. Others reject those, so a client may try without them after a rejection. */
+export const ECHOING: readonly Trait[] = ['signed-calls', 'reasoning'];
+
 /** The first demand that the request does not meet. */
 export const unmetDemand = (request: ChatRequest, traits: readonly Trait[]): string | undefined =>
   RULES.find((rule) => (rule.trait === undefined || traits.includes(rule.trait)) && !rule.holds(request))?.demand;

@@ -3,15 +3,15 @@
  * of its client. It runs at the client's end of the simulated network, so it knows that its `Retry-After` has arrived.
  */
 import type { ChatCompletionCreateParamsNonStreaming as ChatRequest } from 'openai/resources/chat/completions';
-import type { ProviderEvent } from '../../../invariants/requests/request-events.js';
+import { type ProviderEvent, stepNameOf } from '../../../invariants/requests/request-events.js';
 import { isFields } from '../../../invariants/requests/request.js';
 import type { Micros, Platform, Random, ServiceRequest, ServiceResponse, Services } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import { fromUtf8, utf8 } from '../../../src/kelpie/values/json.js';
 import { aboutStep, jsonIn } from '../watched-services.js';
 import { CHARACTERS_PER_TOKEN, completionOf } from './completions.js';
-import { errorOf, NO_PARALLEL_FIELD, OVERFLOWS } from './rejections.js';
-import { callsOf, functionsOf, unmetDemand } from './rules.js';
+import { errorOf, NO_PARALLEL_FIELD, NO_REASONING, OVERFLOWS } from './rejections.js';
+import { callsOf, ECHOING, functionsOf, unmetDemand } from './rules.js';
 import type { ProviderTraits } from './traits.js';
 
 type Surroundings = Pick<Platform, 'services' | 'clock' | 'random' | 'tracer'>;
@@ -36,6 +36,8 @@ export class StrictProvider implements Services {
   readonly #random: Random;
   /** By idempotency key, on the client's monotonic clock. */
   readonly #limitedUntil = new Map<string, Micros>();
+  /** The body of the rejection that the last request of a step has got. */
+  readonly #rejected = new Map<string, object>();
 
   constructor(around: Surroundings, traits: ProviderTraits) {
     this.#around = around;
@@ -49,12 +51,18 @@ export class StrictProvider implements Services {
     if (request.operation !== 'chat/completions') return responseOf(404, errorOf('unknown_url', `no route ${request.operation}`));
     const chat = JSON.parse(fromUtf8(request.body)) as ChatRequest;
     const about = aboutStep(request);
-    const unmet = unmetDemand(chat, this.#traits.traits) ?? null;
+    const step = stepNameOf(about.step);
+    const unmet = this.#breach(chat, this.#rejected.get(step)) ?? null;
+    this.#rejected.delete(step);
     const now = clock.monotonicMicros();
     const earlyMicros = Math.max(0, (this.#limitedUntil.get(about.step) ?? now) - now);
     tracer.emit({ type: 'provider.verdict', ...about, unmet, earlyMicros } satisfies ProviderEvent);
-    if (unmet !== null) return responseOf(400, errorOf('invalid_request', `expected that ${unmet}`));
-    const response = this.#rejection(chat, about.step) ?? (await this.#complete(request, chat));
+    const demand = unmetDemand(chat, this.#traits.traits);
+    if (demand !== undefined) return responseOf(400, errorOf('invalid_request', `expected that ${demand}`));
+    const rejection = this.#rejection(chat);
+    if (rejection !== undefined) this.#rejected.set(step, rejection);
+    const response =
+      rejection === undefined ? (this.#rateLimit(about.step) ?? (await this.#complete(request, chat))) : responseOf(400, rejection);
     // RFC 9110, section 10.2.3. Faults send the header too.
     const seconds = response.headers['retry-after'];
     if (seconds === undefined) this.#limitedUntil.delete(about.step);
@@ -62,12 +70,30 @@ export class StrictProvider implements Services {
     return response;
   }
 
+  /** What the client should have known. */
+  #breach(chat: ChatRequest, rejection: object | undefined): string | undefined {
+    const { traits } = this.#traits;
+    if (rejection === NO_REASONING && this.#hasUnwantedField(chat))
+      return 'a rejected field is left out before the conversation is shortened';
+    return unmetDemand(chat, rejection === undefined ? traits : traits.filter((trait) => !ECHOING.includes(trait)));
+  }
+
+  #hasUnwantedField({ messages }: ChatRequest): boolean {
+    const { traits } = this.#traits;
+    const rejects = traits.includes('unwanted-reasoning') && !traits.some((trait) => ECHOING.includes(trait));
+    return rejects && messages.some((message) => 'reasoning_content' in message);
+  }
+
   /** For what a client cannot know beforehand. */
-  #rejection({ messages, parallel_tool_calls: isParallel }: ChatRequest, key: string): ServiceResponse | undefined {
+  #rejection(chat: ChatRequest): object | undefined {
     const { traits, contextTokens, overflow } = this.#traits;
-    if (traits.includes('no-parallel-field') && isParallel !== undefined) return responseOf(400, NO_PARALLEL_FIELD);
-    if (JSON.stringify(messages).length > CHARACTERS_PER_TOKEN * contextTokens) return responseOf(400, OVERFLOWS[overflow]);
-    if (!traits.includes('rate-limits') || this.#limitedUntil.has(key) || !this.#random.chance(1, 16)) return undefined;
+    if (traits.includes('no-parallel-field') && chat.parallel_tool_calls !== undefined) return NO_PARALLEL_FIELD;
+    if (this.#hasUnwantedField(chat)) return NO_REASONING;
+    return JSON.stringify(chat.messages).length > CHARACTERS_PER_TOKEN * contextTokens ? OVERFLOWS[overflow] : undefined;
+  }
+
+  #rateLimit(key: string): ServiceResponse | undefined {
+    if (!this.#traits.traits.includes('rate-limits') || this.#limitedUntil.has(key) || !this.#random.chance(1, 16)) return undefined;
     return responseOf(429, errorOf('rate_limit_exceeded', 'too many requests'), { 'retry-after': this.#random.pick(['1', '60']) });
   }
 

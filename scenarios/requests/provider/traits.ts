@@ -13,6 +13,7 @@ export const TRAITS = [
   'refusals',
   'cut-answers',
   'rate-limits',
+  'unwanted-reasoning',
 ] as const;
 
 export type Trait = (typeof TRAITS)[number];
