@@ -21,7 +21,7 @@ export interface AgentOptions {
   readonly peerTries: number;
   /** How long an agent waits for another agent's response. */
   readonly askMicros: Micros;
-  /** How long a stopping node works on its current steps before it hands them over to other nodes. */
+  /** How long a stopping node works on its current steps before it hands them over to other nodes. Below `peerMicros`, a stop may interrupt a tool. */
   readonly drainMicros: Micros;
   /** How long finished steps stay in the journal. */
   readonly journalKeptMicros: Micros;
@@ -39,7 +39,7 @@ const AGENT_DEFAULTS: AgentOptions = {
   peerMicros: 30_000_000,
   peerTries: 4,
   askMicros: 120_000_000,
-  drainMicros: 10_000_000,
+  drainMicros: 30_000_000,
   journalKeptMicros: WAL_KEPT_MICROS,
   journalSegmentBytes: 1_000_000,
   journalBytesMax: 64_000_000,
