@@ -12,6 +12,7 @@ import { add, cell, type CellContext, type Code, read, RUN, strictCell } from '.
 import { drill, type Step } from './drills/drill.js';
 import { MOMENT_MICROS, type NodePlan, type Rig, settled } from './drills/rig.js';
 import { lostResponse } from './drills/store.js';
+import { Reminders } from '../src/kelpie/reminders/reminders.js';
 
 const CALLER: NodeId = 'n1';
 const CALLEE: NodeId = 'n2';
@@ -245,6 +246,60 @@ const halfRefunded: Step = async (rig) => {
   }
 };
 
+/** The arguments hold the time and random values. */
+const stamped: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
+    const { caller, a, b } = await setting.next(true);
+    let isAhead = true;
+    const keep: Code = (ctx, { argument }) => void (ctx.state = [ctx.state ?? null, argument]);
+    const code: Code = async (ctx) => {
+      const random = ctx.random.fork('own');
+      const items = [1, 2, 3, 4, 5];
+      const stamp = [
+        ctx.wallMicros(),
+        random.int(99),
+        random.between(5, 99),
+        random.chance(1, 2),
+        random.pick(items),
+        random.shuffle(items),
+        [...random.bytes(4)],
+      ];
+      await rig.codes.call(ctx, a, keep, stamp);
+      await rig.codes.call(ctx, cell('third'), add, ctx.wallMicros() % 1_000);
+      if (isAhead) {
+        isAhead = false;
+        interrupt(setting);
+      }
+      await rig.codes.call(ctx, b, keep, stamp);
+      return (ctx.state = stamp);
+    };
+    const stamp = await rig.call(caller, code, { requestId: `stamped-${caller.id}` });
+    await rig.sleep(MOMENT_MICROS);
+    rig.expect(`the stamps that two actors have after ${name}`, await setting.totals(a, b), [
+      [0, stamp],
+      [0, stamp],
+    ]);
+    rig.store.onCommit = undefined;
+  }
+};
+
+/** It reads, and throws until its time has come. */
+const waiting: Step = async (rig) => {
+  await rig.start([CALLER], { services: () => [new Reminders()] });
+  const untilMicros = rig.platform.clock.wallMicros() + SECOND;
+  const code: Code = async (ctx, place) => {
+    const isEarly = ctx.wallMicros() < untilMicros;
+    await rig.codes.call(ctx, cell('read'), read);
+    if (isEarly) throw new KelpieError('invalid-argument', 'it is too early');
+    add(ctx, place);
+  };
+  await rig.call(cell('read'), read);
+  await rig.call(strictCell('a'), (ctx) => ctx.reminders.set('r', { afterMicros: 0, payload: rig.codes.payload(code) }));
+  await rig.until('the reminder succeeds', () => rig.events('reminder.write').find(({ body }) => body.why === 'end'));
+  rig.expect('its effects', await rig.call(strictCell('a'), read), 1);
+};
+
 const uncertain: Step = async (rig) => {
   const setting = await new Setting(rig, { config: { invocationMicros: SECOND } }).start();
   for (const isStrict of [false, true]) {
@@ -282,6 +337,8 @@ export const repeatedCalls = drill({
     refunded: refunded(false),
     'refunded, strict': refunded(true),
     'half refunded': halfRefunded,
+    stamped,
+    waiting,
     uncertain,
   },
 });

@@ -68,7 +68,7 @@ export interface ActorContext<State> {
    * call waits up to `drainMicros` for the code to end.
    */
   readonly signal: AbortSignal;
-  /** The node's wall clock, which may jump. */
+  /** The node's wall clock, which may jump. With `strictCalls`, a repeat whose calls would differ gets the times of the earlier run. */
   wallMicros(): Micros;
   /**
    * Calls another actor and returns its result. While its result is kept, the call takes effect at most once, even if this invocation runs again.

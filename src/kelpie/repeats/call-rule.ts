@@ -7,6 +7,7 @@ import type { CallResponse, OutgoingCall } from '../calls/call.js';
 import type { CallMismatch } from '../events/repeat-events.js';
 import type { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
+import type { Input } from './recorded-inputs.js';
 import type { JournalEntry } from './stored-journal.js';
 
 /** The called actors may keep a result for several times `outcomeKeptMicros`. A run that found it without the journal would miss its refund. */
@@ -15,6 +16,10 @@ export const KEPT_FACTOR = 24;
 export interface CallRule {
   /** How long the journal is kept. */
   readonly keptMicros: Micros;
+  /** For the time and randomness of `ctx`, if the rule repeats them. */
+  readonly input?: Input;
+  /** The run has failed, and the next one gets the inputs of an earlier run. */
+  readonly mustRunAgain?: boolean;
   /** Makes the next call of the run through `send`, or responds from the journal. Errors: any `KelpieError`. */
   make(call: OutgoingCall, send: (call: OutgoingCall) => Promise<CallResponse>): Promise<Json>;
   /** The run is over. Returns why it must fail, whatever its code has caught. */
@@ -25,7 +30,11 @@ export interface CallRule {
 export type ReportMismatch = (number: number, earlier: JournalEntry, how: CallMismatch['how']) => CallMismatch;
 
 /** Reports the first effect of earlier runs that a successful run has not repeated. One without any call rests on no stored result. */
-export function reportOmission(entries: readonly JournalEntry[], calls: number, report: ReportMismatch): CallMismatch | undefined {
+export function reportOmission<T>(
+  entries: readonly JournalEntry[],
+  calls: number,
+  report: (...mismatch: Parameters<ReportMismatch>) => T,
+): T | undefined {
   if (calls === 0) return undefined;
   const number = entries.findIndex(({ mayHaveEffect, isRead }, at) => at >= calls && mayHaveEffect && !isRead);
   const omitted = entries[number];

@@ -11,7 +11,7 @@ import { KelpieError, type KelpieErrorData } from '../values/errors.js';
 import type { ActorKey } from '../values/ids.js';
 import { dueTimeOf, repeatKeys } from './repeat-keys.js';
 
-/** `digest`, `result` and `error` are written only with `strictCalls`, and `isRead` and `undone` only without. */
+/** `digest`, `inputs`, `result` and `error` are written only with `strictCalls`, and `isRead` and `undone` only without. */
 export interface JournalEntry {
   readonly target: ActorKey;
   readonly operation: string;
@@ -22,6 +22,8 @@ export interface JournalEntry {
   /** How often a call with this number was undone, or undid another. It then gets a new id, so that it takes effect again. */
   readonly undone?: number;
   readonly digest?: string;
+  /** What the run has taken from `ctx` since the call before: see `recorded-inputs.ts`. */
+  readonly inputs?: string | undefined;
   /** JSON text, if it is short. */
   readonly result?: string;
   /** A failure after which the code has made another call. */

@@ -15,6 +15,7 @@ export class TaskCalls {
   readonly #task: Task;
   readonly #isStrict: boolean;
   #rule: CallRule | undefined;
+  #repeatsInputs = false;
 
   constructor(runtime: JournalRuntime, held: HeldClaim, task: Task, isStrict: boolean) {
     this.journal = new StoredJournal(runtime, held, task.call);
@@ -34,7 +35,10 @@ export class TaskCalls {
       emitter.emit(event);
       return event;
     };
-    this.#rule = new (this.#isStrict ? StrictCalls : WatchedCalls)(this.journal, report, config.outcomeKeptMicros);
+    this.#repeatsInputs ||= this.#rule?.mustRunAgain === true;
+    this.#rule = this.#isStrict
+      ? new StrictCalls(this.journal, report, config.outcomeKeptMicros, this.#repeatsInputs)
+      : new WatchedCalls(this.journal, report, config.outcomeKeptMicros);
     return this.#rule;
   }
 
