@@ -1,6 +1,5 @@
 /** The events at which the episodes of faults begin. */
 import type { FaultReport } from '../src/core/run.js';
-import type { TraceEvent, WorldEvent } from '../src/core/trace.js';
 
 export type FaultStart = Extract<WorldEvent, { readonly type: 'fault' }>;
 

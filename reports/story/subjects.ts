@@ -90,6 +90,8 @@ export class Subjects {
     const distinct = new Set(withoutRepetitions([...best.toReversed(), ...this.#heads]));
     const candidates = best.filter((event) => distinct.has(event) && !echoes.has(event) && !this.#heads.includes(event));
     const core = candidates.filter((event) => scoreOf(event) >= IMPORTANCE.telling).slice(0, Math.max(0, CORE_MAX - this.#heads.length));
+    // The last steps must not displace the writes that they have read.
+    weights.linesMax += LAST_STEPS_MAX;
     weigh(this.#heads, WEIGHT.failure);
     weigh(
       this.#suspects.filter((event) => !echoes.has(event)),

@@ -23,6 +23,7 @@ export const WEIGHT = {
 } as const;
 
 export class Weights {
+  linesMax = LINES.max;
   readonly #weights = new Map<Happening, number>();
   readonly #alone = new Set<Happening>();
 
@@ -41,7 +42,7 @@ export class Weights {
   chosen(): readonly Happening[] {
     const chosen = new Set<Happening>();
     for (const [one, weight] of this.#heaviestFirst()) {
-      if (weight < WEIGHT.recent || chosen.size >= (weight > WEIGHT.context ? LINES.max : LINES.min)) break;
+      if (weight < WEIGHT.recent || chosen.size >= (weight > WEIGHT.context ? this.linesMax : LINES.min)) break;
       for (let part: Happening | undefined = one; part !== undefined; part = this.#alone.has(part) ? undefined : part.within)
         chosen.add(part);
     }
