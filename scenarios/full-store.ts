@@ -26,7 +26,7 @@ const OPERATIONS: readonly (readonly [keyof typeof RESERVE_SHARE, Code, Json])[]
   ['mixed', (ctx) => ctx.kv.set('new', 1).then(() => void (ctx.state = '')), ['', ['new', 'old'], ['old']]],
   ['reads', (ctx) => void ctx.state, FILLED],
   ['deletions', (ctx) => void (ctx.state = ''), ['', ['old'], ['old']]],
-  ['deletions', (ctx) => void (ctx.state = undefined), [0, ['old'], []]],
+  ['deletions', (ctx) => (ctx.state = undefined), [0, ['old'], []]],
   ['deletions', (ctx) => ctx.kv.delete('old'), ['full', [], ['old']]],
   ['deletions', (ctx) => ctx.kv.clear().then(() => ctx.kv.set('tombstone', 1)), ['full', ['tombstone'], ['old']]],
   ['deletions', async (ctx) => void (await ctx.reminders.cancel('old')), ['full', ['old'], []]],

@@ -105,7 +105,7 @@ const members: Step = async (rig) => {
       undefined,
       [null],
       ...withEach(gone, { node: [7], life: NO_COUNTS }).map((one) => [one]),
-      Array<Fields>(NODES_MAX + 1).fill(gone),
+      Array.from({ length: NODES_MAX + 1 }, () => gone),
     ],
   });
   const acknowledgements = (): number => peer.received.filter(({ k }) => k === HEARTBEAT_ACK).length;
@@ -117,7 +117,7 @@ const members: Step = async (rig) => {
     ...withEach({ sequence: 1, life: 1, version: 1, to: 1 }, { sequence: NO_COUNTS, to: NO_COUNTS }),
   ]);
   rig.expect('the acknowledgements of malformed heartbeats', acknowledgements(), 0);
-  await notify(HEARTBEAT, [heartbeat, { ...heartbeat, gone: Array<Fields>(NODES_MAX).fill(gone) }]);
+  await notify(HEARTBEAT, [heartbeat, { ...heartbeat, gone: Array.from({ length: NODES_MAX }, () => gone) }]);
   rig.expect('the acknowledgements of correct heartbeats', acknowledgements(), 2);
   const reasonsFor = async (bodies: readonly unknown[]): Promise<readonly string[]> => [
     ...new Set((await peer.request(JOIN, bodies)).map((response) => JSON.stringify(response))),

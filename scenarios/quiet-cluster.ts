@@ -88,7 +88,7 @@ const placement: Step = async (rig) => {
   const actors = numbered('a', 6).map(cell);
   const placed: string[] = [];
   const placeAll = async (): Promise<void> => {
-    for (const actor of actors) placed.push(String(await rig.attempt('n1', actor, nodeOf)));
+    for (const actor of actors) placed.push((await rig.attempt('n1', actor, nodeOf)) as string);
   };
   await expectPrice(
     rig,

@@ -89,7 +89,7 @@ const bytes: Step = async (rig) => {
 
 const reminders: Step = async (rig) => {
   await rig.start(['n1'], LOWEST);
-  const set: Code = (ctx, { argument }) => ctx.reminders.set(String(argument), LATER);
+  const set: Code = (ctx, { argument }) => ctx.reminders.set(argument as string, LATER);
   const outcomes = [];
   for (const argument of [...named(remindersPerActor + 1), 'k0']) outcomes.push(await rig.call(cell('a'), set, { argument }));
   rig.expect('the most reminders, one more, and a replacement', outcomes, [...named(remindersPerActor).map(() => null), TOO_LARGE, null]);

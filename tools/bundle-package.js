@@ -119,6 +119,9 @@ export async function bundlePackage(root, out, { bin, exports }, withBench, repl
   await bundle(root, out, [...tools.filter((path) => TOOL_ENTRY.test(path)), ...modulesNamedIn(root, tools)], 'tools', replaced);
 }
 
-/** @param {ReadonlyMap<string, string>} replaced other sources for some files, by their paths from the root. */
+/**
+ * @param {ReadonlyMap<string, string>} replaced other sources for some files, by their paths from the root.
+ * @public `tools/mutants` imports it by its path, since this file is not built.
+ */
 export const bundleVariant = (root, out, replaced) =>
   bundlePackage(root, out, JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')), false, replaced);

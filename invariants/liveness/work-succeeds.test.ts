@@ -52,7 +52,7 @@ async function firstFailure(scenario: Scenario<KelpieParts>, parts: KelpieParts)
 
 describe.each<[string, Scenario<KelpieParts>, KelpieParts, string]>([
   ['a log that rejects every argument', walRecovery, withLog('invalid-argument'), 'work-succeeds'],
-  ['a log that is always full', walRecovery, withLog('overloaded'), 'work-succeeds'],
+  ['a log that is always full', { ...walRecovery, mainFaults: {} }, withLog('overloaded'), 'work-succeeds'],
   ['a log that is always full, below agents', kelpieCluster, withLog('overloaded'), 'settings-are-kept'],
   ['renewals that always fail', leaseHandover, { ...correctParts, renew: refuse('store-unavailable') }, 'leases-are-renewed'],
   ['leases that are never taken over', zombieOwner, withoutTakeover, 'leases-are-taken-over'],

@@ -131,7 +131,7 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     const result = kelpie('run --scenario counts --seed 1', { JAVA_HOME: join(folder, 'nowhere') });
     expect(result).toMatchObject({
       status: 2,
-      stderr: expect.stringMatching(/runs need TLC for the spec Counter.*install a Java runtime/s),
+      stderr: expect.stringMatching(/runs need TLC for the spec (Counter|Gate), .*install a Java runtime/s),
     });
   });
 

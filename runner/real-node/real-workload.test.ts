@@ -193,7 +193,9 @@ async function onRealNodes(run: Case): Promise<History> {
   open.push(peers);
   const actors = join(cluster.folder, 'actors.mjs');
   await writeFile(actors, `export { bankActors as actors } from ${JSON.stringify(compiled.url('scenarios/workloads/bank.ts'))};\n`);
-  const { placement = 0, ...knobs } = Object.fromEntries(Object.entries(run.knobs).filter(([name]) => !name.startsWith('agents.')));
+  const { placement = 0, ...knobs } = Object.fromEntries(
+    Object.entries(run.knobs).filter(([name]) => !/^(agents|capacities)\./.test(name)),
+  );
   const kelpie = { ...knobs, placement: PLACEMENT_STRATEGIES[placement] };
   const agents = { sweepMicros: 500_000 };
   const nodes = await cluster.start({ actors: [actors], kelpie, agents, services: peers.services, log: { level: 'debug' } });

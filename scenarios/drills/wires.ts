@@ -50,6 +50,8 @@ export function reusable(inner: Transport): Transport {
     self: inner.self,
     send: (to, bytes) => inner.send(to, bytes),
     listen: (handler) => void (current = handler),
-    close: async () => void (current = undefined),
+    async close() {
+      current = undefined;
+    },
   };
 }

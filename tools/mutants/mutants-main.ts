@@ -99,7 +99,7 @@ if (candidates.length === 0 && branches.length === 0) {
 const mutants = drawn(candidates);
 
 tuneEngine(1);
-const probed = new Map(files.map(({ file, probed }) => [file, probed]));
+const probed = new Map(files.map((one) => [one.file, one.probed]));
 const storm = await withBuild(root, probed, files.at(-1)?.nextCounter ?? 0, async (run) => {
   const results: SeedResult[] = [];
   for (let seed = 0; seed < flags.seeds; seed++) {

@@ -3,12 +3,11 @@ import { type Micros, transact } from '../../core/ports.js';
 import type { Call } from '../calls/call.js';
 import { decodeCall, encodeCall } from '../calls/call-messages.js';
 import { requestId } from '../values/ids.js';
-import { fromUtf8, type Json } from '../values/json.js';
+import type { Json } from '../values/json.js';
 import { eventsOf, lab, labActor, type LabContext, type LabOperation, type LabOptions } from '../fixtures/lab.js';
 import { ActorKeys } from '../storage/keys.js';
 import { REMINDER_PAYLOAD_BYTES_MAX, REMINDERS_PER_ACTOR_MAX } from '../settings/limits.js';
 import { correctParts } from '../parts.js';
-import { reminderKeys } from './reminder-records.js';
 import { Reminders } from './reminders.js';
 import { SECOND } from '../../core/time.js';
 
