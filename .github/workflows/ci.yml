@@ -13,29 +13,29 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The tests of the previous release come from the history.
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
       # Ubuntu keeps ordinary users from the namespaces that bubblewrap and Chromium need.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       # For MySQL and MongoDB.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: bash .ci/run
 
   storm:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The commit itself, not what it would be merged to, so that a clone can repeat its seeds.
           ref: ${{ github.event.pull_request.head.sha || github.sha }}
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
@@ -43,7 +43,7 @@ jobs:
       - run: npx kelpie-dst spec install-tlc
       - run: npx kelpie-dst storm --seeds 1000 --tlc --out found
       - run: for case in scenarios/fixtures/*.case.json; do npx kelpie-dst replay "$case" --tlc; done
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         # Also after a failure: that is what it is kept for.
         if: always()
         with:
@@ -57,11 +57,11 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The merge commit, and the branch that it is merged into.
           fetch-depth: 2
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
@@ -79,15 +79,15 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           # Exact, because the runs of programs depend on it.
           node-version: 26.15.1
           cache: npm
       - run: npm ci && npx kelpie-dst run --seed 42
       - run: node .ci/platform-hashes.js | tee hashes.txt
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: hashes-${{ matrix.os }}
           path: hashes.txt
@@ -97,7 +97,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 5
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           pattern: hashes-*
       - run: diff --from-file hashes-{ubuntu,macos,windows}-latest/hashes.txt

@@ -18,8 +18,8 @@ jobs:
       # The server package writes it. With this variable the contract fails instead of being skipped.
       FDB_CLUSTER_FILE: /etc/foundationdb/fdb.cluster
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
           cache: npm

@@ -15,7 +15,7 @@ jobs:
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - id: list
         run: echo "names=$(bash .ci/full --list | jq --raw-input . | jq --slurp --compact-output .)" >> "$GITHUB_OUTPUT"
 
@@ -29,18 +29,18 @@ jobs:
         node: [24, 26]
         part: ${{ fromJSON(needs.parts.outputs.names) }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The tests of the previous release come from the history.
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
       # Ubuntu keeps ordinary users from the namespaces that bubblewrap and Chromium need.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       # For MySQL and MongoDB.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: bash .ci/full "${{ matrix.part }}"
         env:
           NODE_LINE: ${{ matrix.node }}
@@ -49,8 +49,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
@@ -67,15 +67,15 @@ jobs:
       matrix:
         shard: [1, 2, 3, 4, 5, 6, 7, 8]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
       - run: npm ci
       # Other seeds every night, the same on all machines of one night.
       - run: npx kelpie-dst storm --seeds 100000 --from "${{ github.run_id }}00000" --shard "${{ matrix.shard }}/8" --budget 3h --out found
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: storm-${{ matrix.shard }}
@@ -90,14 +90,14 @@ jobs:
       matrix:
         profile: [none, calm, all]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
       - run: npm ci
       - run: npx kelpie-dst storm --seeds 10000 --from "${{ github.run_id }}00000" --profile "${{ matrix.profile }}" --budget 90m --out found
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: storm-${{ matrix.profile }}

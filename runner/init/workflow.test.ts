@@ -43,7 +43,7 @@ test('the workflow installs a real server before its command', () => {
   const root = projectWith({ '.git/HEAD': '' });
   const { steps } = parse(workflowOf(root, repositoryOf(root), racesJob('shop.races.js', [MYSQLD])).text).jobs.races;
   expect(steps.slice(3, 5)).toEqual([
-    { uses: 'mamba-org/setup-micromamba@v2' },
+    { uses: 'mamba-org/setup-micromamba@v3' },
     {
       run: 'micromamba create -y -p ~/mysqld -c conda-forge mysql-server=8.4 && echo "KELPIE_DST_MYSQLD=$HOME/mysqld/bin/mysqld" >> "$GITHUB_ENV"',
     },

@@ -139,7 +139,7 @@ function serverSteps({ binaries }: Job): string {
   const installs = binaries
     .map(installationOf)
     .map(({ command, assignment }) => `run: ${command} && echo "${assignment}" >> "$GITHUB_ENV"`);
-  return ['uses: mamba-org/setup-micromamba@v2', ...installs].map((step) => `\n      - ${step}`).join('');
+  return ['uses: mamba-org/setup-micromamba@v3', ...installs].map((step) => `\n      - ${step}`).join('');
 }
 
 /** Each package of a repository gets a workflow of its own. */
