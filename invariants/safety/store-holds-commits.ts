@@ -6,7 +6,7 @@ import { type AuditEvent, bodyOf, type EventBody } from '../../src/kelpie/events
 import type { TraceEvent } from '../../src/core/trace.js';
 import { CONTENT_TYPES, type Content, StoreContents } from '../bookkeeping/store-contents.js';
 import { counted, listed } from '../bookkeeping/message-text.js';
-import { type ViolationDetails, violationAt, type Checker, type Invariant } from '../../src/core/invariant.js';
+import { type ViolationDetails, violationAt, type Checker, type Invariant, type Knobs } from '../../src/core/invariant.js';
 
 type Audit = Extract<AuditEvent, { type: 'audit.actor' }>;
 
@@ -29,6 +29,8 @@ class StoreHoldsCommitsChecker implements Checker {
   readonly #commits = new Map<string, LatestCommits>();
   readonly #audited = new Set<string>();
   #complete = false;
+
+  constructor(private readonly knobs: Knobs) {}
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     this.#contents.observe(event);
@@ -69,7 +71,7 @@ class StoreHoldsCommitsChecker implements Checker {
     this.comparisons++;
     if (damaged.length > 0) return violationAt(event, `all data of ${actor} can be read`, `damaged: ${listed(damaged)}`);
     if (strayChunks > 0) return violationAt(event, `every chunk of ${actor} belongs to a value`, `chunks without a value: ${strayChunks}`);
-    const oldestKept = stateVersion > COMMITS_THAT_DELETE_EPOCHS ? 0 : epoch - 1;
+    const oldestKept = stateVersion > (this.knobs['capacities.outcomesDeleted'] ?? COMMITS_THAT_DELETE_EPOCHS) ? 0 : epoch - 1;
     const stale = outcomeEpochs.find((kept) => kept < oldestKept || kept > epoch);
     if (stale !== undefined) {
       return violationAt(
@@ -138,5 +140,5 @@ export const storeHoldsCommits: Invariant<EventBody> = {
   statement: 'The database holds exactly what each actor has committed, and nothing that was deleted, replaced or has expired.',
   kind: 'always',
   eventTypes: [...CONTENT_TYPES, 'audit.actor', 'audit.end'],
-  start: () => new StoreHoldsCommitsChecker(),
+  start: (knobs = {}) => new StoreHoldsCommitsChecker(knobs),
 };
