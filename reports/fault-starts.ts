@@ -1,5 +1,6 @@
 /** The events at which the episodes of faults begin. */
 import type { FaultReport } from '../src/core/run.js';
+import type { WorldEvent } from '../src/core/trace.js';
 
 export type FaultStart = Extract<WorldEvent, { readonly type: 'fault' }>;
 

@@ -10,9 +10,9 @@ export const shares: ReadonlyMap<string, number> = new Map([
   // As the first, and with a twentieth of the seeds, it has seed 42 of the README.
   ['kelpie-cluster', 9],
   ['generated-actors', 10],
-  ['generated-faults', 6],
+  ['generated-faults', 5],
   ['generated-agents', 4],
-  ['ledger', 4],
+  ['ledger', 3],
   ['kv-state-atomicity', 2],
   ['mixed-nodes', 2],
   ['ordinary-days', 2],
@@ -23,8 +23,9 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['unreliable-peers', 2],
   // A run takes about ten times as long as others.
   ['kelpie-node', 2],
-  // Short runs, in which the invariants of recovery have something to judge.
-  ['wal-recovery', 20],
+  // Short runs, with which `recovery-completeness` and `lease-validity-if-active` judge a tenth of all runs.
+  ['wal-recovery', 32],
+  ['stuck-commits', 12],
   // `wal-endless-cleanup`
   ['wal-model', 5],
   // `racy-register`

@@ -20,6 +20,8 @@ const AS_BEFORE = 'Without its new type parameter, it has its type of 0.7.0 agai
 
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
 export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
+  DrawableScenario: 'It has one more optional field.',
+  'kelpie:ActorContext.wallMicros': 'Only a repeat that used to fail gets earlier times.',
   FollowedByTlc: "TLC also follows Kelpie's small models, for which the field was absent.",
   LoggedStep: 'An empty object or a Map matched functions with further keys, which was a false pass. It also takes null.',
   'Scenario.specs': 'It has its type of 0.7.0 again, which programs read.',
