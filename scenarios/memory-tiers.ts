@@ -80,10 +80,14 @@ const viewEntry = (op: string, name: string): HistoryEntry<MindView> => ({
   shows: ({ marks }) => ({ target: mind(name).key, marks: marks.toReversed(), inOrder: true }),
 });
 
-function drawMemoryChange(random: Random, op: string): MemoryChange {
+const KINDS = ['keep', 'keep', 'keep', 'forget', 'block', 'block', 'move', 'together', 'together'] as const;
+/** For the seeds that fill the working memory again and again. */
+const FILLING_KINDS = ['keep', 'keep', 'keep', 'keep', 'forget', 'together'] as const;
+
+function drawMemoryChange(random: Random, op: string, isFilling: boolean): MemoryChange {
   const spoils = random.chance(1, 8);
   const label = random.pick(LABELS);
-  switch (random.pick(['keep', 'keep', 'keep', 'forget', 'block', 'block', 'move', 'together', 'together'] as const)) {
+  switch (random.pick(isFilling ? FILLING_KINDS : KINDS)) {
     case 'keep': {
       const ttlMicros = random.chance(2, 3) ? random.between(100_000, 3_000_000) : null;
       return { op, spoils, kind: 'keep', key: random.pick(KEYS), length: random.pick(LENGTHS), ttlMicros };
@@ -124,11 +128,12 @@ export const memoryTiers: Scenario<KelpieParts> = kelpieScenario({
   }),
   openClient: (context) => new MemoryClient(context),
   draw(random, chaosMicros) {
+    const isFilling = random.fork('filling').chance(1, 2);
     const moments = drawBurstMoments(random.fork('moments'), random.fork('sizes').between(12, 30), chaosMicros);
     const operations = drawOperations(random, 2, moments, (own, slot): MindOperation => {
       const name = pickHot(own, MINDS);
       if (own.chance(1, 8)) return { ...slot, kind: 'view', mind: name };
-      return { ...slot, kind: 'think', mind: name, thought: drawMemoryChange(own, slot.op) };
+      return { ...slot, kind: 'think', mind: name, thought: drawMemoryChange(own, slot.op, isFilling) };
     });
     return { nodes: 3, clients: 2, operations };
   },

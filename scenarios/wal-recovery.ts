@@ -154,5 +154,5 @@ const scenario = storageScenario({
 /** A kill while a put is applied to the database leaves a pending entry. */
 export const walRecovery: Scenario<KelpieParts> = {
   ...scenario,
-  mainFaults: { 'crash/kill-in-transaction': 3, 'crash/kill-after-write': 1 },
+  mainFaults: { 'crash/kill-in-transaction': 6, 'database/slow-commit': 3 },
 };

@@ -60,9 +60,10 @@ export class StrictProvider implements Services {
     const demand = unmetDemand(chat, this.#traits.traits);
     if (demand !== undefined) return responseOf(400, errorOf('invalid_request', `expected that ${demand}`));
     const rejection = this.#rejection(chat);
-    if (rejection !== undefined) this.#rejected.set(step, rejection);
     const response =
       rejection === undefined ? (this.#rateLimit(about.step) ?? (await this.#complete(request, chat))) : responseOf(400, rejection);
+    // A fault may reject a request too.
+    if (response.status === 400 || response.status === 422) this.#rejected.set(step, rejection ?? {});
     // RFC 9110, section 10.2.3. Faults send the header too.
     const seconds = response.headers['retry-after'];
     if (seconds === undefined) this.#limitedUntil.delete(about.step);
