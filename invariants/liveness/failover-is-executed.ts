@@ -21,6 +21,8 @@ class FailoverIsExecutedChecker implements Checker {
   readonly #registrations = new Map<string, number>();
   /** Claims that certainly exist. */
   readonly #claims = new Map<string, Claim>();
+  /** The token that a failover has last freed. A paused node reports its claim after that. */
+  readonly #freed = new Map<string, number>();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -31,7 +33,8 @@ class FailoverIsExecutedChecker implements Checker {
         return undefined;
       case 'claim.commit': {
         const nodeLife = this.#registrations.get(event.node);
-        if (nodeLife === undefined || (this.#claims.get(body.actor)?.token ?? 0) >= body.token) return undefined;
+        const knownToken = this.#claims.get(body.actor)?.token ?? this.#freed.get(body.actor) ?? 0;
+        if (nodeLife === undefined || knownToken >= body.token) return undefined;
         this.#claims.set(body.actor, { node: event.node, nodeLife, token: body.token, event: event.index });
         return undefined;
       }
@@ -39,11 +42,14 @@ class FailoverIsExecutedChecker implements Checker {
         // From now on another node may hold it.
         if (body.owner !== null && body.owner !== event.node && body.decision !== 'existing') this.#claims.delete(body.actor);
         return undefined;
+      case 'failover.free':
+      case 'failover.actor':
+        this.#freed.set(body.actor, body.token);
+        this.#claims.delete(body.actor);
+        return undefined;
       case 'activate.fail':
       case 'activate.drop':
       case 'deactivate.start':
-      case 'failover.free':
-      case 'failover.actor':
       case 'migrate.prepare':
       case 'claim.release':
       case 'node.sweep':
