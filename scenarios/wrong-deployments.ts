@@ -11,6 +11,7 @@ import type { Json } from '../src/kelpie/values/json.js';
 import { add, cell, nodeOf, read } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './drills/rig.js';
+import { nodeRecord } from '../src/kelpie/storage/records.js';
 
 const { leaseMicros, leaseRenewMicros } = CONFIG;
 const ACTOR = cell('a');
@@ -123,18 +124,30 @@ const otherStore: Step = async (rig) => {
   rig.expect('the peer that it names', checks[2]?.yieldedTo ?? null, 'p1');
 };
 
-/** The peer has served for longer, or for less time. That decides only between stores that are alike. */
+/** The peer has served for longer, or for less time. That decides, unless one of them has lost its store. */
 const emptyStore: Step = async (rig) => {
-  const [knowsPeer, isKnown, hadActors, peerHadActors, isFirst] = [0, 1, 2, 3, 4].map(() => rig.random.chance(1, 2));
-  const response = { boot: isKnown ? 'another' : null, hadActors: peerHadActors === true, servedMicros: isFirst ? -1 : 60 * SECOND };
+  // The peer is mostly the opposite of the node.
+  const [isFull, isCopy, isFirst] = [0, 1, 2].map(() => rig.random.chance(1, 2));
+  const [knowsPeer, hadActors, isKnown, peerHadActors] = [true, true, false, false].map(
+    (ofFull) => (ofFull === isFull) !== rig.random.chance(1, 6),
+  );
   const earlier = knowsPeer ? 'p1' : 'n9';
   await rig.start([earlier]);
   if (hadActors) await rig.call(ACTOR, add);
   await rig.host(earlier).stop();
+  const ownBoot = isCopy ? (nodeRecord.decode(await rig.store.get(registryKeys.node('p1')), 'p1')?.boot ?? null) : 'new';
+  const response = {
+    boot: isKnown ? 'another' : null,
+    hadActors: peerHadActors === true,
+    ownBoot,
+    servedMicros: isFirst ? -1 : 60 * SECOND,
+  };
   await rig.startPeer('p1', (rpc) => rpc.handle('registration', () => response));
   rig.launchNode('n1', { services: () => [new StoreCheck(['p1'])] });
   const { body } = await rig.until('the node finds the other store', () => rig.events('node.other-store')[0]);
-  const prevails = knowsPeer !== isKnown ? knowsPeer : hadActors !== peerHadActors ? hadActors : isFirst;
+  const hasLost = !hadActors && !knowsPeer && peerHadActors && isKnown;
+  const peerHasLost = hadActors && knowsPeer && !peerHadActors && !isKnown && !isCopy;
+  const prevails = !hasLost && (peerHasLost || isFirst);
   rig.expect(`whether a node yields, given ${JSON.stringify({ knowsPeer, hadActors, response })}`, body.yields, !prevails);
 };
 

@@ -2,8 +2,10 @@
  * Makes sure that a node and its peers use one database. Otherwise each would found a cluster, and the same actor would be active in both.
  *
  * A node asks each peer which registration of the asker it finds. The name of a registration is random and new at each start, so this also tells
- * a store from its copy. Of two nodes that differ, the one with the weaker claim stops. A store that knows both nodes is the cluster's. Then comes one
- * that had actors when its node started, and then the node that has served for longer.
+ * a store from its copy. Of two nodes that differ, the one that has served for less time stops. That one has started later, so it is still asking.
+ *
+ * The exception is a node that has lost its store. It has started without actors and has never seen its peer, whose store has actors and an earlier
+ * registration of it. It stops even if it has started first.
  */
 import type { Micros, NodeId, ReadTransaction, Timer } from '../../core/ports.js';
 import { SECOND } from '../../core/time.js';
@@ -85,7 +87,7 @@ export class StoreCheck implements NodeService {
     const servedMicros = this.#servedMicros(runtime);
     const patience = { micros: RESPONSE_MICROS_MAX, contactMicros: RESPONSE_MICROS_MAX, over: () => undefined };
     const reply = await rpc.request(peer, REGISTRATION, null, RESPONSE_MICROS_MAX, patience);
-    const found: { readonly boot?: unknown; readonly servedMicros?: unknown; readonly hadActors?: unknown } =
+    const found: Partial<Readonly<Record<'boot' | 'servedMicros' | 'hadActors' | 'ownBoot', unknown>>> =
       reply.kind === 'reply' && isObject(reply.body) ? reply.body : {};
     if (typeof found.servedMicros !== 'number') return 'unknown';
     const own = await registrationOf(runtime, node);
@@ -94,12 +96,11 @@ export class StoreCheck implements NodeService {
     if (own.boot === found.boot) return 'same';
     const [ofPeer, hadActors] = [await registrationOf(runtime, peer), await this.#readHadActors(runtime)];
     if (ofPeer === undefined || hadActors === undefined) return 'unknown';
-    // A peer of 0.8.0 goes by the time alone, and both must come to the same conclusion.
-    const leads =
-      typeof found.hadActors === 'boolean'
-        ? [Number(ofPeer !== null) - Number(found.boot !== null), Number(hadActors) - Number(found.hadActors)]
-        : [];
-    return (leads.find((lead) => lead !== 0) ?? servedMicros - found.servedMicros) > 0 ? 'prevails' : 'yields';
+    // Both must come to the same conclusion. A peer of 0.8.0 sends neither field, and goes by the time alone.
+    if (!hadActors && ofPeer === null && found.hadActors === true && found.boot !== null) return 'yields';
+    if (hadActors && ofPeer !== null && ofPeer.boot !== found.ownBoot && found.hadActors === false && found.boot === null)
+      return 'prevails';
+    return servedMicros > found.servedMicros ? 'prevails' : 'yields';
   }
 
   async #respond(asker: NodeId): Promise<Json> {
@@ -107,8 +108,9 @@ export class StoreCheck implements NodeService {
     if (runtime === undefined || this.#isStopped || this.yieldedTo !== undefined) return null;
     const found = await registrationOf(runtime, asker);
     const hadActors = await this.#readHadActors(runtime);
-    if (found === undefined || hadActors === undefined) return null;
-    return { boot: found?.boot ?? null, servedMicros: this.#servedMicros(runtime), hadActors };
+    const own = await registrationOf(runtime, runtime.node);
+    if (found === undefined || hadActors === undefined || own === undefined) return null;
+    return { boot: found?.boot ?? null, servedMicros: this.#servedMicros(runtime), hadActors, ownBoot: own?.boot ?? null };
   }
 
   /** Every actor that was ever active has a lease. */
