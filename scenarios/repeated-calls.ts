@@ -282,6 +282,7 @@ const stamped: Step = async (rig) => {
     ]);
     rig.store.onCommit = undefined;
   }
+  rig.expect('the calls that are reported as different', setting.mismatches(0), []);
 };
 
 /** It reads, and throws until its time has come. */

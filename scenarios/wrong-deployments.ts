@@ -124,32 +124,36 @@ const otherStore: Step = async (rig) => {
   rig.expect('the peer that it names', checks[2]?.yieldedTo ?? null, 'p1');
 };
 
-/** The peer has served for longer, or for less time. That decides, unless one of them has lost its store. */
-const emptyStore: Step = async (rig) => {
-  // The peer is mostly the opposite of the node.
-  const [isFull, isCopy, isFirst] = [0, 1, 2].map(() => rig.random.chance(1, 2));
-  const [knowsPeer, hadActors, isKnown, peerHadActors] = [true, true, false, false].map(
-    (ofFull) => (ofFull === isFull) !== rig.random.chance(1, 6),
-  );
-  const earlier = knowsPeer ? 'p1' : 'n9';
-  await rig.start([earlier]);
-  if (hadActors) await rig.call(ACTOR, add);
-  await rig.host(earlier).stop();
-  const ownBoot = isCopy ? (nodeRecord.decode(await rig.store.get(registryKeys.node('p1')), 'p1')?.boot ?? null) : 'new';
-  const response = {
-    boot: isKnown ? 'another' : null,
-    hadActors: peerHadActors === true,
-    ownBoot,
-    servedMicros: isFirst ? -1 : 60 * SECOND,
+/** The signs that a node has lost its store. If one is missing, the time of service decides. */
+const SIGNS = ['knowsPeer', 'hadActors', 'isKnown', 'peerHadActors', 'isCopy'] as const;
+
+/** The node without the data has served for longer. */
+const lostStore =
+  (hasData: boolean, missing?: (typeof SIGNS)[number]): Step =>
+  async (rig) => {
+    const sign = (name: (typeof SIGNS)[number], usual: boolean): boolean => usual !== (name === missing);
+    const earlier = sign('knowsPeer', hasData) ? 'p1' : 'n9';
+    await rig.start([earlier]);
+    if (sign('hadActors', hasData)) await rig.call(ACTOR, add);
+    await rig.host(earlier).stop();
+    const response = {
+      boot: sign('isKnown', !hasData) ? 'another' : null,
+      hadActors: sign('peerHadActors', !hasData),
+      ownBoot: sign('isCopy', false) ? (nodeRecord.decode(await rig.store.get(registryKeys.node('p1')), 'p1')?.boot ?? null) : 'new',
+      servedMicros: hasData ? 60 * SECOND : -1,
+    };
+    await rig.startPeer('p1', (rpc) => rpc.handle('registration', () => response));
+    rig.launchNode('n1', { services: () => [new StoreCheck(['p1'])] });
+    const { body } = await rig.until('the node finds the other store', () => rig.events('node.other-store')[0]);
+    rig.expect('whether the node yields', body.yields, hasData === (missing !== undefined));
   };
-  await rig.startPeer('p1', (rpc) => rpc.handle('registration', () => response));
-  rig.launchNode('n1', { services: () => [new StoreCheck(['p1'])] });
-  const { body } = await rig.until('the node finds the other store', () => rig.events('node.other-store')[0]);
-  const hasLost = !hadActors && !knowsPeer && peerHadActors && isKnown;
-  const peerHasLost = hadActors && knowsPeer && !peerHadActors && !isKnown && !isCopy;
-  const prevails = !hasLost && (peerHasLost || isFirst);
-  rig.expect(`whether a node yields, given ${JSON.stringify({ knowsPeer, hadActors, response })}`, body.yields, !prevails);
-};
+
+const LOST_STORES = Object.fromEntries([
+  ...[undefined, ...SIGNS].map((missing) => [`store of the peer lost, but for ${missing ?? 'nothing'}`, lostStore(true, missing)] as const),
+  ...[undefined, ...SIGNS.slice(0, -1)].map(
+    (missing) => [`own store lost, but for ${missing ?? 'nothing'}`, lostStore(false, missing)] as const,
+  ),
+]);
 
 const versions: Step = async (rig) => {
   let migrations = 0;
@@ -221,7 +225,7 @@ export const wrongDeployments = drill({
     'replaced member': replacedMember,
     'old member': oldMember,
     'other store': otherStore,
-    'empty store': emptyStore,
+    ...LOST_STORES,
     versions,
     'full node': fullNode,
     'without a hook': withoutHook,
