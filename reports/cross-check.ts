@@ -100,7 +100,8 @@ const leftLines = (left: FollowedByTlc['left'] = {}): readonly string[] =>
   Object.entries(left).map(([why, count]) => `${counted(count, 'instance')} judged only in part, because ${why}`);
 
 function verdictText({ version, specs }: CrossCheck): string {
-  const [rejected, undecided] = [withResult(specs, 'rejected'), withResult(specs, 'undecided')];
+  const rejected = withResult(specs, 'rejected');
+  const undecided = withResult(specs, 'undecided');
   const among = specs.length === 1 ? '' : `, of ${counted(specs.length, 'spec')}`;
   if (rejected.length > 0) return `TLC ${version} rejects the run in ${namesOf(rejected)}${among}`;
   if (undecided.length > 0) return `TLC ${version} gives no verdict on ${namesOf(undecided)}${among}`;

@@ -14,7 +14,9 @@ const codesOf = (event: TraceEvent): readonly unknown[] =>
 
 /** For an event that has only the code of an error: the text that the nearest event of the same work has for that code. */
 export function mentionedError(event: TraceEvent, trace: readonly TraceEvent[]): string | undefined {
-  const [codes, links, subject] = [codesOf(event), linksOf(event), subjectOf(event)];
+  const codes = codesOf(event);
+  const links = linksOf(event);
+  const subject = subjectOf(event);
   if (codes.length === 0 || errorTextOf(event) !== undefined) return undefined;
   const isSameWork = (other: TraceEvent): boolean =>
     linksOf(other).some((link) => links.includes(link)) || (subject !== undefined && subjectOf(other) === subject && other.at === event.at);

@@ -20,7 +20,8 @@ const CANDIDATES_MAX = 200;
 const STEPS_BACK_MAX = 60;
 const LATEST_MAX = 3;
 /** Of the steps that lead straight to the failure, and of the kinds of trouble on a host. */
-const [LAST_STEPS_MAX, TROUBLES_MAX] = [5, 6];
+const LAST_STEPS_MAX = 5;
+const TROUBLES_MAX = 6;
 /** What an event loses by its relation to the failure. A cause loses one for each step, up to `cause`. */
 const DISTANCE = { link: 4, host: 6, cause: 12, subject: 12, earlier: 24 } as const;
 const ACTS_ON_HOST: ReadonlySet<string> = new Set(['kill', 'crash', 'boot', 'pause', 'resume', 'stop', 'clock']);

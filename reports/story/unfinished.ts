@@ -67,7 +67,9 @@ export function unfinishedWork({ pending }: Run, trace: readonly TraceEvent[]): 
 
 function followed(operation: Operation, all: readonly Operation[], trace: readonly TraceEvent[]): Unfinished {
   const begin = operation.call ?? operation.begin;
-  const [subject, links, words] = [subjectOf(begin), linksOf(begin), plainWords(begin)];
+  const subject = subjectOf(begin);
+  const links = linksOf(begin);
+  const words = plainWords(begin);
   const same = all.filter((one) => one.end !== undefined && one.begin.node === begin.node && plainWords(one.call ?? one.begin) === words);
   const failures = same.slice(same.findLastIndex((one) => !hasFailed(one)) + 1).flatMap(({ end }) => end ?? []);
   const later = trace.filter(({ index }) => index > begin.index);
@@ -94,7 +96,8 @@ const told = (event: TraceEvent): string => `at ${timeOf(event)}, ${event.node} 
 
 /** For `Story.waiting`. */
 export function unfinishedLines({ begin, failures, attempt, steps }: Unfinished): readonly string[] {
-  const [first, last] = [failures[0], failures.findLast((one) => errorTextOf(one) !== undefined) ?? failures.at(-1)];
+  const first = failures[0];
+  const last = failures.findLast((one) => errorTextOf(one) !== undefined) ?? failures.at(-1);
   return [
     `${begin.node} ${plainWords(begin)} at ${timeOf(begin)}, and has no result`,
     ...(first === undefined || last === undefined

@@ -16,7 +16,8 @@ export interface Outcome {
 }
 
 /** Runs that every mutant gets alone. The first are the cheapest. */
-const [CHEAP_RUNS, FIRST_RUNS] = [2, 5];
+const CHEAP_RUNS = 2;
+const FIRST_RUNS = 5;
 /** Starting a run costs as much as this many events. */
 const START_EVENTS = 3_000;
 /** A run of `kelpie-node` loads the program for each process. */

@@ -9,7 +9,9 @@ import type { Budgeted } from '../../runs/reruns.js';
 import { allBut } from './needed-faults.js';
 
 /** With these, a fault that only shifts the timing is confirmed less than once in ten, however likely the failure is. */
-const [SCHEDULES_WITH, FAILURES_MIN, SCHEDULES_WITHOUT] = [5, 2, 4];
+const SCHEDULES_WITH = 5;
+const FAILURES_MIN = 2;
+const SCHEDULES_WITHOUT = 4;
 
 /** @param kept the run fails with only these faults. One that the budget leaves untried is not confirmed. */
 export async function confirmedFaults(run: Run, kept: readonly FaultDraw[], runs: Budgeted): Promise<readonly FaultDraw[]> {

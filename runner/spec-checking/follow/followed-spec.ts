@@ -113,7 +113,8 @@ function conjunctsOf(tokens: Tokens, within: Definition, scope: Reading): readon
   const inner = (some: Tokens): readonly Conjunct[] => conjunctsOf(some, within, scope);
   const isTemporal = (some: Tokens): boolean => reaches(some, scope, isTemporalAt, within.instance?.prefix);
   const conjunct = (kind: Conjunct['kind'], some: Tokens, action?: Tokens): readonly Conjunct[] => {
-    const [formula, step] = [text(some), action && text(action)];
+    const formula = text(some);
+    const step = action && text(action);
     return formula === undefined ? [OTHER] : [{ kind, formula, ...(step !== undefined && { action: step }) }];
   };
   /** For a beginning that applies to each conjunct of the rest, as `\A x \in S :` does. */

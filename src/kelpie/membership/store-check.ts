@@ -94,7 +94,8 @@ export class StoreCheck implements NodeService {
     // This node or a namesake has registered meanwhile, so the peer may have read either registration.
     if (own?.life !== incarnation) return 'unknown';
     if (own.boot === found.boot) return 'same';
-    const [ofPeer, hadActors] = [await registrationOf(runtime, peer), await this.#readHadActors(runtime)];
+    const ofPeer = await registrationOf(runtime, peer);
+    const hadActors = await this.#readHadActors(runtime);
     if (ofPeer === undefined || hadActors === undefined) return 'unknown';
     // Both must come to the same conclusion. A peer of 0.8.0 sends neither field, and goes by the time alone.
     if (!hadActors && ofPeer === null && found.hadActors === true && found.boot !== null) return 'yields';

@@ -79,7 +79,8 @@ export class LateTurn {
     // The turn is no part of the test's own time.
     kernel.simMicrosMax += micros;
     let eventsMax = kernel.eventsRun + EVENTS_MAX;
-    let [lastMicros, lastEvents] = [0, kernel.eventsRun];
+    let lastMicros = 0;
+    let lastEvents = kernel.eventsRun;
     const look = (): void => {
       const elapsed = this.#elapsed();
       if (elapsed >= FAILING_MICROS) eventsMax = Math.min(eventsMax, kernel.eventsRun + EVENTS_AFTER_FAILING_MAX);
