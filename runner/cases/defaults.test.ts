@@ -1,7 +1,10 @@
+import assert from 'node:assert';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { optionOf, SWITCHES } from '../../src/core/defaults.js';
-import { type Config, draw, type SimulationOptions, simulate, simulation } from '../entries/index.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import { type Config, draw, type Sim, type SimulationOptions, simulate, simulation } from '../entries/index.js';
+import { prepareHere } from '../testing/run-here.js';
 import { CASE_SCHEMA } from './case-file.js';
 import { applyStrictness, defineConfig } from './config.js';
 
@@ -35,6 +38,43 @@ test.each<[Config, SimulationOptions, boolean | undefined]>([
 
 test.each(['0.9', '0.7.0', 0.7])('the defaults %j are refused', (defaults) => {
   for (const define of [diesOnce, defineConfig]) expect(() => define({ defaults } as never)).toThrow("must be the string '0.6' or '0.7'");
+});
+
+const assertsInHandler = async (sim: Sim): Promise<void> => {
+  sim.host('bank', (host) => host.handle(() => assert.fail('overdrawn')));
+  await sim.host('shop', (host) => host.request('bank', 'pay').catch(() => undefined)).finished;
+};
+const throwsLate = (): void =>
+  void setTimeout(() => {
+    throw new Error('late');
+  }, 20);
+
+async function outcomeOf(scenario: ReturnType<typeof simulation>): Promise<{ passes: boolean; caveats: string }> {
+  try {
+    await prepareHere(scenario);
+    const { run } = await simulate(draw(1, scenario), { scenario });
+    return { passes: run.verdict === 'pass', caveats: (run.caveats ?? []).map(({ text }) => text).join('\n') };
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return { passes: false, caveats: '' };
+  }
+}
+
+test.each<[string, (options: SimulationOptions) => ReturnType<typeof simulation>, SimulationOptions?]>([
+  ['an assertion in a handler', (options) => simulation('one', options, assertsInHandler), { failsOnHandlerAssertion: false }],
+  ['a crash', diesOnce, { failsOnCrash: false }],
+  ['an unknown option', (options) => simulation('one', { ...options, fault: 1 } as never, () => undefined), { strict: false }],
+  ['a function as a condition', (options) => simulation('one', options, (sim) => sim.assert(Math.abs, 'exists'))],
+  ['an error after the end', (options) => simulation('one', options, throwsLate)],
+])('the caveat for %s names the defaults that fail the run', async (_what, make, turnedOff) => {
+  const remedy = "defaults: '0.8'";
+  expect(await outcomeOf(make({}))).toEqual({ passes: true, caveats: expect.stringContaining(remedy) });
+  expect(await outcomeOf(make({ defaults: '0.8' }))).toMatchObject({ passes: false });
+  if (turnedOff !== undefined)
+    expect(await outcomeOf(make({ defaults: '0.8', ...turnedOff }))).toEqual({
+      passes: true,
+      caveats: expect.not.stringContaining(remedy),
+    });
 });
 
 test('a case runs with the defaults that it was made with', async () => {

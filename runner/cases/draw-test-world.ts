@@ -2,7 +2,7 @@
  * What a seed chooses for the function of a simulation itself: its faults, its time of day, the speed of its machines, and the turn of what it
  * leaves pending.
  */
-import { hasDefaultsOf } from '../../src/core/defaults.js';
+import { behaves } from '../../src/core/defaults.js';
 import type { Fault } from '../../src/core/fault.js';
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Case, FaultDraw, Profile } from '../../src/core/run.js';
@@ -37,7 +37,7 @@ export function drawTestWorld(
   chaosMicros: Micros,
 ): Pick<Case, 'lateMicros' | 'timeOfDayMicros' | 'pausesInCallbacks'> {
   if (scenario.auditBaseline === undefined) return {};
-  if (!hasDefaultsOf(scenario, '0.8')) return lateTurnOf(scenario);
+  if (!behaves(scenario, 'variesClocks')) return lateTurnOf(scenario);
   return {
     ...lateTurnOf(scenario),
     timeOfDayMicros: drawTimeOfDay(random.fork('time of day'), chaosMicros),
@@ -50,7 +50,7 @@ const FAST_ONE_IN = 5;
 
 /** Whether the seed has the speed of an idle real machine, on which several calls share a millisecond. */
 export const drawsFastMachines = (random: Random, scenario: DrawableScenario): boolean =>
-  scenario.auditBaseline !== undefined && hasDefaultsOf(scenario, '0.8') && random.chance(1, FAST_ONE_IN);
+  scenario.auditBaseline !== undefined && behaves(scenario, 'hasFastMachines') && random.chance(1, FAST_ONE_IN);
 
 /** Faults of timers and of the disk, and pauses. The test is never killed. */
 function reachesTest({ seam, needs, effects = [] }: Fault): boolean {
@@ -69,7 +69,8 @@ export function drawTestFaults(
   candidates: (budget: Budget) => readonly Fault[],
 ): FaultDraw[] {
   // The function of a workload has returned when the faults begin.
-  const isReached = scenario.auditBaseline !== undefined && modeOf(scenario).phasesLedBy === 'simulator' && hasDefaultsOf(scenario, '0.8');
+  const isReached =
+    scenario.auditBaseline !== undefined && modeOf(scenario).phasesLedBy === 'simulator' && behaves(scenario, 'faultsReachTest');
   if (!isReached || (profile === 'none' && !isNamed)) return [];
   // Where there are servers, most seeds are for them alone.
   if (budget.nodes.length > 0 && profile !== 'all' && random.fork('in').chance(2, 3)) return [];

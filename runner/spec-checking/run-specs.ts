@@ -1,5 +1,5 @@
 /** The checks of one run against all its specs: through their state graphs while it runs, and by TLC after its end. */
-import type { Switches } from '../../src/core/defaults.js';
+import { behaves, NEWEST_DEFAULTS, type Switches } from '../../src/core/defaults.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Caveat, Run, SpecReport, Violation } from '../../src/core/run.js';
@@ -13,7 +13,7 @@ import { followerOf, hasValues } from './follow/followers.js';
 import type { EventFinder, JudgeOptions } from './follow/judge.js';
 import { StepRecorder } from './follow/step-recorder.js';
 import { PathRecorder } from './path-recorder.js';
-import { checksProperties, type SpecWay } from './spec-ways.js';
+import type { SpecWay } from './spec-ways.js';
 
 export interface RunSpecsOptions extends Pick<Switches, 'defaults'> {
   /** TLC follows every spec that it can, as with `--tlc`. */
@@ -52,7 +52,7 @@ export class RunSpecs implements RunConformance {
     // Only a run shows whether a user's steps are all in the graph.
     this.#recorded = ways
       .filter(({ mapping }) => mapping.written !== undefined || (this.#isAsked && hasValues(mapping)))
-      .map((way) => ({ way, recorder: new StepRecorder(way.mapping, checksProperties(options)) }));
+      .map((way) => ({ way, recorder: new StepRecorder(way.mapping, behaves(options, 'rejectsForeignState')) }));
     this.#paths = ways
       .filter(({ mapping }) => this.#isAsked && mapping.withValues === undefined && (hasValues(mapping) || options.skipsPaths !== true))
       .map((way) => ({ way, recorder: new PathRecorder(way.mapping), plain: this.#recorded.find((one) => one.way === way)?.recorder }));
@@ -196,7 +196,8 @@ function caveatsOf({ way, recorder }: Recorded, isFollowed: boolean): readonly C
   const { dropped } = followerOf(mapping).spec;
   if (dropped.length > 0)
     add('dropped', `Runs are checked against ${module} without ${dropped.join(', ')}. 'spec check' uses the whole configuration.`);
-  if (recorder.foreign !== undefined) add('state', `A state is not compared with ${module}: ${recorder.foreign}.`);
+  if (recorder.foreign !== undefined)
+    add('state', `A state is not compared with ${module}: ${recorder.foreign}. With ${NEWEST_DEFAULTS}, that is an error.`);
   if (recorder.hasUnreadLine)
     add('unread', `A line resembles a step of ${module}, and is not judged. Print each step as one whole line of JSON, with its action.`);
   if (isFollowed) return caveats;

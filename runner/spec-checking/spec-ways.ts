@@ -1,5 +1,5 @@
 /** Decides for each spec of a run whether its state graph checks the steps, or TLC, or both. */
-import { hasDefaultsOf, type Switches } from '../../src/core/defaults.js';
+import { behaves, NEWEST_DEFAULTS, type Switches } from '../../src/core/defaults.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Caveat } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -19,14 +19,11 @@ export interface SpecWay {
   readonly unchecked?: Caveat;
 }
 
-/** Whether a run must satisfy the invariants and action properties of a spec with a graph. */
-export const checksProperties = (switches: Pick<Switches, 'defaults'>): boolean => hasDefaultsOf(switches, '0.8');
-
 const known = [new WeakMap<Mapping, Promise<SpecWay>>(), new WeakMap<Mapping, Promise<SpecWay>>()] as const;
 
 /** Rejects with UsageError for a module that is named twice, and for a mapping that does not fit its spec. */
 export async function waysOf(mappings: readonly Mapping[], switches: Pick<Switches, 'defaults'>): Promise<readonly SpecWay[]> {
-  const isStrict = checksProperties(switches);
+  const isStrict = behaves(switches, 'checksSpecProperties');
   const cache = known[isStrict ? 1 : 0];
   const ways: SpecWay[] = [];
   for (const mapping of mappings) {
@@ -53,7 +50,7 @@ async function wayOf(mapping: Mapping, isStrict: boolean): Promise<SpecWay> {
   const open = await openProperty(mapping, follower);
   if (open === undefined) return way;
   if (isStrict || mapping.readsLog === true) return { ...way, needsTlc: `a run can violate ${open}` };
-  const text = `The spec ${mapping.module} allows steps that may violate ${open}, and runs are not checked for that. Set defaults: '0.8', or use --tlc.`;
+  const text = `The spec ${mapping.module} allows steps that may violate ${open}, and runs are not checked for that. Set ${NEWEST_DEFAULTS}, or use --tlc.`;
   return { ...way, unchecked: { id: `spec/${mapping.module}/properties`, text } };
 }
 

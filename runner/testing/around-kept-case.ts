@@ -1,6 +1,6 @@
 /** After an edit, a kept case may pass although its bug is back. So a test searches around it, as `replay` does. */
 import { faults } from '../../faults/index.js';
-import { hasDefaultsOf } from '../../src/core/defaults.js';
+import { behaves, NEWEST_DEFAULTS } from '../../src/core/defaults.js';
 import type { Run } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { TrialWatch } from '../campaigns/crash-points/observe-trial.js';
@@ -30,7 +30,7 @@ export async function searchAround(file: CaseFile, own: Run, scenario: Scenario,
   if (failing === undefined) return own;
   const { run } = await runHere(failing, { scenario, faults });
   const verdict = verdictOf(run);
-  if (failsAlike(expected, verdict) || hasDefaultsOf(scenario, '0.8')) return run;
-  const text = `A schedule near a kept case has another failure: ${verdict.signature}. With defaults: '0.8', that fails the test.`;
+  if (failsAlike(expected, verdict) || behaves(scenario, 'failsOnNearbyFailure')) return run;
+  const text = `A schedule near a kept case has another failure: ${verdict.signature}. With ${NEWEST_DEFAULTS}, that fails the test.`;
   return { ...own, caveats: [...(own.caveats ?? []), { id: 'other-failure-nearby', text }] };
 }

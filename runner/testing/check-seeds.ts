@@ -2,7 +2,7 @@
 import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
 import type { Scenario } from '../../src/core/scenario.js';
-import { hasDefaultsOf } from '../../src/core/defaults.js';
+import { behaves } from '../../src/core/defaults.js';
 import type { Case, Caveat, Run, Seed } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -163,7 +163,7 @@ export async function checkSeeds(
 ): Promise<SeedFailure | undefined> {
   const seeds = seedsOf(options, environment);
   const { sharedModules } = context;
-  const label = hasDefaultsOf(scenario, '0.8') ? sharedModules?.label : undefined;
+  const label = behaves(scenario, 'separatesRandomness') ? sharedModules?.label : undefined;
   const ran: Run[] = [];
   await prepareHere(scenario, {
     firstRun: { ...(label !== undefined && { randomLabel: `${label} first` }), ran: (run) => void ran.push(run) },
@@ -186,7 +186,7 @@ export async function checkSeeds(
   // A test may assert or await its faults. Each seed has a caveat about that run.
   if (asksForFaults(options.faults ?? scenario.faults)) return undefined;
   // It has less time than some seeds, which only the new defaults hold against a test.
-  const isUndecided = first?.verdict === 'unknown' && (first.pending.length === 0 || !hasDefaultsOf(scenario, '0.8'));
+  const isUndecided = first?.verdict === 'unknown' && (first.pending.length === 0 || !behaves(scenario, 'failsStalledFirstRun'));
   const ofFirst = first === undefined || isUndecided ? undefined : await failureOf(first, scenario, false, true, context);
   return ofFirst && { seed: seeds.find((entry) => !isCaseFile(entry)) ?? 0, tried: seeds.length, isFirst: true, ...ofFirst };
 }
@@ -268,7 +268,7 @@ async function failureOf(
   // It would hang again, and nothing is recorded of a run that was terminated.
   if (first.verdict === 'hang') return { run: first, trace: [], shrunk: undefined };
   const passed = first.verdict === 'pass';
-  const isLikeTest = shared !== undefined && hasDefaultsOf(scenario, '0.8');
+  const isLikeTest = shared !== undefined && behaves(scenario, 'allowsKeptState');
   // A module that has kept the random ids of the run would reject them the second time.
   if (passed && (!isChecked || (isLikeTest && shared.hasUsedRandomness()))) return undefined;
   const second = await runHere(first.case, { scenario, faults: allFaults, record: !passed, forTlc: passed ? () => {} : undefined });

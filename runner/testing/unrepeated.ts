@@ -1,4 +1,5 @@
 /** What a test says if one case gives two different runs. */
+import { NEWEST_DEFAULTS } from '../../src/core/defaults.js';
 import type { Caveat } from '../../src/core/run.js';
 
 /** The runs of a function that is written in a test share its modules, with each other and with other tests. */
@@ -31,6 +32,6 @@ export const passedTwice = (shared: SharedModules): Caveat => ({
 
 /** @param repeatsIds whether all tests and the run before the seeds get the same random values from one seed. */
 export function passedAtFirst(shared: SharedModules, repeatsIds: boolean): string {
-  const ids = repeatsIds ? " If it keeps random ids, set defaults: '0.8', which gives each run its own." : '';
+  const ids = repeatsIds ? ` If it keeps random ids, set ${NEWEST_DEFAULTS}, which gives each run its own.` : '';
   return `The run before the seeds passed, and now fails in the same way: ${keptText(shared)}.${ids}`;
 }

@@ -1,4 +1,5 @@
 /** What a real node logs about an operation that runs again with other calls is a failure in a simulation, or a caveat. */
+import { NEWEST_DEFAULTS } from '../../src/core/defaults.js';
 import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
 import type { Stage } from '../../src/core/scenario.js';
 import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
@@ -13,7 +14,8 @@ export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'o
     tracer.emit(event, error);
     const body = event as KelpieEvent;
     if (body.type !== 'call.mismatch') return;
-    if (stage.option?.('failsOnCallMismatch') === true) {
+    const fails = stage.option?.('failsOnCallMismatch');
+    if (fails === true) {
       const seen = `${mismatchText(body)}; ${MISMATCH_REMEDY}. If the difference is harmless, set failsOnCallMismatch: false`;
       const failure = { type: 'check.failed', check: CHECK, expected: 'an operation that runs again makes the same calls', seen } as const;
       return tracer.emit(failure);
@@ -21,9 +23,10 @@ export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'o
     // Without ids, so that a storm lists it once.
     const actor = parseActorKey(body.actor).namespace;
     const target = parseActorKey(body.target).namespace;
+    const remedy = fails === undefined ? ` With ${NEWEST_DEFAULTS}, such a run fails.` : '';
     stage.caveat({
       id: `call-mismatch/${actor}/${target}/${body.how}`,
-      text: `${mismatchText({ ...body, actor, target })}. Unless that is harmless, ${MISMATCH_REMEDY}.`,
+      text: `${mismatchText({ ...body, actor, target })}. Unless that is harmless, ${MISMATCH_REMEDY}.${remedy}`,
     });
   },
 });

@@ -1,6 +1,6 @@
 /**
  * The option `defaults`. A better default would fail programs that pass today, so a program chooses the release whose defaults it wants, as with
- * the editions of Rust. Code reads the options of the table only through `optionOf`.
+ * the editions of Rust. The two tables list all that depends on that choice. Code reads them only through `optionOf` and `behaves`.
  */
 import { type Ignored, ignoredField } from './ignored-input.js';
 import { UsageError } from './usage-error.js';
@@ -26,17 +26,66 @@ export const ON_SINCE = {
   expiresResults: '0.8',
 } as const satisfies Record<string, Defaults>;
 
+/** What has no option of its own, with the release from which it applies. These names are private. */
+const BEHAVIOURS = {
+  /** Faults of timers and disks, and pauses, also act on the function of a test. */
+  faultsReachTest: '0.8',
+  /** The seed chooses the time of day, and whether a pause can begin between two reads of a clock. */
+  variesClocks: '0.8',
+  /** Some seeds have disks, threads and a network as fast as real ones. */
+  hasFastMachines: '0.8',
+  /** Callbacks that a test has not awaited get a minute instead of a moment. */
+  waitsForLateCallbacks: '0.8',
+  /** Any error of such a callback fails the run, not only a failed assertion. */
+  failsOnLateError: '0.8',
+  /** When a run of a `simTest` has ended, the timers that it has left in shared modules fire. */
+  firesLeftTimers: '0.8',
+  /** The timeout of a `simTest` applies to each run. */
+  appliesTestTimeout: '0.8',
+  /** Each `simTest`, and its run before the seeds, gets other random values from one seed. */
+  separatesRandomness: '0.8',
+  /** A seed of a `simTest` may pass twice with different runs, since modules keep state. */
+  allowsKeptState: '0.8',
+  /** A test fails if it still waits at the end of its run before the seeds. */
+  failsStalledFirstRun: '0.8',
+  /** Any failure of a schedule near a kept case fails the test, not only the kept one. */
+  failsOnNearbyFailure: '0.8',
+  /** A check of `sim.eventually` that asserts and then returns undefined does not hold if it may have looked for a value. */
+  distrustsUnclearCheck: '0.8',
+  /** Any function as the condition of a check is an error. */
+  rejectsFunctionAsCondition: '0.8',
+  /** A rollout fails at the first wave that does not come up, not only at its end. */
+  failsStalledRollout: '0.8',
+  /** `as-good-as-before` gives one kind of operation the same margin as a whole round. */
+  hasTightMarginPerKind: '0.8',
+  /** A run must satisfy the invariants and action properties of a spec that has a state graph. */
+  checksSpecProperties: '0.8',
+  /** The `state` of a step may name only variables of the spec. */
+  rejectsForeignState: '0.8',
+} as const satisfies Record<string, Defaults>;
+
 type Switch = keyof typeof ON_SINCE;
+type Behaviour = keyof typeof BEHAVIOURS;
+
+/** How a message names the remedy for an older default. */
+export const NEWEST_DEFAULTS = `defaults: '${RELEASES.at(-1)}'`;
 
 /** Options, a config or a scenario. */
 export type Switches = { readonly defaults?: Defaults | undefined } & { readonly [Name in Switch]?: boolean | undefined };
 
 export const SWITCHES = Object.keys(ON_SINCE) as readonly Switch[];
 
-/** Whether the defaults are those of this release or a later one. It decides what has no option of its own. */
+/** Whether the defaults are those of this release or a later one. Only for `Stage.hasDefaultsOf`: our own code names a row of a table. */
 export function hasDefaultsOf({ defaults = '0.6' }: Pick<Switches, 'defaults'>, release: Defaults): boolean {
   return RELEASES.indexOf(defaults) >= RELEASES.indexOf(release);
 }
+
+/** Whether the defaults of a case or a scenario have the behaviour. */
+export const behaves = (options: Pick<Switches, 'defaults'>, name: Behaviour): boolean => hasDefaultsOf(options, BEHAVIOURS[name]);
+
+/** As `behaves`, for the case that a stage runs. */
+export const stageBehaves = (stage: { hasDefaultsOf?(release: Defaults): boolean }, name: Behaviour): boolean =>
+  stage.hasDefaultsOf?.(BEHAVIOURS[name]) === true;
 
 /** The option itself, or else true if the defaults turn it on. */
 export function optionOf(options: Switches, name: Switch): boolean | undefined {
@@ -54,6 +103,12 @@ export function defaultsIn({ defaults }: Switches): { readonly defaults?: Defaul
 export function ignoredDefaults(owner: string, options: Switches): readonly Ignored[] {
   if (options.defaults === defaultsIn(options).defaults) return [];
   return [ignoredField(owner, 'defaults', `${owner}: defaults has no effect; it must name a release, such as '${RELEASES.at(-1)}'`)];
+}
+
+/** Ignored input as the caveat of a run. A scenario that has turned `strict` off needs no advice about it. */
+export function ignoredCaveat(input: Ignored, { strict }: Switches): Ignored {
+  if (strict !== undefined) return input;
+  return { ...input, text: `${input.text}${/[.?]$/.test(input.text) ? '' : '.'} With ${NEWEST_DEFAULTS}, this is an error.` };
 }
 
 /** The fields that options hand on to their scenario. @param known the options that their function takes */

@@ -12,7 +12,7 @@ import { UsageError } from '../core/usage-error.js';
 import type { Watching } from '../core/watching.js';
 import { type AuditBaseline, NO_BASELINE } from '../core/workload-audit.js';
 import { type Pace, PaceMeter } from './pace.js';
-import { defaultsIn, hasDefaultsOf } from '../core/defaults.js';
+import { behaves, defaultsIn } from '../core/defaults.js';
 import { HASH_VERSION } from '../core/trace.js';
 
 export interface Discovery {
@@ -55,7 +55,7 @@ const SHORT_LATE_MICROS: Micros = 100_000;
 
 /** The function of a workload leaves its work to the clients. */
 export const lateTurnOf = (scenario: Pick<Scenario, 'leadsPhases' | 'defaults'>): Pick<Case, 'lateMicros'> =>
-  scenario.leadsPhases === true ? {} : { lateMicros: hasDefaultsOf(scenario, '0.8') ? LATE_MICROS : SHORT_LATE_MICROS };
+  scenario.leadsPhases === true ? {} : { lateMicros: behaves(scenario, 'waitsForLateCallbacks') ? LATE_MICROS : SHORT_LATE_MICROS };
 
 /** That of the user's options, if they fix one. */
 export const firstLatencyOf = ({ network }: Pick<Scenario, 'network'>): Micros => network?.latencyMicrosMin ?? LATENCY_MICROS;

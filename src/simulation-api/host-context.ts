@@ -65,10 +65,16 @@ export function topicOfMessage(bytes: Uint8Array): string | undefined {
 const isProgrammingError = (error: unknown): error is Error =>
   error instanceof ReferenceError || (error instanceof TypeError && error.cause === undefined) || isAssertion(error);
 
-const brokenHandler = (node: string, error: Error): Caveat => ({
+const brokenHandler = (node: string, error: Error, remedy: string): Caveat => ({
   id: `handler/${node}`,
-  text: `The request handler of '${node}' threw ${String(error)}. Its client got that as a failed request, which may hide a bug in the handler.`,
+  text: `The request handler of '${node}' threw ${String(error)}. Its client got that as a failed request, which may hide a bug in the handler.${remedy}`,
 });
+
+/** What happens to an assertion that has thrown in a handler. Without `fail` it is a caveat, which ends with `remedy`. */
+export interface HandlerAssertions {
+  readonly fail?: (error: Error) => void;
+  readonly remedy?: string;
+}
 
 export interface OwnContext {
   readonly context: HostContext;
@@ -79,13 +85,12 @@ export interface OwnContext {
 /**
  * @param hostNames names of all hosts that have been started, for requests to one that does not exist.
  * @param simulated absent on a real machine.
- * @param onAssertion gets an assertion that has thrown in the handler, which is otherwise a caveat.
  */
 export function hostContext(
   platform: Platform,
   hostNames: () => readonly string[],
   simulated?: Pick<RunningProcess, 'judgeRequest' | 'caveat' | 'work' | 'names'>,
-  onAssertion?: (error: Error) => void,
+  { fail, remedy = '' }: HandlerAssertions = {},
 ): OwnContext {
   const { transport, clock, node, tracer, random } = platform;
   const session = random.fork('session').int(SESSIONS);
@@ -114,8 +119,8 @@ export function hostContext(
       reply({ kind: 'answer', body: body ?? null });
     } catch (error) {
       if (error instanceof UsageError) failRun('usage', 'correct use of kelpie-dst', error.message);
-      else if (onAssertion !== undefined && isAssertion(error)) onAssertion(error as Error);
-      else if (isProgrammingError(error)) simulated?.caveat(brokenHandler(node, error));
+      else if (fail !== undefined && isAssertion(error)) fail(error as Error);
+      else if (isProgrammingError(error)) simulated?.caveat(brokenHandler(node, error, isAssertion(error) ? remedy : ''));
       reply({ kind: 'failed', message: messageOf(error) });
     }
   };

@@ -3,7 +3,7 @@ import type { Platform } from '../core/ports.js';
 import type { EntryProgram, Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Callers } from './callers.js';
-import { hostContext } from './host-context.js';
+import { type HandlerAssertions, hostContext } from './host-context.js';
 import type { HostProgram, HostVersion, ServerProgram, Sim, SimHost, UpgradeOptions } from './sim.js';
 import type { HostHandle, HostOptions, Hosts, HostStart } from '../core/hosts.js';
 import { PROGRAM_OPTIONS, usableOptions } from './host-options.js';
@@ -42,7 +42,7 @@ export function hostStarter(
   environment: Environment | undefined,
   callers?: Callers,
   onStart?: (name: string, options: HostOptions, handle: HostHandle<unknown>) => void,
-  onAssertion?: (error: Error) => void,
+  assertions?: HandlerAssertions,
   reports?: ProgramReports,
 ): Sim['host'] {
   const started: string[] = [];
@@ -63,7 +63,7 @@ export function hostStarter(
       throw new UsageError(`host '${name}' needs a function or a path as a string, as in sim.host('${name}', './server.js')`);
     const start = async (own: Platform, process: RunningProcess): Promise<unknown> => {
       watch.starts();
-      const { context, handles } = hostContext(own, () => started, process, onAssertion);
+      const { context, handles } = hostContext(own, () => started, process, assertions);
       const returned = callers?.add({ platform: own, sleep: (ms) => context.sleep(ms), isAlive: () => process.isAlive() });
       const value = await program(context);
       if (handles() || process.tcp.isServing()) await new Promise<never>(() => undefined);

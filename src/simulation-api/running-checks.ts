@@ -1,5 +1,6 @@
 /** The checks of one run: reports the first that fails, and which coverage goals were reached. */
 import type { Ambient } from '../core/ambient.js';
+import { NEWEST_DEFAULTS, stageBehaves } from '../core/defaults.js';
 import type { Environment } from '../core/environment.js';
 import type { Stage } from '../core/scenario.js';
 import { HISTORY_MODELS, type HistoryModelName } from '../checkers/histories/history-models.js';
@@ -65,7 +66,7 @@ const ONLY_ASSERTS = 'If the function that it calls only makes assertions, do no
 
 const unclearResult = (name: string): Caveat => ({
   id: `unclear-result/${name}`,
-  text: `The check '${name}' returned undefined after an assertion, which counts as holding. If it looks for a value, return a boolean. ${ONLY_ASSERTS}.`,
+  text: `The check '${name}' returned undefined after an assertion, which counts as holding. If it looks for a value, return a boolean. ${ONLY_ASSERTS}. With ${NEWEST_DEFAULTS}, such a check does not hold.`,
 });
 
 const EMPTY_HISTORY: Caveat = {
@@ -194,7 +195,7 @@ export class Checks {
       const hasNoComplaintLeft = hasComplained && (seen === undefined || seen === null);
       const isInline = (): boolean => String(check).includes(String(seen));
       const meaning = seen === undefined ? meaningOfNothing?.(hasAsserted) : undefined;
-      const isTrusted = meaning === 'unclear' && this.#stage.hasDefaultsOf?.('0.8') !== true;
+      const isTrusted = meaning === 'unclear' && !stageBehaves(this.#stage, 'distrustsUnclearCheck');
       if (isTrusted) this.#stage.caveat(unclearResult(name));
       const haveAssertionsHeld = meaning === true || isTrusted;
       if (hasNoComplaintLeft || haveAssertionsHeld || (typeof seen !== 'string' && this.#holds('eventually', name, seen, isInline))) {
@@ -334,12 +335,14 @@ export class Checks {
   #holds(method: string, name: string, condition: unknown, isInline = this.#isFunctionInCheck): boolean {
     if (isPromise(condition)) this.#refuse(`sim.${method} got a promise for '${name}'; await it first`);
     // With older defaults, a function from elsewhere may be tested for its existence, as the one that releases a lock is.
-    const isRefused = this.#stage.hasDefaultsOf?.('0.8') === true ? typeof condition === 'function' : isPredicate(condition) && isInline();
+    const isRefused = stageBehaves(this.#stage, 'rejectsFunctionAsCondition')
+      ? typeof condition === 'function'
+      : isPredicate(condition) && isInline();
     if (isRefused) this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
     if (typeof condition === 'function')
       this.#stage.caveat({
         id: `function/${method}`,
-        text: `sim.${method} got a function for '${name}', which counts as true. Call it, or compare it with undefined.`,
+        text: `sim.${method} got a function for '${name}', which counts as true. Call it, or compare it with undefined. With ${NEWEST_DEFAULTS}, that is an error.`,
       });
     if (Array.isArray(condition) && condition.length === 0) {
       const text = `sim.${method} got an empty array for '${name}', which counts as true. Compare its length.`;

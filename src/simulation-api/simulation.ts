@@ -1,5 +1,6 @@
 /** `simulation()`: a scenario whose one client is the user's function, which starts the hosts itself. */
 import { Attached } from '../core/attached.js';
+import { NEWEST_DEFAULTS } from '../core/defaults.js';
 import type { HostHandle, HostOptions } from '../core/hosts.js';
 import type { Scenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
@@ -158,14 +159,18 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
       if (given.restart === 'always') repeating.add(node);
       started.set(node, { handle, options: given });
     };
-    const onAssertion = stage.option?.('failsOnHandlerAssertion') === true ? (error: Error) => running.thrown(error) : undefined;
+    const failsOnAssertion = stage.option?.('failsOnHandlerAssertion');
+    const assertions = {
+      ...(failsOnAssertion === true && { fail: (error: Error) => running.thrown(error) }),
+      ...(failsOnAssertion === undefined && { remedy: ` With ${NEWEST_DEFAULTS}, a failed assertion in a handler fails the run.` }),
+    };
     const atEnd: (() => void)[] = [];
     const reports: ProgramReports = {
       asked: (asked) => stage.asked?.(asked),
       caveat: (caveat) => stage.caveat(caveat),
       atEnd: (callback) => void atEnd.push(callback),
     };
-    const host = hostStarter(stage.hosts, scenario.environment, callers, onStart, onAssertion, reports);
+    const host = hostStarter(stage.hosts, scenario.environment, callers, onStart, assertions, reports);
     const sim = simOf(platform, stage, running, callers, host);
     const returned: unknown = await stage.parts.program(sim);
     if (driver !== undefined) await driver.run({ sim, checks: running, stage, started }, returned);

@@ -1,7 +1,7 @@
 /** The runs of one test. It resets Vitest's state between them, and gives Vitest what the reported run has left. */
 import { dirname } from 'node:path';
 import { expect, type TestContext } from 'vitest';
-import { hasDefaultsOf } from '../../../src/core/defaults.js';
+import { behaves, NEWEST_DEFAULTS, stageBehaves } from '../../../src/core/defaults.js';
 import { shortDigest } from '../../../src/core/failure-identity.js';
 import type { Caveat, Run } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
@@ -31,8 +31,7 @@ import { progressReported } from '../vitest-imports.js';
 import { keepImports, withImports } from '../vitest-modules.js';
 import { HiddenEffects } from './hidden-effects.js';
 
-const HOOKS_RAN_ONCE =
-  "The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or defaults: '0.8'.";
+const HOOKS_RAN_ONCE = `The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or ${NEWEST_DEFAULTS}.`;
 const OWN_DISK = 'Each run has its own disk, without the files that an earlier simTest has written. Write such files in a hook.';
 
 let apart: Scenario | undefined;
@@ -92,7 +91,7 @@ export class TestRuns {
   adapt(scenario: Scenario): Scenario {
     const body = this.#body;
     const client: Scenario['client'] = (platform, stage, operations) => {
-      const isLimited = body !== undefined && stage.hasDefaultsOf?.('0.8') === true;
+      const isLimited = body !== undefined && stageBehaves(stage, 'appliesTestTimeout');
       if (isLimited && this.#current !== undefined) this.#current.timeout = new RunTimeout(this.#timeout, platform.clock, stage);
       const running = scenario.client(platform, stage, operations);
       return this.#current?.finish(running, platform.clock) ?? running;
@@ -111,7 +110,7 @@ export class TestRuns {
     const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };
     const adapted = Object.create(Object.getPrototypeOf(scenario) as object, fields) as Scenario;
     surroundRuns(adapted, (work) => {
-      const around = (): ReturnType<typeof work> => this.#around(work, hasDefaultsOf(scenario, '0.8'));
+      const around = (): ReturnType<typeof work> => this.#around(work, behaves(scenario, 'firesLeftTimers'));
       // The hooks of a simulation from a file import in the real world.
       return body === undefined ? around() : withImports(around, this);
     });

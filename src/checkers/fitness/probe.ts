@@ -2,6 +2,7 @@
  * Runs a probe before the faults and again later. Chance must not fail a healthy system, so messages take equal times meanwhile, the worst
  * round before the faults sets the limits, and one later round within them is enough.
  */
+import { stageBehaves } from '../../core/defaults.js';
 import type { Figures, MeasurementEvent } from '../../core/measurement.js';
 import type { Clock, Micros, Platform } from '../../core/ports.js';
 import type { Caveat } from '../../core/run.js';
@@ -91,7 +92,7 @@ export class Probe {
     const limits = limitsAfter(before, margins);
     const restore = this.#stage.evenOutNetwork?.();
     const untilMicros = clock.monotonicMicros() + recoveryMicros;
-    const kindMargins = { micros: (margins.micros ?? 0) * (this.#stage.hasDefaultsOf?.('0.8') === true ? 1 : OLDER_MARGINS) };
+    const kindMargins = { micros: (margins.micros ?? 0) * (stageBehaves(this.#stage, 'hasTightMarginPerKind') ? 1 : OLDER_MARGINS) };
     /** The kinds that have been too slow in every round so far. */
     const slow = new Map<string, Pick<MeasurementEvent, 'before' | 'after' | 'limits'>>();
     const recovered = new Set<string>();

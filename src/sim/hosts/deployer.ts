@@ -1,6 +1,6 @@
 /** Carries out the rollout of a case, as a careful operator would: it shuts hosts down gracefully, and only while the others are up. */
 import { allowsEffect } from '../../core/effect-limits.js';
-import { hasDefaultsOf } from '../../core/defaults.js';
+import { behaves } from '../../core/defaults.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import { type RolloutStep, stepsOf, type Version } from '../../core/rollout.js';
 import type { AdvisedCaveat } from '../../core/option-advice.js';
@@ -159,7 +159,7 @@ export class Deployer {
   /** With older defaults, a test may expect a version to exit, or to come up only after a later wave. */
   #failure(isLast: boolean): string | undefined {
     const { run, audit, isInService } = this.#options;
-    const isStrict = hasDefaultsOf(run, '0.8');
+    const isStrict = behaves(run, 'failsStalledRollout');
     if (!isStrict && !isLast) return undefined;
     return audit()?.failure((machine) => (isInService(machine) ? !this.#isAwaited(machine) : !isStrict));
   }

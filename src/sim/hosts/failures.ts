@@ -16,7 +16,7 @@ import type { Machine } from './machine.js';
 import type { Process } from '../kernel/process.js';
 import { failedExit, restarted, UncaughtErrors } from './restart-caveats.js';
 import { type Ignored, isOn, strictError } from '../../core/ignored-input.js';
-import { optionOf, type Switches } from '../../core/defaults.js';
+import { ignoredCaveat, optionOf, type Switches } from '../../core/defaults.js';
 
 /** What a run says about the error that has ended it. */
 export type Thrown = Pick<Run, 'thrown' | 'assertion'>;
@@ -121,7 +121,7 @@ export class Failures {
       failRun(error.message);
       throw error;
     }
-    caveat(input);
+    caveat(ignoredCaveat(input, scenario));
     return true;
   }
 

@@ -1,4 +1,5 @@
 /** A restart hides why a program died. These caveats name the error. */
+import { NEWEST_DEFAULTS } from '../../core/defaults.js';
 import type { NodeId } from '../../core/ports.js';
 import type { AdvisedCaveat } from '../../core/option-advice.js';
 
@@ -7,7 +8,7 @@ const ERROR_CHARACTERS_MAX = 200;
 const ERRORS_PER_HOST_MAX = 3;
 const WORD = /[^\s'"`()]*[^\s'"`(),.:;]/g;
 const VARIES = /\b\d|\b[\da-f-]*\d[\da-f-]{4,}\b/i;
-const CRASH_ADVICE = "Handle the error, or set 'failsOnCrash: true' to fail such runs and see their stacks.";
+const CRASH_ADVICE = `Handle the error, or set 'failsOnCrash: true' or ${NEWEST_DEFAULTS} to fail such runs and see their stacks.`;
 
 export const restarted = (node: NodeId): AdvisedCaveat => ({
   id: `restarted/${node}`,

@@ -7,7 +7,7 @@ import type { SimulateOptions } from '../simulate-options.js';
 import type { Budget } from '../../core/seams.js';
 import { type Ignored, ignoredIn, refuseIfStrict } from '../../core/ignored-input.js';
 import { modeOf } from '../../core/scenario-mode.js';
-import { optionOf } from '../../core/defaults.js';
+import { ignoredCaveat, optionOf } from '../../core/defaults.js';
 
 const isWhole = (value: unknown, min: number): value is number => Number.isSafeInteger(value) && (value as number) >= min;
 
@@ -59,5 +59,5 @@ export function ignoredParts<Parts>(run: Case, options: SimulateOptions<Parts>, 
   const faults = options.faults.filter((fault) => run.faults.some(({ id }) => id === fault.id));
   const inputs = ignoredIn(options, scenario, budget, ...scenario.invariants, ...faults);
   refuseIfStrict(optionOf(scenario, 'strict'), inputs);
-  return inputs;
+  return inputs.map((input) => ignoredCaveat(input, scenario));
 }

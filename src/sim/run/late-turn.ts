@@ -2,6 +2,7 @@
  * A test runner fails a file for an error in a callback that a test has not awaited. So the process of a simulation's function outlives that
  * function, and what it has left pending gets a turn after the last phase. Other hosts respond meanwhile, but only the test is judged.
  */
+import { NEWEST_DEFAULTS } from '../../core/defaults.js';
 import type { Micros } from '../../core/ports.js';
 import type { TraceEvent } from '../../core/trace.js';
 import type { Thrown } from '../hosts/failures.js';
@@ -19,9 +20,9 @@ const LOOK_MICROS_MIN: Micros = 100;
 /** From here on, the rate of events says something about the rest of the turn. */
 const STEADY_MICROS: Micros = 100_000;
 
-const lateError = (micros: Micros, error: string): Caveat => ({
+const lateError = (micros: Micros, error: string, remedy = ''): Caveat => ({
   id: 'fails-later',
-  text: `What the test has left behind fails ${micros < 1_000_000 ? 'within a second' : `about ${Math.round(micros / 1_000_000)} s`} after its end: ${error}. Await it, or cancel it.`,
+  text: `What the test has left behind fails ${micros < 1_000_000 ? 'within a second' : `about ${Math.round(micros / 1_000_000)} s`} after its end: ${error}. Await it, or cancel it.${remedy}`,
 });
 
 export class LateTurn {
@@ -56,7 +57,8 @@ export class LateTurn {
     if (this.#kept === undefined || this.#kernel.current !== this.#kept.process) return this.hasBegun;
     if (this.#canFail() && (this.#countsAllErrors || thrown?.assertion !== undefined)) return false;
     const [line = ''] = reason.split('\n');
-    this.#caveat(lateError(this.#elapsed(), thrown?.assertion?.summary ?? line.replace(`${this.#kept.machine.node} crashed: `, '')));
+    const error = thrown?.assertion?.summary ?? line.replace(`${this.#kept.machine.node} crashed: `, '');
+    this.#caveat(lateError(this.#elapsed(), error, this.#canFail() ? ` With ${NEWEST_DEFAULTS}, that fails the run.` : ''));
     return true;
   }
 

@@ -1,7 +1,8 @@
 /** Without `everyNode`, a run demands no update of each node. It then says which nodes it has not seen working. */
+import { NEWEST_DEFAULTS } from '../../core/defaults.js';
 import type { Caveat } from '../../core/run.js';
 
-const REMEDY = "Set 'everyNode: true' to demand an update of each node after healing, or 'everyNode: false' if some need not take any.";
+const REMEDY = `Set 'everyNode: true' or ${NEWEST_DEFAULTS} to demand an update of each node after healing, or 'everyNode: false' if some need not take any.`;
 
 const UNTRIED: Caveat = {
   id: 'never-checked/every-node',
