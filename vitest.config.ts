@@ -6,7 +6,7 @@ import { mayHaveTests, needsOwnProcess, testFiles, type Tier, tierOfFile } from 
 import { writerThreadPlugin } from './tools/suite/writer-thread-plugin.js';
 
 /** They use `dist/` as a user's project does, and read what a user would see. */
-const BUILT_TESTS = ['{runner,docs}/**/*.command.test.ts', 'examples/**/*.test.ts'];
+const BUILT_TESTS = ['{runner,tools/manual}/**/*.command.test.ts', 'examples/**/*.test.ts'];
 /** Programs and stored samples of the releases. CI runs them against the packed package. */
 const RELEASE_TESTS = ['runner/compatibility/*.command.test.ts'];
 /** It replaces `dist/`, so it runs after all others. */

@@ -2,15 +2,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import * as library from '../runner/entries/index.js';
-import { writtenPages } from '../tools/reference/manual.js';
-import { GENERATED } from '../tools/reference/markdown.js';
-import { referencePages } from '../tools/reference/pages.js';
+import * as library from '../../runner/entries/index.js';
+import { writtenPages } from '../reference/manual.js';
+import { GENERATED } from '../reference/markdown.js';
+import { referencePages } from '../reference/pages.js';
 
-const directory = join(import.meta.dirname, 'reference');
+const directory = join(import.meta.dirname, '..', '..', 'docs', 'reference');
 
 test('the generated reference is what `npm run reference` writes, and has every export', () => {
-  const pages = referencePages(join(import.meta.dirname, '..'));
+  const pages = referencePages(join(import.meta.dirname, '..', '..'));
   const written = readdirSync(directory)
     .map((name) => [name, readFileSync(join(directory, name), 'utf8')] as const)
     .filter(([, text]) => text.includes(GENERATED));
@@ -19,7 +19,7 @@ test('the generated reference is what `npm run reference` writes, and has every 
 });
 
 test('every function that a page of the manual imports has a heading and an example in the API pages', () => {
-  const root = join(import.meta.dirname, '..');
+  const root = join(import.meta.dirname, '..', '..');
   const imports = writtenPages(root).flatMap((page) => [
     ...readFileSync(join(root, page), 'utf8').matchAll(/^import \{(.*)\} from '(kelpie-dst.*)';/gm),
   ]);

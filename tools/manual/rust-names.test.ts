@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { catalogue } from '../scenarios/kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 
-const page = readFileSync(new URL('kelpie/rust-names.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/kelpie/rust-names.md', import.meta.url), 'utf8');
 
 /** The names in each cell of a section's table, without the first column. */
 function rowsOf(heading: string): readonly (readonly (readonly string[])[])[] {

@@ -1,17 +1,17 @@
-/** Runs the commands and programs that the pages show, and compares their output. reference/extending.md describes the notation. */
+/** Runs the commands and programs that the pages show, and compares their output. docs/reference/extending.md describes the notation. */
 // @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { SHORT_LIVED } from '../runner/fixtures/short-lived.js';
-import { fullUnless } from '../src/fixtures/effort.js';
-import { findProgram, MONGOD, MYSQLD } from '../src/servers/lockstep/programs.js';
-import { allPages, writtenPages } from '../tools/reference/manual.js';
+import { SHORT_LIVED } from '../../runner/fixtures/short-lived.js';
+import { fullUnless } from '../../src/fixtures/effort.js';
+import { findProgram, MONGOD, MYSQLD } from '../../src/servers/lockstep/programs.js';
+import { allPages, writtenPages } from '../reference/manual.js';
 import { blocksOf, type Step, stepsOf } from './fixtures/page-steps.js';
 
-const root = join(import.meta.dirname, '..');
+const root = join(import.meta.dirname, '..', '..');
 const cli = join(root, 'dist', 'runner', 'cli.js');
 const node = join(root, 'dist', 'runner', 'kelpie-node.js');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
