@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -37,6 +37,19 @@ test.each([
   ]);
   expect(restore.with.key).toBe(`${restore.with['restore-keys']}\${{ github.sha }}`);
   expect(save.with).toEqual({ path: restore.with.path, key: restore.with.key });
+});
+
+test('the workflow and those of this repository use one version of each action', () => {
+  const root = projectWith({ '.git/HEAD': '' });
+  const own = join(import.meta.dirname, '../../.github/workflows');
+  const texts = [
+    workflowOf(root, repositoryOf(root), racesJob('shop.races.js', [MYSQLD])).text,
+    ...readdirSync(own).map((name) => readFileSync(join(own, name), 'utf8')),
+  ];
+  const used = [...new Set(texts.join('\n').match(/(?<=uses: )\S+/g))];
+  const actions = used.map((one) => one.split('@')[0]);
+  expect(actions).toContain('actions/checkout');
+  expect(actions).toEqual([...new Set(actions)]);
 });
 
 test('the workflow installs a real server before its command', () => {

@@ -168,8 +168,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-node@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           # Programs that use fetch have other traces on another major version.
           node-version: ${NODE_MAJOR}
@@ -182,12 +182,12 @@ jobs:
     id: string,
     ...commands: readonly string[]
   ): string => `      # Prepared databases and compiled modules. This must follow the installation, which may delete node_modules.
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         with:
           path: ${paths}
           key: ${yamlOf(`${key}\${{ github.sha }}`)}
           restore-keys: ${yamlOf(key)}
-${commands.map(run).join('')}      - uses: actions/cache/save@v5
+${commands.map(run).join('')}      - uses: actions/cache/save@v6
         if: \${{ !cancelled() }}
         with:
           path: ${paths}
