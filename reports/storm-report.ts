@@ -6,7 +6,7 @@ import type { Caveat, Profile, Seed } from '../src/core/run.js';
 import { wasSerialized } from '../src/core/serialized.js';
 import type { CodeCoverage } from './code-coverage.js';
 import type { CheckedSpec } from './overview/overview.js';
-import { specsOf, type StormCrossCheck, whyUnconfirmed, withResult } from './cross-check.js';
+import { specsOf, type StormCrossCheck, whyUnconfirmed } from './cross-check.js';
 import type { FailureGroup } from './failure-groups.js';
 import type { Origin } from './origin.js';
 import { counted, grouped } from './text.js';
@@ -179,40 +179,6 @@ export interface StormReport {
   readonly wallMs: number;
   /** Of the last session, when a storm was resumed. */
   readonly seedsPerSecond: number;
-}
-
-/** The report with what TLC says. Before 0.9.0, its disagreements were no results of seeds. They come last, since files are numbered. */
-export function withCrossCheck(storm: StormReport, tlc: StormCrossCheck | undefined): StormReport {
-  if (tlc === undefined) return storm;
-  const failures = tlc.runs.flatMap(({ scenario, seed, events, traceHash, reproduce, specs }): FailureGroup[] => {
-    const [spec] = withResult(specs, 'disagrees');
-    if (spec === undefined) return [];
-    const signature = `TLC disagrees on ${spec.module}`;
-    const message = `${signature}: ${spec.reason ?? ''}`;
-    return [
-      {
-        scenario,
-        signature,
-        message,
-        verdict: 'spec-divergence',
-        count: 1,
-        seeds: [seed],
-        smallest: { seed, events, traceHash },
-        reproduce,
-      },
-    ];
-  });
-  return {
-    ...storm,
-    scenarios: storm.scenarios.map((one) => ({
-      ...one,
-      failed: one.failed + failures.filter(({ scenario }) => scenario === one.id).length,
-    })),
-    passed: storm.passed - failures.length,
-    failed: storm.failed + failures.length,
-    failures: [...storm.failures, ...failures],
-    tlc,
-  };
 }
 
 /** Failed runs that fail the storm. */

@@ -3,7 +3,6 @@ import { cut, cutSql, plainSql } from '../../src/wire/cut-sql.js';
 import { isRoutineSql, queriedTables, writtenTables } from '../../src/wire/sql.js';
 import type { RaceFinding, RaceStep } from './races-report.js';
 import { counted } from '../text.js';
-import { withFields } from './stored-steps.js';
 
 const STEPS_MAX = 14;
 const STEP_LENGTH_MAX = 140;
@@ -102,7 +101,7 @@ function mostRelevant(steps: readonly RaceStep[], { outcomes }: RaceFinding): Re
 }
 
 export function shownSteps(finding: RaceFinding): readonly RaceStep[] {
-  const steps = finding.steps.map(withFields).filter(({ kind, subject = '' }) => kind !== 'statement' || !isRoutineSql(subject));
+  const steps = finding.steps.filter(({ kind, subject = '' }) => kind !== 'statement' || !isRoutineSql(subject));
   const kept = steps.length <= STEPS_MAX ? new Set(steps) : mostRelevant(steps, finding);
   const left = steps.length - kept.size;
   return [

@@ -1,4 +1,4 @@
-/** The shards of versions before 0.7.0 have only the text of each step. */
+/** The shards of versions before 0.7.0 have only the text of each step. `readShard` adds the fields. */
 import type { RaceStep } from './races-report.js';
 
 const FILE = /^(reads|writes to|truncates|renames|removes|syncs) (.*)$/;

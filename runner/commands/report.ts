@@ -4,9 +4,10 @@ import type { InferredOptionTypes } from 'yargs';
 import { jsonDocument } from '../../reports/json-document.js';
 import { findingText, summaryText } from '../../reports/races/races-text.js';
 import { stormJson } from '../../reports/storm-json.js';
-import { whyUndecided, withCrossCheck } from '../../reports/storm-report.js';
+import { whyUndecided } from '../../reports/storm-report.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { withStoredCrossCheck } from '../campaigns/cross-check/stored.js';
 import { EXIT_OF_VERDICT } from '../campaigns/races/report-of.js';
 import { hasShard } from '../campaigns/races/sharing/shard-file.js';
 import { openStorm } from '../campaigns/storm/storm-project.js';
@@ -108,7 +109,7 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
     ...(machines === undefined ? {} : { machines }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
-  const document = withCrossCheck(missingShards.length === 0 ? tallied : { ...tallied, missingShards }, tlc);
+  const document = withStoredCrossCheck(missingShards.length === 0 ? tallied : { ...tallied, missingShards }, tlc);
   if (json) printJson(stormJson.report(document));
   else printText(printableStorm(stormTerminal({ colour: wantsColour(color, process.stdout, process.env), verbose })).report(document));
   if (!json && (missingShards.length === 0 || folders.length === 1) && whyUndecided(document) !== undefined)

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { codeCoverageText } from '../../../reports/code-coverage.js';
 import { github } from '../../../reports/github.js';
 import { stormJson } from '../../../reports/storm-json.js';
-import { type StormReport, withCrossCheck } from '../../../reports/storm-report.js';
+import type { StormReport } from '../../../reports/storm-report.js';
 import { stormTerminal } from '../../../reports/storm-terminal.js';
 import { counted } from '../../../reports/text.js';
 import type { Seed } from '../../../src/core/run.js';
@@ -50,7 +50,8 @@ export function reportOf({ stopped, cutOff, faultEffects }: Examined, storm: Beg
     .toSorted((a, b) => a - b)
     .map((position) => runAt(plan, position))
     .map(({ scenario, seed }) => ({ scenario, seed, reproduce: commandsOf(storm)(scenario, seed, false) }));
-  return withCrossCheck({ ...tallied, ...(running.length > 0 && { running }) }, crossCheckOf(storm));
+  const tlc = crossCheckOf(storm);
+  return { ...tallied, ...(running.length > 0 && { running }), ...(tlc && { tlc }) };
 }
 
 /** Undefined without `--tlc`. */

@@ -4,6 +4,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { storedData } from '../../../../reports/credentials.js';
+import { withFields } from '../../../../reports/races/stored-steps.js';
 import { UsageError } from '../../../../src/core/usage-error.js';
 import { parseJson, readText } from '../../../../src/text/text-file.js';
 import { unwritten, writeResult } from '../../../files/write-whole.js';
@@ -58,9 +59,11 @@ export async function writeShard(directory: string, stored: StoredShard): Promis
   await writeResult(pathIn(directory), 'shard', `${JSON.stringify({ ...FORMAT, digest, shard })}\n`);
 }
 
-function withExactPath(shard: StoredShard): StoredShard {
-  exact(shard.searched.file);
-  return shard;
+function withCurrentSteps(sighting: Sighting): Sighting {
+  const { confirmed } = sighting;
+  if (confirmed === undefined) return sighting;
+  const finding = { ...confirmed.finding, steps: confirmed.finding.steps.map(withFields) };
+  return { ...sighting, confirmed: { ...confirmed, finding } };
 }
 
 /** Throws UsageError if it is missing or damaged. */
@@ -70,7 +73,9 @@ export async function readShard(directory: string): Promise<StoredShard> {
     .then(parseJson)
     .catch(() => undefined);
   const { data } = ENVELOPE.safeParse(content);
-  if (data !== undefined && data.digest === digestOfData(JSON.stringify(data.shard)))
-    return withExactPath(restored(data.shard as StoredShard));
-  throw new UsageError(`'${pathIn(directory)}' is damaged, or of a newer version of kelpie-dst; run that shard again`);
+  if (data === undefined || data.digest !== digestOfData(JSON.stringify(data.shard)))
+    throw new UsageError(`'${pathIn(directory)}' is damaged, or of a newer version of kelpie-dst; run that shard again`);
+  const shard = restored(data.shard as StoredShard);
+  exact(shard.searched.file);
+  return { ...shard, sightings: shard.sightings.map(withCurrentSteps) };
 }
