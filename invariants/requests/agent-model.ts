@@ -13,6 +13,7 @@ export interface Message {
     /** The code of its error. */
     readonly error: string | null;
     readonly iterations: number;
+    readonly isShortened: boolean;
     /** The numbers of the turn with its text, and of its last turn. */
     readonly turns: readonly [number, number];
   };
@@ -32,6 +33,8 @@ export interface Work {
   readonly step: number;
   readonly iteration: number;
   readonly firstTurn: number;
+  /** An answer to a shortened conversation has counted. */
+  readonly isShortened?: true;
   readonly tool?: ToolRequest | undefined;
 }
 

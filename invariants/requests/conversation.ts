@@ -6,7 +6,7 @@ import type { TraceValue } from '../../src/core/ports.js';
 import type { Agent, Message, ToolRequest, Turn, Work } from './agent-model.js';
 import type { PeerRequest, PeerResponse } from './request-events.js';
 import { type Fields, isFields } from './request.js';
-import { KEPT_CHARACTERS } from './shortening.js';
+import { isShortenedKey, KEPT_CHARACTERS } from './shortening.js';
 import { AN_ERROR, BUILT_IN, useOf } from './tools-model.js';
 
 const ITERATIONS_MAX = 5;
@@ -48,8 +48,8 @@ export function started(agent: Agent): Agent {
 }
 
 function ended(agent: Working, answer: string | null, error: string | null): Agent {
-  const { message, iteration: iterations, firstTurn } = agent.work;
-  const end = { answer, error, iterations, turns: [firstTurn, agent.turns.length] as const };
+  const { message, iteration: iterations, firstTurn, isShortened = false } = agent.work;
+  const end = { answer, error, iterations, isShortened, turns: [firstTurn, agent.turns.length] as const };
   return started({ ...agent, work: undefined, messages: agent.messages.map((one, at) => (at + 1 === message ? { ...one, end } : one)) });
 }
 
@@ -76,9 +76,12 @@ function afterModel(agent: Working, { type, text, name, arguments: given }: Fiel
   return afterResult({ ...calling, ...use.changes, work: agent.work }, use.result, use.waits === true ? 2 : 1);
 }
 
-function afterChat(agent: Working, { outcome, body }: PeerResponse): Agent {
+export const isAnswer = ({ type, text }: Fields): boolean => type === 'text' || type === 'tool-call' || (type === 'cut' && text !== '');
+
+function afterChat(agent: Working, { step, outcome, body }: PeerResponse): Agent {
   if (!outcome.startsWith('status-2')) return ended(agent, null, `model-${outcome}`);
-  return isFields(body) ? afterModel(agent, body) : ended(agent, null, 'model-malformed');
+  if (!isFields(body)) return ended(agent, null, 'model-malformed');
+  return afterModel(isShortenedKey(step) && isAnswer(body) ? { ...agent, work: { ...agent.work, isShortened: true } } : agent, body);
 }
 
 function resultOf(service: ToolRequest['service'], body: TraceValue): string {

@@ -6,12 +6,12 @@ import type { TraceValue } from '../../src/core/ports.js';
 import { canonical } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { type Agent, changed, newAgent } from './agent-model.js';
-import { futuresOf, plainTurn, requestOf, started, stepOf, UNSEEN_FAILURE } from './conversation.js';
+import { futuresOf, isAnswer, plainTurn, requestOf, started, stepOf, UNSEEN_FAILURE } from './conversation.js';
 import { type Mismatch, mismatchOf } from './difference.js';
 import { type PeerRequest, type PeerResponse, stepNameOf } from './request-events.js';
 import { type Answer, COMMANDS, type Fields, isFields, LONG_TEXT, named, PROFILES, type Request } from './request.js';
 import { type Files, run } from './sandbox-model.js';
-import { hasEarlierExchanges, mismatchOfShortened, REJECTIONS } from './shortening.js';
+import { hasEarlierExchanges, isShortenedKey, mismatchOfShortened, REJECTIONS } from './shortening.js';
 
 type Asking<Action extends Request['action']> = Request & { readonly action: Action };
 type Change = Asking<'create' | 'update' | 'delete' | 'send'>;
@@ -31,19 +31,21 @@ function endOf(agent: Agent, { incarnation, message, turnsAfter }: Asking<'read'
   const found = agent.incarnation === incarnation ? agent.messages[message - 1] : undefined;
   if (found === undefined) return NOT_FOUND;
   if (found.end === undefined) return { result: { message, status: 'accepted' } };
-  const { answer, error, iterations, turns: range } = found.end;
+  const { answer, error, iterations, isShortened, turns: range } = found.end;
   const turns = agent.turns.map((said, at) => ({ turn: at + 1, ...said })).slice(Math.max(range[0], turnsAfter), range[1]);
-  return { result: { message, status: error === null ? 'done' : 'failed', answer, error, iterations, turns } };
+  const warning = isShortened ? { warning: 'conversation-shortened' } : {};
+  return { result: { message, status: error === null ? 'done' : 'failed', answer, error, iterations, turns, ...warning } };
 }
 
 /** Leaves the words of errors out. */
 function plainAnswer(answer: Answer): Answer {
   if (!('result' in answer) || !isFields(answer.result)) return answer;
-  const { message, error, turns, ...rest } = answer.result;
+  const { message, error, warning, turns, ...rest } = answer.result;
   if (rest['kind'] === 'failed') return { result: rest };
   if (!Array.isArray(turns)) return answer;
   const said = (turns as readonly Fields[]).map(plainTurn);
-  return { result: { message: message ?? null, ...rest, error: isFields(error) ? (error['code'] ?? null) : null, turns: said } };
+  const warned = isFields(warning) ? { warning: warning['code'] ?? null } : {};
+  return { result: { message: message ?? null, ...rest, ...warned, error: isFields(error) ? (error['code'] ?? null) : null, turns: said } };
 }
 
 export class ReferenceModel {
@@ -58,8 +60,8 @@ export class ReferenceModel {
   readonly #open = new Map<string, { readonly request: Request; readonly expected: Answer | undefined }>();
   /** By step. */
   readonly #requests = new Map<string, PeerRequest>();
-  /** Steps whose conversation the model has rejected, or had no room to answer. */
-  readonly #rejected = new Set<string>();
+  /** Agents for which a request to the model has brought no answer. */
+  readonly #unanswered = new Set<string>();
   /** Idempotency keys of requests with earlier exchanges. Their rejection must not end the message. */
   readonly #shortenable = new Set<string>();
   /** The first request of a step may be so late that the step has been given up. These are the agents that may have been at it. */
@@ -110,12 +112,15 @@ export class ReferenceModel {
     const futures = first === undefined ? this.#futuresOf(id) : [];
     const tools = [...(this.#passed.get(step) ?? [])].map(({ work }) => work?.tool);
     if (tools.length > 0 && tools.every((tool) => tool?.isRepeatable === false)) this.#spent.add(step);
-    if (first !== undefined && first.step !== key && this.#rejected.has(step)) return mismatchOfShortened(what, first.body, request.body);
+    const isShortened = isShortenedKey(key) && (this.#isOverHttp || this.#unanswered.has(id));
+    if (first !== undefined && isShortened) return mismatchOfShortened(what, first.body, request.body);
     if (first !== undefined) return mismatchOf(`${what}, like the first one of its step,`, first, keyed);
-    this.#requests.set(step, keyed);
+    if (!isShortened) this.#requests.set(step, keyed);
+    const mismatch = (agent: Agent): Mismatch | undefined =>
+      isShortened ? mismatchOfShortened(what, requestOf(agent).body, request.body) : mismatchOf(what, requestOf(agent), request);
     const waiting = futures.filter((agent) => stepOf(agent) === step);
-    if (waiting.length > 0) return this.#narrow(id, waiting, (agent) => mismatchOf(what, requestOf(agent), request));
-    const late = [...(this.#passed.get(step) ?? [])].map((agent) => mismatchOf(what, requestOf(agent), request));
+    if (waiting.length > 0) return this.#narrow(id, waiting, mismatch);
+    const late = [...(this.#passed.get(step) ?? [])].map(mismatch);
     if (late.length > 0) return late.includes(undefined) ? undefined : late[0];
     const next = futures.map(stepOf).findLast((one) => one !== undefined);
     return {
@@ -124,15 +129,14 @@ export class ReferenceModel {
     };
   }
 
-  responds(keyed: PeerResponse): void {
-    const response = { ...keyed, step: stepNameOf(keyed.step) };
-    if (REJECTIONS.includes(response.outcome) && this.#requests.get(response.step)?.service === 'model') {
-      this.#rejected.add(response.step);
-      if (this.#shortenable.has(keyed.step)) return;
-    }
-    if (isFields(response.body) && response.body['type'] === 'cut' && response.body['text'] === '') this.#rejected.add(response.step);
-    if (WITHOUT_EFFECT.includes(response.outcome)) this.#spent.delete(response.step);
-    const known = getOrInsert(this.#responses, response.step, () => []);
+  responds(response: PeerResponse): void {
+    const { step: key, outcome, body } = response;
+    const step = stepNameOf(key);
+    const isOfModel = (this.#requests.get(step)?.service ?? 'model') === 'model';
+    if (isOfModel && !(outcome.startsWith('status-2') && isFields(body) && isAnswer(body))) this.#unanswered.add(step.split('/')[0] ?? '');
+    if (REJECTIONS.includes(outcome) && this.#shortenable.has(key)) return;
+    if (WITHOUT_EFFECT.includes(outcome)) this.#spent.delete(step);
+    const known = getOrInsert(this.#responses, step, () => []);
     if (!known.some((one) => canonical(one) === canonical(response))) known.push(response);
   }
 

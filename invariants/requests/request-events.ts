@@ -22,6 +22,8 @@ export type ProviderEvent = {
   readonly step: string;
   readonly unmet: string | null;
   readonly earlyMicros: number;
+  /** The request fails for its length, and has earlier exchanges. */
+  readonly hasTooMuchHistory?: true;
 };
 
 /** An idempotency key without its random part. */

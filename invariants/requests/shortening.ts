@@ -1,9 +1,12 @@
-/** How a conversation may be shortened after its model has rejected it. */
+/** How a conversation may be shortened after a request to its model has failed. */
 import type { TraceValue } from '../../src/core/ports.js';
 import { type Mismatch, mismatchOf } from './difference.js';
 import { type Fields, isFields } from './request.js';
 
 export const REJECTIONS: readonly string[] = ['status-400', 'status-413', 'status-422'];
+
+/** The key of a shortened request has a number after the name of its step and the random part. */
+export const isShortenedKey = (key: string): boolean => key.split('/').length > 5;
 
 /** The beginning of a result that is always kept. */
 export const KEPT_CHARACTERS = 50;

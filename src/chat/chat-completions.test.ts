@@ -172,12 +172,19 @@ test.each([
   ['rejects its own fields gets the whole conversation without them', (message) => ('reasoning' in message ? 400 : 200), 200],
   ['rejects both forms has its first error passed on', (message) => ('reasoning' in message ? 400 : 422), 400],
   ['fails at the second form has that failure passed on', (message) => ('reasoning' in message ? 400 : 503), 503],
-])('a provider that %s', async (_, statusOf, status) => {
+  ['rejects them with another status gets the same', (message) => ('reasoning' in message ? 500 : 200), 200],
+  ['rejects them in the body of a status 200 gets the same', (message) => ('reasoning' in message ? 'in the body' : 200), 200],
+  ['responds gets one request', () => 200, 200, 1],
+  ['asks to wait gets one request', () => 429, 429, 1, { 'retry-after': '1' }],
+  ['asks to wait for milliseconds gets one request', () => 429, 429, 1, { 'retry-after-ms': '1' }],
+])('a provider that %s', async (_, statusOf, status, requests = 2, headers = {}) => {
   const sent = [];
   const call = ({ body }) => {
     const { messages } = JSON.parse(Buffer.from(body).toString());
     sent.push(messages);
-    return Promise.resolve({ status: statusOf(messages[1]), headers: {}, body: Buffer.from('{}') });
+    const given = statusOf(messages[1]);
+    const [code, text] = given === 'in the body' ? [200, '{"error":{}}'] : [given, '{}'];
+    return Promise.resolve({ status: code, headers, body: Buffer.from(text) });
   };
   const [question, said] = [
     { role: 'user', content: 'Hi' },
@@ -186,5 +193,5 @@ test.each([
   const providerMessage = JSON.stringify({ model: 'm', message: { ...said, reasoning: 'A greeting' } });
   const body = Buffer.from(JSON.stringify({ messages: [question, { ...said, providerMessage }, question], tools: [] }));
   expect((await new ChatCompletions({ call }, { model: 'm', options: {} }).call({ service: 'model', body })).status).toBe(status);
-  expect(sent.slice(1)).toEqual([[question, said, question]]);
+  expect(sent.slice(1)).toEqual(requests === 1 ? [] : [[question, said, question]]);
 });

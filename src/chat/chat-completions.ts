@@ -20,6 +20,7 @@ const PATH = 'chat/completions';
 /** A completion may carry reasoning or log probabilities. The agent limits only the part that it keeps. */
 const COMPLETION_BYTES_MAX = 4_000_000;
 const INVALID: readonly number[] = [400, 422];
+const WAIT_HEADERS: readonly string[] = ['retry-after', 'retry-after-ms'];
 
 export class ChatCompletions implements Services {
   readonly #services: Services;
@@ -40,23 +41,28 @@ export class ChatCompletions implements Services {
       const sent = this.#oneAtATime;
       const body = encode({ ...options, model, messages: conversation, ...(tools.length > 0 && { tools: tools.map(chatTool), ...sent }) });
       const response = await this.#services.call({ ...request, operation: PATH, body, responseBytesMax: COMPLETION_BYTES_MAX });
-      if (!Object.hasOwn(sent, rejectedField(response))) return response;
+      if (!Object.hasOwn(sent, rejectedField(response))) return translated(response, model, tools);
       this.#oneAtATime = {};
       return send(conversation);
     };
     const asSaid = chatMessages(messages, model);
-    let response = await send(asSaid);
+    const response = await send(asSaid);
+    if (isSuccess(response) || WAIT_HEADERS.some((name) => name in response.headers)) return response;
     // Some providers demand their own fields back and others reject them, with errors that have nothing in common.
-    if (INVALID.includes(response.status)) {
-      const standard = withStandardFields(asSaid);
-      const second = encode(standard).length === encode(asSaid).length ? response : await send(standard);
-      if (!INVALID.includes(second.status)) response = second;
-    }
-    if (response.status < 200 || response.status >= 300) return response;
-    const completion = parsed(decoder.decode(response.body));
-    const status = errorStatusOf(completion);
-    return status === undefined ? { ...response, body: encode(answerOf(completion, model, tools)) } : { ...response, status };
+    const standard = withStandardFields(asSaid);
+    if (encode(standard).length === encode(asSaid).length) return response;
+    const second = await send(standard);
+    return INVALID.includes(second.status) ? response : second;
   }
+}
+
+const isSuccess = ({ status }: ServiceResponse): boolean => status >= 200 && status < 300;
+
+function translated(response: ServiceResponse, model: string, tools: PlainRequest['tools']): ServiceResponse {
+  if (!isSuccess(response)) return response;
+  const completion = parsed(decoder.decode(response.body));
+  const status = errorStatusOf(completion);
+  return status === undefined ? { ...response, body: encode(answerOf(completion, model, tools)) } : { ...response, status };
 }
 
 const decoder = new TextDecoder();

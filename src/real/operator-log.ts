@@ -127,7 +127,7 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
   'peer.shorten': ({ actor }) => ({
     level: 'warn',
     topic: 'shortened conversation',
-    text: `the model rejected the conversation of ${String(actor)}, and gets a shorter one; the field error has its reason`,
+    text: `the model answered only a shortened conversation of ${String(actor)}; the field error says how the whole one failed`,
   }),
   'primary.elect': () => ({ level: 'info', text: 'this node is the primary now' }),
   'reminder.fail': ({ actor, name, code: why, failures }) => ({

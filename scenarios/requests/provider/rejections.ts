@@ -14,7 +14,7 @@ export const NO_REASONING = errorOf('wrong_api_format', 'a message has a field t
 
 const TOO_LONG = 'the messages do not fit into the context';
 
-/** All have status 400, and no field is common to them. */
+/** No field is common to them. */
 export const OVERFLOWS: Readonly<Record<ProviderTraits['overflow'], object>> = {
   // https://github.com/crmne/ruby_llm/pull/642
   openai: errorOf('context_length_exceeded', TOO_LONG),

@@ -5,7 +5,15 @@
 import type { ChatCompletionCreateParamsNonStreaming as ChatRequest } from 'openai/resources/chat/completions';
 import { type ProviderEvent, stepNameOf } from '../../../invariants/requests/request-events.js';
 import { isFields } from '../../../invariants/requests/request.js';
-import type { Micros, Platform, Random, ServiceRequest, ServiceResponse, Services } from '../../../src/core/ports.js';
+import {
+  type Micros,
+  type Platform,
+  type Random,
+  ServiceError,
+  type ServiceRequest,
+  type ServiceResponse,
+  type Services,
+} from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import { fromUtf8, utf8 } from '../../../src/kelpie/values/json.js';
 import { aboutStep, jsonIn } from '../watched-services.js';
@@ -56,16 +64,22 @@ export class StrictProvider implements Services {
     this.#rejected.delete(step);
     const now = clock.monotonicMicros();
     const earlyMicros = Math.max(0, (this.#limitedUntil.get(about.step) ?? now) - now);
-    tracer.emit({ type: 'provider.verdict', ...about, unmet, earlyMicros } satisfies ProviderEvent);
-    const demand = unmetDemand(chat, this.#traits.traits);
-    if (demand !== undefined) return responseOf(400, errorOf('invalid_request', `expected that ${demand}`));
+    const { traits, overflow, overflowStatus = 400, fieldStatus = 400 } = this.#traits;
+    const demand = unmetDemand(chat, traits);
     const rejection = this.#rejection(chat);
+    const overflows = demand === undefined && rejection === OVERFLOWS[overflow];
+    const hasHistory = chat.messages.filter(({ role }) => role === 'user').length > 1;
+    const length = overflows && hasHistory ? ({ hasTooMuchHistory: true } as const) : {};
+    tracer.emit({ type: 'provider.verdict', ...about, unmet, earlyMicros, ...length } satisfies ProviderEvent);
+    if (demand !== undefined) return responseOf(400, errorOf('invalid_request', `expected that ${demand}`));
+    const status = overflows ? overflowStatus : rejection === NO_REASONING ? fieldStatus : 400;
+    if (status === 'reset') throw new ServiceError('reset', 'the provider has closed the connection');
     const response =
-      rejection === undefined ? (this.#rateLimit(about.step) ?? (await this.#complete(request, chat))) : responseOf(400, rejection);
-    // A fault may reject a request too.
-    if (response.status === 400 || response.status === 422) this.#rejected.set(step, rejection ?? {});
+      rejection === undefined ? (this.#rateLimit(about.step) ?? (await this.#complete(request, chat))) : responseOf(status, rejection);
     // RFC 9110, section 10.2.3. Faults send the header too.
     const seconds = response.headers['retry-after'];
+    // A fault may reject a request too.
+    if (response.status >= 400 && seconds === undefined) this.#rejected.set(step, rejection ?? {});
     if (seconds === undefined) this.#limitedUntil.delete(about.step);
     else this.#limitedUntil.set(about.step, clock.monotonicMicros() + Number(seconds) * SECOND);
     return response;

@@ -24,6 +24,10 @@ export type ProviderTraits = {
   readonly contextTokens: number;
   /** Whose error it returns for a longer conversation. */
   readonly overflow: 'openai' | 'llama.cpp' | 'vllm';
+  /** The status of that error, or a dropped connection. 400 when absent. */
+  readonly overflowStatus?: number | 'reset';
+  /** The status with which it rejects a field. 400 when absent. */
+  readonly fieldStatus?: number;
 };
 
 /** The contexts are small, because generated messages are short. */
@@ -31,4 +35,6 @@ export const drawTraits = (random: Random): ProviderTraits => ({
   traits: TRAITS.filter(() => random.chance(1, 2)),
   contextTokens: random.pick([300, 600, 128_000]),
   overflow: random.pick(['openai', 'llama.cpp', 'vllm'] as const),
+  overflowStatus: random.pick([400, 400, 403, 413, 422, 429, 500, 503, 'reset'] as const),
+  fieldStatus: random.pick([400, 403, 422, 500]),
 });

@@ -74,6 +74,8 @@ export interface MessageOutcome {
   readonly answer: string | null;
   readonly error: { readonly code: string; readonly message: string } | null;
   readonly iterations: number;
+  /** Has the code `conversation-shortened` if the model has answered without a part of the conversation. */
+  readonly warning?: { readonly code: string; readonly message: string };
 }
 
 /** A message as it is now. `turns` are there when they were asked for, unless an earlier version of Kelpie worked on it. */

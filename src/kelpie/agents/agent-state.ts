@@ -67,6 +67,14 @@ export type AgentWork = {
   readonly driver: Driver | null;
 };
 
+/** The latest step of the model has failed, or was answered only with a shorter conversation. So that may be too long. */
+export type Doubt = {
+  /** With how many the next step begins. More than 0 if failures leave no time to try a shorter request. */
+  readonly halvings: number;
+  /** A shorter one was answered. */
+  readonly isProved?: true;
+};
+
 /** State of the actor. Every step writes it, so it is small, and texts have keys of their own. */
 export type AgentState = {
   /** Tells this agent from others that had its id. */
@@ -82,6 +90,7 @@ export type AgentState = {
   /** Messages that are not answered, oldest first. */
   readonly queue: readonly number[];
   readonly work: AgentWork | null;
+  readonly doubt?: Doubt;
 };
 
 /** Keys in the agent's key-value space. */

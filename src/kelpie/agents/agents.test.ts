@@ -377,8 +377,9 @@ describe('the loop of an agent', () => {
           'x',
           Array.from({ length: 4 }, () => ({ kind: 'status', status: 500, headers: {}, acted: false })),
         );
-        await with_('garbled', 'model', 'x', [{ kind: 'garble' }]);
-        await with_('cut', 'model', 'x', [fail('truncated', true)]);
+        // After a failed message, a shorter request is tried too.
+        await with_('garbled', 'model', 'x', [{ kind: 'garble' }, { kind: 'garble' }]);
+        await with_('cut', 'model', 'x', [fail('truncated', true), fail('truncated', true)]);
         await with_('inflated', 'model', 'x', [{ kind: 'inflate', bytes: 100_000 }]);
         await with_('lost answer, repeatable', 'tools', 'use echo {"e":1}', [fail('timeout', true)]);
         await with_('lost answer, once', 'tools', 'use count {"name":"c"}', [fail('timeout', true)]);

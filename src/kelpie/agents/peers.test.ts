@@ -26,9 +26,10 @@ const inTurn =
     responses.length > 1 ? responses.shift() : responses[0];
 
 /** A service returns status, body and headers, or the code of a ServiceError. */
-async function converse(texts, given) {
+async function converse(texts, given, options = {}) {
   const handlers = { model: obedient, ...given };
   const requests = { model: [], tools: [] };
+  let answered = { messages: [] };
   const { result: ends, eventLog } = await simulateCluster({
     nodes: 1,
     micros: 400 * SECOND,
@@ -40,10 +41,11 @@ async function converse(texts, given) {
         const response = handlers[service](request);
         if (typeof response === 'string') throw new ServiceError(response, 'a test');
         const [status, answer, headers = {}] = response;
+        if (service === 'model' && status === 200) answered = request;
         return { status, headers, body: utf8(JSON.stringify(answer)) };
       }
       const platform = { ...bare, services: { call, has: (service) => service in handlers } };
-      const agents = new AgentNode(platform, correctParts);
+      const agents = new AgentNode(platform, correctParts, options);
       return new KelpieNode(platform, { config: {}, parts: correctParts, actors: agents.actors, services: [agents] }).run();
     },
     async script({ platform }) {
@@ -54,7 +56,7 @@ async function converse(texts, given) {
       return all;
     },
   });
-  const heard = requests.model.at(-1).messages.slice(1);
+  const heard = answered.messages.slice(1);
   return { ends, requests, eventLog, heard: heard.map(({ content }) => content) };
 }
 
@@ -76,6 +78,52 @@ test('a rejected conversation loses its oldest exchanges, and has a new key each
   const { heard, requests } = await converse(['1', '2', '3', '4', '5'], { model });
   expect(heard).toEqual(['3', 'ok', '4', 'ok', '5']);
   expect(new Set(requests.model.map(({ key }) => key)).size).toBe(7);
+});
+
+const FAILURES = [
+  ...[400, 403, 413, 422, 429, 500, 503].map((status) => [status, 'no']),
+  [429, 'no', { 'retry-after': '2' }],
+  [200, 'no completion'],
+  'reset',
+  'timeout',
+].flatMap((failure) => [1, 4].map((peerTries) => ({ failure, peerTries })));
+
+const counting = ({ messages }) => says(`${messages.length}`);
+
+test.each(FAILURES)('an agent goes on if a long conversation fails with $failure in $peerTries tries, and says so', async (row) => {
+  const model = (request) => (request.messages.length > 6 ? row.failure : counting(request));
+  const { ends, eventLog } = await converse(['1', '2', '3', '4', '5', '6'], { model }, { peerTries: row.peerTries });
+  expect(ends.slice(0, 3).map(({ warning }) => warning)).toEqual(Array(3).fill(undefined));
+  const done = ends.slice(3).filter(({ status }) => status === 'done');
+  expect(done.length).toBeGreaterThanOrEqual(row.peerTries === 1 ? 1 : 2);
+  for (const { warning } of done)
+    expect(warning).toEqual({ code: 'conversation-shortened', message: expect.stringMatching(/oldest \d+ turns/) });
+  expect(eventsOf(eventLog, 'peer.shorten')).toHaveLength(done.length);
+});
+
+test.each(FAILURES)('once $failure in $peerTries tries has proved to be an overflow, no message fails', async (row) => {
+  const model = (request) => (request.messages.length > 6 ? row.failure : counting(request));
+  const { ends } = await converse(['1', '2', '3', '4', '5', '6', '7'], { model }, { peerTries: row.peerTries });
+  const proved = ends.findIndex(({ warning }) => warning !== undefined);
+  expect(ends.slice(proved, proved + 2).map(({ status }) => status)).toEqual(['done', 'done']);
+});
+
+test.each(FAILURES)('an outage with $failure in $peerTries tries costs no history, whenever it ends', { tags: 'slow' }, async (row) => {
+  for (let failures = 1; failures <= 2 * row.peerTries + 3; failures++) {
+    let nth = -3;
+    const model = (request) => (++nth > 0 && nth <= failures ? row.failure : counting(request));
+    const { ends, eventLog } = await converse(['1', '2', '3', '4', '5', '6'], { model }, { peerTries: row.peerTries });
+    const answers = ends.flatMap(({ answer }) => answer ?? []);
+    expect(answers).toEqual(answers.map((_, at) => `${2 * at + 2}`));
+    expect(eventsOf(eventLog, 'peer.shorten')).toEqual([]);
+  }
+});
+
+test('the whole conversation is sent again as soon as the model takes it', async () => {
+  const model = (request) => (request.messages.at(-1).content !== 'now' && request.messages.length > 4 ? [429, 'no'] : counting(request));
+  const { ends, heard } = await converse(['1', '2', '3', '4', 'now'], { model });
+  expect(ends.map(({ warning }) => warning !== undefined)).toEqual([false, false, false, true, false]);
+  expect(heard.filter((_, at) => at % 2 === 0)).toEqual(['1', '2', '4', 'now']);
 });
 
 const CUT = [200, { type: 'cut', text: '', reason: 'length' }];

@@ -1,6 +1,7 @@
 /** What an agent and the driver of its steps send each other. They may run on nodes of different releases. */
 import type { ActorKey } from '../values/ids.js';
 import type { Json } from '../values/json.js';
+import type { Doubt } from './agent-state.js';
 import type { Turn } from './conversation.js';
 import type { ModelTool } from './tool-schemas.js';
 
@@ -48,21 +49,26 @@ export type Next =
       readonly todo: Todo;
     };
 
-/** The outcome of a step. */
-export type Outcome =
-  | { readonly kind: 'text'; readonly text: string; readonly providerMessage?: string }
-  | { readonly kind: 'tool-call'; readonly name: string; readonly arguments: Json; readonly providerMessage?: string }
-  | { readonly kind: 'result'; readonly content: string }
-  /** Ends the message as failed. */
-  | {
-      readonly kind: 'failed';
-      readonly code: string;
-      readonly message: string;
-      /** The beginning of an answer. */
-      readonly text?: string;
-      readonly providerMessage?: string;
-      /** Of this driver's calls of a tool. If it still has the step, the model gets the error and the message goes on. */
-      readonly hadNoEffect?: true;
-    };
+/** What a step of the model has found out about the length of the conversation. */
+export type Findings = { readonly doubt?: Doubt; readonly warning?: { readonly code: string; readonly message: string } };
 
-export type ModelRequest = { readonly messages: readonly Turn[]; readonly tools: readonly ModelTool[] };
+/** The outcome of a step. */
+export type Outcome = Findings &
+  (
+    | { readonly kind: 'text'; readonly text: string; readonly providerMessage?: string }
+    | { readonly kind: 'tool-call'; readonly name: string; readonly arguments: Json; readonly providerMessage?: string }
+    | { readonly kind: 'result'; readonly content: string }
+    /** Ends the message as failed. */
+    | {
+        readonly kind: 'failed';
+        readonly code: string;
+        readonly message: string;
+        /** The beginning of an answer. */
+        readonly text?: string;
+        readonly providerMessage?: string;
+        /** Of this driver's calls of a tool. If it still has the step, the model gets the error and the message goes on. */
+        readonly hadNoEffect?: true;
+      }
+  );
+
+export type ModelRequest = { readonly messages: readonly Turn[]; readonly tools: readonly ModelTool[]; readonly doubt?: Doubt };

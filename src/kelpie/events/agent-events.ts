@@ -165,7 +165,7 @@ export type AgentEvent =
       readonly askedMicros: Micros;
       readonly isTooLong: boolean;
     }
-  /** The model has rejected a conversation, and gets a shorter one of so many `turns`. */
+  /** The model has answered a shortened conversation of so many `turns`, and has then failed at the whole one. */
   | { readonly type: 'peer.shorten'; readonly actor: ActorName; readonly key: string; readonly turns: number }
   /** A step has got no usable response, and makes no further attempt. `code` begins with the service. */
   | { readonly type: 'peer.fail'; readonly actor: ActorName; readonly key: string; readonly code: string }
