@@ -4,7 +4,12 @@ import { LAYOUTS, type Section } from './api-layout.js';
 import { type Export, exportsOf, type Member } from './exports.js';
 import { GENERATED } from './markdown.js';
 
+/** By a member's signature and description: the link to the type that has shown it first, on any page. */
+export type DescribedMembers = Map<string, string>;
+
 interface Page {
+  readonly file: string;
+  readonly described: DescribedMembers;
   readonly root: string;
   readonly all: ReadonlyMap<string, Export>;
   /** The names that have a heading. */
@@ -12,6 +17,8 @@ interface Page {
   /** The types that have one on the page of the main entry. */
   readonly shownInMain: ReadonlySet<string>;
 }
+
+const LIST = new Intl.ListFormat('en-GB');
 
 const block = (code: string): readonly string[] => ['```ts', code, '```', ''];
 const paragraph = (text = ''): readonly string[] => (text === '' ? [] : [text, '']);
@@ -38,10 +45,27 @@ function flattened(own: Export, page: Page): { members: readonly Member[]; links
   return { members: [...(own.members ?? []), ...inherited.flatMap((one) => one.members)], links: inherited.flatMap((one) => one.links) };
 }
 
+/** The members that no earlier type has shown, and a sentence that names the others. */
+function withoutRepeats(type: Export, all: readonly Member[], { file, described }: Page): { members: readonly Member[]; repeats: string } {
+  const members: Member[] = [];
+  const namesByLink = new Map<string, readonly string[]>();
+  for (const member of all) {
+    const key = `${member.signature}: ${member.text}`;
+    const link = member.text === '' ? undefined : described.get(key);
+    if (link === undefined) {
+      members.push(member);
+      described.set(key, `[\`${type.name}\`](${file}#${type.name.toLowerCase()})`);
+    } else namesByLink.set(link, [...(namesByLink.get(link) ?? []), `\`${member.name}\``]);
+  }
+  const repeats = [...namesByLink].map(([link, names]) => `It shares ${LIST.format(names)} with ${link}.`).join(' ');
+  return { members, repeats };
+}
+
 function typeEntry(type: Export, page: Page): readonly string[] {
   const heading = [`#### \`${type.name}\``, '', ...paragraph(type.text)];
   if (type.members === undefined) return [...heading, ...block(type.declaration)];
-  const { members, links } = flattened(type, page);
+  const { members: all, links } = flattened(type, page);
+  const { members, repeats } = withoutRepeats(type, all, page);
   const items = members.flatMap(({ signature, text }) =>
     signature.includes('\n')
       ? [`- ${text}`.trimEnd(), '', ...block(signature).map((lines) => lines.replace(/^(?=.)/gm, '  '))]
@@ -50,6 +74,7 @@ function typeEntry(type: Export, page: Page): readonly string[] {
   return [
     ...heading,
     ...paragraph(items.join('\n').trimEnd()),
+    ...paragraph(repeats),
     ...paragraph(links.length === 0 ? '' : `It also has the members of ${links.join(' and ')}.`),
   ];
 }
@@ -90,14 +115,23 @@ function restOf(page: Page): readonly string[] {
 
 const namesIn = (sections: readonly Section[]): ReadonlySet<string> => new Set(sections.flatMap(({ topics }) => topics.flat()));
 
+export const apiFileOf = (specifier: string): string => `${specifier.replaceAll('/', '-')}.md`;
+
 /** Throws for a value without a description or an example. @param root of the repository, after a build */
-export function apiPage(root: string, specifier: string, declarations: string): string {
+export function apiPage(root: string, specifier: string, declarations: string, described: DescribedMembers): string {
   const all = exportsOf(declarations);
   const values = [...all.values()].filter(({ isValue, isDeprecated }) => isValue && !isDeprecated);
   const bare = values.find(({ text, example }) => text === '' || example === undefined);
   if (bare !== undefined) throw new Error(`the export ${bare.name} needs a TSDoc comment with an @example`);
   const sections = LAYOUTS[specifier] ?? [{ title: 'Functions and constants', topics: values.map(({ name }) => [name] as const) }];
-  const page = { root, all, shown: namesIn(sections), shownInMain: namesIn(LAYOUTS['kelpie-dst'] ?? []) };
+  const page = {
+    file: apiFileOf(specifier),
+    described,
+    root,
+    all,
+    shown: namesIn(sections),
+    shownInMain: namesIn(LAYOUTS['kelpie-dst'] ?? []),
+  };
   const contents = sections.map(
     ({ title, topics }) => `| ${title} | ${topics.map(([name]) => `[\`${name}\`](#${name.toLowerCase()})`).join(', ')} |`,
   );

@@ -8,7 +8,7 @@ import { FAMILIES, type Fault } from '../../src/core/fault.js';
 import { EFFECT_WORDS, FAULT_EFFECTS } from '../../src/core/fault-effects.js';
 import type { Budget } from '../../src/core/seams.js';
 import { randomOf } from '../../src/sim/random.js';
-import { apiPage } from './api.js';
+import { apiFileOf, apiPage, type DescribedMembers } from './api.js';
 import { commandsPage } from './commands.js';
 import { cataloguePage, settingsPage } from './kelpie.js';
 import { GENERATED } from './markdown.js';
@@ -107,13 +107,15 @@ export function entriesOf(root: string): readonly { readonly specifier: string; 
 }
 
 /** By the names of their files. @param root of the repository, after a build */
-export const referencePages = (root: string): ReadonlyMap<string, string> =>
-  new Map([
+export function referencePages(root: string): ReadonlyMap<string, string> {
+  const described: DescribedMembers = new Map();
+  return new Map([
     ...entriesOf(root).map(
-      ({ specifier, declarations }) => [`${specifier.replaceAll('/', '-')}.md`, apiPage(root, specifier, declarations)] as const,
+      ({ specifier, declarations }) => [apiFileOf(specifier), apiPage(root, specifier, declarations, described)] as const,
     ),
     ['commands.md', commandsPage(root)],
     ['faults.md', faultsPage()],
     ['kelpie-catalogue.md', cataloguePage()],
     ['kelpie-settings.md', settingsPage(root)],
   ]);
+}
