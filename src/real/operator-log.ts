@@ -161,11 +161,15 @@ const STORE_ERRORS: ReadonlySet<number> = new Set([code.ioError, code.checksumFa
 /** A full store refuses every commit that needs space. */
 const LOGGED_EVERY_MICROS: Micros = 60_000_000;
 
-/** The same database. Logs commits that the store refuses, each kind of error once a minute. */
-export function loggedDatabase(database: Database, log: Logger, clock: Clock): Database {
+/**
+ * The same database. Logs commits that the store refuses, each kind of error once a minute.
+ * @param isEmbedded then an unknown result means that the disk has failed. With FoundationDB, it is part of every recovery.
+ */
+export function loggedDatabase(database: Database, log: Logger, clock: Clock, isEmbedded: boolean): Database {
   const loggedAt = new Map<number, Micros>();
   const notice = (error: unknown): void => {
-    if (!(error instanceof DatabaseError) || !STORE_ERRORS.has(error.code)) return;
+    if (!(error instanceof DatabaseError)) return;
+    if (!STORE_ERRORS.has(error.code) && !(isEmbedded && error.code === code.commitUnknownResult)) return;
     const now = clock.monotonicMicros();
     const before = loggedAt.get(error.code);
     if (before !== undefined && now - before < LOGGED_EVERY_MICROS) return;

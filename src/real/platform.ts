@@ -88,7 +88,8 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
     for (const ignored of readableWarnings(config.sandboxes)) tracer.log.warn(ignored);
     const sandboxes = await sandboxesOf(config);
     if (sandboxes !== undefined) opened.push(sandboxes);
-    const database = loggedDatabase(await openDatabase(config, clock, random, (why) => tracer.log.warn(why)), tracer.log, clock);
+    const store = await openDatabase(config, clock, random, (why) => tracer.log.warn(why));
+    const database = loggedDatabase(store, tracer.log, clock, config.database.kind === 'embedded');
     opened.push(database);
     if (config.database.kind === 'foundationdb') {
       opened.push(watchCluster({ database, clock, log: tracer.log, clusterFile: findClusterFile(config.database.clusterFile) }));
