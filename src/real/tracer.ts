@@ -2,6 +2,7 @@
 import pino, { type DestinationStream, type Logger } from 'pino';
 import type { NodeId, ProgramEvent, Tracer } from '../core/ports.js';
 import type { LogLevel } from './log-level.js';
+import { logOutput } from './log-output.js';
 import { noticeOf } from './operator-log.js';
 import { eventChannel, type PublishedEvent } from './event-channel.js';
 
@@ -28,8 +29,7 @@ export class LogTracer implements Tracer {
   constructor({ node, level, destination }: LogTracerOptions) {
     this.#node = node;
     const options = { level, base: { node, pid: process.pid } };
-    // Written synchronously, so that a killed node loses no lines.
-    const stream = destination ?? pino.destination({ dest: 1, sync: true });
+    const stream = destination ?? logOutput(node);
     this.log = pino(options, { write: (line) => stream.write(line.replace(UNESCAPED, escaped)) });
   }
 
