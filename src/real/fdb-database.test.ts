@@ -27,6 +27,7 @@ import {
   type FdbModule,
   type FdbTransaction,
   findClusterFile,
+  localClusterFileWarning,
   loadFdbModule,
 } from './fdb-module.js';
 import { HurriedClock } from './fixtures/clocks.js';
@@ -340,6 +341,14 @@ describe('loading FoundationDB', () => {
     expect(findClusterFile('given', { FDB_CLUSTER_FILE: 'environment' }, all)).toBe('given');
     expect(findClusterFile(undefined, { FDB_CLUSTER_FILE: 'environment' }, all)).toBe('environment');
     expect(findClusterFile(undefined, {}, all)).toBe('/etc/foundationdb/fdb.cluster');
+  });
+
+  test('a cluster file in the working directory gets a warning, unless one is named', () => {
+    const all = (): boolean => true;
+    expect(localClusterFileWarning(undefined, {}, all)).toContain(`ignores ${process.cwd()}/fdb.cluster`);
+    expect(localClusterFileWarning('given', {}, all)).toBeUndefined();
+    expect(localClusterFileWarning(undefined, { FDB_CLUSTER_FILE: 'environment' }, all)).toBeUndefined();
+    expect(localClusterFileWarning(undefined, {}, (path) => path.startsWith('/etc/'))).toBeUndefined();
   });
 
   test('a missing cluster file is error 1515 with its path', () => {

@@ -3,6 +3,7 @@
  * is an optional peer dependency: its installation needs FoundationDB's client library, which most machines do not have.
  */
 import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { DatabaseError, databaseErrorCode, PortError } from '../core/ports.js';
 import { messageOf } from '../core/values.js';
 
@@ -114,4 +115,16 @@ export function findClusterFile(
       ? `no cluster file: set FDB_CLUSTER_FILE or the config's \`clusterFile\`, or install one at ${DEFAULT_CLUSTER_FILES[0]}`
       : `the cluster file ${named} does not exist; copy it from a machine of the cluster`,
   );
+}
+
+/** FoundationDB's own tools prefer a file in the working directory to the system's. Nodes never have, and must stay with their cluster. */
+export function localClusterFileWarning(
+  given: string | undefined,
+  environment: Readonly<Record<string, string | undefined>> = process.env,
+  exists: (path: string) => boolean = existsSync,
+): string | undefined {
+  if ((given ?? environment['FDB_CLUSTER_FILE']) !== undefined) return undefined;
+  const local = resolve('fdb.cluster');
+  if (!exists(local) || local === DEFAULT_CLUSTER_FILES.find(exists)) return undefined;
+  return `this node ignores ${local}, which fdbcli would use in this directory; name the right file in database.clusterFile`;
 }

@@ -22,7 +22,7 @@ import { configuredServices } from './configured-services.js';
 import { RealClock } from './clock.js';
 import { watchCluster } from './cluster-watch.js';
 import { openFoundationDatabase } from './fdb-database.js';
-import { findClusterFile } from './fdb-module.js';
+import { findClusterFile, localClusterFileWarning } from './fdb-module.js';
 import { lostDataWarning } from './embedded/store-files.js';
 import { lockDirectory } from './directory-lock.js';
 import { openFiles } from './files.js';
@@ -189,6 +189,8 @@ async function openDatabase(
     }
     case 'foundationdb': {
       const { clusterFile, apiVersion } = database;
+      const warning = localClusterFileWarning(clusterFile);
+      if (warning !== undefined) warn(warning);
       return openFoundationDatabase({
         ...(clusterFile === undefined ? {} : { clusterFile }),
         ...(apiVersion === undefined ? {} : { apiVersion }),
