@@ -93,7 +93,9 @@ async function serve(program: NodeProgram): Promise<number> {
   const failed = (error: unknown, what: string): void => {
     platform.tracer.log.error({ err: error }, what);
     // The state of the node is unknown now. Its leases expire, and other nodes take over its actors.
-    process.exit(1);
+    if (program.config.database.kind !== 'foundationdb') process.exit(1);
+    // The exit of FoundationDB's client hangs while calls are pending. Closing cancels them, and refuses new ones at once.
+    void platform.database.close().finally(() => process.exit(1));
   };
   process.on('uncaughtException', (error) => failed(error, 'uncaught error'));
   process.on('unhandledRejection', (error) => {
