@@ -171,6 +171,7 @@ class EmbeddedDatabase implements Database, TransactionStore {
       batch.map(({ request }) => request),
       this.clock.wallMicros(),
     );
+    if (results.some((result) => 'isDiskFull' in result)) this.snapshots.dropIdle();
     for (const [i, result] of results.entries()) {
       if ('code' in result) batch[i]?.reject(new DatabaseError(result.code, result.reason));
       else batch[i]?.resolve(result);

@@ -8,9 +8,10 @@ import { messageOf } from '../../core/values.js';
 import { applyAtomic, stamped, stampOffset, versionstamp } from '../../database-client/atomic.js';
 import type { Change } from './change.js';
 import { ConflictWindow, coarsened, decodeEntry, encodeEntry, wallMicrosOf, type WrittenKeys } from './commit-log.js';
+import { DiskFullError, type DiskSpace } from './disk-space.js';
 import { bytesKey, bytesNumber, floorKey, numberBytes, readNumber, versionKey, writeNumber } from './meta.js';
 import type { OpenStore } from './open-store.js';
-import { type ByteStore, Records, sealed, unsealed } from './records.js';
+import { type ByteStore, Effort, Records, sealed, unsealed } from './records.js';
 import { tooOld, VERSION_LIFE_MICROS } from './snapshots.js';
 import type { CommitResult } from './transaction-store.js';
 
@@ -21,6 +22,8 @@ const STALE_READERS_CHECK_MILLIS = 1_000;
 /** The reserve beyond `bytesMax`: this share of it, and at least enough for a few of the longest results. */
 const RESERVE_SHARE = 0.05;
 const RESERVE_BYTES_MIN = 4_000_000;
+/** The least share of the disk's reserve for a transaction that shrinks the store. It too needs new pages first. */
+const SHRINKING_SHARE = 0.75;
 
 export class Committer {
   readonly #root: RootDatabase;
@@ -29,11 +32,13 @@ export class Committer {
   readonly #log: ByteStore;
   readonly #records: Records;
   readonly #bytesMax: number;
+  readonly #space: DiskSpace;
   readonly #onLocked: () => void;
   #window = new ConflictWindow(0);
   #staleReadersCheckedAt = performance.now();
 
-  constructor({ root, write, meta, log, data }: OpenStore, bytesMax: number, onLocked: () => void) {
+  constructor({ root, write, meta, log, data }: OpenStore, bytesMax: number, space: DiskSpace, onLocked: () => void) {
+    this.#space = space;
     this.#onLocked = onLocked;
     this.#root = root;
     this.#write = write;
@@ -69,6 +74,10 @@ export class Committer {
     this.#readLog(floor);
     const bytesBefore = readNumber(this.#meta, bytesKey) ?? 0;
     this.#records.growth = 0;
+    const effort = new Effort();
+    this.#records.effort = effort;
+    this.#dropStaleReaders();
+    const makeRoom = this.#space.begin();
     const before = this.#window.newest;
     const results = batch.map((change): CommitResult => {
       const rejection = this.#judge(change, floor);
@@ -76,10 +85,14 @@ export class Committer {
       const growthBefore = this.#records.growth;
       const version = this.#window.newest + 1;
       const writes = this.#apply(change, versionstamp(version, 0));
-      this.#refuseWhenFull(bytesBefore + this.#records.growth, this.#records.growth - growthBefore, change.reserveShare);
+      const grownBytes = this.#records.growth - growthBefore;
+      this.#refuseWhenFull(bytesBefore + this.#records.growth, grownBytes, change.reserveShare);
       const entry = { version, wallMicros, writes: coarsened(writes) };
       const key = numberBytes(entry.version);
-      this.#log.putSync(key, sealed(key, encodeEntry(entry)));
+      const record = sealed(key, encodeEntry(entry));
+      effort.wrote(key, record);
+      makeRoom(effort, Math.max(change.reserveShare ?? 0, grownBytes < 0 ? SHRINKING_SHARE : 0));
+      this.#log.putSync(key, record);
       this.#window.add(entry);
       return { version };
     });
@@ -87,7 +100,6 @@ export class Committer {
       writeNumber(this.#meta, versionKey, this.#window.newest);
       writeNumber(this.#meta, bytesKey, bytesBefore + this.#records.growth);
       this.#prune(floor, wallMicros, 2 * batch.length + 8);
-      this.#dropStaleReaders();
     }
     return results;
   }
@@ -194,6 +206,7 @@ const failureOf = (error: DatabaseError): CommitResult => ({ code: error.code, r
 
 /** The result for the transactions of a failed batch. */
 function commitFailure(error: unknown, isApplied: boolean): CommitResult {
+  if (error instanceof DiskFullError) return { ...failureOf(error), isDiskFull: true };
   if (error instanceof DatabaseError) return failureOf(error);
   // LMDB rolls back failures before the sync. After a failed sync, the batch may or may not be on disk.
   return isApplied

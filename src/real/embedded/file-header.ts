@@ -20,7 +20,7 @@ const META_BYTES = 160;
 /** Of a complete file, so that a large store starts quickly. */
 const CHECKED_PAGES_MAX = 8_192;
 
-interface Meta {
+export interface Meta {
   readonly pageBytes: number;
   readonly lastPage: number;
   readonly transaction: bigint;
@@ -79,6 +79,14 @@ export function refuseDamagedFile(path: string, pageBytes: number): void {
   } finally {
     closeSync(file);
   }
+}
+
+/** Of the last commit. Undefined if the header is damaged. */
+export function newestMeta(file: number, pageBytes: number): Meta | undefined {
+  const first = readMeta(file, 0);
+  const second = readMeta(file, pageBytes);
+  if (first === undefined || second === undefined) return undefined;
+  return first.transaction > second.transaction ? first : second;
 }
 
 function readMeta(file: number, at: number): Meta | undefined {

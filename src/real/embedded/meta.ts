@@ -8,6 +8,8 @@ export const versionKey = Buffer.from('version');
 export const bytesKey = Buffer.from('bytes');
 /** Log entries up to this version may have been deleted. */
 export const floorKey = Buffer.from('floor');
+/** The largest reserve of disk space that the store has had, in bytes. */
+export const diskReserveKey = Buffer.from('disk-reserve');
 
 export function readNumber(meta: ByteStore, name: Buffer, snapshot?: Snapshot): number | undefined {
   const record = borrow(meta, name, snapshot);

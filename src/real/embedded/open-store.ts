@@ -1,10 +1,12 @@
 /** Opens the files of a store, which blocks until LMDB's write lock is free. The binding shares one environment among all opens of a process. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
+import { DatabaseError, databaseErrorCode } from '../../core/ports.js';
 import { withNewNames } from './new-names.js';
 import type { ByteStore } from './records.js';
 import { READERS_MAX } from './snapshots.js';
-import { GATE_FILE, prepareFiles } from './store-files.js';
+import { allocateFiles, DATA_FILE, GATE_FILE, prepareFiles, sizeOf } from './store-files.js';
 
 /** Address space per byte of `bytesMax`: for half-full pages, old versions and the log. LMDB maps the file again when it needs more. */
 const MAP_FACTOR = 4;
@@ -23,12 +25,33 @@ export interface OpenStore {
   close(): Promise<void>;
 }
 
-function openTables(directory: string, bytesMax: number): Pick<OpenStore, 'root' | 'meta' | 'log' | 'data'> {
+/** What `ulimit -v` leaves to this process. Only Linux says so. */
+function addressBytesLeft(): number {
+  try {
+    const limit = /^Max address space +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];
+    if (limit === undefined) return Number.POSITIVE_INFINITY;
+    return Number(limit) - 1024 * Number(/^VmSize:\s+(\d+) kB/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? 0);
+  } catch {
+    return Number.POSITIVE_INFINITY;
+  }
+}
+
+/** The first map leaves half of the address space to the rest of the process. LMDB maps at least the whole file. */
+function mapBytesOf(directory: string, bytesMax: number): number {
+  const left = addressBytesLeft();
+  if (sizeOf(directory, DATA_FILE) > left) {
+    const why = `the store in ${directory} is larger than the ${left} bytes of address space that this process has left; raise ulimit -v`;
+    throw new DatabaseError(databaseErrorCode.ioError, why);
+  }
+  return Math.min(MAP_FACTOR * bytesMax, MAP_BYTES_MAX, Math.floor(left / 2 / PAGE_BYTES) * PAGE_BYTES);
+}
+
+function openTables(directory: string, mapSize: number): Pick<OpenStore, 'root' | 'meta' | 'log' | 'data'> {
   const root = open({
     path: directory,
     noSubdir: false,
     pageSize: PAGE_BYTES,
-    mapSize: Math.min(MAP_FACTOR * bytesMax, MAP_BYTES_MAX),
+    mapSize,
     maxReaders: READERS_MAX,
     maxDbs: 3,
     // Otherwise a commit is visible before it is durable, and a power failure could undo what was answered.
@@ -50,12 +73,15 @@ function openTables(directory: string, bytesMax: number): Pick<OpenStore, 'root'
  * another process commits in between, the next commit overwrites that one. So opening and committing exclude each other, through the write lock
  * of a second store that stays empty. The system releases that lock too when its process dies.
  */
-export function openStore(directory: string, bytesMax: number): OpenStore {
+export function openStore(directory: string, bytesMax: number, { isOpenInProcess = false } = {}): OpenStore {
   return withNewNames(directory, () => {
     prepareFiles(directory, PAGE_BYTES);
+    if (!isOpenInProcess) allocateFiles(directory);
+    // A further open shares the map of the first.
+    const mapBytes = isOpenInProcess ? PAGE_BYTES : mapBytesOf(directory, bytesMax);
     const gate = open({ path: join(directory, GATE_FILE), noSubdir: true, overlappingSync: false });
     try {
-      const tables = gate.transactionSync(() => openTables(directory, bytesMax));
+      const tables = gate.transactionSync(() => openTables(directory, mapBytes));
       return {
         ...tables,
         write: (work) => gate.transactionSync(() => tables.root.transactionSync(work)),

@@ -14,6 +14,11 @@ const DIRECT_KEY_BYTES_MAX = 4_000;
 /** Length of the prefix of every stored key, because LMDB has no empty key. */
 const FRONT = 1;
 const CHECKSUM_BYTES = 4;
+/** What LMDB adds to a record, and what it leaves unused around a long one: two pages. */
+const RECORD_HEADER_BYTES = 16;
+const UNUSED_BYTES_MAX = 16_384;
+/** A longer record may get a run of pages of its own. */
+const SHORT_BYTES_MAX = 4_000;
 
 /** A sub-database of LMDB with binary keys and values. */
 export type ByteStore = Store<Buffer, Buffer>;
@@ -53,10 +58,29 @@ type FastReader = { getBinaryFast(key: Buffer, options: { readonly transaction: 
 export const borrow = (store: FastReader, storedKey: Buffer, snapshot?: Snapshot): Buffer | undefined =>
   store.getBinaryFast(storedKey, { transaction: snapshot });
 
+/** What a write transaction has done to a table, as far as that takes new pages. */
+export class Effort {
+  /** Places in the order of keys that were changed. */
+  places = 0;
+  /** Of written records, with the unused parts of their pages. */
+  shortBytes = 0;
+  longBytes = 0;
+  removedBytes = 0;
+
+  wrote(key: Bytes, record: Bytes): void {
+    const bytes = RECORD_HEADER_BYTES + key.length + record.length;
+    // A leaf may be a third full after a split.
+    if (bytes <= SHORT_BYTES_MAX) this.shortBytes += 3 * bytes;
+    else this.longBytes += bytes + UNUSED_BYTES_MAX;
+  }
+}
+
 export class Records {
   readonly #store: ByteStore;
   /** Growth of keys and records in bytes since the store last set it to 0; negative when they shrank. */
   growth = 0;
+  /** Since the store last replaced it. */
+  effort = new Effort();
 
   constructor(store: ByteStore) {
     this.#store = store;
@@ -101,6 +125,8 @@ export class Records {
 
   /** Requires a write transaction. */
   removeRange({ begin, end }: KeyRange): void {
+    // LMDB at once reuses the pages that it has copied and emptied, so only the two ends of the range count.
+    const places = this.effort.places + 2;
     // In parts, because a cursor does not survive writes, and the range may not fit into memory.
     for (let from = begin; ; ) {
       const part: Bytes[] = [];
@@ -109,6 +135,7 @@ export class Records {
         if (part.length === 1_000) break;
       }
       for (const key of part) this.remove(key);
+      this.effort.places = Math.min(this.effort.places, places);
       const last = part.at(-1);
       if (last === undefined || part.length < 1_000) return;
       from = keyAfter(last);
@@ -136,8 +163,14 @@ export class Records {
     const former = this.#store.getBinaryFast(stored);
     if (former !== undefined) this.growth -= stored.length + former.length;
     if (record !== undefined) this.growth += stored.length + record.length;
-    if (record !== undefined) this.#store.putSync(stored, record);
-    else if (former !== undefined) this.#store.removeSync(stored);
+    if (record === undefined && former === undefined) return;
+    this.effort.places++;
+    this.effort.removedBytes += former?.length ?? 0;
+    if (record === undefined) this.#store.removeSync(stored);
+    else {
+      this.effort.wrote(stored, record);
+      this.#store.putSync(stored, record);
+    }
   }
 
   #bucket(stored: Buffer): KeyValue[] {

@@ -10,6 +10,8 @@ import { type Clock, DatabaseError, databaseErrorCode, type Micros, type Timer }
 export const VERSION_LIFE_MICROS: Micros = 5_000_000;
 /** Unused snapshots that are kept. */
 const IDLE_MAX = 32;
+/** How long none are kept after a commit has found the disk full. */
+const DROPPING_MICROS: Micros = 60_000_000;
 /** Limit of snapshots in one process. LMDB's reader table has room for eight such processes. */
 const SNAPSHOTS_MAX = 1_000;
 export const READERS_MAX = 8 * SNAPSHOTS_MAX;
@@ -52,6 +54,7 @@ export class Snapshots {
   /** By version, in the order in which they were taken. */
   readonly #held = new Map<number, HeldSnapshot>();
   #sweep: Timer | undefined;
+  #dropsIdleUntil: Micros = Number.NEGATIVE_INFINITY;
 
   constructor(root: RootDatabase, clock: Clock, versionIn: (snapshot: LmdbSnapshot) => number) {
     this.#root = root;
@@ -107,7 +110,13 @@ export class Snapshots {
     const held = this.#held.get(snapshot.version);
     if (held !== snapshot) return; // ended by the sweep
     held.users--;
-    this.#endIdle(IDLE_MAX);
+    this.#endIdle(this.#clock.monotonicMicros() < this.#dropsIdleUntil ? 0 : IDLE_MAX);
+  }
+
+  /** Keeps no unused snapshots for a while, so that LMDB can reuse their pages. */
+  dropIdle(): void {
+    this.#dropsIdleUntil = this.#clock.monotonicMicros() + DROPPING_MICROS;
+    this.#endIdle(0);
   }
 
   close(): void {

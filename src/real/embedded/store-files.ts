@@ -3,13 +3,24 @@ import { accessSync, constants, lstatSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseError, databaseErrorCode } from '../../core/ports.js';
 import { messageOf } from '../../core/values.js';
+import { DiskFullError, freeBytesOf } from './disk-space.js';
 import { isDamagedEmptyStore, refuseDamagedFile } from './file-header.js';
+import { allocateLockFile } from './lock-files.js';
 import { NOTE_FILE } from './lock-holder.js';
+import { READERS_MAX } from './snapshots.js';
 
-const DATA_FILE = 'data.mdb';
+export const DATA_FILE = 'data.mdb';
 export const GATE_FILE = 'gate.mdb';
+/** The binding's default. */
+const GATE_READERS = 126;
+const LOCK_SLOTS: ReadonlyMap<string, number> = new Map([
+  ['gate.mdb-lock', GATE_READERS],
+  ['lock.mdb', READERS_MAX],
+]);
 /** LMDB rewrites its lock files when the first process opens the store, whatever they contain. */
-const WITHOUT_DATA = [GATE_FILE, 'gate.mdb-lock', 'lock.mdb'];
+const WITHOUT_DATA = [GATE_FILE, ...LOCK_SLOTS.keys()];
+/** What LMDB writes into a new store before its first commit, and some more. */
+const NEW_STORE_BYTES = 256 * 1024;
 
 /** @param ifNoFile the remedy if something else is in its place */
 function refuseUnusable(path: string, ifNoFile: string): void {
@@ -36,15 +47,31 @@ export function prepareFiles(directory: string, pageBytes: number): void {
   if (isDamagedEmptyStore(join(directory, GATE_FILE))) rmSync(join(directory, GATE_FILE), { force: true });
 }
 
+/** Takes the space that LMDB needs to open the store. Throws DatabaseError if the disk does not have it. */
+export function allocateFiles(directory: string): void {
+  const isNew = [DATA_FILE, GATE_FILE].some((name) => sizeOf(directory, name) === 0);
+  for (const [name, slots] of LOCK_SLOTS) {
+    try {
+      allocateLockFile(join(directory, name), slots);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
+      // An existing store can still be read. Without commits, each process needs only one slot, and the first block is always there.
+      if (isNew || sizeOf(directory, name) === 0) throw new DiskFullError(directory, messageOf(error));
+    }
+  }
+  if (isNew && freeBytesOf(directory) < NEW_STORE_BYTES) throw new DiskFullError(directory, 'a new store does not fit');
+}
+
+export function sizeOf(directory: string, name: string): number {
+  try {
+    return statSync(join(directory, name)).size;
+  } catch {
+    return 0;
+  }
+}
+
 /** A warning if the store has had commits, and would now start empty. Its user may have wanted that. */
 export function lostDataWarning(directory: string): string | undefined {
-  const sizeOf = (name: string): number => {
-    try {
-      return statSync(join(directory, name)).size;
-    } catch {
-      return 0;
-    }
-  };
-  if (sizeOf(NOTE_FILE) === 0 || sizeOf(DATA_FILE) > 0) return undefined;
+  if (sizeOf(directory, NOTE_FILE) === 0 || sizeOf(directory, DATA_FILE) > 0) return undefined;
   return `${join(directory, DATA_FILE)} is missing or empty, although the store has had commits, so it starts without data; if you need that data, stop all nodes and restore the store from a copy`;
 }

@@ -15,7 +15,7 @@ export interface CommitOutcome {
 }
 
 /** The end of a commit as plain data, which can pass between threads. A failure has the arguments of a `DatabaseError`. */
-export type CommitResult = CommitOutcome | { readonly code: number; readonly reason: string };
+export type CommitResult = CommitOutcome | { readonly code: number; readonly reason: string; readonly isDiskFull?: true };
 
 export interface TransactionStore {
   readonly clock: Clock;

@@ -1,11 +1,12 @@
 /** Walks the B-trees in LMDB's data file, with the layout of a little-endian 64-bit machine, to see whether the file has their pages intact. */
 import { readSync } from 'node:fs';
 
-const PAGE = { number: 0, flags: 18, lower: 20, header: 24 } as const;
-const NODE = { flags: 4, keyBytes: 6, key: 8 } as const;
-const IS_BRANCH = 0x01;
+export const PAGE = { number: 0, flags: 18, lower: 20, header: 24 } as const;
+export const NODE = { flags: 4, keyBytes: 6, key: 8 } as const;
+export const IS_BRANCH = 0x01;
 const IS_LEAF = 0x02;
-const [HAS_OVERFLOW, HAS_TREE] = [0x01, 0x02];
+export const HAS_OVERFLOW = 0x01;
+const HAS_TREE = 0x02;
 const OVERFLOW_COUNT_AT = 16;
 /** In the record of a tree. */
 export const ROOT_AT = 40;
