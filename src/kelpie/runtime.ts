@@ -36,6 +36,8 @@ export interface Runtime<Parts = unknown> {
   readonly reminderClock: ReminderClock;
   readonly node: NodeId;
   readonly home?: Home | undefined;
+  /** The rule for types of actors that choose none. */
+  readonly strictCalls?: boolean | undefined;
   /** The namespaces of the actors that this node serves. */
   readonly namespaces: readonly string[];
   /** Number of this registration under the node's name, from 1; 0 until the node is registered. Stored as `life`. */

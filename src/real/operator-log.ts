@@ -77,6 +77,10 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
     topic: `mismatch ${String(actor).split(':')[0]} ${String(target).split(':')[0]} ${String(how)}`,
     text: `${String(actor)} ran again and has ${String(how)} its call of ${String(operation)} of ${String(target)}, so ${isRejected === true ? 'it fails' : 'an effect may be lost or doubled'}; make the same calls in every run${isRejected === true ? '' : ', and set strictCalls to enforce that'}`,
   }),
+  'call.unchecked': ({ actor, target }) => ({
+    level: 'warn',
+    text: `${String(actor)} calls ${String(target)} without strictCalls, so an operation that runs again may lose or double an effect; set strictCalls in the configuration of the node to true, or to false to accept that`,
+  }),
   'invoke.overrun': ({ actor, waitedMicros }) => ({
     level: 'warn',
     text: `code of ${String(actor)} is still running ${Number(waitedMicros) / 1_000_000} s after its call was stopped; it must end when ctx.signal is aborted`,
@@ -133,6 +137,10 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
   'reminder.fail': ({ actor, name, code: why, failures }) => ({
     level: 'warn',
     text: `reminder ${String(name)} of ${String(actor)} failed ${String(failures)} times (${String(why)}) and runs again after a pause`,
+  }),
+  'reminder.give-up': ({ actor, name, code: why }) => ({
+    level: 'error',
+    text: `a due time of reminder ${String(name)} of ${String(actor)} can only fail again (${String(why)}), so its next period takes its place; check what its calls have left`,
   }),
   'sandbox.refuse': ({ actor, reason }) => ({
     level: 'warn',

@@ -33,10 +33,7 @@ export interface ActorType<State = unknown> {
   readonly namespace: string;
   /** An actor without calls for this long is deactivated. At most one hour; the node's `idleMicros` when absent. */
   readonly idleMicros?: Micros;
-  /**
-   * An operation that runs again must repeat its calls to other actors, or fails with `idempotency-mismatch`. A failure after which it has made
-   * another call, such as a refund, is repeated too. Costs a transaction for each run and each call. Without it, a difference is only logged.
-   */
+  /** Overrides `strictCalls` of the node for these actors. */
   readonly strictCalls?: boolean;
   /**
    * Version of the state's shape; 0 when absent. It is stored with each state. Raise it when the code can no longer read what it has stored.
@@ -76,6 +73,12 @@ export interface ActorContext<State> {
    * calls, `overloaded` for too many open calls, `too-large` for too deep a chain, and those of the called actor.
    */
   call(target: ActorRef, operation: string, payload: Json, options?: CallOptions): Promise<Json>;
+  /**
+   * Runs work outside of Kelpie, such as a `fetch`, and stores its JSON result. A repeat of this invocation gets that result without running it.
+   * It may run again after it has thrown, or after a crash. It must not call actors or change the state. Errors: `invalid-argument` without
+   * `strictCalls`, `too-large`, and what the work throws, as an `unsure` `KelpieError`.
+   */
+  record<T>(name: string, work: () => T): Promise<Awaited<T>>;
 }
 
 export interface CallOptions {

@@ -1,7 +1,7 @@
 /** What an active actor is asked to run, and how that ends. */
 import type { Micros } from '../../core/ports.js';
 import type { ActorContext } from './actor.js';
-import type { Call } from '../calls/call.js';
+import type { Call, Remains } from '../calls/call.js';
 import type { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 
@@ -22,7 +22,7 @@ export interface Task {
 export type Execution =
   /** `commit` is null when nothing was written. `durable` and `isRead` are those of `Answer`. */
   | { readonly kind: 'done'; readonly result: Json; readonly commit: string | null; readonly durable: boolean; readonly isRead?: true }
-  | { readonly kind: 'failed'; readonly error: KelpieError }
+  | { readonly kind: 'failed'; readonly error: KelpieError; readonly remains?: Remains | undefined }
   /** The activation ended first and nothing was written. `called`: the actor's code had called other actors. */
   | { readonly kind: 'ended'; readonly called: boolean };
 
@@ -35,5 +35,5 @@ export const mayHaveOutcome = ({ call }: Task): boolean => call?.mayRepeat === t
 /** Marks a failure as uncertain if the code called other actors: their effects are not rolled back. */
 export function markUncertain(done: Execution, called: boolean): Execution {
   if (!called || done.kind === 'done') return done;
-  return done.kind === 'ended' ? { kind: 'ended', called } : { kind: 'failed', error: done.error.asUnsure() };
+  return done.kind === 'ended' ? { kind: 'ended', called } : { ...done, error: done.error.asUnsure() };
 }

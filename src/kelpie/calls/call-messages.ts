@@ -83,7 +83,7 @@ function integer(field: string, value: unknown, max: number): number {
 export const encodeAnswer = (answer: Answer): Json =>
   answer.ok
     ? { ok: true, result: answer.result, durable: answer.durable, ...(answer.isRead && { isRead: true }) }
-    : { ok: false, error: encodeError(answer.error) };
+    : { ok: false, error: encodeError(answer.error), ...(answer.remains && { remains: answer.remains }) };
 
 const encodeError = ({ code, message, chain, unsure, unserved, outdated }: KelpieErrorData): Json => ({
   code,
@@ -116,6 +116,7 @@ export function decodeAnswer(body: unknown): Answer {
       ...(unserved === true ? { unserved: true } : {}),
       ...(outdated === true ? { outdated: true } : {}),
     },
+    ...((answer.remains === 'effects' || answer.remains === 'final') && { remains: answer.remains }),
   };
 }
 

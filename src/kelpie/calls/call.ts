@@ -45,7 +45,15 @@ export interface OutgoingCall extends Pick<Call, 'request' | 'operation' | 'payl
   readonly target: ActorRef;
   /** False once the run that has made it is over. */
   readonly isAwaited: () => boolean;
+  /** Called for each failed attempt that reports them. */
+  readonly noteRemains?: (remains: Remains) => void;
 }
+
+/**
+ * What a failed run has left. `effects`: calls of its own that every repeat must make again. `final`: besides, one of them has failed or was
+ * rejected, and each repeat gets the same from all of them. Nodes of 0.8.0 do not say so.
+ */
+export type Remains = 'effects' | 'final';
 
 export type CallResponse = Extract<Answer, { readonly ok: true }>;
 
@@ -61,11 +69,12 @@ export const callPrefixOf = ({ actor, request, keyed, chosenId, reminder }: Call
 
 /**
  * `durable`: the outcome is stored with the request, so every repetition gets the same answer. Otherwise the answer holds only for the
- * attempt that got it. `isRead`: the call of an actor has just stored its outcome and nothing else. Nodes of 0.7.0 do not say so.
+ * attempt that got it. `isRead`: the call of an actor has stored its outcome and nothing else. Nodes of 0.7.0 do not say so,
+ * and a repetition says so only in the work of a reminder.
  */
 export type Answer =
   | { readonly ok: true; readonly result: Json; readonly durable: boolean; readonly isRead?: true }
-  | { readonly ok: false; readonly error: KelpieErrorData };
+  | { readonly ok: false; readonly error: KelpieErrorData; readonly remains?: Remains };
 
 export const failure = (error: KelpieErrorData): Answer => ({ ok: false, error });
 

@@ -149,6 +149,8 @@ export type RequestEvent =
     }
   | { readonly type: 'call.end'; readonly actor: ActorName; readonly request: string; readonly target: ActorName; readonly outcome: string }
   | CallMismatch
+  /** The first call on this node for which neither the node nor the type of the caller sets `strictCalls`. */
+  | { readonly type: 'call.unchecked'; readonly actor: ActorName; readonly target: ActorName }
   /** The actor has too many calls open for another. */
   | { readonly type: 'call.refuse'; readonly actor: ActorName; readonly target: ActorName }
   | { readonly type: 'call.reject'; readonly actor: ActorName; readonly target: ActorName; readonly chain: readonly ActorName[] };
@@ -163,6 +165,7 @@ const REQUEST_SENTENCES: Sentences<RequestEvent> = {
   'call.start': ({ actor, target }) => `${actor} calls ${target}`,
   'call.end': ({ actor, target, outcome }) => `${actor} gets the response of ${target}: ${outcome}`,
   'call.mismatch': mismatchText,
+  'call.unchecked': ({ actor, target }) => `warns that ${actor} calls ${target} without strictCalls`,
   'call.refuse': ({ actor, target }) => `${actor} may not call ${target}: it has too many calls open`,
   'call.reject': ({ actor, target }) => `${actor} may not call ${target}, which waits for it`,
 };

@@ -76,7 +76,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
   const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });
   const actors = [...own, ...agents.actors, ...(sandboxes?.actors ?? [])];
   let access: NodeAccess | undefined;
-  const { stopMicrosMax, waitingBytesMax = defaultWaitingBytes() } = config;
+  const { stopMicrosMax, strictCalls, waitingBytesMax = defaultWaitingBytes() } = config;
   const front = await openFront?.(platform, waitingBytesMax);
   const peers = Object.keys(config.peers);
   const storeCheck = new StoreCheck(peers);
@@ -94,7 +94,16 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     ...(front === undefined ? [] : [front]),
   ];
   const parts = { ...correctParts, logThrown: thrownLog(platform) };
-  const node = new KelpieNode(platform, { config: settings.kelpie, parts, actors, services, home, stopMicrosMax, waitingBytesMax });
+  const node = new KelpieNode(platform, {
+    config: settings.kelpie,
+    parts,
+    actors,
+    services,
+    home,
+    stopMicrosMax,
+    waitingBytesMax,
+    strictCalls,
+  });
   const counters = logCounters(platform);
   try {
     await node.start();

@@ -46,8 +46,11 @@ export interface InvocationReminders extends ActorReminders {
    * fire.
    */
   take(due: DueReminder): Promise<Reminder | undefined>;
-  /** Plans another attempt after a failure, unless the reminder has changed since then. */
-  postpone(due: DueReminder, error: KelpieError): Promise<void>;
+  /**
+   * Plans another attempt after a failure, unless the reminder has changed since then. `isFinal`: that can only fail again, so it must not take
+   * the place of the next period.
+   */
+  postpone(due: DueReminder, error: KelpieError, isFinal?: boolean): Promise<void>;
 }
 
 /** `serves`: the actor has an `onReminder`. `check` throws once the invocation has ended. */
@@ -199,13 +202,15 @@ class BufferedReminders implements InvocationReminders {
     return toReminder(name, stored);
   }
 
-  async postpone(due: DueReminder, error: KelpieError): Promise<void> {
+  async postpone(due: DueReminder, error: KelpieError, isFinal = false): Promise<void> {
     const { platform, reminderClock, parts } = this.#runtime;
     const stored = (await this.#load()).get(due.name);
     if (!parts.isCurrent(stored, due)) return;
     const failures = stored.failures + 1;
     const pauseMicros = growingPauseMicros(stored.failures, PAUSE, platform.random);
     const attemptMicros = Math.max(stored.attemptMicros, reminderClock.earliest) + pauseMicros;
+    if (isFinal && stored.everyMicros !== 0 && attemptMicros >= stored.dueMicros + stored.everyMicros)
+      return this.#giveUp(due, stored, error);
     const text = `${error.code}: ${error.message}`.slice(0, ERROR_LENGTH_MAX);
     this.#runtime.emitter.assert(
       text.length <= ERROR_LENGTH_MAX && pauseMicros <= PAUSE.max,
@@ -213,6 +218,20 @@ class BufferedReminders implements InvocationReminders {
       this.#options.held.actor.key,
     );
     this.#changes.set(due.name, { why: 'retry', before: stored, after: { ...stored, failures, error: text, attemptMicros } });
+  }
+
+  /** Sets a periodic reminder for its next period, or for the latest one that has begun. */
+  async #giveUp({ name, plannedBy }: DueReminder, before: StoredReminder, error: KelpieError): Promise<void> {
+    const { config, emitter, parts, reminderClock } = this.#runtime;
+    const { actor, token } = this.#options.held;
+    const { everyMicros } = before;
+    const nowMicros = await parts.reminderTime(reminderClock, config);
+    this.#options.check();
+    const dueMicros = before.dueMicros + everyMicros * Math.max(1, Math.floor((reminderClock.earliest - before.dueMicros) / everyMicros));
+    this.#changes.set(name, { why: 'set', before, after: { ...before, failures: 0, error: '', ...plan(dueMicros) } });
+    emitter.emit({ type: 'reminder.give-up', actor: actor.key, name, plannedBy, code: error.code }, error.message);
+    const afterMicros = Math.max(0, dueMicros - nowMicros);
+    emitter.emit({ type: 'reminder.set', actor: actor.key, token, name, afterMicros, everyMicros, dueMicros });
   }
 
   /** Names of the reminders as the invocation sees them. */

@@ -56,6 +56,6 @@ export async function serveReminder(
   );
   // Code that was stopped may still run.
   await executor.codeEnded;
-  await executor.execute(hook((ctx) => remindersOf(ctx).postpone(due, done.error)));
+  await executor.execute(hook((ctx) => remindersOf(ctx).postpone(due, done.error, done.remains === 'final')));
   return done;
 }

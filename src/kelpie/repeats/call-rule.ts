@@ -3,15 +3,19 @@
  * `strict-calls.ts` rejects them. Each run has a rule of its own, and all share the journal.
  */
 import type { Micros } from '../../core/ports.js';
-import type { CallResponse, OutgoingCall } from '../calls/call.js';
+import type { CallResponse, OutgoingCall, Remains } from '../calls/call.js';
 import type { CallMismatch } from '../events/repeat-events.js';
 import type { KelpieError } from '../values/errors.js';
+import { requestId } from '../values/ids.js';
 import type { Json } from '../values/json.js';
+import type { JournalEntry } from './journal-entries.js';
 import type { Input } from './recorded-inputs.js';
-import type { JournalEntry } from './stored-journal.js';
 
 /** The called actors may keep a result for several times `outcomeKeptMicros`. A run that found it without the journal would miss its refund. */
 export const KEPT_FACTOR = 24;
+
+/** Errors: any `KelpieError`. */
+export type Send = (call: OutgoingCall) => Promise<CallResponse>;
 
 export interface CallRule {
   /** How long the journal is kept. */
@@ -21,10 +25,16 @@ export interface CallRule {
   /** The run has failed, and the next one gets the inputs of an earlier run. */
   readonly mustRunAgain?: boolean;
   /** Makes the next call of the run through `send`, or responds from the journal. Errors: any `KelpieError`. */
-  make(call: OutgoingCall, send: (call: OutgoingCall) => Promise<CallResponse>): Promise<Json>;
+  make(call: OutgoingCall, send: Send): Promise<Json>;
   /** The run is over. Returns why it must fail, whatever its code has caught. */
   end(hasReturned: boolean): KelpieError | undefined;
+  /** What the calls leave behind if the code has thrown. */
+  readonly remains: Remains | undefined;
 }
+
+/** The call under the id that its entry gives it. */
+export const renamed = (call: OutgoingCall, { undone }: JournalEntry): OutgoingCall =>
+  undone === undefined ? call : { ...call, request: requestId(`${call.request}.${undone}`) };
 
 /** Emits the mismatch of the call with this number, and returns the event. */
 export type ReportMismatch = (number: number, earlier: JournalEntry, how: CallMismatch['how']) => CallMismatch;

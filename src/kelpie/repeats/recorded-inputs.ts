@@ -7,8 +7,8 @@ export type Input = <T extends Json>(question: string, take: () => T) => T;
 
 type Answer = readonly [question: string, value: Json];
 
-/** Of the inputs before one call, as JSON. So a whole journal fits into one transaction. */
-const TEXT_LENGTH_MAX = 2_000;
+/** Of the inputs before one call, as JSON. Later ones are not repeated. */
+const TEXT_LENGTH_MAX = 250_000;
 
 /** Those between two calls. */
 export class RecordedInputs {

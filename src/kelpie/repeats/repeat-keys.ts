@@ -1,7 +1,7 @@
 /**
  * Keys of what is kept for operations that run again. Releases up to 0.7.0 neither read nor delete them.
  *
- *     kelpie/expiry/calls/{actor}/{request}       journal of calls; each entry follows this key and a zero byte
+ *     kelpie/expiry/calls/{actor}/{request}       journal of calls; its entries follow this key and a zero byte
  *     kelpie/expiry/reminders/{owner}/{name}/{plannedBy}/{actor}/calls/{request}     the same, for work that a reminder has begun
  *     kelpie/expiry/reminders/{owner}/{name}/{plannedBy}/{actor}/done/{request}      copy of an outcome, with chunks and digest
  */

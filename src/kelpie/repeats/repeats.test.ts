@@ -98,16 +98,16 @@ describe.each([
   ['another argument after a crash', paying([FIVE], hang, [['ann', 12]]), 'ok 5 0 changed', `${REJECTED} 5 0 changed`],
   ['another actor', paying([FIVE], fail, [['ben', 5]]), 'ok 5 5 replaced', `${REJECTED} 5 0 replaced`],
   ['fewer calls', paying([FIVE, FIVE], fail, [FIVE]), 'ok 10 0 omitted', `${REJECTED} 10 0 omitted`],
-  ['a refund behind it', transfer(() => undefined), 'ok -30 30', 'invalid-argument 0 0'],
-  ['a crash after a refund', transfer(hang), 'ok -30 30', 'invalid-argument 0 0'],
+  ['a refund behind it', transfer(() => undefined), 'invalid-argument 0 0', 'invalid-argument 0 0'],
+  ['a crash after a refund', transfer(hang), 'invalid-argument 0 0', 'invalid-argument 0 0'],
   ['a refund by another operation', reacting(['ann', 30, 'repay']), 'ok 0 30 omitted', 'invalid-argument 0 0'],
-  ['two refunds', twoLegs('pay'), 'ok -20 20', 'invalid-argument 0 0'],
+  ['two refunds', twoLegs('pay'), 'invalid-argument 0 0', 'invalid-argument 0 0'],
   ['one of two refunds by another operation', twoLegs('repay'), 'ok 0 20 omitted', 'invalid-argument 0 0'],
   ['a report to another actor', reacting(['cid', 30]), 'ok -30 30 omitted', 'invalid-argument -30 0'],
   ['a report to the same actor', reacting(['ann', -30, 'note']), 'ok -30 30 omitted', 'invalid-argument -30 0'],
   ['a read after the failure', reacting(['ann', 30, 'get']), 'ok -30 30', 'invalid-argument -30 0'],
   ['a call made again after the failure', reacting(['ann', -30]), 'ok -60 30 omitted', 'invalid-argument -60 0'],
-  ['an inverse in every run', counting, 'ok 0 30', 'invalid-argument 0 0'],
+  ['an inverse in every run', counting, 'invalid-argument 0 0', 'invalid-argument 0 0'],
   ['an inverse without a failure', paying([FIVE, ['ann', -5]], fail, [FIVE]), 'ok 0 0 omitted', `${REJECTED} 0 0 omitted`],
 ])('a second run with %s', (_, code, watched, strict) => {
   test('by default', async () => expect(await twice(false, code)).toBe(watched));
@@ -124,17 +124,17 @@ test('a refund that is not awaited is still sent', async () => {
 });
 
 test.each([
-  ['a hyphen in a name is no sign', '1-23', '12-3', 2],
-  ['an amount may be a string', { amount: '-30.00' }, { amount: '30.00' }, 4],
-  ['or a field', { id: 'a-1', amount: -30 }, { id: 'a-1', amount: 30 }, 4],
-])('%s', async (_, before, after, count) => {
+  ['a hyphen in a name is no sign', '1-23', '12-3', 1],
+  ['an amount may be a string', { amount: '-30.00' }, { amount: '30.00' }, 0],
+  ['or a field', { id: 'a-1', amount: -30 }, { id: 'a-1', amount: 30 }, 0],
+])('%s', async (_, before, after, paid) => {
   const code = async (pay, isFirst) => {
     await pay('ann', before, 'add');
     await pay('ben', 1).catch(() => null);
     await pay('ann', after, 'add');
     if (isFirst) await fail();
   };
-  expect(await twice(false, code)).toBe(`ok ${count} 1`);
+  expect(await twice(false, code)).toBe(`ok 2 ${paid}`);
 });
 
 test('a call with a deeply nested argument succeeds', async () => {
@@ -144,8 +144,8 @@ test('a call with a deeply nested argument succeeds', async () => {
 
 const SHORT = { nodes: 1, micros: 400 * SECOND, config: { outcomeKeptMicros: 2 * SECOND }, services: () => [new Reminders()] };
 
-test('a reminder that refunds in each failed run keeps the total, and pays once in the end', async () => {
-  let refusals = 3;
+test('a reminder that has refunded keeps the total, and repeats its failure', async () => {
+  let refusals = 1;
   const { result } = await lab({
     ...SHORT,
     operations: {
@@ -160,7 +160,7 @@ test('a reminder that refunds in each failed run keeps the total, and pays once 
       return [(await stage.call('ann', 'get')).result, (await stage.call('ben', 'get')).result];
     },
   });
-  expect(result).toEqual([-30, 30]);
+  expect(result).toEqual([0, 0]);
 });
 
 test.each(['add', 'relay'])('the effect of %s is remembered as long as its reminder fails, and no longer', async (operation) => {
@@ -221,7 +221,7 @@ test('the refund of a reminder holds if the node dies right after it', async () 
       return [(await stage.call('ann', 'get')).result, (await stage.call('ben', 'get')).result];
     },
   });
-  expect(result).toEqual([-30, 30]);
+  expect(result).toEqual([0, 0]);
 });
 
 test('the journal of a request that nobody repeats expires', async () => {

@@ -5,30 +5,12 @@ import type { HeldClaim } from '../ownership/claims.js';
 import type { Runtime } from '../runtime.js';
 import { type KeySpan, nextKey } from '../storage/keys.js';
 import { RESERVE_SHARE } from '../storage/reserve.js';
-import { chunkKey, decodeRecord, encodeRecord } from '../storage/sealed.js';
-import { inTransaction, readRange } from '../storage/store.js';
-import { KelpieError, type KelpieErrorData } from '../values/errors.js';
-import type { ActorKey } from '../values/ids.js';
+import { decodeRecord, encodeRecord } from '../storage/sealed.js';
+import { inTransaction } from '../storage/store.js';
+import { KelpieError } from '../values/errors.js';
+import { hasEffect, isLong, type JournalEntry, readEntries, shortened, wholeEntry, writeEntry } from './journal-entries.js';
 import { dueTimeOf, repeatKeys } from './repeat-keys.js';
-
-/** `digest`, `inputs`, `result` and `error` are written only with `strictCalls`, and `isRead` and `undone` only without. */
-export interface JournalEntry {
-  readonly target: ActorKey;
-  readonly operation: string;
-  /** In any run so far. */
-  readonly mayHaveEffect: boolean;
-  /** The called actor has stored a result, but has changed nothing. A repeat of the call does not say so. */
-  readonly isRead?: true;
-  /** How often a call with this number was undone, or undid another. It then gets a new id, so that it takes effect again. */
-  readonly undone?: number;
-  readonly digest?: string;
-  /** What the run has taken from `ctx` since the call before: see `recorded-inputs.ts`. */
-  readonly inputs?: string | undefined;
-  /** JSON text, if it is short. */
-  readonly result?: string;
-  /** A failure after which the code has made another call. */
-  readonly error?: KelpieErrorData;
-}
+import { fromStored, toStored } from './undone-calls.js';
 
 export interface JournalHeader {
   readonly entries: number;
@@ -39,7 +21,6 @@ export interface JournalHeader {
 }
 
 const HEADER = { entries: 'number', keptMicros: 'number' } as const;
-const ENTRY = { target: 'string', operation: 'string', mayHaveEffect: 'boolean' } as const;
 
 /** Errors: `corrupted`. */
 export const decodeHeader = (stored: Bytes, name: string): JournalHeader => decodeRecord<JournalHeader>(stored, name, HEADER);
@@ -54,6 +35,8 @@ export class StoredJournal {
   #entries: JournalEntry[] = [];
   /** What this object has written. A write of an earlier run may land after the load, so the first save writes all entries. */
   #written: readonly JournalEntry[] = [];
+  /** The sizes of the long entries, by their numbers. */
+  #longBytes: Map<number, number> | undefined;
   #saving: Promise<unknown> | undefined;
   #mayBeStored = false;
 
@@ -73,6 +56,21 @@ export class StoredJournal {
     return this.#runtime.capacities.journaledCalls;
   }
 
+  /** Of the long entries together. */
+  get bytesMax(): number {
+    return this.#runtime.capacities.journalBytes;
+  }
+
+  /** Whether a call of any run may have changed something. Those beyond `entriesMax` are unknown. */
+  get hasEffect(): boolean {
+    return this.#entries.length >= this.entriesMax || this.#entries.some(hasEffect);
+  }
+
+  /** Whether the task is `onReminder` itself. */
+  get isOfDelivery(): boolean {
+    return this.#call?.reminder !== undefined;
+  }
+
   /** Whether a reminder has begun the work. The called actors then keep the results of their effects as long as this journal. */
   get isOfReminder(): boolean {
     return this.#call !== null && dueTimeOf(this.#call) !== undefined;
@@ -83,11 +81,17 @@ export class StoredJournal {
     return this.#mayBeStored && this.#call !== null ? repeatKeys.journal(this.#call) : undefined;
   }
 
+  /** Whether it is that of `ctx.record`. No actor can call itself. */
+  isRecord({ target }: JournalEntry): boolean {
+    return target === this.#held.actor.key;
+  }
+
+  /** Shortens an entry for which there is no room. */
   set(number: number, entry: JournalEntry): void {
     this.#runtime.emitter.assert(number >= 0 && number < this.entriesMax, 'a journal has a bounded number of calls', this.#held.actor.key);
     this.#runtime.emitter.assert(
       (entry.undone ?? 0) >= (this.#entries[number]?.undone ?? 0),
-      'a call that was undone keeps its new id',
+      'a call never returns to an earlier id',
       this.#held.actor.key,
     );
     this.#runtime.emitter.assert(
@@ -95,23 +99,31 @@ export class StoredJournal {
       'a call with a result has not failed',
       this.#held.actor.key,
     );
-    this.#entries[number] = entry;
+    this.#entries[number] = this.#fits(number, entry) ? entry : shortened(entry);
+  }
+
+  /** Counts the entry if it does. */
+  #fits(number: number, entry: JournalEntry): boolean {
+    this.#longBytes?.delete(number);
+    if (!isLong(entry)) return true;
+    const sizes = (this.#longBytes ??= new Map<number, number>());
+    const bytes = wholeEntry(entry).length;
+    const fits = [...sizes.values()].reduce((sum, size) => sum + size, bytes) <= this.bytesMax;
+    if (fits) sizes.set(number, bytes);
+    return fits;
   }
 
   /** Errors: `corrupted`, and those of the database. */
   async load(transaction: Transaction): Promise<void> {
     if (this.#call === null) return;
-    const { begin, end } = repeatKeys.journal(this.#call);
+    const { begin } = repeatKeys.journal(this.#call);
     const stored = await transaction.get(begin);
     if (stored === undefined) return;
     const name = nameOf(this.#call);
-    const items = await readRange(transaction, nextKey(begin), end, decodeHeader(stored, name).entries);
-    this.#entries = items.map(({ value }) => decodeRecord<JournalEntry>(value, name, ENTRY));
-    this.#runtime.emitter.assert(
-      items.length === decodeHeader(stored, name).entries,
-      'a stored journal has all its entries',
-      this.#held.actor.key,
-    );
+    const count = decodeHeader(stored, name).entries;
+    const entries = fromStored(await readEntries(transaction, begin, count, name));
+    this.#runtime.emitter.assert(entries.length === count, 'a stored journal has all its entries', this.#held.actor.key);
+    this.#entries = entries.map((entry, number) => (this.#fits(number, entry) ? entry : shortened(entry)));
     this.#mayBeStored = true;
   }
 
@@ -126,7 +138,7 @@ export class StoredJournal {
   }
 
   async #write(call: Call, keptMicros: Micros): Promise<void> {
-    const { parts, clusterClock } = this.#runtime;
+    const { parts, clusterClock, capacities } = this.#runtime;
     const entries = [...this.#entries];
     const changed = [...entries.entries()].filter(([number, entry]) => entry !== this.#written[number]);
     if (changed.length === 0) return;
@@ -149,7 +161,7 @@ export class StoredJournal {
       // A save that was given up must not land after a later one, or after the deletion.
       transaction.addReadConflictRange(begin, nextKey(begin));
       transaction.set(begin, encodeRecord({ entries: entries.length, keptMicros, stamp: clusterClock.stamp() } satisfies JournalHeader));
-      for (const [number, entry] of changed) transaction.set(chunkKey(nextKey(begin), number), encodeRecord(entry));
+      for (const [number, entry] of changed) writeEntry(transaction, begin, number, toStored(entry), capacities.chunkBytes);
     });
     this.#written = entries;
   }

@@ -4,6 +4,7 @@ import type { CallMismatch } from '../events/repeat-events.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError } from '../values/errors.js';
 import type { CallRule, ReportMismatch } from './call-rule.js';
+import type { Served } from './earlier-runs.js';
 import { type JournalRuntime, StoredJournal } from './stored-journal.js';
 import { StrictCalls } from './strict-calls.js';
 import { WatchedCalls } from './watched-calls.js';
@@ -16,6 +17,10 @@ export class TaskCalls {
   readonly #isStrict: boolean;
   #rule: CallRule | undefined;
   #repeatsInputs = false;
+  #lookUp: (() => Promise<Served | undefined>) | undefined;
+  #lookingUp: Promise<void> | undefined;
+  /** Present if the first call has found the outcome of the request. */
+  served: Served | undefined;
 
   constructor(runtime: JournalRuntime, held: HeldClaim, task: Task, isStrict: boolean) {
     this.journal = new StoredJournal(runtime, held, task.call);
@@ -23,6 +28,19 @@ export class TaskCalls {
     this.#held = held;
     this.#task = task;
     this.#isStrict = isStrict;
+  }
+
+  /** Under the strict rule, the first call waits for this. Most tasks make none. */
+  lookUpLater(lookUp: () => Promise<Served | undefined>): void {
+    this.#lookUp = lookUp;
+  }
+
+  #lookUpOnce(): Promise<void> | undefined {
+    this.#lookingUp ??= this.#lookUp?.().then((served) => {
+      this.served = served;
+      if (served !== undefined) throw new KelpieError('actor-deactivated', 'another run has served this request');
+    });
+    return this.#lookingUp;
   }
 
   /** The rule for the next run. */
@@ -36,9 +54,10 @@ export class TaskCalls {
       return event;
     };
     this.#repeatsInputs ||= this.#rule?.mustRunAgain === true;
+    const { outcomeKeptMicros } = config;
     this.#rule = this.#isStrict
-      ? new StrictCalls(this.journal, report, config.outcomeKeptMicros, this.#repeatsInputs)
-      : new WatchedCalls(this.journal, report, config.outcomeKeptMicros);
+      ? new StrictCalls(this.journal, { report, outcomeKeptMicros, repeatsInputs: this.#repeatsInputs, lookUp: () => this.#lookUpOnce() })
+      : new WatchedCalls(this.journal, report, outcomeKeptMicros);
     return this.#rule;
   }
 

@@ -1,16 +1,15 @@
 /**
- * The default rule: every call is sent, and one that differs from an earlier run is reported. Most compensations look like the report of a failed
- * step, so neither is rejected. The called actor compares operation and argument, which also works after a crash. Calls and their exact
- * inverses cancel out: a later run makes them again, since the stored results would no longer be true.
+ * The rule without `strictCalls`: every call is sent, and one that differs from an earlier run is reported. Most compensations look like the
+ * report of a failed step, so neither is rejected. The called actor compares operation and argument, which also works after a crash.
  */
 import type { Micros } from '../../core/ports.js';
-import type { CallResponse, OutgoingCall } from '../calls/call.js';
+import type { OutgoingCall, Remains } from '../calls/call.js';
 import { KelpieError } from '../values/errors.js';
-import { requestId } from '../values/ids.js';
 import type { Json } from '../values/json.js';
-import { type CallRule, KEPT_FACTOR, type ReportMismatch, reportOmission } from './call-rule.js';
-import type { JournalEntry, StoredJournal } from './stored-journal.js';
-import { UndoneCalls } from './undone-calls.js';
+import { type CallRule, KEPT_FACTOR, renamed, type ReportMismatch, reportOmission, type Send } from './call-rule.js';
+import { hasEffect, type JournalEntry } from './journal-entries.js';
+import type { StoredJournal } from './stored-journal.js';
+import { type Marks, UndoneCalls } from './undone-calls.js';
 
 export class WatchedCalls implements CallRule {
   readonly #journal: StoredJournal;
@@ -18,6 +17,10 @@ export class WatchedCalls implements CallRule {
   readonly #outcomeKeptMicros: Micros;
   readonly #undone = new UndoneCalls();
   #calls = 0;
+  /** The latest call whose actor can only fail again. */
+  #final: number | undefined;
+  /** The calls that are open, or have failed and may succeed later. */
+  readonly #unsettled = new Set<number>();
 
   constructor(journal: StoredJournal, report: ReportMismatch, outcomeKeptMicros: Micros) {
     this.#journal = journal;
@@ -26,36 +29,54 @@ export class WatchedCalls implements CallRule {
   }
 
   get keptMicros(): Micros {
-    return this.#outcomeKeptMicros * (this.#journal.entries.some(({ undone }) => undone !== undefined) ? KEPT_FACTOR : 1);
+    const hasUndone = this.#journal.entries.some(({ undone, isCanceled }) => undone !== undefined || isCanceled);
+    return this.#outcomeKeptMicros * (hasUndone ? KEPT_FACTOR : 1);
   }
 
-  async make(call: OutgoingCall, send: (call: OutgoingCall) => Promise<CallResponse>): Promise<Json> {
+  async make(call: OutgoingCall, send: Send): Promise<Json> {
     const number = this.#calls++;
     const target = call.target.key;
     const earlier = this.#journal.entries[number];
-    const undone = earlier?.undone;
-    const hadEffect = earlier?.mayHaveEffect === true && earlier.target === target;
+    const same = earlier?.target === target ? earlier : undefined;
+    if (same?.error !== undefined && same.operation === call.operation) {
+      this.#undone.failed(number, same.error, this.#calls);
+      throw KelpieError.fromData(same.error);
+    }
+    const hadEffect = same?.mayHaveEffect === true;
     if (earlier?.mayHaveEffect === true && !earlier.isRead && !hadEffect) this.#report(number, earlier, 'replaced');
-    const isJournaled = (): boolean => call.isAwaited() && number < this.#journal.entriesMax;
-    const note = (mayHaveEffect: boolean, isRead?: true): void => {
-      if (!isJournaled()) return;
-      const entry: JournalEntry = { target, operation: call.operation, mayHaveEffect: mayHaveEffect || hadEffect };
-      this.#journal.set(number, { ...entry, ...(isRead && { isRead }), ...(undone !== undefined && { undone }) });
+    const entry: JournalEntry = {
+      target,
+      operation: call.operation,
+      mayHaveEffect: true,
+      undone: earlier?.undone,
+      ...(same?.isCanceled && { isCanceled: true }),
     };
+    const isJournaled = (): boolean => call.isAwaited() && number < this.#journal.entriesMax;
+    const note = (mayHaveEffect: boolean, marks?: Pick<JournalEntry, 'isRead' | 'hasRemains'>): void => {
+      if (isJournaled()) this.#journal.set(number, { ...entry, mayHaveEffect: mayHaveEffect || hadEffect, ...marks });
+    };
+    let remains: Remains | undefined;
     note(true);
+    this.#unsettled.add(number);
     try {
-      const response = await send(undone === undefined ? call : { ...call, request: requestId(`${call.request}.${undone}`) });
-      const { durable, isRead = hadEffect ? earlier.isRead : undefined } = response;
-      note(durable, isRead);
-      const canceled = durable && !isRead && isJournaled() ? this.#undone.changed(number, call) : [];
-      if (canceled.length > 0) await this.#cancel(canceled);
+      const response = await send(renamed({ ...call, noteRemains: (left) => (remains = left) }, entry));
+      // Only for a reminder does the called actor say again that it has only read.
+      const { durable, isRead = this.#journal.isOfReminder ? undefined : same?.isRead } = response;
+      note(durable, isRead && { isRead });
+      this.#unsettled.delete(number);
+      if (durable && !isRead && isJournaled()) await this.#mark(this.#undone.changed(number, call));
       return response.result;
     } catch (thrown) {
-      const error = KelpieError.from(thrown);
-      note(error.unsure);
-      this.#undone.failed(this.#calls);
+      const given = KelpieError.from(thrown);
       // The call has not reached its stored result, so this failure does not prove that it had no effect.
-      throw hadEffect && error.retriable ? error.asUnsure() : thrown;
+      const error = hadEffect && given.retriable ? given.asUnsure() : given;
+      note(error.unsure, remains && { hasRemains: true });
+      this.#undone.failed(number, error.toData(), this.#calls);
+      if (remains === 'final') {
+        this.#final = number;
+        this.#unsettled.delete(number);
+      }
+      throw error;
     }
   }
 
@@ -63,11 +84,21 @@ export class WatchedCalls implements CallRule {
     if (hasReturned) reportOmission(this.#journal.entries, this.#calls, this.#report);
   }
 
+  /** Nothing says why the code has thrown. So its failure counts as final only if that leaves no work of its own half done. */
+  get remains(): Remains | undefined {
+    const { entries } = this.#journal;
+    const isRefunded = this.#undone.isEven && entries.slice(0, this.#calls).some(({ error }) => error !== undefined);
+    if (this.#unsettled.size === 0 && (isRefunded || this.#final === this.#calls - 1)) return 'final';
+    return entries.some(hasEffect) ? 'effects' : undefined;
+  }
+
   /** The compensation has succeeded even if this cannot be stored. The end of the task then tries again. */
-  async #cancel(numbers: readonly number[]): Promise<void> {
-    for (const number of numbers) {
+  async #mark(marks: Marks): Promise<void> {
+    if (marks.size === 0) return;
+    for (const [number, mark] of marks) {
       const entry = this.#journal.entries[number];
-      if (entry !== undefined) this.#journal.set(number, { ...entry, mayHaveEffect: false, undone: (entry.undone ?? 0) + 1 });
+      if (entry !== undefined) this.#journal.set(number, { ...entry, ...mark });
+      this.#unsettled.delete(number);
     }
     await this.#journal.save(this.keptMicros).catch(() => undefined);
   }

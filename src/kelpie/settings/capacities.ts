@@ -53,6 +53,8 @@ export const CAPACITIES = {
   /** Records of nodes in the registry. */
   nodes: { real: limits.NODES_MAX, lowest: 4, rejects: true },
   journaledCalls: { real: limits.JOURNALED_CALLS_MAX, lowest: 3, rejects: true },
+  /** The long results, errors and inputs in one journal. With its records, they fit into one transaction. */
+  journalBytes: { real: 4_000_000, lowest: 8_000, rejects: true },
   remindersPerActor: { real: limits.REMINDERS_PER_ACTOR_MAX, lowest: 3, rejects: true },
   transactionKeys: { real: limits.TRANSACTION_KEYS_MAX, lowest: 12, rejects: true },
   transactionBytes: { real: limits.TRANSACTION_BYTES_MAX, lowest: 20_000, rejects: true },

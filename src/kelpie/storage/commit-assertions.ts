@@ -48,7 +48,7 @@ export function assertPlan({ emitter, capacities }: Runtime, plan: CommitPlan, s
   );
   assert(outcome === null || plan.request !== null, 'only a request has an outcome');
   assert(
-    plan.hasEffect || (writes.entries.size === 0 && !writes.cleared && reminders.size === 0 && plan.journal === undefined),
+    plan.hasEffect || (writes.entries.size === 0 && !writes.cleared && reminders.size === 0),
     'a commit without an effect writes no key',
   );
 }

@@ -1,0 +1,97 @@
+/**
+ * One call in a journal, and its stored form. A record has at most the short form of an entry, which is all that 0.8.0 reads. The whole of a
+ * longer one follows the records, in chunks.
+ */
+import type { Bytes, Transaction } from '../../core/ports.js';
+import { join, nextKey } from '../storage/keys.js';
+import { chunkKey, decodeRecord, encodeRecord, parseStored, readSealed, seal, writeSealed } from '../storage/sealed.js';
+import { readRange } from '../storage/store.js';
+import { KelpieError, type KelpieErrorData } from '../values/errors.js';
+import type { ActorKey } from '../values/ids.js';
+import { utf8 } from '../values/json.js';
+import { journalAt } from './repeat-keys.js';
+
+/** `digest`, `inputs` and `result` are written only with `strictCalls`, and `isCanceled` only without. */
+export interface JournalEntry {
+  /** The actor itself for `ctx.record`. */
+  readonly target: ActorKey;
+  readonly operation: string;
+  /** In any run so far. */
+  readonly mayHaveEffect: boolean;
+  /** The called actor has stored a result, but has changed nothing. */
+  readonly isRead?: true;
+  /** The called actor has failed after calls of its own, so it must get the same request again. */
+  readonly hasRemains?: true;
+  /** How often the call with this number has got a new id. */
+  readonly undone?: number | undefined;
+  /** See `undone-calls.ts`. */
+  readonly isCanceled?: true;
+  readonly digest?: string;
+  /** What the run has taken from `ctx` since the call before: see `recorded-inputs.ts`. */
+  readonly inputs?: string | undefined;
+  /** JSON text. */
+  readonly result?: string | undefined;
+  /** A failure that every later run gets. */
+  readonly error?: KelpieErrorData | undefined;
+}
+
+type EntryRecord = JournalEntry & { readonly isShortened?: true };
+
+const FIELDS = { target: 'string', operation: 'string', mayHaveEffect: 'boolean' } as const;
+
+/** With these, the records of a whole journal fit into one transaction. */
+const TEXT_LENGTH_MAX = 1_000;
+const INPUTS_LENGTH_MAX = 2_000;
+
+export const hasEffect = ({ mayHaveEffect, isRead, hasRemains }: JournalEntry): boolean =>
+  (mayHaveEffect && !isRead) || hasRemains === true;
+
+export const isLong = ({ inputs = '', result = '', error }: JournalEntry): boolean =>
+  inputs.length > INPUTS_LENGTH_MAX || Math.max(result.length, error?.message.length ?? 0) > TEXT_LENGTH_MAX;
+
+/** A repeat fetches a missing result from the called actor. */
+export function shortened(entry: JournalEntry): JournalEntry {
+  const { inputs = '', result = '', error } = entry;
+  return {
+    ...entry,
+    ...(inputs.length > INPUTS_LENGTH_MAX && { inputs: undefined }),
+    ...(result.length > TEXT_LENGTH_MAX && { result: undefined }),
+    ...(error !== undefined && { error: { ...error, message: error.message.slice(0, TEXT_LENGTH_MAX) } }),
+  };
+}
+
+export const wholeEntry = (entry: JournalEntry): Bytes => utf8(JSON.stringify(entry));
+
+/** No number of a call begins with this byte. */
+const LONG = Uint8Array.of(255);
+
+const longKey = (journal: Bytes, number: number): Bytes => chunkKey(join(nextKey(journal), LONG), number);
+
+export function writeEntry(transaction: Transaction, journal: Bytes, number: number, entry: JournalEntry, chunkBytes: number): void {
+  const key = chunkKey(nextKey(journal), number);
+  if (!isLong(entry)) return transaction.set(key, encodeRecord(entry));
+  transaction.set(key, encodeRecord({ ...shortened(entry), isShortened: true } satisfies EntryRecord));
+  const long = longKey(journal, number);
+  writeSealed(transaction, long, () => nextKey(long), seal(wholeEntry(entry), chunkBytes), false);
+}
+
+/** Errors: `corrupted`, and those of the database. */
+export async function readEntries(transaction: Transaction, journal: Bytes, count: number, name: string): Promise<JournalEntry[]> {
+  const items = await readRange(transaction, nextKey(journal), journalAt(journal).end, count);
+  return Promise.all(
+    items.map(async ({ value }, number) => {
+      const record = decodeRecord<EntryRecord>(value, name, FIELDS);
+      if (!record.isShortened) return record;
+      const long = longKey(journal, number);
+      const whole = await readSealed(
+        transaction,
+        (_, key) => transaction.get(key),
+        long,
+        () => nextKey(long),
+        name,
+      );
+      if (whole === undefined) throw new KelpieError('corrupted', `${name}: a part of call ${number} is missing; it was left as it is`);
+      return parseStored(whole.value, name) as JournalEntry;
+    }),
+  );
+}
