@@ -68,6 +68,8 @@ const calls: Step = async (rig) => {
   await Promise.all([rig.call(cell('b'), read), rig.call(strictCell('b'), read)]);
   await price('a nested read', [0, 2], () => rig.call(cell('b'), nested(read)));
   await price('a nested write', [1, 2], () => rig.call(cell('b'), nested(add)));
+  await price('a write with strictCalls and without a call', [1, 2], () => rig.call(strictCell('b'), add));
+  await price('a nested read with strictCalls: lookup, journal and its deletion', [3, 2], () => rig.call(strictCell('b'), nested(read)));
   await price('a nested write with strictCalls: lookup, journal and two commits', [4, 2], () => rig.call(strictCell('b'), nested(add)));
   await price('a move, with a read of the nodes', [4, 8], () => rig.client.migrate(a, 'n2'));
   await price('the first write with an id after it', [2, 0], () => rig.attempt('n2', a, add, { requestId: 's' }));

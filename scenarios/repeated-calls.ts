@@ -2,96 +2,20 @@
  * An operation that calls other actors runs again: after a kill or a lost response that is aimed at one of its calls, or after its own error. Each
  * call must take effect once, and a run that takes another path must not go unnoticed.
  */
-import type { NodeId } from '../src/core/ports.js';
 import { SECOND } from '../src/core/time.js';
 import { repeatPrefixes } from '../src/kelpie/storage/keys.js';
-import { KelpieError } from '../src/kelpie/values/errors.js';
 import type { ActorRef } from '../src/kelpie/values/ids.js';
 import type { Json } from '../src/kelpie/values/json.js';
-import { add, cell, type CellContext, type Code, read, RUN, strictCell } from './drills/cells.js';
+import { add, type CellContext, type Code, read, RUN } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
-import { MOMENT_MICROS, type NodePlan, type Rig, settled } from './drills/rig.js';
-import { lostResponse } from './drills/store.js';
-import { Reminders } from '../src/kelpie/reminders/reminders.js';
+import { MOMENT_MICROS, settled } from './drills/rig.js';
+import { CHOICE_STEPS } from './repeats/choice.js';
+import { COMPENSATION_STEPS } from './repeats/compensations.js';
+import { RECORD_STEPS } from './repeats/recorded.js';
+import { REMINDER_STEPS } from './repeats/reminders.js';
+import { CALLEE, CALLER, INTERRUPTIONS, MISMATCH, Setting, thenFailing } from './repeats/setting.js';
 
-const CALLER: NodeId = 'n1';
-const CALLEE: NodeId = 'n2';
 const CALLS = 3;
-const MISMATCH = 'unknown idempotency-mismatch';
-
-/** Its callers run on one node, and the counters that they call on the other. */
-class Setting {
-  readonly rig: Rig;
-  readonly #plan: NodePlan;
-  #requests = 0;
-
-  constructor(rig: Rig, plan: NodePlan = {}) {
-    this.rig = rig;
-    this.#plan = plan;
-  }
-
-  async start(): Promise<this> {
-    await this.rig.start([CALLER, CALLEE], this.#plan);
-    this.rig.entries = [CALLER];
-    return this;
-  }
-
-  /** A new caller, and counters of its own. */
-  async next(isStrict: boolean): Promise<{ readonly caller: ActorRef; readonly a: ActorRef; readonly b: ActorRef }> {
-    this.#requests += 1;
-    const a = cell(`a${this.#requests}`);
-    const b = cell(`b${this.#requests}`);
-    await Promise.all([a, b].map((actor) => this.rig.attempt(CALLEE, actor, read)));
-    return { caller: (isStrict ? strictCell : cell)(`caller${this.#requests}`), a, b };
-  }
-
-  send(caller: ActorRef, code: Code): Promise<Json> {
-    return this.rig.attempt(CALLER, caller, code, { requestId: 'r' });
-  }
-
-  /** What the next run knows must not depend on the memory of its node. */
-  async forget(): Promise<void> {
-    await this.rig.sleep(MOMENT_MICROS);
-    if (this.rig.random.chance(1, 2)) await this.rig.deactivate(CALLER);
-  }
-
-  restart(node: NodeId): void {
-    this.rig.host(node).crash();
-    this.rig.launchNode(node, this.#plan);
-  }
-
-  totals(...actors: readonly ActorRef[]): Promise<readonly Json[]> {
-    return Promise.all(actors.map((actor) => this.rig.call(actor, read)));
-  }
-
-  mismatches(sinceMicros: number): readonly string[] {
-    return this.rig.events('call.mismatch', sinceMicros).map(({ body }) => body.how);
-  }
-}
-
-/** Each is set off just before a call begins, or after the last one. */
-const INTERRUPTIONS: Readonly<Record<string, (setting: Setting) => void>> = {
-  'an error': () => {
-    throw new KelpieError('overloaded', 'the code asks for another attempt');
-  },
-  'a kill of the caller': (setting) => {
-    const { rig } = setting;
-    rig.platform.clock.after(rig.random.int(20_000), () => setting.restart(CALLER));
-  },
-  'a kill of the callee': (setting) => {
-    const { rig } = setting;
-    rig.platform.clock.after(rig.random.int(20_000), () => setting.restart(CALLEE));
-  },
-  'a lost response': ({ rig }) => rig.wires.dropOnce(({ kind }) => kind === 'reply'),
-  'a lost response of the database': ({ rig }) => {
-    rig.store.onCommit = async ({ send }) => {
-      rig.store.onCommit = undefined;
-      if (rig.random.chance(1, 2)) await send();
-      throw lostResponse();
-    };
-  },
-  'a lost lease': ({ rig }) => void rig.access(CALLER).dispatcher.leases.loseAll(),
-};
 
 const interrupted =
   (isStrict: boolean): Step =>
@@ -101,7 +25,7 @@ const interrupted =
       const { caller, a } = await setting.next(isStrict);
       const aimedAt = rig.random.between(1, CALLS);
       let isAhead = true;
-      // A long result is not kept by the caller.
+      // A long result is stored apart from its entry.
       const padded: Code = (ctx, place) => [add(ctx, place), 'x'.repeat(Number(ctx.state) === 2 ? 1_000 : 0)];
       const code: Code = async (ctx, place) => {
         const results = [];
@@ -149,13 +73,6 @@ const PATHS: readonly (readonly [Path, readonly string[], readonly number[]])[] 
   [() => Promise.resolve(), [], [2, 0]],
 ];
 
-function thenFailing(first: (ctx: CellContext) => Promise<unknown>): Code {
-  return async (ctx) => {
-    await first(ctx);
-    throw new KelpieError('invalid-argument', 'the run fails after its calls');
-  };
-}
-
 const diverging =
   (isStrict: boolean): Step =>
   async (rig) => {
@@ -197,110 +114,6 @@ const diverging =
     rig.expect('the differences of a run that reads another actor', setting.mismatches(sinceMicros), []);
   };
 
-/** A transfer whose deposit is rejected refunds its withdrawal. Its repeats must neither make nor lose money. */
-const refunded =
-  (isStrict: boolean): Step =>
-  async (rig) => {
-    const setting = await new Setting(rig).start();
-    const { caller, a, b } = await setting.next(isStrict);
-    let rejections = rig.random.between(1, 2);
-    const deposit: Code = (ctx, place) => {
-      if (rejections-- > 0) throw new KelpieError('invalid-argument', 'the account is frozen');
-      return add(ctx, place);
-    };
-    const transfer: Code = async (ctx) => {
-      await rig.codes.call(ctx, a, add, -30);
-      await rig.codes.call(ctx, b, deposit, 30).catch(async (error: unknown) => {
-        await rig.codes.call(ctx, a, add, 30);
-        throw error;
-      });
-    };
-    for (let run = 1; run <= 3; run++) {
-      const outcome = await setting.send(caller, transfer);
-      const seen = [outcome, await setting.totals(a, b)];
-      const allowed = [['error invalid-argument', [0, 0]], ...(isStrict ? [] : [[null, [-30, 30]]])];
-      rig.expect(`run ${run} of a transfer, and the balances`, seen, ...allowed);
-      await setting.forget();
-    }
-  };
-
-/** Of two withdrawals, a run refunds only one. No repeat may make the other again. */
-const halfRefunded: Step = async (rig) => {
-  const setting = await new Setting(rig).start();
-  const { caller, a, b } = await setting.next(false);
-  const frozen: Code = () => Promise.reject(new KelpieError('invalid-argument', 'the account is frozen'));
-  const transfer: Code = async (ctx) => {
-    for (const account of [a, b]) await rig.codes.call(ctx, account, add, -30);
-    await rig.codes.call(ctx, cell('frozen'), frozen).catch(async (error: unknown) => {
-      await rig.codes.call(ctx, a, add, 30);
-      throw error;
-    });
-  };
-  for (const run of [1, 2]) {
-    rig.expect(
-      `run ${run}, and the balances`,
-      [await setting.send(caller, transfer), await setting.totals(a, b)],
-      ['error invalid-argument', [0, -30]],
-    );
-    await setting.forget();
-  }
-};
-
-/** The arguments hold the time and random values. */
-const stamped: Step = async (rig) => {
-  const setting = await new Setting(rig).start();
-  for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
-    const { caller, a, b } = await setting.next(true);
-    let isAhead = true;
-    const keep: Code = (ctx, { argument }) => void (ctx.state = [ctx.state ?? null, argument]);
-    const code: Code = async (ctx) => {
-      const random = ctx.random.fork('own');
-      const items = [1, 2, 3, 4, 5];
-      const stamp = [
-        ctx.wallMicros(),
-        random.int(99),
-        random.between(5, 99),
-        random.chance(1, 2),
-        random.pick(items),
-        random.shuffle(items),
-        [...random.bytes(4)],
-      ];
-      await rig.codes.call(ctx, a, keep, stamp);
-      await rig.codes.call(ctx, cell('third'), add, ctx.wallMicros() % 1_000);
-      if (isAhead) {
-        isAhead = false;
-        interrupt(setting);
-      }
-      await rig.codes.call(ctx, b, keep, stamp);
-      return (ctx.state = stamp);
-    };
-    const stamp = await rig.call(caller, code, { requestId: `stamped-${caller.id}` });
-    await rig.sleep(MOMENT_MICROS);
-    rig.expect(`the stamps that two actors have after ${name}`, await setting.totals(a, b), [
-      [0, stamp],
-      [0, stamp],
-    ]);
-    rig.store.onCommit = undefined;
-  }
-  rig.expect('the calls that are reported as different', setting.mismatches(0), []);
-};
-
-/** It reads, and throws until its time has come. */
-const waiting: Step = async (rig) => {
-  await rig.start([CALLER], { services: () => [new Reminders()] });
-  const untilMicros = rig.platform.clock.wallMicros() + SECOND;
-  const code: Code = async (ctx, place) => {
-    const isEarly = ctx.wallMicros() < untilMicros;
-    await rig.codes.call(ctx, cell('read'), read);
-    if (isEarly) throw new KelpieError('invalid-argument', 'it is too early');
-    add(ctx, place);
-  };
-  await rig.call(cell('read'), read);
-  await rig.call(strictCell('a'), (ctx) => ctx.reminders.set('r', { afterMicros: 0, payload: rig.codes.payload(code) }));
-  await rig.until('the reminder succeeds', () => rig.events('reminder.write').find(({ body }) => body.why === 'end'));
-  rig.expect('its effects', await rig.call(strictCell('a'), read), 1);
-};
-
 const uncertain: Step = async (rig) => {
   const setting = await new Setting(rig, { config: { invocationMicros: SECOND } }).start();
   for (const isStrict of [false, true]) {
@@ -335,11 +148,10 @@ export const repeatedCalls = drill({
     'interrupted, strict': interrupted(true),
     diverging: diverging(false),
     'diverging, strict': diverging(true),
-    refunded: refunded(false),
-    'refunded, strict': refunded(true),
-    'half refunded': halfRefunded,
-    stamped,
-    waiting,
     uncertain,
+    ...CHOICE_STEPS,
+    ...COMPENSATION_STEPS,
+    ...RECORD_STEPS,
+    ...REMINDER_STEPS,
   },
 });

@@ -1,7 +1,7 @@
 /** A saga: withdraw, deposit, and refund if the deposit is rejected. Accounts are frozen at times, and customers repeat their keys. */
 import { defineActor } from '../../src/kelpie/actor/define-actor.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
-import { type Application, failureOf, type User } from './application.js';
+import { type Application, type Deployment, failureOf, type User } from './application.js';
 
 const OPENING = 100;
 
@@ -18,34 +18,37 @@ const Wallet = defineActor({
   },
 });
 
-const Cashier = defineActor({
-  name: 'cashier',
-  strictCalls: true,
-  state: () => null,
-  operations: {
-    async transfer(ctx, amount: number) {
-      await ctx.actor(Wallet, 'ann').add(-amount);
-      try {
-        await ctx.actor(Wallet, 'ben').add(amount);
-      } catch (error) {
-        if (KelpieError.from(error).unsure) throw error;
-        await ctx.actor(Wallet, 'ann').add(amount);
-        throw new KelpieError('invalid-argument', 'the transfer was refunded');
-      }
+const cashierOn = ({ random }: Deployment) =>
+  defineActor({
+    name: 'cashier',
+    strictCalls: true,
+    state: () => null,
+    operations: {
+      async transfer(ctx, price: number) {
+        const amount = price + (await ctx.record('exchange rate', () => random.int(5))) + ctx.random.int(5);
+        await ctx.actor(Wallet, 'ann').add(-amount);
+        try {
+          await ctx.actor(Wallet, 'ben').add(amount);
+        } catch (error) {
+          if (KelpieError.from(error).unsure) throw error;
+          await ctx.actor(Wallet, 'ann').add(amount);
+          throw new KelpieError('invalid-argument', 'the transfer was refunded');
+        }
+      },
     },
-  },
-});
+  });
 
 export const transfers: Application = {
   name: 'transfers',
   rule: 'the total of all wallets is constant',
-  actors: () => [Wallet, Cashier],
+  actors: (deployment) => [Wallet, cashierOn(deployment)],
   owner() {
     /** The amounts of the orders that have not succeeded, by key. */
     const open = new Map<string, number>();
     const send = async ({ actor }: User, requestId: string, amount: number): Promise<void> => {
       open.set(requestId, amount);
-      if ((await failureOf(actor(Cashier, 'c').transfer(amount, { requestId }))) === undefined) open.delete(requestId);
+      if ((await failureOf(actor<ReturnType<typeof cashierOn>>('cashier', 'c').transfer(amount, { requestId }))) === undefined)
+        open.delete(requestId);
     };
     const repeatAll = async (user: User): Promise<void> => {
       for (const [key, amount] of [...open]) await send(user, key, amount);

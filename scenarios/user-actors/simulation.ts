@@ -106,6 +106,7 @@ const OPTIONS: OptionNames<Program> = {
   sometimes: true,
   faults: true,
   timeInCallbacks: true,
+  strictCalls: true,
   failsOnCallMismatch: true,
   expiresResults: true,
 };
@@ -177,7 +178,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     small: () => smallActorWorkload(sizes),
     budget: kelpieBudget,
     async serve(platform, stage) {
-      const { actors, previousActors = actors } = await stage.parts.program();
+      const { actors, previousActors = actors, strictCalls } = await stage.parts.program();
       const served = stage.isPrevious === true ? previousActors : actors.map((type) => migrationsIn(stage.hosts).watched(type));
       const { kelpie } = stage.parts;
       const report = unseenErrors((caveat) => stage.caveat(caveat));
@@ -187,6 +188,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
         {
           actors: watchedActors(served, [...actors, ...previousActors], platform.tracer, report),
           services: clusterServices(serverIds(stage.workload)),
+          strictCalls,
         },
       );
     },

@@ -93,9 +93,14 @@ function watchedContext(ctx: ActorContext<unknown>, types: readonly ActorType[],
     if (name !== null) emit({ type: 'code.result', by: actor, call: name, actor: target.key, result });
     return result;
   };
+  const record: ActorContext<unknown>['record'] = (name, work) => {
+    calls++;
+    return ctx.record(name, work);
+  };
   return new Proxy(ctx, {
     get(target, key) {
       if (key === 'call') return call;
+      if (key === 'record') return record;
       if (key === 'state') used();
       const value: unknown = Reflect.get(target, key, target);
       return typeof value === 'function' ? (value.bind(target) as unknown) : value;

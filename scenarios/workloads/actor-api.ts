@@ -29,6 +29,7 @@ export const ACTOR_API: readonly string[] = [
     signal: 1,
     wallMicros: 1,
     call: 1,
+    record: 1,
   }),
   ...membersOf<ActorKv>('kv', { get: 1, has: 1, set: 1, delete: 1, clear: 1, list: 1, range: 1 }),
   ...membersOf<ActorReminders>('reminders', { set: 1, cancel: 1, list: 1 }),

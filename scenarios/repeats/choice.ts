@@ -1,0 +1,58 @@
+/** Who chooses `strictCalls`: the node, the type of an actor, or nobody. */
+import { SECOND } from '../../src/core/time.js';
+import { requestId } from '../../src/kelpie/values/ids.js';
+import type { Json } from '../../src/kelpie/values/json.js';
+import { add, cell, type Code, RUN } from '../drills/cells.js';
+import type { Step } from '../drills/drill.js';
+import { MOMENT_MICROS, type NodePlan } from '../drills/rig.js';
+import { CALLER, MISMATCH, Setting, thenFailing } from './setting.js';
+
+const optingOut: NodePlan['actors'] = (cells) => cells.map((type) => ({ ...type, strictCalls: false }));
+
+/** How a repeat with another argument ends, and how often the node warns. */
+const PLANS: readonly (readonly [NodePlan, Json, number])[] = [
+  [{}, 1, 1],
+  [{ strictCalls: true }, MISMATCH, 0],
+  [{ strictCalls: false }, 1, 0],
+  [{ strictCalls: true, actors: optingOut }, 1, 0],
+  [{ actors: optingOut }, 1, 0],
+];
+
+const chosen: Step = async (rig) => {
+  for (const [nth, [plan, ...expected]] of PLANS.entries()) {
+    const node = `n${nth + 1}`;
+    await rig.start([node], plan);
+    const adding =
+      (amount: number): Code =>
+      (ctx) =>
+        rig.codes.call(ctx, cell(`counter${nth}`), add, amount);
+    const send = (code: Code): Promise<Json> => rig.attempt(node, cell(`caller${nth}`), code, { requestId: 'r' });
+    await send(thenFailing(adding(1)));
+    const outcome = await send(adding(2));
+    const warnings = rig.events('call.unchecked').filter((event) => event.node === node);
+    rig.expect(`a repeat with another argument on ${node}, and its warnings`, [outcome, warnings.length], expected);
+  }
+};
+
+/** The first copy of a request does not know of its repetitions, which have overtaken it. */
+const overtaken: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  for (const hasFailed of [false, true]) {
+    const { caller, a, b } = await setting.next(true);
+    const send = (code: Code, mayRepeat: boolean): Promise<Json> =>
+      rig.on(CALLER, async ({ clock }) => {
+        const call = { actor: caller, request: requestId(caller.id), operation: RUN, payload: rig.codes.payload(code), mayRepeat };
+        const route = { chain: [], hops: 0, place: false, deadlineMicros: clock.monotonicMicros() + 5 * SECOND };
+        const answer = await rig.access(CALLER).dispatcher.dispatch({ ...call, ...route });
+        return answer.ok ? answer.result : `unknown ${answer.error.code}`;
+      });
+    const repetition: Code = (ctx) => rig.codes.call(ctx, a, add, 5);
+    await send(hasFailed ? thenFailing(repetition) : repetition, true);
+    await rig.sleep(MOMENT_MICROS);
+    const outcome = await send((ctx, place) => rig.codes.call(ctx, b, add, add(ctx, place) as Json).catch(() => 'caught'), false);
+    const seen = [outcome, await setting.totals(caller, a, b)];
+    rig.expect('a late first copy with another call, and the totals', seen, [hasFailed ? MISMATCH : 5, [0, 5, 0]]);
+  }
+};
+
+export const CHOICE_STEPS: Readonly<Record<string, Step>> = { chosen, overtaken };

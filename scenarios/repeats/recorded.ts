@@ -1,0 +1,163 @@
+/** What a repeat under `strictCalls` gets again: the time and randomness of `ctx`, long results and errors, and the results of `ctx.record`. */
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import type { Json } from '../../src/kelpie/values/json.js';
+import { add, cell, type Code } from '../drills/cells.js';
+import type { Step } from '../drills/drill.js';
+import { MOMENT_MICROS, settled } from '../drills/rig.js';
+import { INTERRUPTIONS, REJECTED, rejection, Setting, thenFailing } from './setting.js';
+
+/** Adds 1, whatever its argument is. */
+const count: Code = (ctx, place) => add(ctx, { ...place, argument: 1 });
+
+/** The arguments hold the time and random values. */
+const stamped: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
+    const { caller, a, b } = await setting.next(true);
+    let isAhead = true;
+    const keep: Code = (ctx, { argument }) => void (ctx.state = [ctx.state ?? null, argument]);
+    const code: Code = async (ctx) => {
+      const random = ctx.random.fork('own');
+      const items = [1, 2, 3, 4, 5];
+      const stamp = [
+        ctx.wallMicros(),
+        random.int(99),
+        random.between(5, 99),
+        random.chance(1, 2),
+        random.pick(items),
+        random.shuffle(items),
+        [...random.bytes(caller.id.endsWith('1') ? 800 : 4)],
+      ];
+      await rig.codes.call(ctx, a, keep, stamp);
+      await rig.codes.call(ctx, cell('third'), add, ctx.wallMicros() % 1_000);
+      if (isAhead) {
+        isAhead = false;
+        interrupt(setting);
+      }
+      await rig.codes.call(ctx, b, keep, stamp);
+      return (ctx.state = stamp);
+    };
+    const stamp = await rig.call(caller, code, { requestId: `stamped-${caller.id}` });
+    await rig.sleep(MOMENT_MICROS);
+    rig.expect(`the stamps that two actors have after ${name}`, await setting.totals(a, b), [
+      [0, stamp],
+      [0, stamp],
+    ]);
+    rig.store.onCommit = undefined;
+  }
+  rig.expect('the calls that are reported as different', setting.mismatches(0), []);
+};
+
+/** A later time takes a repeat past its calls, or gives another argument to an actor that has failed after a call of its own. */
+const later: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  for (const end of ['return', 'throw', 'nest'] as const) {
+    const { caller, a, b } = await setting.next(true);
+    const { caller: inner } = await setting.next(true);
+    let firstMicros: number | undefined;
+    let isFailing = true;
+    const book: Code = async (ctx, { argument }) => {
+      await rig.codes.call(ctx, a, count, argument);
+      if (isFailing) throw rejection('the run fails between its calls');
+      return rig.codes.call(ctx, b, add);
+    };
+    const code: Code = (ctx, place) => {
+      const nowMicros = ctx.wallMicros();
+      firstMicros ??= nowMicros;
+      if (end === 'nest') return rig.codes.call(ctx, inner, book, nowMicros);
+      if (nowMicros === firstMicros) return book(ctx, place);
+      return end === 'return' ? 'too late' : Promise.reject(rejection('too late'));
+    };
+    for (const expected of [REJECTED, REJECTED, 1]) {
+      isFailing = expected === REJECTED;
+      rig.expect(`a run that would ${end} at a later time`, await setting.send(caller, code), expected);
+      await setting.forget();
+    }
+    rig.expect('its effects', await setting.totals(a, b), [1, 1]);
+  }
+};
+
+/** The journal has room for two long entries, and cuts the third. */
+const long: Step = async (rig) => {
+  const length = 3_000;
+  const setting = await new Setting(rig, { capacities: { journalBytes: 8_000, chunkBytes: 2_000 } }).start();
+  const { caller, a, b } = await setting.next(true);
+  let letter = 'a';
+  const text: Code = () => letter.repeat(length);
+  const failure: Code = () => Promise.reject(rejection(letter.repeat(length)));
+  const seen: string[] = [];
+  const code = thenFailing(async (ctx) => {
+    for (const one of [text, failure, failure]) {
+      const got = String(await rig.codes.call(ctx, a, one).catch((error: unknown) => KelpieError.from(error).message));
+      seen.push(`${got.length}${got[0]}`);
+    }
+    await rig.codes.call(ctx, b, add);
+  });
+  for (letter of ['a', 'b', 'c']) {
+    await setting.send(caller, code);
+    await setting.forget();
+  }
+  rig.expect('what three runs get', seen.join(' '), '3000a 3000a 3000a 3000a 3000a 1000a 3000a 3000a 1000a');
+};
+
+const recorded: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
+    const { caller, a } = await setting.next(true);
+    const keys: number[] = [];
+    let isAhead = true;
+    const code: Code = async (ctx) => {
+      const key = ctx.random.int(1_000_000);
+      const [amount] = await ctx.record('charge', async () => [keys.push(key), ctx.wallMicros()]);
+      const nothing = await ctx.record('mail', () => void keys.push(key));
+      const stamp = ctx.wallMicros();
+      if (isAhead) {
+        isAhead = false;
+        interrupt(setting);
+      }
+      await rig.codes.call(ctx, a, count, stamp);
+      return [amount, nothing === undefined, key];
+    };
+    const outcome = await rig.call(caller, code, { requestId: 'r' });
+    await rig.sleep(MOMENT_MICROS);
+    rig.expect(
+      `the recorded results after ${name}, and how often their functions ran`,
+      [outcome, keys.length],
+      [[1, true, keys[0] ?? 0], 2],
+    );
+    rig.store.onCommit = undefined;
+  }
+  rig.expect('the calls that are reported as different', setting.mismatches(0), []);
+};
+
+/** A function that has thrown runs again with the same random values, unless the code has reacted with a call. */
+const failedRecords: Step = async (rig) => {
+  const setting = await new Setting(rig, { capacities: { journalBytes: 8_000 } }).start();
+  for (const reacts of [false, true]) {
+    const { caller, a } = await setting.next(true);
+    const keys: number[] = [];
+    const code: Code = async (ctx) => {
+      const key = ctx.random.int(1_000_000);
+      const charge = ctx.record('charge', () => (keys.push(key) === 1 ? Promise.reject(new Error('down')) : 'charged'));
+      return reacts ? charge.catch((error: unknown) => rig.codes.call(ctx, a, add).then(() => Promise.reject(error))) : charge;
+    };
+    const first = await setting.send(caller, code);
+    await setting.forget();
+    const seen = [first, await setting.send(caller, code), keys.length, new Set(keys).size];
+    rig.expect('two runs, the charges and their keys', seen, [
+      'unknown actor-error',
+      ...(reacts ? ['unknown actor-error', 1] : ['charged', 2]),
+      1,
+    ]);
+  }
+  const outcomeOf = async (isStrict: boolean, work: unknown): Promise<Json> =>
+    setting.send((await setting.next(isStrict)).caller, (ctx) => settled(() => ctx.record('work', work as () => Json)));
+  rig.expect(
+    'a record without strictCalls, and without a function',
+    [await outcomeOf(false, () => 1), await outcomeOf(true, 1)],
+    [REJECTED, REJECTED],
+  );
+  rig.expect('a result for which the journal has no room', await outcomeOf(true, () => 'x'.repeat(8_000)), 'unknown too-large');
+};
+
+export const RECORD_STEPS: Readonly<Record<string, Step>> = { stamped, later, long, recorded, 'failed records': failedRecords };

@@ -1,0 +1,148 @@
+/** Reminders that fail after their calls. One that waits for a change gets to see it, and one that can only fail again blocks no later period. */
+import type { Micros } from '../../src/core/ports.js';
+import { SECOND } from '../../src/core/time.js';
+import { Reminders } from '../../src/kelpie/reminders/reminders.js';
+import type { ActorRef } from '../../src/kelpie/values/ids.js';
+import { add, cell, type Code, read, strictCell } from '../drills/cells.js';
+import type { Step } from '../drills/drill.js';
+import { type NodePlan, type Rig, settled } from '../drills/rig.js';
+import { CALLEE, CALLER, rejection, Setting, thenFailing, transferOf, unless } from './setting.js';
+
+const PLAN: NodePlan = { services: () => [new Reminders()], config: { outcomeKeptMicros: SECOND } };
+const PERIOD_MICROS: Micros = SECOND;
+
+const plan = (rig: Rig, owner: ActorRef, code: Code, options: { readonly everyMicros?: Micros } = {}): Promise<unknown> =>
+  rig.attempt(CALLER, owner, (ctx) => ctx.reminders.set('r', { afterMicros: 0, payload: rig.codes.payload(code), ...options }));
+
+const writesOf = (rig: Rig, { key }: ActorRef) => rig.events('reminder.write').flatMap(({ body }) => (body.actor === key ? [body] : []));
+
+const written = (rig: Rig, owner: ActorRef, why: string, count = 1): Promise<unknown> =>
+  rig.until(`${owner.key} writes '${why}'`, () => writesOf(rig, owner).filter((write) => write.why === why).length >= count);
+
+/** It reads, and throws until its time has come. */
+const waiting: Step = async (rig) => {
+  await rig.start([CALLER], { services: () => [new Reminders()] });
+  const untilMicros = rig.platform.clock.wallMicros() + SECOND;
+  const code: Code = async (ctx, place) => {
+    const isEarly = ctx.wallMicros() < untilMicros;
+    await rig.codes.call(ctx, cell('read'), read);
+    if (isEarly) throw rejection('it is too early');
+    add(ctx, place);
+  };
+  await rig.call(cell('read'), read);
+  await rig.call(strictCell('a'), (ctx) => ctx.reminders.set('r', { afterMicros: 0, payload: rig.codes.payload(code) }));
+  await rig.until('the reminder succeeds', () => rig.events('reminder.write').find(({ body }) => body.why === 'end'));
+  rig.expect('its effects', await rig.call(strictCell('a'), read), 1);
+};
+
+/** It pays, and then reads twice through another actor until the gate opens. Its last call then takes the place of the second read. */
+const gated: Step = async (rig) => {
+  const setting = await new Setting(rig, PLAN).start();
+  const works = [false, true].map(async (isStrict) => {
+    const { caller, a, b } = await setting.next(isStrict);
+    const { caller: relay } = await setting.next(rig.random.chance(1, 2));
+    const relayed: Code = (ctx) => rig.codes.call(ctx, b, read);
+    const code: Code = async (ctx) => {
+      await rig.codes.call(ctx, a, add);
+      if ((await rig.codes.call(ctx, relay, relayed)) === 1) return isStrict ? rig.codes.call(ctx, a, add, 10) : undefined;
+      await rig.codes.call(ctx, a, read);
+      throw rejection('the gate is closed');
+    };
+    await plan(rig, caller, code);
+    await written(rig, caller, 'retry', 2);
+    await rig.call(b, add);
+    await written(rig, caller, 'end');
+    rig.expect('the payments of a reminder that has waited', await setting.totals(a), [isStrict ? 11 : 1]);
+  });
+  await Promise.all(works);
+  rig.expect('the calls that are reported as different', setting.mismatches(0), []);
+};
+
+/** With stored results that outlast the step, the read of one attempt must not answer the write of the next. Neither may that write happen twice. */
+const replacedRead: Step = async (rig) => {
+  const setting = await new Setting(rig, { ...PLAN, config: {} }).start();
+  const { caller, a } = await setting.next(true);
+  let attempts = 0;
+  const code: Code = async (ctx) => {
+    await rig.codes.call(ctx, a, ++attempts === 1 ? read : add);
+    if (attempts < 3) throw rejection('not yet');
+  };
+  await plan(rig, caller, code);
+  await written(rig, caller, 'end');
+  rig.expect('the writes, and the reported differences', [await setting.totals(a), setting.mismatches(0)], [[1], []]);
+};
+
+/** The first period refunds a rejected deposit, or no longer repeats its call. The later ones must pay, in their rhythm. */
+const standingOrders: Step = async (rig) => {
+  const setting = await new Setting(rig, PLAN).start();
+  const works = ['own', 'own, strict', 'nested', 'nested, strict', 'mismatch, strict'].map(async (way) => {
+    const { caller, a, b } = await setting.next(way.endsWith('strict'));
+    const { caller: teller } = await setting.next(rig.random.chance(1, 2));
+    await rig.attempt(CALLEE, teller, read);
+    let deposits = 0;
+    const transfer = transferOf(
+      rig,
+      a,
+      b,
+      unless(() => deposits++ === 0),
+    );
+    const viaTeller: Code = (ctx) => rig.codes.call(ctx, teller, transfer);
+    let firstRequest: string | null | undefined;
+    const differing: Code = async (ctx, place) => {
+      firstRequest ??= ctx.request;
+      if (ctx.request !== firstRequest) return transfer(ctx, place);
+      await rig.codes.call(ctx, teller, add, ++deposits);
+      throw rejection('the first period fails');
+    };
+    const code = way.startsWith('own') ? transfer : way.startsWith('nested') ? viaTeller : differing;
+    await plan(rig, caller, code, { everyMicros: PERIOD_MICROS });
+    await written(rig, caller, 'repeat');
+    await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
+    const writes = writesOf(rig, caller);
+    const paid = 30 * writes.filter(({ why }) => why === 'repeat').length;
+    const dueTimes = [...new Set(writes.flatMap(({ after }) => after?.dueMicros ?? []))];
+    const givenUp = rig.events('reminder.give-up').filter(({ body }) => body.actor === caller.key);
+    const seen = [await setting.totals(a, b), new Set(dueTimes.map((micros) => micros % PERIOD_MICROS)).size, givenUp.length];
+    rig.expect(`a standing order (${way}): its balances, rhythms and abandoned due times`, seen, [[-paid, paid], 1, 1]);
+    rig.expect(
+      'its due times',
+      dueTimes,
+      dueTimes.toSorted((one, other) => one - other),
+    );
+  });
+  await Promise.all(works);
+};
+
+/** These may still succeed, or have no next period yet. Giving up would leave their work half done, or do it twice. */
+const unfinished: Step = async (rig) => {
+  const setting = await new Setting(rig, PLAN).start();
+  const rejecting = unless(() => true);
+  const works = [false, true].flatMap((isStrict) =>
+    (['throws', 'is rejected', 'waits', 'imports', 'fires once', 'fires rarely'] as const).map(async (way) => {
+      const { caller, a, b } = await setting.next(isStrict);
+      const refunding = transferOf(rig, a, b, rejecting);
+      const code = thenFailing(async (ctx, place) => {
+        if (way === 'throws') return rig.codes.call(ctx, a, add);
+        await settled(() => refunding(ctx, place));
+        if (way === 'is rejected') await rig.codes.call(ctx, b, rejecting);
+        if (way === 'waits') await rig.codes.call(ctx, b, isStrict ? read : rejecting);
+        if (way !== 'imports') return undefined;
+        await rig.codes.call(ctx, a, add);
+        return isStrict ? ctx.record('receipt', () => Promise.reject(new Error('down'))) : undefined;
+      });
+      await plan(rig, caller, code, way === 'fires once' ? {} : { everyMicros: way === 'fires rarely' ? 60 * SECOND : PERIOD_MICROS });
+      await written(rig, caller, 'retry', 2);
+      await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
+    }),
+  );
+  await Promise.all(works);
+  rig.expect('the abandoned due times', rig.events('reminder.give-up').length, 0);
+};
+
+export const REMINDER_STEPS: Readonly<Record<string, Step>> = {
+  waiting,
+  gated,
+  'replaced read': replacedRead,
+  'standing orders': standingOrders,
+  unfinished,
+};
