@@ -6,6 +6,7 @@ const SEATS = ['a1', 'a2'];
 
 export default kelpieSimulation('a seat is sold once', {
   defaults: '0.8',
+  strictCalls: true,
   actors,
   operations: {
     buy: ({ actor, random }) => actor(Visitor, random.pick(VISITORS)).buy({ show: 'hamlet', seat: random.pick(SEATS) }),

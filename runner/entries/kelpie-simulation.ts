@@ -17,6 +17,7 @@ export type { ClientOperation, SimulatedClient } from '../../scenarios/user-acto
  * @example
  * export default kelpieSimulation('counts', {
  *   defaults: '0.8',
+ *   strictCalls: true,
  *   actors: [Counter],
  *   operations: { add: ({ actor }) => actor(Counter, 'c1').add() },
  * });

@@ -88,7 +88,7 @@ const long: Step = async (rig) => {
   const seen: string[] = [];
   const code = thenFailing(async (ctx) => {
     for (const one of [text, failure, failure]) {
-      const got = String(await rig.codes.call(ctx, a, one).catch((error: unknown) => KelpieError.from(error).message));
+      const got = (await rig.codes.call(ctx, a, one).catch((error: unknown) => KelpieError.from(error).message)) as string;
       seen.push(`${got.length}${got[0]}`);
     }
     await rig.codes.call(ctx, b, add);

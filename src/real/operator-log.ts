@@ -75,7 +75,7 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
   'call.mismatch': ({ actor, target, operation, how, isRejected }) => ({
     level: 'warn',
     topic: `mismatch ${String(actor).split(':')[0]} ${String(target).split(':')[0]} ${String(how)}`,
-    text: `${String(actor)} ran again and has ${String(how)} its call of ${String(operation)} of ${String(target)}, so ${isRejected === true ? 'it fails' : 'an effect may be lost or doubled'}; make the same calls in every run${isRejected === true ? '' : ', and set strictCalls to enforce that'}`,
+    text: `${String(actor)} ran again and has ${String(how)} its call of ${String(operation)} of ${String(target)}, so ${isRejected === true ? 'it fails' : 'an effect may be lost or doubled'}; make the same calls in every run${isRejected === true ? '' : ', and set strictCalls on the node to enforce that'}`,
   }),
   'call.unchecked': ({ actor, target }) => ({
     level: 'warn',
