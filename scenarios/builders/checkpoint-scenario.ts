@@ -51,6 +51,8 @@ class CheckpointedStorage implements Storage {
       throw error;
     });
     const kept: Saved = restored === undefined ? { node, marks: [] } : (JSON.parse(restored.state) as Saved);
+    // Without a log, to start from scratch would lose what this server has acknowledged.
+    if (!this.#logged && kept.node !== node) throw new KelpieError('corrupted', `${node} has the checkpoints of ${kept.node}`);
     this.#sequence = restored !== undefined && kept.node === node ? restored.sequence : 0;
     this.#marks = this.#sequence > 0 ? [...kept.marks] : [];
     if (!this.#logged) return;
