@@ -16,6 +16,7 @@ import { kelpieBudget, performOnSchedule } from './builders/kelpie-system.js';
 import { type BaseOperation, drawOperations, evenMoments } from './workloads/draw-operations.js';
 import { DAMAGES } from './workloads/log/damaged-copy.js';
 import { ENDS, type LogModel, type LogStep, LogUser } from './workloads/log/log-user.js';
+import { KelpieError } from '../src/kelpie/values/errors.js';
 
 const STEPS = 300;
 const POLL_MICROS: Micros = 100_000;
@@ -82,13 +83,19 @@ export const walModel: Scenario<KelpieParts> = {
     clients: 1,
     operations: drawOperations(random, 1, evenMoments(STEPS, chaosMicros), (own, slot, index) => ({ ...slot, ...drawStep(own, index) })),
   }),
-  async serve(platform, { hosts, knobs, parts }) {
+  async serve(platform, { hosts, knobs, parts, withinBudget }) {
     const { steps, model } = sharedIn(hosts);
     const { segmentBytes, bytesMax, walKeptMicros: keptMicros } = knobs as Record<keyof typeof KNOBS, number>;
     const user = new LogUser(platform, model, { directory: 'wal', segmentBytes, bytesMax, keptMicros }, parts.wal);
     for (;;) {
       for (let step = steps[0]; step !== undefined; step = steps[0]) {
-        await user.perform(step);
+        try {
+          await user.perform(step);
+        } catch (error) {
+          // A log must refuse to open what a lying disk has damaged. Its steps then stay undone.
+          if (withinBudget === false && error instanceof KelpieError && error.code === 'corrupted') break;
+          throw error;
+        }
         steps.shift();
       }
       await platform.clock.sleep(POLL_MICROS);

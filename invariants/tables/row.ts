@@ -31,7 +31,7 @@ export interface Facts extends Count {
 
 export interface RowChecker {
   readonly on: On<Verdict>;
-  /** Called as time passes, with the state before this event. It finds what has not happened. */
+  /** Called as time passes, with the state before this event. It finds what has not happened, so runs beyond the fault budget omit it. */
   tick?(event: TraceEvent): Verdict;
 }
 

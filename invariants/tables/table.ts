@@ -33,9 +33,11 @@ class TableChecker implements Checker {
   readonly #readers: ReadonlyMap<string, readonly number[]>;
   readonly #facts: Facts;
   readonly #checkers: readonly RowChecker[];
-  #nextTickMicros: Micros = 0;
+  #nextTickMicros: Micros;
 
-  constructor({ rows }: TableDesign, readers: ReadonlyMap<string, readonly number[]>, facts: Facts) {
+  constructor({ rows }: TableDesign, readers: ReadonlyMap<string, readonly number[]>, facts: Facts, withinBudget: boolean) {
+    // Ticks find a lack of progress.
+    this.#nextTickMicros = withinBudget ? 0 : Number.POSITIVE_INFINITY;
     this.#rows = rows;
     this.#readers = readers;
     this.#facts = facts;
@@ -94,7 +96,8 @@ export function table(design: TableDesign): Invariant<EventBody> {
     statement,
     kind: 'always',
     eventTypes: [...new Set([...FACT_TYPES, ...SIGNS_OF_TIME, ...(readers.keys() as Iterable<EventType>)])],
-    start: (knobs = {}, messageMicros) => new TableChecker(design, readers, factsOf(knobs, messageMicros)),
+    start: (knobs = {}, messageMicros, withinBudget = true) =>
+      new TableChecker(design, readers, factsOf(knobs, messageMicros), withinBudget),
     rows: {
       statements: Object.fromEntries(Object.entries(names).filter(([name]) => rows.some((row) => row.id === name))),
       only: (keeps) => table({ ...design, rows: rows.filter((row) => keeps(row.id ?? id)) }),

@@ -19,3 +19,9 @@ test('invariants and specs judge the deployed program while an operator replaces
   const judging = overview.checks.specs.filter(({ steps, invariants }) => steps > 0 && invariants.some(({ result }) => result === 'holds'));
   expect(judging.map(({ module }) => module)).toEqual(expect.arrayContaining(['KelpieWAL', 'KelpieActorState', 'KelpieSingleActivation']));
 });
+
+test('nodes keep their names and recover when their disks are swapped', { tags: 'full' }, () => {
+  const report = json('run', '--scenario', 'kelpie-node', '--seed', '5', '--profile', 'beyond-budget', '--fault', 'disk/swapped');
+  expect([report.verdict, report.caveats]).toEqual(['pass', undefined]);
+  expect(report.faults[0].fired).toBeGreaterThan(0);
+});

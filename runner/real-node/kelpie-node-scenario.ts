@@ -114,7 +114,7 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
     return performRequests(contextOf(platform), operations as readonly RequestOperation[]); // `draw` made them
   },
   async verify(platform, stage) {
-    await hosts().checkNodes(platform, stage);
+    await hosts().checkNodes(platform, stage, stage.withinBudget);
     await verifyRequests(contextOf(platform));
   },
 };

@@ -7,11 +7,11 @@ const fronts = { origins: ['http://n1', 'http://n2'], token: 'token' };
 const whole = { primary: 'n1', nodes: [{ member: 'active' }, { member: 'active' }] };
 
 /** @param respond gets the address and the seconds since the first look. */
-function complaint(respond, logs = []) {
+function complaint(respond, logs = [], withinBudget = true) {
   let now = 0;
   vi.stubGlobal('fetch', async (url) => respond(url, now / 1_000_000) ?? Response.json(whole));
   const clock = { monotonicMicros: () => now, sleep: async (micros) => void (now += micros) };
-  return operatorComplaint(clock, fronts, [{ name: 'n2', logs }]);
+  return operatorComplaint(clock, fronts, [{ name: 'n2', logs }], withinBudget);
 }
 
 const starting = () => Response.json({ status: 'starting' }, { status: 503 });
@@ -37,4 +37,9 @@ test.each([
 
 test('rejects a whole cluster in which a node has died of an error', async () => {
   expect(await complaint(() => undefined, ['{"level":50,"msg":"uncaught error"}'])).toMatch(/^n2 has died of an error/);
+});
+
+test('beyond the fault budget, rejects only a node that has died of an error', async () => {
+  expect(await complaint(starting, [], false)).toBeUndefined();
+  expect(await complaint(starting, ['{"level":50,"msg":"uncaught error"}'], false)).toMatch(/^n2 has died of an error/);
 });

@@ -12,11 +12,15 @@ const WHOLE_WITHIN_MICROS: Micros = 90 * SECOND;
 /** What `kelpie-node` logs before it exits because of a bug. Its supervisor would hide that. */
 const BUG_IN_LOG = /"msg":"(?:uncaught error|unhandled rejection)"/;
 
-/** Undefined if the cluster becomes whole, and no node has ever died of an uncaught error. Call it when no fault is active. */
+/**
+ * Undefined if the cluster becomes whole, and no node has ever died of an uncaught error. Call it when no fault is active.
+ * @param withinBudget if false, the cluster need not become whole.
+ */
 export async function operatorComplaint(
   clock: Clock,
   fronts: HttpFronts,
   nodes: readonly Pick<HostHandle<unknown>, 'name' | 'logs'>[],
+  withinBudget = true,
 ): Promise<string | undefined> {
   const untilMicros = clock.monotonicMicros() + WHOLE_WITHIN_MICROS;
   let missing = await missingInCluster(fronts);
@@ -28,6 +32,7 @@ export async function operatorComplaint(
     const line = logs.find((one) => BUG_IN_LOG.test(one));
     if (line !== undefined) return `${name} has died of an error: ${line}`;
   }
+  if (!withinBudget) return undefined;
   return missing && `the cluster is not whole after ${WHOLE_WITHIN_MICROS / SECOND} s without faults: ${missing}`;
 }
 

@@ -5,10 +5,12 @@ import type { CounterCall } from '../../scenarios/fitness/inspection.js';
 import { type FleetHost, fleets } from '../../scenarios/operators/fleet.js';
 import { agentSettingsOf } from '../../scenarios/workloads/agent-program.js';
 import { Attached } from '../../src/core/attached.js';
+import type { Environment } from '../../src/core/environment.js';
 import type { HostHandle } from '../../src/core/hosts.js';
 import type { NodeId, Platform } from '../../src/core/ports.js';
 import type { Stage } from '../../src/core/scenario.js';
 import { checkInstalled } from '../../src/node/broken-installation.js';
+import { uninstallFile } from '../../src/node/installation.js';
 import { checkNode } from '../../src/node/probes.js';
 import { hostStarter } from '../../src/simulation-api/host-starter.js';
 import { Checks } from '../../src/simulation-api/running-checks.js';
@@ -27,6 +29,20 @@ const HTTP_PORT = 8_080;
 const REQUEST_MS = 10_000;
 
 export const environment = tracedEnvironment;
+/**
+ * Gives a node its configuration again at each start, as a container gets it. On a swapped disk it would give the host the name of another node,
+ * which invariants and specs cannot follow.
+ */
+const redeploying: Environment = {
+  ...environment,
+  program(path, options, ...rest) {
+    const run = environment.program(path, options, ...rest);
+    return (process) => {
+      for (const file of Object.keys(options.files ?? {})) uninstallFile(process, file);
+      return run(process);
+    };
+  },
+};
 const TOKEN = 'a-token-for-simulated-nodes';
 /** Peers and clients find a node by a DNS name, which its replacement gets when it has ended. */
 const dnsName = (node: NodeId): string => `${node}.cluster`;
@@ -52,7 +68,7 @@ const configurationOf = (node: NodeId, { knobs }: Stage<unknown>, servicesHost: 
 
 /** Resolves when the nodes have formed a cluster. They start again whenever they end. */
 export async function startHosts(platform: Platform, stage: Stage<unknown>, servicesHost: NodeId): Promise<void> {
-  const host = hostStarter(stage.hosts, environment);
+  const host = hostStarter(stage.hosts, stage.withinBudget === false ? redeploying : environment);
   host(servicesHost, serveServices, { outside: true });
   const all: HostHandle<number>[] = [];
   const start = (place: number): HostHandle<number> => {
@@ -98,7 +114,7 @@ export const callCounter: CounterCall = async (host, id, operation) => {
 };
 
 /** Fails the run if an operator would find something wrong. */
-export async function checkNodes(platform: Platform, stage: Stage<unknown>): Promise<void> {
-  const complaint = await operatorComplaint(platform.clock, FRONTS, started.get(stage) ?? []);
+export async function checkNodes(platform: Platform, stage: Stage<unknown>, withinBudget = true): Promise<void> {
+  const complaint = await operatorComplaint(platform.clock, FRONTS, started.get(stage) ?? [], withinBudget);
   new Checks(platform, stage, environment).assert(complaint === undefined, complaint ?? 'the cluster is whole');
 }

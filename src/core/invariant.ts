@@ -58,8 +58,9 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
    * The arguments are for invariants that bound how long something may take.
    * @param knobs the values drawn for this run.
    * @param messageMicros the longest time of a message without faults. Undefined on a network that has no such bound.
+   * @param withinBudget false with the profile `beyond-budget`, where a lack of progress is no violation.
    */
-  start(knobs?: Knobs, messageMicros?: Micros): Checker<Body>;
+  start(knobs?: Knobs, messageMicros?: Micros, withinBudget?: boolean): Checker<Body>;
 }
 
 /** See `Checker.comparisons`. */

@@ -43,7 +43,12 @@ export function installProgram(running: RunningProcess, { project }: EntryFile, 
   if (earlier?.given === files) return;
   for (const [path, content] of Object.entries(files)) {
     const isChanged = earlier !== undefined && !isDeepStrictEqual(earlier.contents[path], content);
-    if (isChanged) device.tree.uninstall(posix.resolve(WORKING_DIRECTORY, path).slice(1));
+    if (isChanged) uninstallFile(running, path);
   }
   installation.hosts.set(node, { given: files, contents: { ...earlier?.contents, ...files } });
+}
+
+/** Removes a file of the option `files`, so that the process that is starting gets it from that option again. */
+export function uninstallFile({ platform }: RunningProcess, path: string): void {
+  (platform.disk as Session).device.tree.uninstall(posix.resolve(WORKING_DIRECTORY, path).slice(1));
 }

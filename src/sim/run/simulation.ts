@@ -104,7 +104,15 @@ export class Simulation<Parts> {
     this.#random = random;
     this.#buggify = new BuggifyPoints(run.choices ?? {}, random.fork('buggify'));
     const goesPast = this.#goesPast.bind(this);
-    this.#invariants = new InvariantChecker(scenario.invariants, run.knobs, options.invariantBatch, messageMicrosOf(run), goesPast);
+    this.#withinBudget = run.profile !== 'beyond-budget';
+    this.#invariants = new InvariantChecker(
+      scenario.invariants,
+      run.knobs,
+      options.invariantBatch,
+      messageMicrosOf(run),
+      goesPast,
+      this.#withinBudget,
+    );
     this.#convergence = scenario.convergence?.();
     this.#goals = new Goals(scenario.sometimes ?? {});
     const judge: TraceListener = (event) => {
@@ -167,7 +175,6 @@ export class Simulation<Parts> {
     checkBudget(run, scenario, this.#budget.nodes);
     for (const input of ignoredParts(run, options, this.#budget)) this.#caveats.set(input.id, input);
     for (const caveat of idleRollout(run.rollout)) this.#caveats.set(caveat.id, caveat);
-    this.#withinBudget = run.profile !== 'beyond-budget';
     const machines = random.fork('machines');
     this.#servers = [];
     this.#deployer = new Deployer({
@@ -207,6 +214,7 @@ export class Simulation<Parts> {
       parts: options.parts ?? scenario.parts,
       hosts: this.#hosts,
       calendar: this.#calendar,
+      withinBudget: this.#withinBudget,
       ...(this.#mode.phasesLedBy === 'client' && {
         phases: phaseControl(this.#kernel, { chaos: () => this.#phases.chaos(), heal: () => this.#phases.heal() }),
       }),

@@ -78,11 +78,12 @@ export class InvariantChecker {
     batch = 1,
     messageMicros?: Micros,
     goesPast?: (failure: FailedCheck) => boolean,
+    withinBudget = true,
   ) {
     this.#goesPast = goesPast;
     this.#checkers = invariants.map((invariant) => ({
       invariant,
-      checker: invariant.start(knobs, messageMicros),
+      checker: invariant.start(knobs, messageMicros, withinBudget),
       eventTypes: invariant.eventTypes,
       judgement: 'unknown',
       isIdle: invariant.allowsNoEvents !== true && (invariant.eventTypes?.length ?? 0) > 0,
