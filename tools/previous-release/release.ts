@@ -23,6 +23,7 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   DrawableScenario: 'It has one more optional field.',
   'kelpie:ActorContext.wallMicros': 'Only a repeat that used to fail gets earlier times.',
   FollowedByTlc: "TLC also follows Kelpie's small models, for which the field was absent.",
+  'Invariant.start': 'It gets one more optional argument.',
   LoggedStep: 'An empty object or a Map matched functions with further keys, which was a false pass. It also takes null.',
   'Scenario.specs': 'It has its type of 0.7.0 again, which programs read.',
   ScenarioInput: 'It still takes specs without a mapping.',
