@@ -118,6 +118,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'without-lease-check': [],
   'wrong-clocks': ['lease given up in time by its holder'],
   'zombie-owner': [],
+  'cyclic-hooks': [],
   'damaged-records': [],
   'fatal-calls': [],
   'full-store': [],

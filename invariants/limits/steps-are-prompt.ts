@@ -109,6 +109,7 @@ class StepsArePromptChecker implements Checker {
       case 'invoke.code-end':
       case 'invoke.journaled':
       case 'invoke.overrun':
+      case 'deactivate.yield':
         return begin('the start of the next call', on(body.actor));
       case 'invoke.start':
         return body.tries === 1 ? end('the start of the next call', on(body.actor)) : undefined;
@@ -223,6 +224,7 @@ export const stepsArePrompt: Invariant<AnyBody> = {
     'activate.start',
     'activate.load',
     'claim.lost',
+    'deactivate.yield',
     'deactivate.done',
     'claim.release',
     'migrate.stop',

@@ -42,6 +42,8 @@ interface Activation {
   hasRunCode: boolean;
   /** The runtime has started a call or a reminder, and has not ended it. */
   isInvoking: boolean;
+  /** `onDeactivate` has given way to other calls, and runs again. */
+  hasYielded?: true;
 }
 
 /** Steps that use `ctx`, and so must throw once it is invalid. */
@@ -92,6 +94,10 @@ class ModelChecker implements Checker {
         if (caller !== undefined && event.at > (caller.overAt ?? event.at) && codeIn(body.seen) === undefined) {
           return tooLate(event, caller, `the call ${body.send}`, 'rejects', body.seen);
         }
+        // Each run names its calls differently in their arguments, which a hook that has given way must not do.
+        const isRepeat =
+          caller?.begin.entry.is === 'onDeactivate' && this.#activations.get(localKey(event, caller.begin.actor))?.hasYielded;
+        if (isRepeat === true && body.unsure && body.seen === thrown('actor-error')) return undefined;
         // Code that was stopped gets its error a moment before any event says so.
         return this.#requests.received(event, body, caller !== undefined && body.seen === thrown('actor-deactivated'));
       }
@@ -120,6 +126,9 @@ class ModelChecker implements Checker {
     switch (body.type) {
       case 'activate.load':
         return this.#load(event, actor, body.token, body.stateVersion);
+      case 'activate.cycle':
+        this.#requests.allowForAll(body.target, 'reentrant');
+        return undefined;
       case 'invoke.suspected': {
         this.#requests.allowForAll(actor, 'actor-error');
         // A suspected reminder fails without a run.
@@ -175,6 +184,9 @@ class ModelChecker implements Checker {
         if (hasHooks && activation.run === undefined) return outOfOrder(event, activation, 'runs onActivate', 'it is active without that');
         activation.phase = 'active';
         return this.#conclude(event, activation, 'ok');
+      case 'deactivate.yield':
+        Object.assign(activation, { phase: 'active', hasYielded: true });
+        return this.#conclude(event, activation, 'ended');
       case 'deactivate.done':
         if (body.outcome === 'failed') return this.#conclude(event, activation, 'ended');
         if (hasHooks && activation.phase !== 'deactivating')
@@ -360,7 +372,8 @@ export const actorsFollowTheModel: Invariant<AnyBody> = {
   kind: 'always',
   eventTypes: [
     ...(['program.send', 'program.receive', 'program.begin', 'program.step', 'program.end', 'program.on-end'] as const),
-    ...(['activate.load', 'activate.done', 'activate.fail', 'activate.drop', 'deactivate.done'] as const),
+    ...(['activate.load', 'activate.done', 'activate.cycle', 'activate.fail', 'activate.drop'] as const),
+    ...(['deactivate.yield', 'deactivate.done'] as const),
     ...(['invoke.start', 'invoke.end', 'invoke.suspected', 'commit.start', 'commit.done', 'rollback'] as const),
     ...(['reminder.write', 'reminder.find', 'reminder.fire', 'reminder.fail', 'reminder.clock'] as const),
     ...TRUTH_TYPES,

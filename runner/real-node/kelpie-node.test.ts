@@ -48,8 +48,10 @@ afterAll(async () => {
 
 const freeAddress = async (): Promise<PeerAddress> => ({ host: '127.0.0.1', port: await freePort() });
 
-function run(...args: readonly string[]): Child {
-  const child = startNode([compiled.path('runner/kelpie-node.ts'), ...args]);
+const run = (...args: readonly string[]): Child => runWith([], args);
+
+function runWith(flags: readonly string[], args: readonly string[]): Child {
+  const child = startNode([...flags, compiled.path('runner/kelpie-node.ts'), ...args]);
   children.push(child);
   return child;
 }
@@ -57,7 +59,7 @@ function run(...args: readonly string[]): Child {
 interface Cluster {
   readonly addresses: ReadonlyMap<NodeId, PeerAddress>;
   /** Starts the node and waits until it serves. */
-  start(node: NodeId): Promise<Child>;
+  start(node: NodeId, flagsOfNode?: readonly string[]): Promise<Child>;
 }
 
 async function cluster(name: string, nodes: readonly NodeId[], change: object = {}): Promise<Cluster> {
@@ -65,13 +67,13 @@ async function cluster(name: string, nodes: readonly NodeId[], change: object = 
   for (const node of nodes) addresses.set(node, await freeAddress());
   return {
     addresses,
-    async start(node) {
+    async start(node, flagsOfNode = []) {
       const file = join(folder, `${name}-${node}.json`);
       const peers = Object.fromEntries([...addresses].filter(([peer]) => peer !== node));
       const database = { kind: 'embedded', directory: `${name}-store` };
       const listen = addresses.get(node);
       await writeFile(file, JSON.stringify({ node, listen, peers, dataDirectory: `${name}-${node}`, database, kelpie, ...change }));
-      const child = run('--config', file);
+      const child = runWith(flagsOfNode, ['--config', file]);
       await child.line(`${node} serves`, (line) => line.includes('"msg":"serving"'), 20_000);
       return child;
     },
@@ -131,6 +133,27 @@ describe('kelpie-node', () => {
     }
     expect(total()).toBeGreaterThanOrEqual(80);
   });
+
+  test('a node with a heap of 128 MB serves states of 200 MB that are all written at once', async () => {
+    const module = join(folder, 'documents.mjs');
+    const invoke = `(ctx, operation) => (operation === 'write' ? (ctx.state = Array.from({ length: 30_000 }, () => ({}))) : ctx.state).length`;
+    await writeFile(
+      module,
+      `export const actors = [{ namespace: 'document', create: () => ({ initialState: () => [], invoke: ${invoke} }) }];`,
+    );
+    const one = await cluster('capped', ['n1'], { actors: [module], kelpie: {} });
+    const node = await one.start('n1', ['--max-old-space-size=128']);
+    const client = await connect(one);
+    const documents = Array.from({ length: 100 }, (_, i) => actorRef('document', `d${i}`));
+    const all = { kind: 'ok', result: 30_000 };
+    const written = await Promise.all(documents.map((actor) => client.invoke(actor, 'write', null)));
+    for (const [i, actor] of documents.entries()) {
+      // A busy node may refuse a call, which has no effect then.
+      if (written[i]?.kind !== 'ok') expect(await client.invoke(actor, 'write', null)).toEqual(all);
+    }
+    for (const actor of documents) expect(await client.invoke(actor, 'size', null)).toEqual(all);
+    expect(node.lines.filter((line) => line.includes('deactivates actors early'))).not.toEqual([]);
+  }, 120_000);
 
   test('after SIGTERM a node stops gracefully, and another node serves its actors at once', { tags: 'full' }, async () => {
     const both = await cluster('stop', ['n1', 'n2'], { kelpie: { ...kelpie, leaseMicros: 30_000_000, leaseRenewMicros: 10_000_000 } });

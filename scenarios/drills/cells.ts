@@ -29,6 +29,8 @@ export const nodeOf: Code = (_, { node }) => node;
 export class Codes {
   /** Runs whenever a cell is activated. */
   onActivate: Code | undefined;
+  /** The same for a deactivation. Only cells that start while it is set have this hook. */
+  onDeactivate: Code | undefined;
   readonly #codes: Code[] = [];
 
   payload(code: Code, argument: Json = null): Json {
@@ -51,6 +53,7 @@ export class Codes {
       invoke: (ctx, _, payload) => run(ctx, payload),
       onReminder: async (ctx, { payload }) => void (await run(ctx, payload)),
       onActivate: async (ctx) => void (await this.onActivate?.(ctx, { node, clock, argument: null })),
+      ...(this.onDeactivate && { onDeactivate: async (ctx) => void (await this.onDeactivate?.(ctx, { node, clock, argument: null })) }),
     });
     return [
       { namespace: 'cell', create },

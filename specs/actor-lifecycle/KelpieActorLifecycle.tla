@@ -16,6 +16,7 @@
 (*   FinishWrite, FinishDelete, FinishFail   invoke.end                    *)
 (*   DeactivateIdle   deactivate.start for idleness                        *)
 (*   DeactivateAsked  deactivate.start for another reason                  *)
+(*   GiveWay          invoke.start of a call after deactivate.yield        *)
 (*   DeactivateDone   deactivate.done                                      *)
 (*   Drop             activate.drop                                        *)
 (*   Crash, Restart   the end and the start of the node's process          *)
@@ -179,6 +180,17 @@ Hook ==
     /\ hooked' = TRUE
     /\ UNCHANGED <<phase, queue, running, late, quiet, reason, stored, deleted>>
 
+\* The hook waits for an actor whose call waits for the hook. It is rolled back, and that call is served first.
+GiveWay ==
+    /\ phase = "Deactivating"
+    /\ Drained
+    /\ late
+    /\ ~hooked
+    /\ late' = FALSE
+    /\ queue' = 1
+    /\ reason' = "Asked"  \* the actor is no longer idle
+    /\ UNCHANGED <<phase, running, quiet, hooked, stored, deleted>>
+
 \* Calls that arrived during the deactivation are dispatched again.
 DeactivateDone ==
     /\ phase = "Deactivating"
@@ -225,6 +237,7 @@ Next ==
     \/ DeactivateIdle
     \/ DeactivateAsked
     \/ Hook
+    \/ GiveWay
     \/ DeactivateDone
     \/ Drop
     \/ Crash
@@ -248,7 +261,7 @@ IdleTimeoutRespected == (phase = "Deactivating" /\ reason = "Idle") => quiet
 -----------------------------------------------------------------------------
 Fairness ==
     /\ WF_vars(ActivateDone \/ ActivateFail) /\ WF_vars(Start) /\ WF_vars(FinishWrite \/ FinishDelete \/ FinishFail)
-    /\ WF_vars(Hook) /\ WF_vars(DeactivateDone) /\ WF_vars(Restart)
+    /\ SF_vars(Hook) /\ WF_vars(DeactivateDone) /\ WF_vars(Restart)
 
 LiveSpec == Spec /\ Fairness
 

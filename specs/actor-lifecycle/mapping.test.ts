@@ -41,6 +41,7 @@ const end = (request: string, committed = true, token = 1): Line =>
 const going = (reason: 'idle' | 'shutdown' | 'asked' | 'migration', pending = 0, token = 1): Line =>
   emitted({ type: 'deactivate.start', actor, token, reason, pending });
 const gone = (token = 1): Line => emitted({ type: 'deactivate.done', actor, token, outcome: 'clean' });
+const yields = (calls: number): Line => emitted({ type: 'deactivate.yield', actor, token: 1, calls });
 /** This many waiting calls run, one after the other. */
 const served = (calls: number): Line[] => Array.from({ length: calls }, (_, i) => [invoke(`s${i}`), end(`s${i}`, false)]).flat();
 const drop = (token = 1): Line => emitted({ type: 'activate.drop', actor, token, reason: 'lease-lost' });
@@ -72,6 +73,7 @@ describe('events of an actor that the spec allows:', () => {
     ['many waiting calls, some of which are not served', [...up(1, null), going('shutdown', 9), ...served(2), gone(), ...up(2, null)]],
     ['many waiting calls, and a drop before they are served', [...up(1, null), going('asked', 6), ...served(1), drop(), ...up(2, null)]],
     ['many waiting calls, and a crash', [...up(1, null), going('asked', 6), ...served(1), kill, boot, ...up(2, null)]],
+    ['calls to which the hook gives way', [...up(1, null), going('idle'), yields(3), ...served(3), gone()]],
     ['a lost claim', [start, lost, start, lost, emitted({ type: 'activate.fail', actor, code: 'overloaded' })]],
     ['a retry after a conflict', [...up(1, null), invoke('r1'), commit('r1', 7), invoke('r1', 1, 2), commit('r1', 8), end('r1')]],
     ['a crash during a commit that took effect', [...up(1, null), invoke('r1'), commit('r1', 7), kill, boot, ...up(2, 7)]],
@@ -106,6 +108,7 @@ describe('events of an actor that the spec rejects:', () => {
       'activate.fail: ActivateFail',
     ],
     ['a call before the end of the activation', [start, invoke('r1')], 'invoke.start: Start'],
+    ['more calls than the hook gives way to', [...up(1, null), going('idle'), yields(1), ...served(2)], 'invoke.start: Start'],
     ['two calls at once', [...up(1, null), invoke('r1'), invoke('r2')], 'invoke.start: Start'],
     ['the end of a call that is not running', [...up(1, null), end('r1', false)], 'invoke.end: FinishFail'],
     [

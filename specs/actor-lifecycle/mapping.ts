@@ -23,6 +23,7 @@ const EVENT_TYPES = [
   'rollback',
   'invoke.end',
   'deactivate.start',
+  'deactivate.yield',
   'deactivate.done',
   'activate.drop',
 ] as const;
@@ -44,6 +45,8 @@ interface Activation {
   running: string | null;
   /** The deactivation has started, but is delayed in the model until this many more calls have started. */
   surplus: number;
+  /** Calls that may still start because the hook has given way to them. */
+  admitted: number;
   /** What the latest commit of the running invocation does. */
   change: Change;
   committing: boolean;
@@ -86,7 +89,7 @@ class Lifecycles implements Projection<Type> {
     const see = (observation: Observation): void => this.#instances.see(activation.instance, observation);
     switch (body.type) {
       case 'activate.start':
-        Object.assign(activation, { claimLost: false, token: 0, deactivatedToken: 0, surplus: 0 });
+        Object.assign(activation, { claimLost: false, token: 0, deactivatedToken: 0, surplus: 0, admitted: 0 });
         return see(step('Activate'));
       case 'claim.commit':
         activation.token = body.token;
@@ -114,6 +117,10 @@ class Lifecycles implements Projection<Type> {
         if (body.tries > 1 && body.token === activation.token) return see(runs);
         if (body.tries > 1) return;
         Object.assign(activation, { running: body.request, change: 'FinishFail', committing: false });
+        if (activation.admitted > 0) {
+          activation.admitted--;
+          see(step('GiveWay'));
+        }
         see(step('Start'));
         if (activation.surplus === 1) return this.#startDeactivation(activation);
         if (activation.surplus > 1) activation.surplus--;
@@ -148,6 +155,9 @@ class Lifecycles implements Projection<Type> {
         see(step(body.reason === 'idle' ? 'DeactivateIdle' : 'DeactivateAsked'));
         return see(pendingIs(Math.min(body.pending, running + MAILBOX)));
       }
+      case 'deactivate.yield':
+        activation.admitted = body.calls;
+        return this.#startDeactivation(activation);
       case 'deactivate.done':
         // Calls that never started were answered or sent to another node.
         this.#startDeactivation(activation);
@@ -169,6 +179,7 @@ class Lifecycles implements Projection<Type> {
       lastToken: 0,
       running: null,
       surplus: 0,
+      admitted: 0,
       change: 'FinishFail',
       committing: false,
       hookWrote: false,

@@ -37,6 +37,19 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
     topic: 'memory for requests',
     text: 'this node refuses large requests, because those that wait have reached waitingBytesMax; find the slow actor, or give the node more memory',
   }),
+  'actor.no-memory': () => ({
+    level: 'warn',
+    topic: 'memory for actors',
+    text: 'this node refuses new actors and larger states, because the busy ones take half of its heap; raise --max-old-space-size, or add nodes',
+  }),
+  'deactivate.start': ({ reason }) =>
+    reason === 'memory'
+      ? {
+          level: 'warn',
+          topic: 'early deactivation',
+          text: 'this node deactivates actors early to free memory; raise --max-old-space-size, or add nodes',
+        }
+      : undefined,
   'node.other-store': ({ member, yields }) => ({
     level: 'error',
     topic: `other store ${String(member)} ${String(yields)}`,

@@ -60,15 +60,21 @@ export type ActivationEvent =
       readonly idleMicros?: Micros;
     }
   | { readonly type: 'activate.fail'; readonly actor: ActorName; readonly code: string }
+  /** A call of `onActivate` fails, because its target waits for this actor. */
+  | { readonly type: 'activate.cycle'; readonly actor: ActorName; readonly target: ActorName }
+  /** The active actors of the node take all the memory that they may, so this one cannot start or grow. */
+  | { readonly type: 'actor.no-memory'; readonly actor: ActorName }
   | {
       readonly type: 'deactivate.start';
       readonly actor: ActorName;
       readonly token: number;
-      readonly reason: 'idle' | 'shutdown' | 'asked' | 'migration';
+      readonly reason: 'idle' | 'shutdown' | 'asked' | 'migration' | 'memory';
       readonly pending: number;
       /** For `idle`: the actor has had no call for at least this long. */
       readonly idleMicros?: Micros | null;
     }
+  /** `onDeactivate` waited for actors that waited for it. It was rolled back, and runs again after so many `calls` of theirs. */
+  | { readonly type: 'deactivate.yield'; readonly actor: ActorName; readonly token: number; readonly calls: number }
   | {
       readonly type: 'deactivate.done';
       readonly actor: ActorName;
@@ -94,8 +100,11 @@ const ACTIVATION_SENTENCES: Sentences<ActivationEvent> = {
   'activate.load': ({ actor, state, stateVersion }) => `loads ${actor}: ${state === null ? 'no state' : `state version ${stateVersion}`}`,
   'activate.done': ({ actor }) => `has activated ${actor}`,
   'activate.fail': ({ actor, code }) => `cannot activate ${actor}: ${code}`,
+  'activate.cycle': ({ actor, target }) => `finds that onActivate of ${actor} and ${target} wait for each other`,
+  'actor.no-memory': ({ actor }) => `has no memory for ${actor}`,
   'deactivate.start': ({ actor, reason }) =>
-    `begins to deactivate ${actor}: ${{ idle: 'it is idle', shutdown: 'the node shuts down', asked: 'the program requested it', migration: 'it moves to another node' }[reason]}`,
+    `begins to deactivate ${actor}: ${{ idle: 'it is idle', shutdown: 'the node shuts down', asked: 'the program requested it', migration: 'it moves to another node', memory: 'the node needs its memory' }[reason]}`,
+  'deactivate.yield': ({ actor }) => `interrupts onDeactivate of ${actor}, which waits in a cycle of calls`,
   'deactivate.done': ({ actor, outcome }) =>
     `has deactivated ${actor}${outcome === 'failed' ? ', and its last changes were not saved' : ''}`,
   'state.stripped': ({ actor, field, isLost }) => `${isLost ? 'drops' : 'writes'} the field ${field} of ${actor}, which stateSchema strips`,

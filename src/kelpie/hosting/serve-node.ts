@@ -17,7 +17,7 @@ import type { StopOutcome } from '../../real/lifecycle.js';
 import type { NodeConfig } from '../../real/node-config.js';
 import type { RealPlatform } from '../../real/platform.js';
 import { StoreCheck } from '../membership/store-check.js';
-import { defaultWaitingBytes } from './request-memory.js';
+import { bytesForActors, defaultWaitingBytes } from './request-memory.js';
 import { thrownLog } from './thrown-log.js';
 import { homeIn } from './home.js';
 import type { OpenHttpFront } from './http-front/open-front.js';
@@ -102,6 +102,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     home,
     stopMicrosMax,
     waitingBytesMax,
+    actorBytesMax: bytesForActors(),
     strictCalls,
   });
   const counters = logCounters(platform);

@@ -1,0 +1,150 @@
+/** Hooks that wait for actors which wait for them. Each must end soon, and each call of a hook must take effect once. */
+import type { NodeId } from '../src/core/ports.js';
+import { SECOND } from '../src/core/time.js';
+import type { Json } from '../src/kelpie/values/json.js';
+import { add, cell, type CellContext, type Code, read, RUN } from './drills/cells.js';
+import { drill, type Step } from './drills/drill.js';
+import { CONFIG, MOMENT_MICROS, type Rig, settled } from './drills/rig.js';
+
+/** The state of a cell that has not said goodbye yet. Each goodbye that it gets adds 1. */
+const PRESENT = 100;
+const CYCLE = 'unknown reentrant';
+const SOON_MICROS = CONFIG.drainMicros / 2;
+
+/** Activates each cell on its node. Its `onDeactivate` runs the farewell, once all hooks have begun, until that has committed. */
+async function enter(rig: Rig, homes: Readonly<Record<string, NodeId>>, farewell: Code): Promise<void> {
+  rig.codes.onDeactivate = async (ctx, place) => {
+    if (Number(ctx.state) < PRESENT) return;
+    ctx.state = Number(ctx.state) - PRESENT;
+    await place.clock.sleep(MOMENT_MICROS);
+    await farewell(ctx, place);
+  };
+  for (const [id, node] of Object.entries(homes)) await rig.attempt(node, cell(id), add, { argument: PRESENT });
+}
+
+async function leave(rig: Rig, nodes: readonly NodeId[], how: 'stop' | 'deactivate' = 'deactivate'): Promise<void> {
+  const startMicros = rig.now;
+  await Promise.all(nodes.map((node) => (how === 'stop' ? rig.host(node).stop() : rig.deactivate(node))));
+  rig.expectBetween(`the time to ${how} ${nodes.join(', ')}`, rig.now - startMicros, 0, CONFIG.drainMicros - MOMENT_MICROS);
+  if (how === 'stop') await rig.start(nodes);
+}
+
+const statesOf = (rig: Rig, ids: readonly string[]): Promise<readonly Json[]> => Promise.all(ids.map((id) => rig.call(cell(id), read)));
+
+const addInList: Code = (ctx, place) => [add(ctx, place)];
+
+const ring: Step = async (rig) => {
+  const ids = ['a', 'b', 'c', 'd'].slice(0, rig.random.between(2, 4));
+  await rig.start(['n1']);
+  await enter(rig, Object.fromEntries(ids.map((id) => [id, 'n1'])), async (ctx) => {
+    const place = (await rig.codes.call(ctx, cell('lobby'), addInList)) as number[];
+    // A later run must get the result as it came.
+    await ctx.kv.set('place', place.pop() ?? null);
+    await rig.codes.call(ctx, cell(ids[(ids.indexOf(ctx.actor.id) + 1) % ids.length] ?? ''), add);
+    await rig.codes.call(ctx, cell('lobby'), add, 10);
+  });
+  await leave(rig, ['n1'], rig.random.pick(['stop', 'deactivate'] as const));
+  rig.expect('the goodbyes in a ring of hooks', await statesOf(rig, [...ids, 'lobby']), [...ids.map(() => 1), 11 * ids.length]);
+  const places = await Promise.all(ids.map((id) => rig.call(cell(id), (ctx) => ctx.kv.get('place'))));
+  rig.expect('the different results that the hooks have stored', new Set(places.filter((place) => place !== null)).size, ids.length);
+};
+
+const otherOf = ({ actor }: CellContext): ReturnType<typeof cell> => cell(actor.id === 'a' ? 'b' : 'a');
+
+/** Each calls the other through a helper, and only their node sees the whole cycle. */
+const detour: Step = async (rig) => {
+  await rig.start(['n1']);
+  const pass: Code = (ctx, { argument }) => rig.codes.call(ctx, cell(argument as string), add);
+  await enter(rig, { a: 'n1', b: 'n1' }, (ctx) => rig.codes.call(ctx, cell(`helper-of-${ctx.actor.id}`), pass, otherOf(ctx).id));
+  await leave(rig, ['n1']);
+  rig.expect('the goodbyes through helpers', await statesOf(rig, ['a', 'b']), [1, 1]);
+};
+
+const twoNodes: Step = async (rig) => {
+  await rig.start(['n1', 'n2']);
+  await enter(rig, { a: 'n1', b: 'n2' }, (ctx) => rig.codes.call(ctx, otherOf(ctx), add));
+  await leave(rig, ['n1', 'n2'], rig.random.pick(['stop', 'deactivate'] as const));
+  rig.expect('the goodbyes of hooks on two nodes', await statesOf(rig, ['a', 'b']), [1, 1]);
+};
+
+/** The room calls the player while the player's hook waits in the room's mailbox. */
+const operation: Step = async (rig) => {
+  await rig.start(['n1']);
+  let hookRuns = false;
+  await enter(rig, { player: 'n1' }, async (ctx, { clock }) => {
+    hookRuns = true;
+    try {
+      await rig.codes.call(ctx, cell('room'), add);
+    } finally {
+      await clock.sleep(MOMENT_MICROS / 3);
+      hookRuns = false;
+    }
+  });
+  const addAlone: Code = (ctx, place) => (hookRuns ? 'beside the hook' : add(ctx, place));
+  const left = rig.on('n1', () => rig.access('n1').dispatcher.activation(cell('player').key)?.deactivate('asked'));
+  const waitMicros = rig.random.between(MOMENT_MICROS, 4 * MOMENT_MICROS);
+  const twice: Code = async (ctx, { clock }) => {
+    await clock.sleep(waitMicros);
+    return [await rig.codes.call(ctx, cell('player'), addAlone), await rig.codes.call(ctx, cell('player'), addAlone)];
+  };
+  const startMicros = rig.now;
+  rig.expect('the calls of an operation to an actor whose hook waits for it', await rig.call(cell('room'), twice), [
+    PRESENT + 1,
+    PRESENT + 2,
+  ]);
+  await left;
+  rig.expectBetween('their time', rig.now - startMicros, waitMicros, waitMicros + 2 * SOON_MICROS);
+  rig.expect('the player and the room', await statesOf(rig, ['player', 'room']), [2, 1]);
+};
+
+const otherCall: Step = async (rig) => {
+  let runs = 0;
+  await rig.start(['n1']);
+  await enter(rig, { a: 'n1', b: 'n1' }, (ctx) => rig.codes.call(ctx, otherOf(ctx), add, ++runs));
+  await leave(rig, ['n1']);
+  const outcomes = rig.events('deactivate.done').map(({ body }) => body.outcome);
+  rig.expect('hooks of which one runs again with another argument', outcomes.slice(0, 2).toSorted(), ['committed', 'failed']);
+  rig.codes.onDeactivate = undefined;
+  const [a, b] = await statesOf(rig, ['a', 'b']);
+  rig.expect('the effects of their first calls', Number(a) + Number(b), PRESENT + 1 + 2);
+};
+
+const noCycle: Step = async (rig) => {
+  await rig.start(['n1']);
+  await enter(rig, { a: 'n1' }, (ctx) => rig.codes.call(ctx, cell('slow'), (_, { clock }) => clock.sleep(SECOND)));
+  const left = rig.deactivate('n1');
+  await rig.sleep(MOMENT_MICROS);
+  rig.expect('a call that waits for a slow hook', await rig.call(cell('b'), (ctx) => rig.codes.call(ctx, cell('a'), read)), 0);
+  await left;
+  rig.expect('the interruptions of that hook', rig.events('deactivate.yield').length, 0);
+};
+
+const activation: Step = async (rig) => {
+  await rig.start(['n1']);
+  const outcomes: Json[] = [];
+  rig.codes.onActivate = async (ctx, { clock }) => {
+    await clock.sleep(MOMENT_MICROS);
+    outcomes.push(await settled(() => rig.codes.call(ctx, otherOf(ctx), read)));
+  };
+  const startMicros = rig.now;
+  await statesOf(rig, ['a', 'b']);
+  rig.expect('the calls of two onActivate hooks to each other', outcomes, [CYCLE, 0], [CYCLE, CYCLE]);
+  rig.expectBetween('their time', rig.now - startMicros, MOMENT_MICROS, SOON_MICROS);
+};
+
+const impatientCaller: Step = async (rig) => {
+  await rig.start(['n1']);
+  await rig.call(cell('b'), add);
+  rig.codes.onActivate = (ctx, { clock }) => clock.sleep(MOMENT_MICROS).then(() => rig.codes.call(ctx, cell('b'), add));
+  const activated = rig.attempt('n1', cell('a'), read);
+  await rig.sleep(MOMENT_MICROS / 3);
+  const asksBriefly: Code = (ctx) => settled(() => ctx.call(cell('a'), RUN, rig.codes.payload(read), { timeoutMicros: SECOND }));
+  const outcomes = [await rig.attempt('n1', cell('b'), asksBriefly), await activated];
+  rig.expect('a cycle with onActivate that the timeout of the other call ends', outcomes, ['error timeout', 0]);
+};
+
+export const cyclicHooks = drill({
+  id: 'cyclic-hooks',
+  summary: 'Hooks wait for actors that wait for them, on one node and on two, and each of their calls takes effect once',
+  steps: { ring, detour, twoNodes, operation, otherCall, noCycle, activation, impatientCaller },
+});
