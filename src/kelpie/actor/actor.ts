@@ -76,7 +76,7 @@ export interface ActorContext<State> {
   /**
    * Runs work outside of Kelpie, such as a `fetch`, and stores its JSON result. A repeat of this invocation gets that result without running it.
    * It may run again after it has thrown, or after a crash. It must not call actors or change the state. Errors: `invalid-argument` without
-   * `strictCalls`, `too-large`, and what the work throws, as an `unsure` `KelpieError`.
+   * `strictCalls`, `too-large`, and what the work throws. Any error but a `KelpieError` becomes an `unsure` `actor-error`.
    */
   record<T>(name: string, work: () => T): Promise<Awaited<T>>;
 }

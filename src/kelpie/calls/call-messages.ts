@@ -29,13 +29,14 @@ export function encodeCall(call: Call, timeoutMicros: Micros): Json {
     ...(call.keyed === undefined ? {} : { keyed: { ...call.keyed } }),
     ...(call.isRetry === undefined ? {} : { isRetry: true }),
     ...(call.chosenId === undefined ? {} : { chosenId: true }),
+    ...(call.revokes === undefined ? {} : { revokes: true }),
   };
 }
 
 /** `fresh`: the message certainly came for the first time. Errors: `invalid-argument`, `too-large`. */
 export function decodeCall(body: unknown, fresh: boolean, nowMicros: Micros, invocationMicros = INVOCATION_MICROS_MAX): Call {
   if (typeof body !== 'object' || body === null) throw new KelpieError('invalid-argument', 'an invoke message must be an object');
-  const { actor, request, operation, payload, chain, hops, timeoutMicros, mayRepeat, isRetry, place, keyed, chosenId, reminder } =
+  const { actor, request, operation, payload, chain, hops, timeoutMicros, mayRepeat, isRetry, place, keyed, chosenId, revokes, reminder } =
     body as Readonly<Record<string, unknown>>;
   if (!Array.isArray(chain) || chain.length > CALL_DEPTH_MAX) {
     throw new KelpieError('invalid-argument', `chain must be a list of at most ${CALL_DEPTH_MAX} actors`);
@@ -54,6 +55,7 @@ export function decodeCall(body: unknown, fresh: boolean, nowMicros: Micros, inv
     ...(keyed === undefined ? {} : { keyed: keyedRequest(keyed) }),
     ...(isRetry === true ? { isRetry } : {}),
     ...(chosenId === true ? { chosenId } : {}),
+    ...(revokes === true ? { revokes } : {}),
     ...(reminder === undefined ? {} : { reminder: dueReminder(reminder) }),
   };
 }

@@ -38,10 +38,13 @@ export interface Call {
   readonly keyed?: KeyedRequest;
   /** A program chose the id of the request, and may use the same one for other actors. */
   readonly chosenId?: true;
+  /** The actor runs no code for it: see `repeats/revocation.ts`. */
+  readonly revokes?: true;
 }
 
 /** A call that an actor makes to another one. */
-export interface OutgoingCall extends Pick<Call, 'request' | 'operation' | 'payload' | 'chain' | 'deadlineMicros' | 'mayRepeat'> {
+export interface OutgoingCall
+  extends Pick<Call, 'request' | 'operation' | 'payload' | 'chain' | 'deadlineMicros' | 'mayRepeat' | 'revokes'> {
   readonly target: ActorRef;
   /** False once the run that has made it is over. */
   readonly isAwaited: () => boolean;

@@ -2,7 +2,7 @@
  * How an actor serves a due reminder: in an invocation that also ends the reminder or plans its next due time. So a delivery that comes
  * twice, late, or after a cancellation finds that it no longer agrees with the stored reminder, and does nothing.
  */
-import type { Actor, ActorContext } from '../actor/actor.js';
+import type { Actor, ActorContext, Reminder } from '../actor/actor.js';
 import type { Call, DueReminder } from '../calls/call.js';
 import { KelpieError } from '../values/errors.js';
 import type { Execution, Executor, Task } from '../actor/execution.js';
@@ -20,6 +20,15 @@ export interface DeliveredReminder {
 /** The context of an invocation has the reminders as the runtime uses them. */
 const remindersOf = (ctx: ActorContext<unknown>): InvocationReminders => ctx.reminders as InvocationReminders;
 
+/** Code that counts its failures may do something else in a later attempt, such as a refund. So it decides itself when to give up. */
+function watched(reminder: Reminder, watch: { hasReadFailures: boolean }): Reminder {
+  const get = (): number => {
+    watch.hasReadFailures = true;
+    return reminder.failures;
+  };
+  return Object.defineProperty({ ...reminder }, 'failures', { get });
+}
+
 export async function serveReminder(
   { emitter }: Runtime,
   executor: Executor,
@@ -28,6 +37,7 @@ export async function serveReminder(
 ): Promise<Execution> {
   const { actor, request } = task.call;
   const { name, plannedBy } = due;
+  const watch = { hasReadFailures: false };
   const done = await executor.execute({
     ...task,
     async code(ctx) {
@@ -35,7 +45,7 @@ export async function serveReminder(
         throw new KelpieError('invalid-argument', `${actor.key} cannot serve reminder ${name}: its type has no onReminder`);
       }
       const reminder = await remindersOf(ctx).take(due);
-      if (reminder !== undefined) await instance.onReminder(ctx, reminder);
+      if (reminder !== undefined) await instance.onReminder(ctx, reminder.everyMicros === null ? reminder : watched(reminder, watch));
     },
   });
   // A call for a reminder that is no longer due commits nothing.
@@ -56,6 +66,7 @@ export async function serveReminder(
   );
   // Code that was stopped may still run.
   await executor.codeEnded;
-  await executor.execute(hook((ctx) => remindersOf(ctx).postpone(due, done.error, done.remains === 'final')));
+  const isFinal = done.remains === 'final' && !watch.hasReadFailures;
+  await executor.execute(hook((ctx) => remindersOf(ctx).postpone(due, done.error, isFinal)));
   return done;
 }

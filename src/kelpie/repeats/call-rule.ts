@@ -17,19 +17,27 @@ export const KEPT_FACTOR = 24;
 /** Errors: any `KelpieError`. */
 export type Send = (call: OutgoingCall) => Promise<CallResponse>;
 
+/** How the code of a run has thrown. */
+export interface Throw {
+  /** With a `KelpieError`. Any other error may mean "not yet". */
+  readonly isRejection: boolean;
+  /** It has used the state or the keys of its actor, which may change before the next run. */
+  readonly hasReadOwnData: boolean;
+}
+
 export interface CallRule {
   /** How long the journal is kept. */
   readonly keptMicros: Micros;
   /** For the time and randomness of `ctx`, if the rule repeats them. */
   readonly input?: Input;
-  /** The run has failed, and the next one gets the inputs of an earlier run. */
-  readonly mustRunAgain?: boolean;
+  /** The run has failed, and the next one gets the inputs of an earlier run before this many calls. */
+  readonly inputsToRepeat?: number | undefined;
   /** Makes the next call of the run through `send`, or responds from the journal. Errors: any `KelpieError`. */
   make(call: OutgoingCall, send: Send): Promise<Json>;
   /** The run is over. Returns why it must fail, whatever its code has caught. */
   end(hasReturned: boolean): KelpieError | undefined;
   /** What the calls leave behind if the code has thrown. */
-  readonly remains: Remains | undefined;
+  remains(thrown: Throw): Remains | undefined;
 }
 
 /** The call under the id that its entry gives it. */

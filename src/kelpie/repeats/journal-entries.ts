@@ -11,7 +11,7 @@ import type { ActorKey } from '../values/ids.js';
 import { utf8 } from '../values/json.js';
 import { journalAt } from './repeat-keys.js';
 
-/** `digest`, `inputs` and `result` are written only with `strictCalls`, and `isCanceled` only without. */
+/** `digest`, `after`, `inputs` and `result` are written only with `strictCalls`, and `isCanceled` only without. */
 export interface JournalEntry {
   /** The actor itself for `ctx.record`. */
   readonly target: ActorKey;
@@ -27,6 +27,8 @@ export interface JournalEntry {
   /** See `undone-calls.ts`. */
   readonly isCanceled?: true;
   readonly digest?: string;
+  /** The calls that have ended since the one before began: see `call-order.ts`. */
+  readonly after?: readonly number[];
   /** What the run has taken from `ctx` since the call before: see `recorded-inputs.ts`. */
   readonly inputs?: string | undefined;
   /** JSON text. */

@@ -16,7 +16,7 @@ export class TaskCalls {
   readonly #task: Task;
   readonly #isStrict: boolean;
   #rule: CallRule | undefined;
-  #repeatsInputs = false;
+  #repeatedInputs = 0;
   #lookUp: (() => Promise<Served | undefined>) | undefined;
   #lookingUp: Promise<void> | undefined;
   /** Present if the first call has found the outcome of the request. */
@@ -45,7 +45,7 @@ export class TaskCalls {
 
   /** The rule for the next run. */
   nextRule(): CallRule {
-    const { emitter, config } = this.#runtime;
+    const { emitter, config, platform } = this.#runtime;
     const report: ReportMismatch = (number, { target, operation }, how) => {
       const about = { actor: this.#held.actor.key, request: `${this.#task.callPrefix}/${number}`, target, operation };
       const event: CallMismatch = { type: 'call.mismatch', ...about, how, isRejected: this.#isStrict };
@@ -53,10 +53,16 @@ export class TaskCalls {
       emitter.emit(event);
       return event;
     };
-    this.#repeatsInputs ||= this.#rule?.mustRunAgain === true;
+    this.#repeatedInputs = this.#rule?.inputsToRepeat ?? this.#repeatedInputs;
     const { outcomeKeptMicros } = config;
     this.#rule = this.#isStrict
-      ? new StrictCalls(this.journal, { report, outcomeKeptMicros, repeatsInputs: this.#repeatsInputs, lookUp: () => this.#lookUpOnce() })
+      ? new StrictCalls(this.journal, {
+          report,
+          outcomeKeptMicros,
+          clock: platform.clock,
+          repeatedInputs: this.#repeatedInputs,
+          lookUp: () => this.#lookUpOnce(),
+        })
       : new WatchedCalls(this.journal, report, outcomeKeptMicros);
     return this.#rule;
   }

@@ -6,7 +6,7 @@ import type { Micros } from '../../core/ports.js';
 import type { OutgoingCall, Remains } from '../calls/call.js';
 import { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
-import { type CallRule, KEPT_FACTOR, renamed, type ReportMismatch, reportOmission, type Send } from './call-rule.js';
+import { type CallRule, KEPT_FACTOR, renamed, type ReportMismatch, reportOmission, type Send, type Throw } from './call-rule.js';
 import { hasEffect, type JournalEntry } from './journal-entries.js';
 import type { StoredJournal } from './stored-journal.js';
 import { type Marks, UndoneCalls } from './undone-calls.js';
@@ -17,8 +17,8 @@ export class WatchedCalls implements CallRule {
   readonly #outcomeKeptMicros: Micros;
   readonly #undone = new UndoneCalls();
   #calls = 0;
-  /** The latest call whose actor can only fail again. */
-  #final: number | undefined;
+  /** A called actor can only fail again. */
+  #hasFinalCall = false;
   /** The calls that are open, or have failed and may succeed later. */
   readonly #unsettled = new Set<number>();
 
@@ -73,7 +73,7 @@ export class WatchedCalls implements CallRule {
       note(error.unsure, remains && { hasRemains: true });
       this.#undone.failed(number, error.toData(), this.#calls);
       if (remains === 'final') {
-        this.#final = number;
+        this.#hasFinalCall = true;
         this.#unsettled.delete(number);
       }
       throw error;
@@ -84,11 +84,12 @@ export class WatchedCalls implements CallRule {
     if (hasReturned) reportOmission(this.#journal.entries, this.#calls, this.#report);
   }
 
-  /** Nothing says why the code has thrown. So its failure counts as final only if that leaves no work of its own half done. */
-  get remains(): Remains | undefined {
+  /** An import looks like a refund, so the failure of a run with further changes is final only if it passes on that of a called actor. */
+  remains({ isRejection }: Throw): Remains | undefined {
     const { entries } = this.#journal;
-    const isRefunded = this.#undone.isEven && entries.slice(0, this.#calls).some(({ error }) => error !== undefined);
-    if (this.#unsettled.size === 0 && (isRefunded || this.#final === this.#calls - 1)) return 'final';
+    const repeatsError = this.#hasFinalCall || entries.slice(0, this.#calls).some(({ error }) => error !== undefined);
+    const isOver = this.#undone.isEven || (this.#hasFinalCall && isRejection);
+    if (repeatsError && isOver && this.#unsettled.size === 0) return 'final';
     return entries.some(hasEffect) ? 'effects' : undefined;
   }
 
