@@ -1,6 +1,6 @@
 /** Cells are the actors of drills. A call names a function of the drill, so that each step has its code beside its expectations. */
 import type { Clock, NodeId } from '../../src/core/ports.js';
-import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor/actor.js';
+import type { Actor, ActorContext, ActorType, Reminder } from '../../src/kelpie/actor/actor.js';
 import { type ActorRef, actorRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
 
@@ -11,6 +11,8 @@ export interface Place {
   readonly node: NodeId;
   readonly clock: Clock;
   readonly argument: Json;
+  /** Present in `onReminder`. */
+  readonly reminder?: Reminder | undefined;
 }
 
 export type Code = (ctx: CellContext, place: Place) => unknown;
@@ -44,14 +46,14 @@ export class Codes {
   }
 
   types(node: NodeId, clock: Clock): readonly ActorType[] {
-    const run = async (ctx: CellContext, payload: Json): Promise<Json> => {
+    const run = async (ctx: CellContext, payload: Json, reminder?: Reminder): Promise<Json> => {
       const [nth, argument] = payload as readonly [number, Json];
-      return ((await this.#codes[nth]?.(ctx, { node, clock, argument })) ?? null) as Json;
+      return ((await this.#codes[nth]?.(ctx, { node, clock, argument, reminder })) ?? null) as Json;
     };
     const create = (): Actor<Json | undefined> => ({
       initialState: () => 0,
       invoke: (ctx, _, payload) => run(ctx, payload),
-      onReminder: async (ctx, { payload }) => void (await run(ctx, payload)),
+      onReminder: async (ctx, reminder) => void (await run(ctx, reminder.payload, reminder)),
       onActivate: async (ctx) => void (await this.onActivate?.(ctx, { node, clock, argument: null })),
       ...(this.onDeactivate && { onDeactivate: async (ctx) => void (await this.onDeactivate?.(ctx, { node, clock, argument: null })) }),
     });

@@ -2,10 +2,11 @@
 import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import { decodeRecord, encodeRecord } from '../../src/kelpie/storage/sealed.js';
 import type { JournalEntry } from '../../src/kelpie/repeats/journal-entries.js';
-import { add, cell, type Code } from '../drills/cells.js';
+import type { RequestId } from '../../src/kelpie/values/ids.js';
+import { add, cell, type Code, read } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, settled } from '../drills/rig.js';
-import { CALLER, REJECTED, Setting, thenFailing, transferOf, unless } from './setting.js';
+import { CALLEE, CALLER, REJECTED, Setting, thenFailing, transferOf, unless } from './setting.js';
 
 const refunded =
   (isStrict: boolean): Step =>
@@ -60,6 +61,33 @@ const halfRefunded: Step = async (rig) => {
   }
 };
 
+/** The caller dies while its callee fails after calls of its own. That id is never revoked, and its failure is certain only if it is final. */
+const nestedFailure: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  for (const refunds of [false, true]) {
+    const { caller, a, b } = await setting.next(true);
+    const { caller: teller } = await setting.next(true);
+    await rig.attempt(CALLEE, teller, read);
+    const work = refunds
+      ? transferOf(
+          rig,
+          a,
+          b,
+          unless(() => true),
+        )
+      : thenFailing((ctx) => rig.codes.call(ctx, a, add));
+    let isAhead = true;
+    const inner: Code = (ctx, place) => {
+      if (isAhead) rig.platform.clock.after(0, () => setting.restart(CALLER));
+      isAhead = false;
+      return work(ctx, place);
+    };
+    const outcome = await rig.call(caller, (ctx) => settled(() => rig.codes.call(ctx, teller, inner)), { requestId: 'r' });
+    const expected = refunds ? [REJECTED, [0]] : ['unknown invalid-argument', [1]];
+    rig.expect('the failure that a repeat gets, and its effects', [outcome, await setting.totals(a)], expected);
+  }
+};
+
 /** Its amounts have opposite signs, with a rejected one between them, but none undoes another. */
 const imported: Step = async (rig) => {
   const setting = await new Setting(rig).start();
@@ -107,10 +135,40 @@ const olderNode: Step = async (rig) => {
   }
 };
 
+/** The caller dies while the deposit is rejected, and may lose its lease when it has revoked that call. A late copy of the call must then do nothing. */
+const closedAccount: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  for (const losesActor of [false, true]) {
+    const { caller, a, b } = await setting.next(true);
+    let isClosed = true;
+    let firstCopy: RequestId | undefined;
+    const deposit: Code = async (ctx, place) => {
+      if (firstCopy === undefined) {
+        firstCopy = ctx.request ?? undefined;
+        rig.platform.clock.after(0, () => setting.restart(CALLER));
+        await place.clock.sleep(MOMENT_MICROS);
+      }
+      return unless(() => isClosed)(ctx, place);
+    };
+    rig.onEvent = (body) => {
+      if (body.type !== 'commit.done' || body.actor !== b.key || !isClosed) return;
+      isClosed = false;
+      if (losesActor) rig.access(CALLER).dispatcher.leases.loseAll();
+    };
+    const transfer = transferOf(rig, a, b, deposit);
+    const outcome = await rig.call(caller, transfer, { requestId: 'r' });
+    await rig.attempt(CALLEE, b, add, { requestId: String(firstCopy), argument: 30 });
+    const seen = [outcome === null, await setting.totals(a, b)];
+    rig.expect('whether a transfer succeeds, and the balances after a late deposit', seen, [losesActor, losesActor ? [-30, 30] : [0, 0]]);
+  }
+};
+
 export const COMPENSATION_STEPS: Readonly<Record<string, Step>> = {
   refunded: refunded(false),
   'refunded, strict': refunded(true),
   'half refunded': halfRefunded,
+  'closed account': closedAccount,
+  'nested failure': nestedFailure,
   imported,
   'older node': olderNode,
 };

@@ -1,7 +1,8 @@
-/** What a repeat under `strictCalls` gets again: the time and randomness of `ctx`, long results and errors, and the results of `ctx.record`. */
+/** What a repeat under `strictCalls` gets again: the time and randomness of `ctx`, long results and errors, the order of parallel calls, and the results of `ctx.record`. */
 import { KelpieError } from '../../src/kelpie/values/errors.js';
+import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
-import { add, cell, type Code } from '../drills/cells.js';
+import { add, cell, type CellContext, type Code } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, settled } from '../drills/rig.js';
 import { INTERRUPTIONS, REJECTED, rejection, Setting, thenFailing } from './setting.js';
@@ -150,6 +151,9 @@ const failedRecords: Step = async (rig) => {
       1,
     ]);
   }
+  const { caller, a } = await setting.next(true);
+  await setting.send(caller, (ctx) => ctx.record('poll', () => Promise.reject(new Error('not yet'))));
+  rig.expect('a call in the place of a record that has thrown', await setting.send(caller, (ctx) => rig.codes.call(ctx, a, add)), 1);
   const outcomeOf = async (isStrict: boolean, work: unknown): Promise<Json> =>
     setting.send((await setting.next(isStrict)).caller, (ctx) => settled(() => ctx.record('work', work as () => Json)));
   rig.expect(
@@ -157,7 +161,45 @@ const failedRecords: Step = async (rig) => {
     [await outcomeOf(false, () => 1), await outcomeOf(true, 1)],
     [REJECTED, REJECTED],
   );
+  rig.expect('a function that rejects', await outcomeOf(true, () => Promise.reject(rejection('declined'))), REJECTED);
   rig.expect('a result for which the journal has no room', await outcomeOf(true, () => 'x'.repeat(8_000)), 'unknown too-large');
 };
 
-export const RECORD_STEPS: Readonly<Record<string, Step>> = { stamped, later, long, recorded, 'failed records': failedRecords };
+/** Each chain makes its second call when its first has ended, and the first of them is the slowest only in the first run. */
+const parallel: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  const slow: Code = (ctx, place) => place.clock.sleep(Number(place.argument)).then(() => count(ctx, place));
+  for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
+    const { caller, a, b } = await setting.next(true);
+    let isAhead = true;
+    const chain = async (ctx: CellContext, first: ActorRef, micros: number): Promise<void> => {
+      const result = await rig.codes.call(ctx, first, slow, micros);
+      await rig.codes.call(ctx, a, count, [first.id, result, ctx.wallMicros()]);
+    };
+    const code: Code = async (ctx) => {
+      await Promise.all([chain(ctx, b, MOMENT_MICROS), chain(ctx, cell(`other-${b.id}`), 0)]);
+      if (isAhead) {
+        isAhead = false;
+        interrupt(setting);
+      }
+      await rig.codes.call(ctx, b, count);
+    };
+    const outcome = await rig.call(caller, code, { requestId: 'r' });
+    await rig.sleep(MOMENT_MICROS);
+    rig.expect(`parallel chains after ${name}, and their effects`, [outcome, await setting.totals(a, b)], [null, [2, 2]]);
+    rig.store.onCommit = undefined;
+  }
+  const { caller, a, b } = await setting.next(true);
+  const calls = (ctx: CellContext): readonly (() => Promise<Json>)[] => [a, b].map((actor) => () => rig.codes.call(ctx, actor, count));
+  await setting.send(
+    caller,
+    thenFailing((ctx) => Promise.all(calls(ctx).map((call) => call()))),
+  );
+  const inTurn: Code = async (ctx) => {
+    for (const call of calls(ctx)) await call();
+  };
+  rig.expect('the same calls one after the other', [await setting.send(caller, inTurn), await setting.totals(a, b)], [null, [1, 1]]);
+  rig.expect('the calls that are reported as different', setting.mismatches(0), []);
+};
+
+export const RECORD_STEPS: Readonly<Record<string, Step>> = { stamped, later, long, recorded, 'failed records': failedRecords, parallel };

@@ -6,7 +6,7 @@ import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import { add, cell, type Code, read, strictCell } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { type NodePlan, type Rig, settled } from '../drills/rig.js';
-import { CALLEE, CALLER, rejection, Setting, thenFailing, transferOf, unless } from './setting.js';
+import { CALLEE, CALLER, rejection, Setting, transferOf, unless } from './setting.js';
 
 const PLAN: NodePlan = { services: () => [new Reminders()], config: { outcomeKeptMicros: SECOND } };
 const PERIOD_MICROS: Micros = SECOND;
@@ -86,7 +86,14 @@ const standingOrders: Step = async (rig) => {
       b,
       unless(() => deposits++ === 0),
     );
-    const viaTeller: Code = (ctx) => rig.codes.call(ctx, teller, transfer);
+    const viaTeller: Code = async (ctx) => {
+      await rig.codes.call(ctx, cell('fees'), add);
+      try {
+        await rig.codes.call(ctx, teller, transfer);
+      } finally {
+        await rig.codes.call(ctx, cell('mailer'), read);
+      }
+    };
     let firstRequest: string | null | undefined;
     const differing: Code = async (ctx, place) => {
       firstRequest ??= ctx.request;
@@ -113,23 +120,38 @@ const standingOrders: Step = async (rig) => {
   await Promise.all(works);
 };
 
+const WAYS = [
+  'has no error',
+  'is rejected',
+  'counts',
+  'fires once',
+  'fires rarely',
+  'waits outside',
+  'waits for an actor',
+  'waits for a key',
+  'waits for its state',
+] as const;
+
 /** These may still succeed, or have no next period yet. Giving up would leave their work half done, or do it twice. */
 const unfinished: Step = async (rig) => {
   const setting = await new Setting(rig, PLAN).start();
   const rejecting = unless(() => true);
   const works = [false, true].flatMap((isStrict) =>
-    (['throws', 'is rejected', 'waits', 'imports', 'fires once', 'fires rarely'] as const).map(async (way) => {
+    WAYS.map(async (way) => {
       const { caller, a, b } = await setting.next(isStrict);
       const refunding = transferOf(rig, a, b, rejecting);
-      const code = thenFailing(async (ctx, place) => {
-        if (way === 'throws') return rig.codes.call(ctx, a, add);
-        await settled(() => refunding(ctx, place));
+      const code: Code = async (ctx, place) => {
+        if (way === 'has no error') await rig.codes.call(ctx, a, add);
+        else await settled(() => refunding(ctx, place));
         if (way === 'is rejected') await rig.codes.call(ctx, b, rejecting);
-        if (way === 'waits') await rig.codes.call(ctx, b, isStrict ? read : rejecting);
-        if (way !== 'imports') return undefined;
+        if (!way.startsWith('waits')) throw rejection(way === 'counts' ? `failure ${(place.reminder?.failures ?? 0) + 1}` : 'a failure');
+        // Without `strictCalls`, only such a change tells it from a refund.
         await rig.codes.call(ctx, a, add);
-        return isStrict ? ctx.record('receipt', () => Promise.reject(new Error('down'))) : undefined;
-      });
+        if (way === 'waits outside' && isStrict) await ctx.record('receipt', () => Promise.reject(rejection('not yet')));
+        if (way === 'waits for an actor') await rig.codes.call(ctx, b, read);
+        if (way === 'waits for a key') await ctx.kv.get('approved');
+        throw new Error(way === 'waits for its state' ? JSON.stringify(ctx.state) : 'not yet');
+      };
       await plan(rig, caller, code, way === 'fires once' ? {} : { everyMicros: way === 'fires rarely' ? 60 * SECOND : PERIOD_MICROS });
       await written(rig, caller, 'retry', 2);
       await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
