@@ -21,6 +21,7 @@ const AS_BEFORE = 'Without its new type parameter, it has its type of 0.7.0 agai
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
 export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   DrawableScenario: 'It has one more optional field.',
+  'kelpie:ActorType.strictCalls': 'It turns on the same rule, which the node can now turn on too.',
   'kelpie:ActorContext.wallMicros': 'Only a repeat that used to fail gets earlier times.',
   FollowedByTlc: "TLC also follows Kelpie's small models, for which the field was absent.",
   'Invariant.start': 'It gets one more optional argument.',
