@@ -109,6 +109,34 @@ const otherCall: Step = async (rig) => {
   rig.expect('the effects of their first calls', Number(a) + Number(b), PRESENT + 1 + 2);
 };
 
+/** The second run leaves out two calls, so its last one has the number of the first run's call to the lobby. */
+const fewerCalls: Step = async (rig) => {
+  await rig.start(['n1']);
+  const begun = new Set<string>();
+  await enter(rig, { a: 'n1', b: 'n1' }, async (ctx) => {
+    if (!begun.has(ctx.actor.id)) await Promise.all([1, 2].map(() => rig.codes.call(ctx, cell('doorman'), read)));
+    begun.add(ctx.actor.id);
+    await rig.codes.call(ctx, cell('lobby'), add);
+    await rig.codes.call(ctx, otherOf(ctx), add);
+    await rig.codes.call(ctx, cell('lobby'), add, 10);
+  });
+  await leave(rig, ['n1']);
+  rig.expect('the effects of hooks that leave out a call', await statesOf(rig, ['a', 'b', 'lobby']), [1, 1, 22]);
+};
+
+/** The hook waits for the room, the room for the busy table, and the table for the hook. */
+const throughMailbox: Step = async (rig) => {
+  await rig.start(['n1']);
+  await enter(rig, { player: 'n1' }, (ctx) => rig.codes.call(ctx, cell('room'), add));
+  const left = leave(rig, ['n1']);
+  await rig.sleep(MOMENT_MICROS / 5);
+  const table = rig.attempt('n1', cell('table'), (ctx) => rig.codes.call(ctx, cell('player'), add));
+  await rig.sleep(MOMENT_MICROS / 5);
+  const room = rig.attempt('n1', cell('room'), (ctx) => rig.codes.call(ctx, cell('table'), add));
+  rig.expect('the calls of a cycle through a mailbox', await Promise.all([table, room]), [PRESENT + 1, 1]);
+  await left;
+};
+
 const noCycle: Step = async (rig) => {
   await rig.start(['n1']);
   await enter(rig, { a: 'n1' }, (ctx) => rig.codes.call(ctx, cell('slow'), (_, { clock }) => clock.sleep(SECOND)));
@@ -146,5 +174,5 @@ const impatientCaller: Step = async (rig) => {
 export const cyclicHooks = drill({
   id: 'cyclic-hooks',
   summary: 'Hooks wait for actors that wait for them, on one node and on two, and each of their calls takes effect once',
-  steps: { ring, detour, twoNodes, operation, otherCall, noCycle, activation, impatientCaller },
+  steps: { ring, detour, twoNodes, operation, otherCall, fewerCalls, throughMailbox, noCycle, activation, impatientCaller },
 });

@@ -193,6 +193,7 @@ const busyStates: Step = async (rig) => {
   }
   rig.expect('a new actor while large ones cannot leave yet', await rig.attempt('n1', cell('new'), add), 'error overloaded');
   rig.expect('the reports of that', rig.events('actor.no-memory').length, 1);
+  rig.expect('the actors that have begun to leave', rig.events('deactivate.start').length, areHooksSlow ? 2 : 0);
   await Promise.all(busy);
   await rig.until('two have left', () => rig.events('deactivate.done').length >= 2);
   rig.expect('a new actor afterwards', await rig.attempt('n1', cell('new'), add), 1);

@@ -1,4 +1,4 @@
-/** How many actors start at once. The scenario `reached-limits` tests which ones make room. */
+/** How many actors start at once, and when others make room. The scenario `reached-limits` tests that on a node. */
 import { expect, test } from 'vitest';
 import { ActorBytes } from './actor-bytes.js';
 
@@ -19,4 +19,18 @@ test.each([
     timers.shift()?.();
   }
   expect(timers).toEqual([]);
+});
+
+test('an actor that has come to rest makes room for another, but not for itself', () => {
+  const bytes = new ActorBytes(100_000, {});
+  const evicted = [];
+  const large = { stateBytes: 200_000, evict: () => evicted.push('large') > 0 };
+  bytes.note(large);
+  expect([bytes.admits(large), evicted]).toEqual([true, []]);
+  expect([bytes.admits({}), evicted]).toEqual([false, ['large']]);
+  // It may still serve a call while it leaves.
+  bytes.note(large);
+  expect([bytes.admits({}), evicted]).toEqual([false, ['large']]);
+  bytes.remove(large);
+  expect([bytes.admits({}), bytes.size]).toEqual([true, 0]);
 });
