@@ -37,6 +37,8 @@ export const troubledCalls = alarm(
     const starting = new Map<NodeId, Micros>();
     /** Until when the code or a transaction of each actor was at work on each node. What fails there has its own rules. */
     const working = new Map<string, Map<NodeId, Micros>>();
+    /** The actors and nodes with a deactivation under way. It goes on after the calls that it still serves. */
+    const deactivating = new Set<string>();
     /** The types of actors that some node has. */
     const namespaces = new Set<string>();
     const calls = new Map<string, Call>();
@@ -44,6 +46,8 @@ export const troubledCalls = alarm(
       void getOrInsert(working, actor, () => new Map()).set(node, micros);
     const work = ({ actor }: Pick<About, 'actor'>, { node }: TraceEvent): undefined => worksUntil(actor, node, LASTS);
     const rest = ({ actor }: Pick<About, 'actor'>, { node, at }: TraceEvent): undefined => worksUntil(actor, node, at);
+    const codeEnded = (about: Pick<About, 'actor'>, event: TraceEvent): undefined =>
+      (deactivating.has(`${about.actor} ${event.node}`) ? work : rest)(about, event);
     const callOf = ({ actor, request }: About, { at }: TraceEvent): Call => getOrInsert(calls, request, () => ({ actor, sinceMicros: at }));
 
     function causesOf(about: About, event: TraceEvent, code: string): Causes | undefined {
@@ -70,21 +74,29 @@ export const troubledCalls = alarm(
       boot(_, { node, at }) {
         for (const nodes of working.values()) if (nodes.get(node) === LASTS) nodes.set(node, at);
       },
-      'activate.start': work,
+      'activate.start'(body, event) {
+        deactivating.delete(`${body.actor} ${event.node}`);
+        return work(body, event);
+      },
       'invoke.start': work,
-      'deactivate.start': work,
+      'deactivate.start'(body, event) {
+        deactivating.add(`${body.actor} ${event.node}`);
+        return work(body, event);
+      },
       'activate.done'(body, event) {
         namespaces.add(namespaceOf(body));
         return rest(body, event);
       },
       'activate.fail': rest,
       'claim.lost': rest,
-      'invoke.end': (body, event) => (body.codeRuns === true ? work : rest)(body, event),
-      'invoke.code-end': rest,
+      'invoke.end': (body, event) => (body.codeRuns === true ? work : codeEnded)(body, event),
+      'invoke.code-end': codeEnded,
       'deactivate.done': rest,
       'client.invoke': (body, event) => void callOf(body, event),
-      'client.attempt'({ request, attempt, to }, event) {
+      'client.attempt'({ request, attempt, to, allowedMicros = LASTS }, event) {
         if (!starting.has(to)) starting.set(to, LASTS);
+        // A client divides the time of a call among the nodes, which may leave each less than a healthy response needs.
+        if (allowedMicros < settings.of({ ...event, node: to }, 'forwardMicros')) return undefined;
         const { actor = '', isAnswered = false } = calls.get(request) ?? {};
         return attempt === 1 || isAnswered ? undefined : causesOf({ actor, request }, event, 'node-unavailable');
       },

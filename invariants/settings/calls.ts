@@ -255,6 +255,10 @@ export const CALL_PROMISES = {
         what: 'lets accepted calls run',
         from: { 'node.stop': () => 'stop' },
         to: { 'node.leave': ({ abandoned }) => (abandoned === 0 ? undefined : 'stop') },
+        // A node does not wait for a call that a hook has left without awaiting it.
+        cancel: {
+          'request.answer': ({ request, outcome }) => (outcome === 'shutting-down' && OF_A_HOOK.test(request) ? 'stop' : undefined),
+        },
       }),
     ],
   },

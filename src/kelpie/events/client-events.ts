@@ -5,7 +5,14 @@ import type { Sentences } from '../../core/trace.js';
 /** Emitted by a client of the cluster. */
 export type ClientEvent =
   | { readonly type: 'client.invoke'; readonly request: string; readonly actor: string; readonly operation: string }
-  | { readonly type: 'client.attempt'; readonly request: string; readonly attempt: number; readonly to: NodeId }
+  /** `allowedMicros` is the time for the whole call. A first attempt leaves it out. */
+  | {
+      readonly type: 'client.attempt';
+      readonly request: string;
+      readonly attempt: number;
+      readonly to: NodeId;
+      readonly allowedMicros?: number;
+    }
   | {
       readonly type: 'client.answer';
       readonly request: string;
