@@ -90,6 +90,8 @@ class StepsArePromptChecker implements Checker {
       case 'client.invoke':
         return begin('the first attempt', body.request);
       case 'client.attempt':
+        // A client that has too little time for a node may never send it the call.
+        if (body.attempt > 1) this.#giveUp(`the delivery of ${on(body.request, this.#targets.get(body.request))}`, event);
         this.#targets.set(body.request, body.to);
         begin('the delivery', on(body.request, body.to));
         return end('the first attempt', body.request);
