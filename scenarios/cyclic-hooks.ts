@@ -109,6 +109,21 @@ const otherCall: Step = async (rig) => {
   rig.expect('the effects of their first calls', Number(a) + Number(b), PRESENT + 1 + 2);
 };
 
+/** With `strictCalls`, the second run gets the time, the random values and the records of the first. */
+const stamped: Step = async (rig) => {
+  let mails = 0;
+  await rig.start(['n1'], { strictCalls: true });
+  const count: Code = (ctx, place) => add(ctx, { ...place, argument: 1 });
+  await enter(rig, { a: 'n1', b: 'n1' }, async (ctx) => {
+    await rig.codes.call(ctx, cell('lobby'), count, ctx.random.int(1_000_000));
+    const mail = await ctx.record('mail', () => ++mails);
+    await rig.codes.call(ctx, otherOf(ctx), count, [mail, ctx.wallMicros()]);
+    await rig.codes.call(ctx, cell('lobby'), add, 10);
+  });
+  await leave(rig, ['n1']);
+  rig.expect('the effects of hooks that stamp their calls', [mails, await statesOf(rig, ['a', 'b', 'lobby'])], [2, [1, 1, 22]]);
+};
+
 /** The second run leaves out two calls, so its last one has the number of the first run's call to the lobby. */
 const fewerCalls: Step = async (rig) => {
   await rig.start(['n1']);
@@ -174,5 +189,5 @@ const impatientCaller: Step = async (rig) => {
 export const cyclicHooks = drill({
   id: 'cyclic-hooks',
   summary: 'Hooks wait for actors that wait for them, on one node and on two, and each of their calls takes effect once',
-  steps: { ring, detour, twoNodes, operation, otherCall, fewerCalls, throughMailbox, noCycle, activation, impatientCaller },
+  steps: { ring, detour, twoNodes, operation, otherCall, stamped, fewerCalls, throughMailbox, noCycle, activation, impatientCaller },
 });

@@ -5,6 +5,7 @@ import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError } from '../values/errors.js';
 import type { CallRule, ReportMismatch } from './call-rule.js';
 import type { Served } from './earlier-runs.js';
+import type { JournalEntry } from './journal-entries.js';
 import { type JournalRuntime, StoredJournal } from './stored-journal.js';
 import { StrictCalls } from './strict-calls.js';
 import { WatchedCalls } from './watched-calls.js';
@@ -28,6 +29,16 @@ export class TaskCalls {
     this.#held = held;
     this.#task = task;
     this.#isStrict = isStrict;
+  }
+
+  /** For a hook that has given way: its next run gets the same inputs and records. `HookCalls` keeps its calls, so they bind nothing here. */
+  resume(interrupted: readonly JournalEntry[]): void {
+    if (!this.#isStrict) return;
+    for (const [number, entry] of interrupted.entries()) {
+      const { target, operation, inputs } = entry;
+      this.journal.set(number, this.journal.isRecord(entry) ? entry : { target, operation, inputs, mayHaveEffect: false });
+    }
+    this.#repeatedInputs = interrupted.length;
   }
 
   /** Under the strict rule, the first call waits for this. Most tasks make none. */
