@@ -9,7 +9,7 @@ import { ACTORS_PER_TRANSACTION_MAX } from './settings/limits.js';
 import { shuttingDown } from './values/errors.js';
 
 /** How many reserves before the time limit each step must end. */
-const RESERVES = { services: 6, calls: 4, commits: 3, hooks: 2, deactivations: 1.5, releases: 0.5 } as const;
+const RESERVES = { work: 6, services: 5.5, calls: 4, commits: 3, hooks: 2, deactivations: 1.5, releases: 0.5 } as const;
 /** A reserve is half of `storeMicros`, and at most the time limit divided by this. */
 const RESERVES_IN_LIMIT_MIN = 10;
 
@@ -33,7 +33,7 @@ export class WindDown {
 
   /** Each has a bound of its own, which may exceed the time limit. The node still accepts calls meanwhile, so they must leave time for those. */
   async drainServices(services: readonly Pick<NodeService, 'drain'>[]): Promise<void> {
-    const drained = Promise.all(services.map((service) => service.drain?.() ?? Promise.resolve()));
+    const drained = Promise.all(services.map((service) => service.drain?.(this.#endOf('work')) ?? Promise.resolve()));
     await this.#settlesWithin('services', Number.POSITIVE_INFINITY, drained);
   }
 
@@ -94,10 +94,14 @@ export class WindDown {
     }
   }
 
+  #endOf(step: Step): Micros {
+    return Math.floor(this.#endMicros - RESERVES[step] * this.#reserveMicros);
+  }
+
   /** Returns whether the promise settled within this time, and within that of the step. */
   #settlesWithin(step: Step, micros: Micros, promise: Promise<unknown>): Promise<boolean> {
     const { platform, deadlines } = this.#runtime;
-    const until = Math.min(platform.clock.monotonicMicros() + micros, Math.floor(this.#endMicros - RESERVES[step] * this.#reserveMicros));
+    const until = Math.min(platform.clock.monotonicMicros() + micros, this.#endOf(step));
     return new Promise((resolve, reject) => {
       const deadline = Number.isFinite(until) ? deadlines.at(until, () => resolve(false)) : undefined;
       promise.finally(() => deadline?.clear()).then(() => resolve(true), reject);

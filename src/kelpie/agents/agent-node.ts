@@ -48,8 +48,8 @@ export class AgentNode implements NodeService<AgentParts & ReadParts>, AgentHost
     this.#driver.start(access);
   }
 
-  drain(): Promise<void> {
-    return this.#driver.drain();
+  drain(endMicros: Micros): Promise<void> {
+    return this.#driver.drain(endMicros);
   }
 
   stop(): Promise<void> {
