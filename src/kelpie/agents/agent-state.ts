@@ -73,6 +73,8 @@ export type Doubt = {
   readonly halvings: number;
   /** A shorter one was answered. */
   readonly isProved?: true;
+  /** The shorter one may have used up the time or the quota of the whole one, so that gets the first attempt of the next step. */
+  readonly triesWhole?: true;
 };
 
 /** State of the actor. Every step writes it, so it is small, and texts have keys of their own. */

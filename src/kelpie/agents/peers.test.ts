@@ -34,11 +34,11 @@ async function converse(texts, given, options = {}) {
     nodes: 1,
     micros: 400 * SECOND,
     serve(bare) {
-      async function call({ service, body, headers: sent }) {
+      async function call({ service, body, headers: sent, timeoutMicros }) {
         const request = { ...JSON.parse(fromUtf8(body)), key: sent['idempotency-key'], at: bare.clock.monotonicMicros() };
         requests[service].push(request);
         await bare.clock.sleep(1_000);
-        const response = handlers[service](request);
+        const response = await handlers[service](request, { clock: bare.clock, timeoutMicros });
         if (typeof response === 'string') throw new ServiceError(response, 'a test');
         const [status, answer, headers = {}] = response;
         if (service === 'model' && status === 200) answered = request;
@@ -126,6 +126,37 @@ test('the whole conversation is sent again as soon as the model takes it', async
   expect(heard.filter((_, at) => at % 2 === 0)).toEqual(['1', '2', '4', 'now']);
 });
 
+const LIMITS = {
+  'more than half of the time':
+    () =>
+    async (request, { clock, timeoutMicros }) => {
+      await clock.sleep(Math.min(timeoutMicros, 0.6 * SECOND));
+      return timeoutMicros < 0.6 * SECOND ? 'timeout' : counting(request);
+    },
+  'the whole quota': () => {
+    let freeAt = 0;
+    return (request) => {
+      if (request.at < freeAt) return [429, 'no', { 'retry-after': '1' }];
+      freeAt = request.at + 2_000;
+      return counting(request);
+    };
+  },
+};
+
+test.each(Object.keys(LIMITS))('an agent gets its conversation back after an outage, if one request takes %s', async (name) => {
+  const limited = LIMITS[name]();
+  const model = (request, place) => (request.messages.at(-1).content === 'down' ? 'timeout' : limited(request, place));
+  const { ends, heard } = await converse(['1', '2', 'down', 'down', '3', '4'], { model }, { peerMicros: SECOND });
+  expect(ends.slice(-2).map(({ warning }) => warning?.code)).toEqual(['conversation-shortened', undefined]);
+  expect(heard.filter((_, at) => at % 2 === 0)).toEqual(['1', '2', '3', '4']);
+});
+
+test('no message fails once a long conversation has been told to wait for an hour', async () => {
+  const model = (request) => (request.messages.length > 4 ? [429, 'no', { 'retry-after': '3600' }] : counting(request));
+  const { ends } = await converse(['1', '2', '3', '4', '5', '6'], { model });
+  expect(ends.slice(-2).map(({ status }) => status)).toEqual(['done', 'done']);
+});
+
 const CUT = [200, { type: 'cut', text: '', reason: 'length' }];
 
 test('a conversation that leaves no room for an answer is shortened too', async () => {
@@ -199,4 +230,36 @@ test.each([
 test('a wait beyond the time of a step fails one message at once', async () => {
   const { ends } = await converse(['1', '2'], { model: inTurn([429, 'quota', { 'retry-after': '3600' }], says('ok')) });
   expect(ends.map(({ error }) => error?.message)).toEqual([expect.stringMatching(/quota.*3600 s/), undefined]);
+});
+
+test('a node whose stop is shorter than its drain still hands its step over', async () => {
+  const { result } = await simulateCluster({
+    nodes: 2,
+    micros: 400 * SECOND,
+    serve(bare) {
+      async function call() {
+        await bare.clock.sleep(bare.node === 'n1' ? 29 * SECOND : 1_000);
+        return { status: 200, headers: {}, body: utf8(JSON.stringify({ type: 'text', text: bare.node })) };
+      }
+      const platform = { ...bare, services: { call } };
+      const agents = new AgentNode(platform, correctParts, {});
+      const options = { config: { placement: 'affinity' }, parts: correctParts, stopMicrosMax: 30 * SECOND };
+      return new KelpieNode(platform, { ...options, actors: agents.actors, services: [agents] }).run();
+    },
+    async script({ platform, world }) {
+      const { clock } = platform;
+      let entry = 'n1';
+      const agents = new AgentService(new KelpieClient(platform, { nodes: () => [entry] }), clock);
+      await agents.create('a', { name: 'A' });
+      await agents.send('a', 'hello', { key: 'k' });
+      await clock.sleep(SECOND);
+      world.stop('n1');
+      entry = 'n2';
+      await clock.sleep(40 * SECOND);
+      const before = clock.monotonicMicros();
+      const { result: end } = await agents.sendMessage('a', 'hello', { key: 'k' });
+      return { ...end, hasWaited: clock.monotonicMicros() - before > SECOND };
+    },
+  });
+  expect(result).toMatchObject({ status: 'done', answer: 'n2', hasWaited: false });
 });

@@ -57,7 +57,8 @@ export class Shortening {
     const leftMicros = (): Micros => Math.max(1, untilMicros - clock.monotonicMicros());
     const isLast = ++this.#attempts >= options.peerTries;
     const doubt = this.#doubt;
-    let halvings = doubt === undefined ? 0 : this.#atMost(doubt.halvings + (isLast && this.#wasHeldUp ? 1 : 0));
+    const beginsWhole = doubt === undefined || (doubt.triesWhole === true && this.#attempts === 1 && !isLast);
+    let halvings = beginsWhole ? 0 : this.#atMost(doubt.halvings + (isLast && this.#wasHeldUp ? 1 : 0));
     let reply = await this.#request(halvings, options.peerMicros);
     while (this.#triesShorter(reply, isLast) && this.#atMost(halvings + 1) > halvings) {
       reply = await this.#request(++halvings, leftMicros());
@@ -113,7 +114,7 @@ export class Shortening {
   }
 
   #report(halvings: number, whole: Reply): Findings {
-    const { emitter, actor, key } = this.#access;
+    const { emitter, actor, key, clock, options } = this.#access;
     const [all = [], sent = []] = [this.#conversations[0], this.#conversations[halvings]];
     const reason = whole instanceof ServiceError ? whole.message : `status ${whole.status}: ${reasonIn(whole.body)}`;
     emitter.emit({ type: 'peer.shorten', actor, key, turns: sent.length }, reason);
@@ -121,7 +122,8 @@ export class Shortening {
     const omitted = all.length - sent.length;
     const lacking = [...(omitted > 0 ? [`the oldest ${omitted} turns`] : []), ...(isCut ? ['the ends of long results'] : [])];
     const message = `the model did not see ${lacking.join(' and ')}, which are still stored; the whole conversation failed with ${reason}`;
-    const doubt: Doubt = { halvings: this.#holdsUp(whole) ? halvings : 0, isProved: true };
+    const leavesTime = whole instanceof ServiceError || retryAfterMicros(whole, clock) <= options.takeOverMicros / 2;
+    const doubt: Doubt = { halvings: this.#holdsUp(whole) ? halvings : 0, isProved: true, ...(leavesTime && { triesWhole: true }) };
     return { doubt, warning: { code: 'conversation-shortened', message } };
   }
 }
