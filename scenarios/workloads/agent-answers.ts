@@ -3,6 +3,7 @@ import type { AgentView, MessageOutcome } from '../../src/kelpie/agents/agent-se
 import type { AgentSpec } from '../../src/kelpie/agents/agent-state.js';
 import { all, type AnswerCheck, hasFormOf, isExactly, isSorted } from './answer-checks.js';
 import { scriptedEnd } from './scripted-answers.js';
+import type { TraceValue } from '../../src/core/ports.js';
 
 const TOOLS = [
   { name: 'echo', repeatable: true },
@@ -51,15 +52,18 @@ export const PAGE: AnswerCheck = all(hasFormOf({ agents: [''], after: null }), i
 
 const DONE = hasFormOf({ message: 0, status: '', answer: '', error: null, iterations: 0 });
 const FAILED = hasFormOf({ message: 0, status: '', answer: null, error: { code: '', message: '' }, iterations: 0 });
+const WARNING = hasFormOf({ code: '', message: '' });
 
 /** The answer to a message with this text. */
 export const endOf =
   (text: string): AnswerCheck =>
   (answer) => {
-    const { answer: said, error, iterations, ...rest } = answer as unknown as MessageOutcome;
+    const { warning, ...outcome } = answer as Readonly<Record<string, TraceValue>>;
+    const { answer: said, error, iterations, ...rest } = outcome as unknown as MessageOutcome;
     // A wrong answer may have any status.
     const status: string = rest.status;
-    const misfit = status === 'done' ? DONE(answer) : status === 'failed' ? FAILED(answer) : `its status is '${status}'`;
+    const misfit = status === 'done' ? DONE(outcome) : status === 'failed' ? FAILED(outcome) : `its status is '${status}'`;
     if (misfit !== undefined) return misfit;
-    return scriptedEnd(text, { answer: said, error, iterations });
+    // A model that faults make fail, respond and fail again looks like one whose context is full.
+    return (warning === undefined ? undefined : WARNING(warning)) ?? scriptedEnd(text, { answer: said, error, iterations });
   };
