@@ -28,6 +28,8 @@ export interface CrossCheck {
   readonly version: string;
   /** Only the specs of which the run had a step. */
   readonly specs: readonly SpecCrossCheck[];
+  /** The scenario declares that none of the specs describes it, as drills do. */
+  readonly isWithoutSpecs?: true;
 }
 
 /** A run of a storm, with the small models of which it had a step. */

@@ -173,10 +173,10 @@ async function check(source: Source, engine: (typeof ENGINES)[number], args: Arg
     printText(followed.caveats.map(({ text }) => `- ${printable(text)}\n`).join(''));
     const instances = modules.reduce((sum, one) => sum + one.instances.length, 0);
     const rejected = Math.max(rejections.length, followed.rejected);
-    const steps =
-      rejected === 0
-        ? `${counted(instances, 'instance')} checked, all ${violations.length + violated.length === 0 ? '' : 'steps '}allowed by their specs\n`
-        : `${rejected} of ${counted(instances, 'instance')} rejected\n`;
+    const allowed = isWithoutSpecs(source.scenario, specs)
+      ? `nothing was checked: no spec describes the scenario '${source.scenario.id}'\n`
+      : `${counted(instances, 'instance')} checked, all ${violations.length + violated.length === 0 ? '' : 'steps '}allowed by their specs\n`;
+    const steps = rejected === 0 ? allowed : `${rejected} of ${counted(instances, 'instance')} rejected\n`;
     printText([...new Set(violated.map(violatedText)), ...violations.map(violationText)].join(''));
     if (rejected > 0 || followed.violations.length === 0)
       printText(rejected === 0 && followed.undecided !== undefined ? `undecided: ${printable(followed.undecided)}\n` : steps);
@@ -252,6 +252,9 @@ async function sourceOf(file: string, args: Arguments, signal: AbortSignal): Pro
 
 const describes = ({ module }: Spec, { withoutSpecs = [] }: Scenario): boolean => !withoutSpecs.includes(module);
 
+/** The scenario declares that none of the specs describes it. Any seed may choose such a one. */
+const isWithoutSpecs = ({ withoutSpecs = [] }: Scenario, specs: readonly Spec[]): boolean => specs.length === 0 && withoutSpecs.length > 0;
+
 /** The specs that have a mapping, or the one with this name. Throws UsageError for an unknown name. */
 function specsOf({ mappings, scenario }: Source, name: string | undefined): readonly Spec[] {
   const mapped = specsOfMappings(mappings, [scenario.id]);
@@ -318,7 +321,11 @@ async function instancesOf(
     ...one,
     instances: one.instances.filter((instance) => name === undefined || instance.name === name),
   }));
-  if (failed.size > 0 || modules.some(({ instances }) => instances.some(({ seen }) => seen.length > 0)))
+  if (
+    isWithoutSpecs(source.scenario, specs) ||
+    failed.size > 0 ||
+    modules.some(({ instances }) => instances.some(({ seen }) => seen.length > 0))
+  )
     return { modules, rerun, violations: invariants.violations };
   const among = specs.map(shortName).join(', ');
   if (known.length === 0) {

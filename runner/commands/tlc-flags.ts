@@ -49,5 +49,7 @@ export const crossCheckOf = (checker: CrossChecker | undefined, { run, completed
 
 export function exitCodeOf(run: Run, tlc: CrossCheck | undefined): number {
   if (run.verdict !== 'pass') return isUndecided(run) ? EXIT.undecided : EXIT.bug;
+  // Any seed may choose such a scenario.
+  if (tlc?.isWithoutSpecs) return EXIT.clean;
   return tlc !== undefined && whyUnconfirmed(tlc.specs) !== undefined ? EXIT.undecided : EXIT.clean;
 }

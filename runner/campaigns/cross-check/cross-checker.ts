@@ -42,8 +42,12 @@ export async function probeTlc(
     const of = ({ scenario, spec }: Run): CrossCheck => {
       const modules = Object.keys(spec).filter((module) => observationsIn(spec[module]) + (spec[module]?.tlc?.actions ?? 0) > 0);
       const checks = ranked(modules, mappingsOf(catalogue, scenario));
+      const { withoutSpecs = [] } = catalogue.scenarios.find(({ id }) => id === scenario) ?? {};
+      const isWithoutSpecs =
+        mappingsOf(catalogue, scenario).every(({ module }) => withoutSpecs.includes(module)) && withoutSpecs.length > 0;
       return {
         version,
+        ...(isWithoutSpecs && { isWithoutSpecs }),
         specs: checks.map((module) => specCrossCheckOf(module, spec[module]?.tlc ?? UNREAD, spec[module]?.divergences ?? 0)),
       };
     };
