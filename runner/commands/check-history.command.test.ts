@@ -61,7 +61,7 @@ describe('check-history', () => {
   const middling = ['a', 'b', 'c'].flatMap((key) => hardKey(key, 13, true));
 
   test.each([
-    ...fullOnly(['the right values', [], '5000000', 0, /: linearizable \(42 operations, \d{6} steps of search\)/]),
+    ...fullOnly(['the right values', [], '5000000', 0, /: linearizable \(42 operations, \d{3} \d{3} steps of search\)/]),
     [
       'a wrong key beside one without an end',
       [...hardKey('endless', 40, true), ...hardKey('wrong', 13, false)],

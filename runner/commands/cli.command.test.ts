@@ -258,7 +258,7 @@ describe('list', () => {
       readonly id: string;
       readonly offers: readonly string[];
     }[];
-    expect(scenarios.filter(({ offers }) => offers.length === 0).map(({ id }) => id)).toEqual(['ordinary-days']);
+    expect(scenarios.filter(({ offers }) => offers.length === 0).map(({ id }) => id)).toContain('ordinary-days');
     expect(scenarios.filter(({ offers }) => offers.includes('disk')).map(({ id }) => id)).toContain('kelpie-cluster');
   });
 

@@ -14,7 +14,7 @@ export const SAMPLE: readonly string[] = [
 ];
 
 /** The scenarios for which `.ci/run` tries the commands of the manual. `--all` tries every one. */
-export const SAMPLED_SCENARIOS: readonly string[] = ['kelpie-node', 'without-lease-check', 'wal-model'];
+export const SAMPLED_SCENARIOS: readonly string[] = ['kelpie-node', 'without-lease-check', 'wal-model', 'quiet-cluster'];
 
 const AS_BEFORE = 'Without its new type parameter, it has its type of 0.7.0 again, which programs implement.';
 
@@ -43,6 +43,19 @@ const ofReports = (file: string, released: string, today: string): Difference =>
 export const DIFFERENCES: readonly Difference[] = [
   ofReports('runner/cases/config.command.test.ts', "'closes the front door']", "'closes the front door', 'closes the front door']"),
   ofReports('runner/commands/cli.command.test.ts', 'length).toBeLessThanOrEqual(12)', 'length).toBeLessThanOrEqual(40)'),
+  ofReports('runner/commands/check-history.command.test.ts', String.raw`operations, \d{6} steps`, String.raw`operations, [\d ]{7} steps`),
+  {
+    file: 'runner/commands/cli.command.test.ts',
+    released: ".toEqual(['ordinary-days'])",
+    today: ".toContain('ordinary-days')",
+    unpromised: 'That no scenario is added.',
+  },
+  {
+    file: 'runner/campaigns/shared-storm/shared-storm.command.test.ts',
+    released: 'expect(small.length).toBe(local.failures.length)',
+    today: 'expect(small.length).toBe(local.failures.flatMap(({ causes }) => causes).length)',
+    unpromised: "The runs of the seeds of Kelpie's scenarios. Here, one failure now has three causes.",
+  },
   ofReports('runner/commands/interrupt.command.test.ts', String.raw`^\d+ runs not done`, String.raw`^[\d ]+ runs not done`),
   ofReports(
     'runner/commands/budgets.command.test.ts',

@@ -109,7 +109,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     const small = ['first', 'second'].flatMap((out) =>
       readdirSync(join(folder, out, 'failures')).filter((name) => name.endsWith('.min.json')),
     );
-    expect(small.length).toBe(local.failures.length);
+    expect(small.length).toBe(local.failures.flatMap(({ causes = [null] }) => causes).length);
 
     const before = readFileSync(join(folder, 'first', 'report.json'), 'utf8');
     expect((await kelpie('report', 'first', '--json')).stdout).toBe(before);
