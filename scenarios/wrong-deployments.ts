@@ -148,7 +148,25 @@ const lostStore =
     rig.expect('whether the node yields', body.yields, hasData === (missing !== undefined));
   };
 
+/** The stores have never met. The one without actors yields, whichever node has served for longer. */
+const strangers =
+  (hasActors: boolean, peerHasActors: boolean): Step =>
+  async (rig) => {
+    await rig.start(['n9']);
+    if (hasActors) await rig.call(ACTOR, add);
+    await rig.host('n9').stop();
+    const isFirst = hasActors === peerHasActors ? rig.random.chance(1, 2) : !hasActors;
+    const response = { boot: null, hadActors: false, hasActors: peerHasActors, ownBoot: 'new', servedMicros: isFirst ? -1 : 60 * SECOND };
+    await rig.startPeer('p1', (rpc) => rpc.handle('registration', () => response));
+    rig.launchNode('n1', { services: () => [new StoreCheck(['p1'])] });
+    const { body } = await rig.until('the node finds the other store', () => rig.events('node.other-store')[0]);
+    rig.expect('whether the node yields', body.yields, hasActors === peerHasActors ? !isFirst : peerHasActors);
+  };
+
 const LOST_STORES = Object.fromEntries([
+  ['own store empty', strangers(false, true)] as const,
+  ['store of the peer empty', strangers(true, false)] as const,
+  ['both stores empty', strangers(false, false)] as const,
   ...[undefined, ...SIGNS].map((missing) => [`store of the peer lost, but for ${missing ?? 'nothing'}`, lostStore(true, missing)] as const),
   ...[undefined, ...SIGNS.slice(0, -1)].map(
     (missing) => [`own store lost, but for ${missing ?? 'nothing'}`, lostStore(false, missing)] as const,

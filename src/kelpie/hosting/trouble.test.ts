@@ -89,6 +89,16 @@ describe('peers with different stores', () => {
     expect(await healthy.actor(File, 'a').size()).toBe(7);
   });
 
+  test('a new node with an empty store stops, although it has started first', async () => {
+    const before = await start(1);
+    await before.actor(File, 'a').put(7);
+    await before.stop();
+    const empty = await start(0, { peers: { n1: at(1) }, database: store('other') });
+    const healthy = await start(1, { peers: { n0: at(0) } });
+    expect(await empty.ended).toEqual({ kind: 'not-admitted', reason: expect.stringContaining('n1 uses another database') });
+    expect(await healthy.actor(File, 'a').size()).toBe(7);
+  });
+
   test('a node that met no peer at its start stops when it does', async () => {
     const early = await start(0, { listen: at(2), database: store('other') });
     const late = await start(1, { peers: { n0: at(0) } });

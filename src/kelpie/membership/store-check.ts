@@ -4,8 +4,8 @@
  * A node asks each peer which registration of the asker it finds. The name of a registration is random and new at each start, so this also tells
  * a store from its copy. Of two nodes that differ, the one that has served for less time stops. That one has started later, so it is still asking.
  *
- * The exception is a node that has lost its store. It has started without actors and has never seen its peer, whose store has actors and an earlier
- * registration of it. It stops even if it has started first.
+ * There are two exceptions. A node whose store has no actor yet stops for one whose store has some. So does a node that has lost its store: it
+ * has started without actors and has never seen its peer, whose store has actors and an earlier registration of it.
  */
 import type { Micros, NodeId, ReadTransaction, Timer } from '../../core/ports.js';
 import { SECOND } from '../../core/time.js';
@@ -87,7 +87,7 @@ export class StoreCheck implements NodeService {
     const servedMicros = this.#servedMicros(runtime);
     const patience = { micros: RESPONSE_MICROS_MAX, contactMicros: RESPONSE_MICROS_MAX, over: () => undefined };
     const reply = await rpc.request(peer, REGISTRATION, null, RESPONSE_MICROS_MAX, patience);
-    const found: Partial<Readonly<Record<'boot' | 'servedMicros' | 'hadActors' | 'ownBoot', unknown>>> =
+    const found: Partial<Readonly<Record<'boot' | 'servedMicros' | 'hadActors' | 'hasActors' | 'ownBoot', unknown>>> =
       reply.kind === 'reply' && isObject(reply.body) ? reply.body : {};
     if (typeof found.servedMicros !== 'number') return 'unknown';
     const own = await registrationOf(runtime, node);
@@ -96,8 +96,10 @@ export class StoreCheck implements NodeService {
     if (own.boot === found.boot) return 'same';
     const ofPeer = await registrationOf(runtime, peer);
     const hadActors = await this.#readHadActors(runtime);
-    if (ofPeer === undefined || hadActors === undefined) return 'unknown';
-    // Both must come to the same conclusion. A peer of 0.8.0 sends neither field, and goes by the time alone.
+    const hasActors = hadActors === true || (await readHasActors(runtime));
+    if (ofPeer === undefined || hadActors === undefined || hasActors === undefined) return 'unknown';
+    // Both must come to the same conclusion. A peer of 0.8.0 sends none of these fields, and goes by the time alone.
+    if (found.hasActors === !hasActors) return hasActors ? 'prevails' : 'yields';
     if (!hadActors && ofPeer === null && found.hadActors === true && found.boot !== null) return 'yields';
     if (hadActors && ofPeer !== null && ofPeer.boot !== found.ownBoot && found.hadActors === false && found.boot === null)
       return 'prevails';
@@ -110,21 +112,25 @@ export class StoreCheck implements NodeService {
     const found = await registrationOf(runtime, asker);
     const hadActors = await this.#readHadActors(runtime);
     const own = await registrationOf(runtime, runtime.node);
-    if (found === undefined || hadActors === undefined || own === undefined) return null;
-    return { boot: found?.boot ?? null, servedMicros: this.#servedMicros(runtime), hadActors, ownBoot: own?.boot ?? null };
+    const hasActors = hadActors === true || (await readHasActors(runtime));
+    if (found === undefined || hadActors === undefined || hasActors === undefined || own === undefined) return null;
+    return { boot: found?.boot ?? null, servedMicros: this.#servedMicros(runtime), hadActors, hasActors, ownBoot: own?.boot ?? null };
   }
 
-  /** Every actor that was ever active has a lease. */
   async #readHadActors(runtime: Runtime): Promise<boolean | undefined> {
-    const { begin, end } = registryKeys.leases;
-    const found =
-      this.#hadActors ?? (await lookUp(runtime, 'actors', async (snapshot) => (await readRange(snapshot, begin, end, 1)).length > 0));
+    const found = this.#hadActors ?? (await readHasActors(runtime));
     return (this.#hadActors ??= found);
   }
 
   #servedMicros({ platform }: Runtime): Micros {
     return this.#servesSinceMicros === undefined ? 0 : platform.clock.monotonicMicros() - this.#servesSinceMicros;
   }
+}
+
+/** Every actor that was ever active has a lease. */
+function readHasActors(runtime: Runtime): Promise<boolean | undefined> {
+  const { begin, end } = registryKeys.leases;
+  return lookUp(runtime, 'actors', async (snapshot) => (await readRange(snapshot, begin, end, 1)).length > 0);
 }
 
 /** Undefined if it cannot be read now. */
