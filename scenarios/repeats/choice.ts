@@ -55,4 +55,19 @@ const overtaken: Step = async (rig) => {
   }
 };
 
-export const CHOICE_STEPS: Readonly<Record<string, Step>> = { chosen, overtaken };
+/** The node gets the setting between two runs, together with code that calls another operation. The first run has stored no digest. */
+const switchedOn: Step = async (rig) => {
+  await rig.start([CALLER]);
+  const send = (code: Code): Promise<Json> => rig.attempt(CALLER, cell('caller'), code, { requestId: 'r' });
+  const calling =
+    (operation: string): Code =>
+    (ctx) =>
+      ctx.call(cell('a'), operation, rig.codes.payload(add));
+  await send(thenFailing(calling(RUN)));
+  await rig.sleep(MOMENT_MICROS);
+  await rig.host(CALLER).stop();
+  await rig.start([CALLER], { strictCalls: true });
+  rig.expect('another operation, and the same one', [await send(calling('other')), await send(calling(RUN))], [MISMATCH, 1]);
+};
+
+export const CHOICE_STEPS: Readonly<Record<string, Step>> = { chosen, overtaken, 'switched on': switchedOn };

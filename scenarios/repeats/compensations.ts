@@ -7,6 +7,8 @@ import { add, cell, type Code, read } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, settled } from '../drills/rig.js';
 import { CALLEE, CALLER, REJECTED, Setting, thenFailing, transferOf, unless } from './setting.js';
+import { decodeHeader } from '../../src/kelpie/repeats/stored-journal.js';
+import { OUTCOME_KEPT_MICROS } from '../../src/kelpie/settings/limits.js';
 
 const refunded =
   (isStrict: boolean): Step =>
@@ -23,6 +25,7 @@ const refunded =
     for (let run = 1; run <= 3; run++) {
       let isKilled = run > 1 || rig.random.chance(1, 2);
       const code: Code = async (ctx, place) => {
+        await rig.codes.call(ctx, b, read);
         if (isKilled) return transfer(ctx, place);
         await settled(() => transfer(ctx, place));
         isKilled = true;
@@ -121,8 +124,11 @@ const olderNode: Step = async (rig) => {
     );
     await setting.send(caller, transfer);
     await rig.sleep(MOMENT_MICROS);
+    const [header = new Uint8Array(), ...entries] = await rig.store.keys(repeatPrefixes.JOURNALS);
+    const { keptMicros } = decodeHeader((await rig.store.get(header)) ?? header, 'the journal');
+    rig.expect('whether the journal outlasts the results of its calls', keptMicros > OUTCOME_KEPT_MICROS, true);
     const seen = [];
-    for (const [number, key] of (await rig.store.keys(repeatPrefixes.JOURNALS)).slice(1).entries()) {
+    for (const [number, key] of entries.entries()) {
       const stored = (await rig.store.get(key)) ?? new Uint8Array();
       const fields = { target: 'string', operation: 'string', mayHaveEffect: 'boolean' };
       const { target, operation, mayHaveEffect, undone } = decodeRecord<JournalEntry>(stored, 'an entry', fields);
@@ -157,6 +163,7 @@ const closedAccount: Step = async (rig) => {
     };
     const transfer = transferOf(rig, a, b, deposit);
     const outcome = await rig.call(caller, transfer, { requestId: 'r' });
+    await setting.send(caller, transfer);
     await rig.attempt(CALLEE, b, add, { requestId: String(firstCopy), argument: 30 });
     const seen = [outcome === null, await setting.totals(a, b)];
     rig.expect('whether a transfer succeeds, and the balances after a late deposit', seen, [losesActor, losesActor ? [-30, 30] : [0, 0]]);

@@ -2,10 +2,10 @@
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
-import { add, cell, type CellContext, type Code } from '../drills/cells.js';
+import { add, cell, type CellContext, type Code, RUN } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, settled } from '../drills/rig.js';
-import { INTERRUPTIONS, REJECTED, rejection, Setting, thenFailing } from './setting.js';
+import { INTERRUPTIONS, MISMATCH, REJECTED, rejection, Setting, thenFailing } from './setting.js';
 
 /** Adds 1, whatever its argument is. */
 const count: Code = (ctx, place) => add(ctx, { ...place, argument: 1 });
@@ -78,6 +78,38 @@ const later: Step = async (rig) => {
   }
 };
 
+/** Only the second run passes on what it has drawn before its first call, and that is more than one value of the database holds. */
+const drawnEarly: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  const { caller, a, b } = await setting.next(true);
+  let runs = 0;
+  const code: Code = async (ctx) => {
+    const drawn = [...ctx.random.bytes(30_000).subarray(-8)];
+    await rig.codes.call(ctx, a, count);
+    if (runs > 1) await rig.codes.call(ctx, b, count, drawn);
+    if (runs < 3) throw rejection('not yet');
+  };
+  for (const expected of [REJECTED, REJECTED, null]) {
+    runs += 1;
+    rig.expect(`run ${runs}`, await setting.send(caller, code), expected);
+  }
+  rig.expect('its effects', await setting.totals(a, b), [1, 1]);
+};
+
+/** A call whose end is unknown binds every later run, and no failure that may pass makes it certain. */
+const unknownEnd: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  const { caller, a, b } = await setting.next(true);
+  let failure = new KelpieError('actor-error', 'it may have happened', { unsure: true });
+  const failing = rig.codes.payload(() => Promise.reject(failure));
+  const code: Code = (ctx) => ctx.call(a, RUN, failing, { timeoutMicros: MOMENT_MICROS });
+  const seen = [await setting.send(caller, code), await setting.send(caller, code)];
+  seen.push(await setting.send(caller, (ctx) => rig.codes.call(ctx, b, add)));
+  failure = new KelpieError('overloaded', 'try again');
+  const [kind] = ((await setting.send(caller, code)) as string).split(' ');
+  rig.expect('its repeats', [...seen, kind ?? null], ['unknown actor-error', 'unknown actor-error', MISMATCH, 'unknown']);
+};
+
 /** The journal has room for two long entries, and cuts the third. */
 const long: Step = async (rig) => {
   const length = 3_000;
@@ -109,9 +141,9 @@ const recorded: Step = async (rig) => {
     let isAhead = true;
     const code: Code = async (ctx) => {
       const key = ctx.random.int(1_000_000);
-      const [amount] = await ctx.record('charge', async () => [keys.push(key), ctx.wallMicros()]);
+      const [amount] = await ctx.record('charge', async () => [keys.push(key), ctx.random.int(1_000_000)]);
       const nothing = await ctx.record('mail', () => void keys.push(key));
-      const stamp = ctx.wallMicros();
+      const stamp = ctx.random.int(1_000_000);
       if (isAhead) {
         isAhead = false;
         interrupt(setting);
@@ -174,6 +206,7 @@ const parallel: Step = async (rig) => {
     let isAhead = true;
     const chain = async (ctx: CellContext, first: ActorRef, micros: number): Promise<void> => {
       const result = await rig.codes.call(ctx, first, slow, micros);
+      if (micros === 0) await ctx.kv.get('something slower than a repeated result');
       await rig.codes.call(ctx, a, count, [first.id, result, ctx.wallMicros()]);
     };
     const code: Code = async (ctx) => {
@@ -202,4 +235,13 @@ const parallel: Step = async (rig) => {
   rig.expect('the calls that are reported as different', setting.mismatches(0), []);
 };
 
-export const RECORD_STEPS: Readonly<Record<string, Step>> = { stamped, later, long, recorded, 'failed records': failedRecords, parallel };
+export const RECORD_STEPS: Readonly<Record<string, Step>> = {
+  'drawn early': drawnEarly,
+  'unknown end': unknownEnd,
+  stamped,
+  later,
+  long,
+  recorded,
+  'failed records': failedRecords,
+  parallel,
+};

@@ -41,9 +41,10 @@ const gated: Step = async (rig) => {
   const works = [false, true].map(async (isStrict) => {
     const { caller, a, b } = await setting.next(isStrict);
     const { caller: relay } = await setting.next(rig.random.chance(1, 2));
+    const paying: Code = (ctx) => rig.codes.call(ctx, a, add);
     const relayed: Code = (ctx) => rig.codes.call(ctx, b, read);
     const code: Code = async (ctx) => {
-      await rig.codes.call(ctx, a, add);
+      await rig.codes.call(ctx, relay, paying);
       if ((await rig.codes.call(ctx, relay, relayed)) === 1) return isStrict ? rig.codes.call(ctx, a, add, 10) : undefined;
       await rig.codes.call(ctx, a, read);
       throw rejection('the gate is closed');
@@ -56,6 +57,32 @@ const gated: Step = async (rig) => {
   });
   await Promise.all(works);
   rig.expect('the calls that are reported as different', setting.mismatches(0), []);
+};
+
+/** Its time is up in the second attempt. It may return without any call, but must not leave its work half done in another way. */
+const tooLate: Step = async (rig) => {
+  const setting = await new Setting(rig, PLAN).start();
+  const works = (['returns', 'throws', 'returns after a call'] as const).map(async (way) => {
+    const { caller, a, b } = await setting.next(true);
+    let firstMicros: Micros | undefined;
+    let hasFailed = false;
+    const code: Code = async (ctx) => {
+      const nowMicros = ctx.wallMicros();
+      const isLate = nowMicros !== (firstMicros ??= nowMicros);
+      if (isLate && way === 'throws') throw rejection('too late');
+      if (isLate && way === 'returns') return;
+      await rig.codes.call(ctx, a, add);
+      if (isLate) return;
+      await rig.codes.call(ctx, a, add);
+      if (hasFailed) return void (await rig.codes.call(ctx, b, add));
+      hasFailed = true;
+      throw rejection('the first attempt fails');
+    };
+    await plan(rig, caller, code);
+    await written(rig, caller, 'end');
+    rig.expect(`the effects of a reminder that ${way} when it is late`, await setting.totals(a, b), [2, way === 'returns' ? 0 : 1]);
+  });
+  await Promise.all(works);
 };
 
 /** With stored results that outlast the step, the read of one attempt must not answer the write of the next. Neither may that write happen twice. */
@@ -75,7 +102,7 @@ const replacedRead: Step = async (rig) => {
 /** The first period refunds a rejected deposit, or no longer repeats its call. The later ones must pay, in their rhythm. */
 const standingOrders: Step = async (rig) => {
   const setting = await new Setting(rig, PLAN).start();
-  const works = ['own', 'own, strict', 'nested', 'nested, strict', 'mismatch, strict'].map(async (way) => {
+  const works = ['own', 'own, strict', 'nested', 'nested, strict', 'bare, strict', 'mismatch, strict'].map(async (way) => {
     const { caller, a, b } = await setting.next(way.endsWith('strict'));
     const { caller: teller } = await setting.next(rig.random.chance(1, 2));
     await rig.attempt(CALLEE, teller, read);
@@ -101,7 +128,11 @@ const standingOrders: Step = async (rig) => {
       await rig.codes.call(ctx, teller, add, ++deposits);
       throw rejection('the first period fails');
     };
-    const code = way.startsWith('own') ? transfer : way.startsWith('nested') ? viaTeller : differing;
+    const own: Code = async (ctx, place) => {
+      if ((await settled(() => transfer(ctx, place))) !== null) throw new Error('refunded');
+    };
+    const bare: Code = (ctx) => rig.codes.call(ctx, teller, transfer);
+    const code = { own, nested: viaTeller, bare }[way.replace(', strict', '')] ?? differing;
     await plan(rig, caller, code, { everyMicros: PERIOD_MICROS });
     await written(rig, caller, 'repeat');
     await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
@@ -122,6 +153,8 @@ const standingOrders: Step = async (rig) => {
 
 const WAYS = [
   'has no error',
+  'only reads',
+  'imports',
   'is rejected',
   'counts',
   'fires once',
@@ -142,7 +175,9 @@ const unfinished: Step = async (rig) => {
       const refunding = transferOf(rig, a, b, rejecting);
       const code: Code = async (ctx, place) => {
         if (way === 'has no error') await rig.codes.call(ctx, a, add);
+        else if (way === 'only reads') await rig.codes.call(ctx, a, read);
         else await settled(() => refunding(ctx, place));
+        if (way === 'imports') await rig.codes.call(ctx, a, isStrict ? rejecting : add);
         if (way === 'is rejected') await rig.codes.call(ctx, b, rejecting);
         if (!way.startsWith('waits')) throw rejection(way === 'counts' ? `failure ${(place.reminder?.failures ?? 0) + 1}` : 'a failure');
         // Without `strictCalls`, only such a change tells it from a refund.
@@ -164,6 +199,7 @@ const unfinished: Step = async (rig) => {
 export const REMINDER_STEPS: Readonly<Record<string, Step>> = {
   waiting,
   gated,
+  'too late': tooLate,
   'replaced read': replacedRead,
   'standing orders': standingOrders,
   unfinished,
