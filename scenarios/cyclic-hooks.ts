@@ -60,12 +60,14 @@ const detour: Step = async (rig) => {
   rig.expect('the goodbyes through helpers', await statesOf(rig, ['a', 'b']), [1, 1]);
 };
 
-const twoNodes: Step = async (rig) => {
-  await rig.start(['n1', 'n2']);
-  await enter(rig, { a: 'n1', b: 'n2' }, (ctx) => rig.codes.call(ctx, otherOf(ctx), add));
-  await leave(rig, ['n1', 'n2'], rig.random.pick(['stop', 'deactivate'] as const));
-  rig.expect('the goodbyes of hooks on two nodes', await statesOf(rig, ['a', 'b']), [1, 1]);
-};
+const twoNodes =
+  (how: 'stop' | 'deactivate'): Step =>
+  async (rig) => {
+    await rig.start(['n1', 'n2']);
+    await enter(rig, { a: 'n1', b: 'n2' }, (ctx) => rig.codes.call(ctx, otherOf(ctx), add));
+    await leave(rig, ['n1', 'n2'], how);
+    rig.expect('the goodbyes of hooks on two nodes', await statesOf(rig, ['a', 'b']), [1, 1]);
+  };
 
 /** The room calls the player while the player's hook waits in the room's mailbox. */
 const operation: Step = async (rig) => {
@@ -189,5 +191,18 @@ const impatientCaller: Step = async (rig) => {
 export const cyclicHooks = drill({
   id: 'cyclic-hooks',
   summary: 'Hooks wait for actors that wait for them, on one node and on two, and each of their calls takes effect once',
-  steps: { ring, detour, twoNodes, operation, otherCall, stamped, fewerCalls, throughMailbox, noCycle, activation, impatientCaller },
+  steps: {
+    ring,
+    detour,
+    twoNodes: twoNodes('deactivate'),
+    twoStops: twoNodes('stop'),
+    operation,
+    otherCall,
+    stamped,
+    fewerCalls,
+    throughMailbox,
+    noCycle,
+    activation,
+    impatientCaller,
+  },
 });

@@ -123,7 +123,7 @@ describe('bugs of the runtime that the model has shown', () => {
   });
 });
 
-it('the model accepts the failure of a reminder that times out while it waits for its actor', async () => {
+it('the model accepts a reminder that comes due after two hooks have called each other', async () => {
   const hook = (actor: string, name: string, calls: string) => ({
     kind: 'hook',
     actor,
@@ -131,13 +131,11 @@ it('the model accepts the failure of a reminder that times out while it waits fo
     atMicros: 0,
     steps: [{ do: 'call', actor: calls, operation: 'run', steps: [], argument: null }],
   });
-  // The two hooks wait for each other until their deadline, and the reminder comes due meanwhile.
   const remind = call([{ do: 'reminders.set', name: 'r1', afterMicros: 0, steps: [], value: null }], {
     actor: 'plain:c',
     atMicros: 1_767_739,
   });
   const run = caseOf([hook('plain:c', 'onDeactivate', 'checked:b'), remind, hook('checked:b', 'onActivate', 'plain:c')]);
-  // Its deadline must pass in the millisecond between the next activation and its turn, so all times of this case matter.
   const knobs = { idleMicros: 300_000, invocationMicros: 10_000_000, reminderPollMicros: 300_000 };
   const network = { ...run.network, latencyMicrosMin: 95, latencyMicrosMax: 136, jitterMicros: 42 };
   const timed = {
@@ -151,7 +149,8 @@ it('the model accepts the failure of a reminder that times out while it waits fo
     knobs,
   };
   const result = await simulate(timed, { scenario: generatedActors, faults, record: true });
-  expect(result.trace.filter(({ body }) => body.type === 'reminder.fail').map(({ body }) => body.code)).toContain('timeout');
+  const types = result.trace.map(({ body }) => body.type);
+  expect(types.filter((type) => type === 'reminder.fire' || type === 'reminder.fail')).toEqual(['reminder.fire']);
   expect(result.run.violations).toEqual([]);
 });
 

@@ -68,6 +68,8 @@ const switchedOn: Step = async (rig) => {
   await rig.host(CALLER).stop();
   await rig.start([CALLER], { strictCalls: true });
   rig.expect('another operation, and the same one', [await send(calling('other')), await send(calling(RUN))], [MISMATCH, 1]);
+  const ids = rig.events('call.start').map(({ body }) => body.request.split('/').at(-1) ?? null);
+  rig.expect('the ends of the ids of its calls, as earlier releases give them', ids, ['0', '0']);
 };
 
 export const CHOICE_STEPS: Readonly<Record<string, Step>> = { chosen, overtaken, 'switched on': switchedOn };

@@ -143,12 +143,12 @@ const recorded: Step = async (rig) => {
       const key = ctx.random.int(1_000_000);
       const [amount] = await ctx.record('charge', async () => [keys.push(key), ctx.random.int(1_000_000)]);
       const nothing = await ctx.record('mail', () => void keys.push(key));
-      const stamp = ctx.random.int(1_000_000);
+      await rig.codes.call(ctx, a, count, ctx.random.int(1_000_000));
       if (isAhead) {
         isAhead = false;
         interrupt(setting);
       }
-      await rig.codes.call(ctx, a, count, stamp);
+      await rig.codes.call(ctx, a, count);
       return [amount, nothing === undefined, key];
     };
     const outcome = await rig.call(caller, code, { requestId: 'r' });

@@ -47,8 +47,8 @@ export const AIMED_MUTANTS: readonly AimedMutant[] = [
     invariant: 'doubt-has-a-cause',
     defect: 'an interrupted call forgets that it has called another actor',
     file: 'actor/execution.ts',
-    original: 'actorThrew ? calledBefore : called',
-    replacement: 'false',
+    original: 'markUncertain(step, called)',
+    replacement: 'step',
     scenarios: ['generated-actors', 'generated-faults'],
   },
   {
