@@ -11,6 +11,10 @@ import { ACTIVATION_TYPES, ActivationNames } from './activation-names.js';
 const EVENT_TYPES = [...ACTIVATION_TYPES, 'database', 'kv.list'] as const;
 type Type = (typeof EVENT_TYPES)[number];
 
+/** TLC sorts the keys in every state, which takes minutes for 10,000. The invariants still check such an actor. */
+const KEYS_MAX = 1_000;
+const TOO_MANY_KEYS = `its actor has more than ${KEYS_MAX} keys`;
+
 const setOf = (members: readonly unknown[]): object => ({ $set: members });
 
 /** What the store has of an actor, by the writes that it has applied. */
@@ -65,6 +69,8 @@ class ActorStates implements Projection<Type> {
     if (instance === undefined) return;
     if (!this.#isWitnessed) return this.#steps.leave(instance, UNWITNESSED);
     if (this.#storedOf(body.actor).isDamaged) return this.#steps.leave(instance, DAMAGED);
+    const keys = Math.max(this.#storedOf(body.actor).keys.size, this.#numbersOf(instance).written.size);
+    if (keys > KEYS_MAX) return this.#steps.leave(instance, TOO_MANY_KEYS);
     for (const step of this.#stepsOf(body, this.#numbersOf(instance))) this.#steps.take(instance, step);
   }
 
@@ -147,6 +153,7 @@ class ActorStates implements Projection<Type> {
       stored.version = version;
       const instance = head ? ActivationNames.of(actor, head.token, writer) : (newest?.instance ?? actor);
       const numbers = this.#numbersOf(instance);
+      if (stored.keys.size > KEYS_MAX) this.#steps.leave(instance, TOO_MANY_KEYS);
       this.#steps.take(instance, call('CommitApply', numbers.of(stored.state), numbers.pairs(keys), clearsKeys, version));
     }
     if (placement === undefined) return;
@@ -158,6 +165,7 @@ class ActorStates implements Projection<Type> {
     const instance = ActivationNames.of(actor, lease?.token ?? 0, placement);
     const numbers = this.#numbersOf(instance);
     stored.newest = { instance, isPlaced: true };
+    if (stored.keys.size > KEYS_MAX) this.#steps.leave(instance, TOO_MANY_KEYS);
     this.#steps.take(instance, call('Claim', numbers.of(stored.state), numbers.pairs(stored.keys), stored.version));
   }
 
