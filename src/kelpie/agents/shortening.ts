@@ -40,7 +40,7 @@ export class Shortening {
   readonly #conversations: (readonly Turn[])[];
   #attempts = 0;
   #hasMadeRoom = false;
-  /** The latest attempt has timed out, or was told to wait. So it could not try a shorter request. */
+  /** The latest attempt has timed out, or got a `Retry-After`. So it could not try a shorter request. */
   #wasHeldUp = false;
 
   constructor(access: PeerAccess, { messages, doubt }: ModelRequest, send: Send) {
