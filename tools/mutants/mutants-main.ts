@@ -3,6 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import yargs from 'yargs';
+import { mixOf, scenarioOfSeed } from '../../runner/cases/seed-scenario.js';
+import { catalogue } from '../../runner/real-node/built-in-catalogue.js';
 import { tuneEngine } from '../../runner/runs/engine-flags.js';
 import { cpuMs } from '../../runner/runs/stall.js';
 import { packageRoot } from '../../runner/spec-checking/model-checkers/package-root.js';
@@ -29,6 +31,7 @@ const flags = yargs(process.argv.slice(2))
   .options({
     since: { type: 'string', requiresArg: true, describe: `Test the lines of ${RUNTIME} that have changed since this revision` },
     only: { type: 'string', array: true, requiresArg: true, describe: 'Test the mutants with these keys' },
+    scenario: { type: 'string', array: true, requiresArg: true, describe: 'Use only the seeds of these scenarios' },
     draw: { type: 'number', default: 0, describe: 'The seed of the draw' },
     count: { type: 'number', default: 300, describe: 'Test at most this many mutants that compile' },
     seeds: { type: 'number', default: 1000, describe: 'The size of the storm' },
@@ -43,6 +46,13 @@ for (const name of ['draw', 'count', 'seeds', 'depth'] as const) {
   const least = name === 'seeds' ? 1 : 0;
   if (!Number.isSafeInteger(flags[name]) || flags[name] < least) refuse(`--${name} must be an integer of at least ${least}`);
 }
+
+const mix = mixOf(catalogue);
+const unknownScenario = flags.scenario?.find((id) => !mix.scenarios.includes(id));
+if (unknownScenario !== undefined) refuse(`there is no scenario '${unknownScenario}'; choose from ${mix.scenarios.toSorted().join(', ')}`);
+const seeds = Array.from({ length: flags.seeds }, (_, seed) => seed).filter(
+  (seed) => flags.scenario?.includes(scenarioOfSeed(seed, mix)) ?? true,
+);
 
 const root = packageRoot();
 
@@ -96,15 +106,16 @@ if (candidates.length === 0 && branches.length === 0) {
   console.log(`There is no code of ${RUNTIME} to test.`);
   process.exit(0);
 }
-const mutants = drawn(candidates);
+// Keys come from a report, whose mutants have compiled.
+const mutants = flags.only === undefined ? drawn(candidates) : candidates;
 
 tuneEngine(1);
 const probed = new Map(files.map((one) => [one.file, one.probed]));
 const storm = await withBuild(root, probed, files.at(-1)?.nextCounter ?? 0, async (run) => {
   const results: SeedResult[] = [];
-  for (let seed = 0; seed < flags.seeds; seed++) {
+  for (const seed of seeds) {
     results.push(await run({ seed, mutants: [], eventsMax: Number.POSITIVE_INFINITY }));
-    progress('seeds without mutants', seed + 1, flags.seeds);
+    progress('seeds without mutants', results.length, seeds.length);
   }
   return results;
 });
