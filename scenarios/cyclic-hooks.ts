@@ -1,6 +1,8 @@
 /** Hooks that wait for actors which wait for them. Each must end soon, and each call of a hook must take effect once. */
-import type { NodeId } from '../src/core/ports.js';
+import type { Micros, NodeId } from '../src/core/ports.js';
 import { SECOND } from '../src/core/time.js';
+import { INVOKE } from '../src/kelpie/calls/call-messages.js';
+import { KelpieError } from '../src/kelpie/values/errors.js';
 import type { Json } from '../src/kelpie/values/json.js';
 import { add, cell, type CellContext, type Code, read, RUN } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
@@ -28,6 +30,10 @@ async function leave(rig: Rig, nodes: readonly NodeId[], how: 'stop' | 'deactiva
   rig.expectBetween(`the time to ${how} ${nodes.join(', ')}`, rig.now - startMicros, 0, CONFIG.drainMicros - MOMENT_MICROS);
   if (how === 'stop') await rig.start(nodes);
 }
+
+/** Deactivates the player alone. */
+const dismiss = (rig: Rig): Promise<unknown> =>
+  rig.on('n1', () => rig.access('n1').dispatcher.activation(cell('player').key)?.deactivate('asked'));
 
 const statesOf = (rig: Rig, ids: readonly string[]): Promise<readonly Json[]> => Promise.all(ids.map((id) => rig.call(cell(id), read)));
 
@@ -69,6 +75,19 @@ const twoNodes =
     rig.expect('the goodbyes of hooks on two nodes', await statesOf(rig, ['a', 'b']), [1, 1]);
   };
 
+/** A stopping node serves an actor for which its hook waits, although nothing else on it shows that actor. */
+const awaitedByStop: Step = async (rig) => {
+  await rig.start(['n1', 'n2']);
+  await rig.attempt('n2', cell('room'), read);
+  const callBack: Code = (ctx) => rig.codes.call(ctx, cell('player'), add);
+  await enter(rig, { player: 'n1' }, (ctx) => rig.codes.call(ctx, cell('room'), add));
+  // From now on, n1 forwards without an activation of its own.
+  await rig.attempt('n1', cell('room'), read);
+  const room = rig.attempt('n2', cell('room'), (ctx, place) => place.clock.sleep(3 * MOMENT_MICROS).then(() => callBack(ctx, place)));
+  await leave(rig, ['n1'], 'stop');
+  rig.expect('the call of the room, and the refusals', [await room, rig.events('request.refuse').length], [PRESENT + 1, 0]);
+};
+
 /** The room calls the player while the player's hook waits in the room's mailbox. */
 const operation: Step = async (rig) => {
   await rig.start(['n1']);
@@ -83,7 +102,7 @@ const operation: Step = async (rig) => {
     }
   });
   const addAlone: Code = (ctx, place) => (hookRuns ? 'beside the hook' : add(ctx, place));
-  const left = rig.on('n1', () => rig.access('n1').dispatcher.activation(cell('player').key)?.deactivate('asked'));
+  const left = dismiss(rig);
   const waitMicros = rig.random.between(MOMENT_MICROS, 4 * MOMENT_MICROS);
   const twice: Code = async (ctx, { clock }) => {
     await clock.sleep(waitMicros);
@@ -141,6 +160,58 @@ const fewerCalls: Step = async (rig) => {
   rig.expect('the effects of hooks that leave out a call', await statesOf(rig, ['a', 'b', 'lobby']), [1, 1, 22]);
 };
 
+/** Starts an operation that keeps a room busy, and then calls the player. */
+function callLater(rig: Rig, node: NodeId, room: string, afterMicros: Micros): Promise<Json> {
+  return rig.attempt(node, cell(room), (ctx, { clock }) => clock.sleep(afterMicros).then(() => rig.codes.call(ctx, cell('player'), read)));
+}
+
+/** The hook gives way twice. Its third run leaves out two calls, so its last one has the number of the second run's call to the lobby. */
+const threeRuns: Step = async (rig) => {
+  await rig.start(['n1']);
+  let runs = 0;
+  await enter(rig, { player: 'n1' }, async (ctx) => {
+    if (++runs === 2) await Promise.all([1, 2].map(() => rig.codes.call(ctx, cell('doorman'), read)));
+    await rig.codes.call(ctx, cell('room'), add);
+    await rig.codes.call(ctx, cell('lobby'), add);
+    await rig.codes.call(ctx, cell('hall'), add);
+    await rig.codes.call(ctx, cell('lobby'), add, 10);
+  });
+  await Promise.all([callLater(rig, 'n1', 'room', 2 * MOMENT_MICROS), callLater(rig, 'n1', 'hall', 1.5 * SECOND), dismiss(rig)]);
+  rig.expect('the runs of a hook, and its effects', [runs, await statesOf(rig, ['room', 'hall', 'lobby'])], [3, [1, 1, 11]]);
+};
+
+/** The hook waits for two actors, of which one waits for it. The other call is lost, and must be repeated after the hook has given way. */
+const twoCalls: Step = async (rig) => {
+  await rig.start(['n1', 'n2']);
+  await rig.attempt('n2', cell('far'), read);
+  await enter(rig, { player: 'n1' }, (ctx) => Promise.all(['room', 'far'].map((id) => rig.codes.call(ctx, cell(id), add))));
+  rig.wires.dropOnce(({ to, kind }) => to === 'n2' && kind === INVOKE);
+  const startMicros = rig.now;
+  const left = dismiss(rig);
+  await callLater(rig, 'n1', 'room', 2 * MOMENT_MICROS);
+  rig.expectBetween('the time of the call that the hook blocks', rig.now - startMicros, 0, SOON_MICROS);
+  await left;
+  rig.expect('the effects of the hook', await statesOf(rig, ['player', 'room', 'far']), [0, 1, 1]);
+};
+
+/** A stopping node repeats only the calls that code waits for. Those of a hook that has given way are among them. */
+const busyWhileStopping: Step = async (rig) => {
+  await rig.start(['n1', 'n2']);
+  await rig.attempt('n2', cell('far'), read);
+  const busy: Code = (ctx, place) => {
+    const [gaveWay] = rig.events('deactivate.yield');
+    if (gaveWay === undefined || rig.now < gaveWay.atMicros + MOMENT_MICROS) throw new KelpieError('overloaded', 'try again');
+    return add(ctx, place);
+  };
+  const slowAdd: Code = (ctx, place) => place.clock.sleep(3 * MOMENT_MICROS).then(() => add(ctx, place));
+  await enter(rig, { a: 'n1', b: 'n1' }, (ctx) =>
+    Promise.all([rig.codes.call(ctx, otherOf(ctx), slowAdd), rig.codes.call(ctx, cell('far'), busy)]),
+  );
+  await rig.host('n1').stop();
+  rig.entries = ['n2'];
+  rig.expect('the effects of hooks that call a busy actor', await statesOf(rig, ['a', 'b', 'far']), [1, 1, 2]);
+};
+
 /** The hook waits for the room, the room for the busy table, and the table for the hook. */
 const throughMailbox: Step = async (rig) => {
   await rig.start(['n1']);
@@ -156,9 +227,12 @@ const throughMailbox: Step = async (rig) => {
 
 const noCycle: Step = async (rig) => {
   await rig.start(['n1']);
-  await enter(rig, { a: 'n1' }, (ctx) => rig.codes.call(ctx, cell('slow'), (_, { clock }) => clock.sleep(SECOND)));
+  await enter(rig, { a: 'n1' }, async (ctx) => {
+    await rig.codes.call(ctx, cell('b'), read);
+    await rig.codes.call(ctx, cell('slow'), (_, { clock }) => clock.sleep(SECOND));
+  });
   const left = rig.deactivate('n1');
-  await rig.sleep(MOMENT_MICROS);
+  await rig.sleep(3 * MOMENT_MICROS);
   rig.expect('a call that waits for a slow hook', await rig.call(cell('b'), (ctx) => rig.codes.call(ctx, cell('a'), read)), 0);
   await left;
   rig.expect('the interruptions of that hook', rig.events('deactivate.yield').length, 0);
@@ -167,13 +241,17 @@ const noCycle: Step = async (rig) => {
 const activation: Step = async (rig) => {
   await rig.start(['n1']);
   const outcomes: Json[] = [];
+  let named: readonly string[] = [];
   rig.codes.onActivate = async (ctx, { clock }) => {
     await clock.sleep(MOMENT_MICROS);
-    outcomes.push(await settled(() => rig.codes.call(ctx, otherOf(ctx), read)));
+    const call = rig.codes.call(ctx, otherOf(ctx), read);
+    call.catch((error: unknown) => (named = KelpieError.from(error).chain?.toSorted() ?? []));
+    outcomes.push(await settled(() => call));
   };
   const startMicros = rig.now;
   await statesOf(rig, ['a', 'b']);
   rig.expect('the calls of two onActivate hooks to each other', outcomes, [CYCLE, 0], [CYCLE, CYCLE]);
+  rig.expect('the actors that the error names', named, ['cell:a', 'cell:b']);
   rig.expectBetween('their time', rig.now - startMicros, MOMENT_MICROS, SOON_MICROS);
 };
 
@@ -196,10 +274,14 @@ export const cyclicHooks = drill({
     detour,
     twoNodes: twoNodes('deactivate'),
     twoStops: twoNodes('stop'),
+    awaitedByStop,
     operation,
     otherCall,
     stamped,
     fewerCalls,
+    threeRuns,
+    twoCalls,
+    busyWhileStopping,
     throughMailbox,
     noCycle,
     activation,

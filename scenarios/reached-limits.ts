@@ -1,14 +1,14 @@
 /** Each limit that rejects requests is met exactly, and exceeded by one. The rejection must have no effect, and must end when there is room again. */
 import { SECOND } from '../src/core/time.js';
-import { stateBytesOf } from '../src/kelpie/actor/actor-bytes.js';
 import { heapBytesOf } from '../src/kelpie/calls/waiting-bytes.js';
 import { Migrations } from '../src/kelpie/migration/migrations.js';
 import { Reminders } from '../src/kelpie/reminders/reminders.js';
 import type { Json } from '../src/kelpie/values/json.js';
 import { LOWEST_CAPACITIES } from './builders/capacity-knobs.js';
-import { add, cell, type Code, nodeOf, read, strictCell } from './drills/cells.js';
+import { add, cell, type Code, named, nodeOf, read, strictCell } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, outcomeOf, settled } from './drills/rig.js';
+import { STATE_STEPS } from './limits/actor-states.js';
 
 const TOO_LARGE = 'error too-large';
 const LATER = { afterMicros: 3_600 * SECOND };
@@ -17,7 +17,6 @@ const { transactionKeys, transactionBytes, remindersPerActor, journaledCalls, ac
 /** The head, the state and the result. */
 const KEYS_OF_EVERY_COMMIT = 3;
 
-const named = (count: number, prefix = 'k'): readonly string[] => Array.from({ length: count }, (_, nth) => `${prefix}${nth}`);
 const slow: Code = (_, { clock }) => clock.sleep(SECOND / 2);
 
 const keys: Step = async (rig) => {
@@ -157,100 +156,6 @@ const memory: Step = async (rig) => {
   rig.expect('a call that is larger than all the memory', await sendAll(['a', 'b'], Array<Json>(5).fill(argument)), [null, full]);
 };
 
-const STATE_LENGTH = 50_000;
-const fill: Code = (ctx) => void (ctx.state = 'x'.repeat(STATE_LENGTH));
-/** Its text and its value take a byte for each character. So three such actors may rest, and five are too many. */
-const FOR_STATES: NodePlan = { actorBytesMax: 9 * STATE_LENGTH + 20_000 };
-
-const restingStates: Step = async (rig) => {
-  await rig.start(['n1'], FOR_STATES);
-  await rig.call(cell('small'), add);
-  for (const id of ['a', 'b', 'c', 'a', 'd', 'e']) await rig.call(cell(id), fill);
-  await rig.call(cell('b'), (ctx) => void (ctx.state = 0));
-  for (const id of ['f', 'g']) await rig.call(cell(id), fill);
-  const evicted = rig.events('deactivate.start').map(({ body }) => `${body.actor} ${body.reason}`);
-  rig.expect('the actors that make room', evicted, ['cell:b memory', 'cell:c memory', 'cell:a memory', 'cell:d memory']);
-  rig.expect('the state of one', await rig.call(cell('c'), (ctx) => (ctx.state as string).length), STATE_LENGTH);
-  await rig.call(cell('largest'), (ctx) => void (ctx.state = 'x'.repeat(5 * STATE_LENGTH)));
-  const longer: Code = (ctx) => (ctx.state = `${ctx.state as string}x`).length;
-  rig.expect('a write of an actor above the limit', await rig.attempt('n1', cell('largest'), longer), 5 * STATE_LENGTH + 1);
-  rig.expect('its activations', rig.events('activate.done').filter(({ body }) => body.actor === 'cell:largest').length, 1);
-};
-
-const busyStates: Step = async (rig) => {
-  const ids = named(5);
-  const areHooksSlow = rig.random.chance(1, 2);
-  rig.codes.onDeactivate = async (ctx, { clock }) => {
-    if (!areHooksSlow || !ids.includes(ctx.actor.id)) return;
-    await clock.sleep(2 * SECOND);
-    await rig.codes.call(ctx, cell('archive'), add);
-  };
-  await rig.start(['n1'], FOR_STATES);
-  const busy = [];
-  for (const id of ids) {
-    await rig.attempt('n1', cell(id), fill);
-    if (!areHooksSlow) busy.push(rig.attempt('n1', cell(id), (_, { clock }) => clock.sleep(2 * SECOND)));
-  }
-  rig.expect('a new actor while large ones cannot leave yet', await rig.attempt('n1', cell('new'), add), 'error overloaded');
-  rig.expect('the reports of that', rig.events('actor.no-memory').length, 1);
-  rig.expect('the actors that have begun to leave', rig.events('deactivate.start').length, areHooksSlow ? 2 : 0);
-  await Promise.all(busy);
-  await rig.until('two have left', () => rig.events('deactivate.done').length >= 2);
-  rig.expect('a new actor afterwards', await rig.attempt('n1', cell('new'), add), 1);
-  rig.expect('the calls of their hooks', await rig.attempt('n1', cell('archive'), read), areHooksSlow ? 2 : 0);
-};
-
-const growingStates: Step = async (rig) => {
-  const ids = named(8);
-  await rig.start(['n1'], FOR_STATES);
-  await Promise.all(ids.map((id) => rig.call(cell(id), read)));
-  await rig.call(cell('large'), fill);
-  const writes: readonly (readonly [string, Code])[] = [
-    ...ids.slice(0, -1).map((id) => [id, fill] as const),
-    ['k7', add],
-    ['large', (ctx) => void (ctx.state = 'y'.repeat(STATE_LENGTH))],
-  ];
-  const outcomes = await rig.on('n1', () =>
-    Promise.all(writes.map(([id, code]) => settled(() => rig.node('n1').invoke(cell(id), 'run', rig.codes.payload(code))))),
-  );
-  const full = 'error overloaded';
-  const expected = [null, null, null, null, full, full, full, 1, null];
-  rig.expect('states that grow at once, a small one, and one that stays as large', outcomes, expected);
-  rig.expect(
-    'the state after a refusal, and a second try',
-    [await rig.call(cell('k6'), read), await rig.call(cell('k6'), fill)],
-    [0, null],
-  );
-};
-
-/** Each with the least memory that V8 needs for it and its text. */
-const STATES: readonly (readonly [Json, number])[] = [
-  ['x'.repeat(4_000), 8_000],
-  ['€'.repeat(4_000), 16_000],
-  ['"{['.repeat(1_000), 7_000],
-  [Array<number>(1_000).fill(1), 10_000],
-  [named(1_000).map(() => [0.5, null]), 90_000],
-  [named(1_000).map(() => ({})), 60_000],
-  [named(1_000), 30_000],
-  [Object.fromEntries(named(1_000).map((name) => [name, 1])), 55_000],
-];
-
-const estimates: Step = async (rig) => {
-  for (const [state, least] of STATES)
-    rig.expectBetween('the estimate of a state', stateBytesOf(JSON.stringify(state)), least, 1.5 * least);
-  const initialState = (): string => 'x'.repeat(STATE_LENGTH);
-  await rig.start(['n1'], {
-    ...FOR_STATES,
-    actors: () => [{ namespace: 'cell', create: () => ({ initialState, invoke: () => null }) }],
-  });
-  for (const id of named(3)) await rig.call(cell(id), read);
-  rig.expect('the actors with an initial state that make room', rig.events('deactivate.start').length, 2);
-  await rig.restart('n1', { actorBytesMax: 30_000 });
-  const startMicros = rig.now;
-  for (const id of named(8, 'empty')) await rig.call(cell(id), add);
-  rig.expect('the nearly empty actors that make room', rig.events('deactivate.start', startMicros).length, 3);
-};
-
 const moves: Step = async (rig) => {
   await rig.start(['n1', 'n2', 'n3'], LOWEST);
   await Promise.all([rig.attempt('n1', cell('a'), add), rig.attempt('n1', cell('b'), add), rig.attempt('n2', cell('c'), add)]);
@@ -317,5 +222,5 @@ const leases: Step = async (rig) => {
 export const reachedLimits = drill({
   id: 'reached-limits',
   summary: 'Each limit on keys, bytes, reminders, calls, memory, moves and nodes is met and exceeded',
-  steps: { keys, bytes, reminders, calls, memory, restingStates, busyStates, growingStates, estimates, moves, registry, leases },
+  steps: { keys, bytes, reminders, calls, memory, ...STATE_STEPS, moves, registry, leases },
 });

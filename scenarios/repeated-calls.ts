@@ -9,6 +9,7 @@ import type { Json } from '../src/kelpie/values/json.js';
 import { add, type CellContext, type Code, read, RUN } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
 import { MOMENT_MICROS, settled } from './drills/rig.js';
+import { BINDING_STEPS } from './repeats/bindings.js';
 import { CHOICE_STEPS } from './repeats/choice.js';
 import { COMPENSATION_STEPS } from './repeats/compensations.js';
 import { RECORD_STEPS } from './repeats/recorded.js';
@@ -149,6 +150,7 @@ export const repeatedCalls = drill({
     diverging: diverging(false),
     'diverging, strict': diverging(true),
     uncertain,
+    ...BINDING_STEPS,
     ...CHOICE_STEPS,
     ...COMPENSATION_STEPS,
     ...RECORD_STEPS,

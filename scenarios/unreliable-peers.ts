@@ -16,6 +16,7 @@ import { drill, type Step } from './drills/drill.js';
 import type { Fields } from './drills/raw-peer.js';
 import { MOMENT_MICROS, outcomeOf, type Rig, settled } from './drills/rig.js';
 import { Migrations } from '../src/kelpie/migration/migrations.js';
+import { MODEL_STEPS } from './peers/long-conversations.js';
 
 const PEERS = ['p1', 'p2'];
 const REMOTE = actorRef('remote', 'a');
@@ -258,5 +259,6 @@ export const unreliablePeers = drill({
     'without the type': withoutType,
     'through a node': throughNode,
     unsendable,
+    ...MODEL_STEPS,
   },
 });

@@ -21,6 +21,8 @@ export const RUN = 'run';
 
 export const cell = (id: string): ActorRef => actorRef('cell', id);
 export const strictCell = (id: string): ActorRef => actorRef('strict', id);
+/** Ids for cells or keys. */
+export const named = (count: number, prefix = 'k'): readonly string[] => Array.from({ length: count }, (_, nth) => `${prefix}${nth}`);
 
 /** Adds its argument, or 1. */
 export const add: Code = (ctx, { argument }) => (ctx.state = Number(ctx.state) + Number(argument ?? 1));

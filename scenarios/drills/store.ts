@@ -28,7 +28,7 @@ export interface Commit {
 const OUTAGE_MICROS: Micros = 300_000;
 const KEYS_MAX = 10_000;
 
-function overriding<T extends object>(inner: T, own: Partial<T>): T {
+export function overriding<T extends object>(inner: T, own: Partial<T>): T {
   const get = (_: T, name: string | symbol): unknown => {
     const value: unknown = Reflect.get(name in own ? own : inner, name);
     return typeof value === 'function' ? value.bind(inner) : value;

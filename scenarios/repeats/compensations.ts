@@ -3,7 +3,7 @@ import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import { decodeRecord, encodeRecord } from '../../src/kelpie/storage/sealed.js';
 import type { JournalEntry } from '../../src/kelpie/repeats/journal-entries.js';
 import type { RequestId } from '../../src/kelpie/values/ids.js';
-import { add, cell, type Code, read } from '../drills/cells.js';
+import { add, cell, type Code, read, RUN } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, settled } from '../drills/rig.js';
 import { CALLEE, CALLER, REJECTED, Setting, thenFailing, transferOf, unless } from './setting.js';
@@ -62,6 +62,32 @@ const halfRefunded: Step = async (rig) => {
     rig.expect('a run, and the balances', [await setting.send(caller, code), await setting.totals(a, b)], [expected, [0, -30]]);
     await setting.forget();
   }
+};
+
+/** A change between the failure and the refund does not hide the refund. The stored failure belongs to one operation. */
+const reportedRefund: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  const { caller, a, b } = await setting.next(false);
+  let isFrozen = true;
+  const deposit = rig.codes.payload(
+    unless(() => isFrozen),
+    30,
+  );
+  const transfer =
+    (operation: string): Code =>
+    async (ctx) => {
+      await rig.codes.call(ctx, a, add, -30);
+      await ctx.call(b, operation, deposit).catch(async (error: unknown) => {
+        await rig.codes.call(ctx, cell('reports'), add);
+        await rig.codes.call(ctx, a, add, 30);
+        throw error;
+      });
+    };
+  await setting.send(caller, transfer(RUN));
+  isFrozen = false;
+  await setting.forget();
+  rig.expect('a repeat, and the balances', [await setting.send(caller, transfer(RUN)), await setting.totals(a, b)], [REJECTED, [0, 0]]);
+  rig.expect('another operation in the place of the failed one', await setting.send(caller, transfer('other')), null);
 };
 
 /** The caller dies while its callee fails after calls of its own. That id is never revoked, and its failure is certain only if it is final. */
@@ -174,6 +200,7 @@ export const COMPENSATION_STEPS: Readonly<Record<string, Step>> = {
   refunded: refunded(false),
   'refunded, strict': refunded(true),
   'half refunded': halfRefunded,
+  'reported refund': reportedRefund,
   'closed account': closedAccount,
   'nested failure': nestedFailure,
   imported,

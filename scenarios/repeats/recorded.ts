@@ -1,11 +1,13 @@
 /** What a repeat under `strictCalls` gets again: the time and randomness of `ctx`, long results and errors, the order of parallel calls, and the results of `ctx.record`. */
+import { SECOND } from '../../src/core/time.js';
+import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
 import { add, cell, type CellContext, type Code, RUN } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, settled } from '../drills/rig.js';
-import { INTERRUPTIONS, MISMATCH, REJECTED, rejection, Setting, thenFailing } from './setting.js';
+import { INTERRUPTIONS, MISMATCH, REJECTED, rejection, Setting, thenFailing, unless } from './setting.js';
 
 /** Adds 1, whatever its argument is. */
 const count: Code = (ctx, place) => add(ctx, { ...place, argument: 1 });
@@ -96,6 +98,23 @@ const drawnEarly: Step = async (rig) => {
   rig.expect('its effects', await setting.totals(a, b), [1, 1]);
 };
 
+/** A repeat sends a rejected call again, and must keep the random values on which a later call rests. */
+const drawnForLater: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  const { caller, a, b } = await setting.next(true);
+  let isFrozen = true;
+  const deposit = unless(() => isFrozen);
+  const code: Code = async (ctx) => {
+    const drawn = ctx.random.int(1_000_000);
+    await rig.codes.call(ctx, a, count);
+    await Promise.all([rig.codes.call(ctx, b, deposit), rig.codes.call(ctx, a, count, drawn)]);
+  };
+  await setting.send(caller, code);
+  await setting.forget();
+  isFrozen = false;
+  rig.expect('its repeat, and the effects', [await setting.send(caller, code), await setting.totals(a, b)], [null, [2, 1]]);
+};
+
 /** A call whose end is unknown binds every later run, and no failure that may pass makes it certain. */
 const unknownEnd: Step = async (rig) => {
   const setting = await new Setting(rig).start();
@@ -110,27 +129,33 @@ const unknownEnd: Step = async (rig) => {
   rig.expect('its repeats', [...seen, kind ?? null], ['unknown actor-error', 'unknown actor-error', MISMATCH, 'unknown']);
 };
 
-/** The journal has room for two long entries, and cuts the third. */
+/** The journal has room for two long entries and a shorter one. It cuts a further error, and leaves a further result to the called actor. */
 const long: Step = async (rig) => {
-  const length = 3_000;
-  const setting = await new Setting(rig, { capacities: { journalBytes: 8_000, chunkBytes: 2_000 } }).start();
-  const { caller, a, b } = await setting.next(true);
+  const setting = await new Setting(rig, { capacities: { journalBytes: 9_000, chunkBytes: 2_000 } }).start();
+  const { caller, a } = await setting.next(true);
   let letter = 'a';
-  const text: Code = () => letter.repeat(length);
-  const failure: Code = () => Promise.reject(rejection(letter.repeat(length)));
-  const seen: string[] = [];
+  const text: Code = () => letter.repeat(3_000);
+  const failure =
+    (length: number): Code =>
+    () =>
+      Promise.reject(rejection(letter.repeat(length)));
+  const calls = [text, failure(3_000), failure(3_000), failure(1_500), text];
+  const runs: string[] = [];
   const code = thenFailing(async (ctx) => {
-    for (const one of [text, failure, failure]) {
-      const got = (await rig.codes.call(ctx, a, one).catch((error: unknown) => KelpieError.from(error).message)) as string;
-      seen.push(`${got.length}${got[0]}`);
+    const seen = [];
+    for (const one of calls) {
+      const got = await rig.codes.call(ctx, a, one, ctx.wallMicros()).catch((error: unknown) => KelpieError.from(error).message);
+      seen.push(got as string);
     }
-    await rig.codes.call(ctx, b, add);
+    // A run that differs by its time gets a short error, and runs again.
+    if (seen.every(({ length }) => length >= 1_000)) runs.push(seen.map((got) => `${got.length}${got[0]}`).join(' '));
   });
   for (letter of ['a', 'b', 'c']) {
     await setting.send(caller, code);
     await setting.forget();
   }
-  rig.expect('what three runs get', seen.join(' '), '3000a 3000a 3000a 3000a 3000a 1000a 3000a 3000a 1000a');
+  const repeated = '3000a 3000a 1000a 1500a 3000a';
+  rig.expect('what three runs get', runs, ['3000a 3000a 3000a 1500a 3000a', repeated, repeated]);
 };
 
 const recorded: Step = async (rig) => {
@@ -142,7 +167,11 @@ const recorded: Step = async (rig) => {
     const code: Code = async (ctx) => {
       const key = ctx.random.int(1_000_000);
       const [amount] = await ctx.record('charge', async () => [keys.push(key), ctx.random.int(1_000_000)]);
-      const nothing = await ctx.record('mail', () => void keys.push(key));
+      const nothing = await ctx.record('mail', () => {
+        // A repeat does not run this, so its later values must not depend on this one.
+        ctx.random.int(1_000_000);
+        keys.push(key);
+      });
       await rig.codes.call(ctx, a, count, ctx.random.int(1_000_000));
       if (isAhead) {
         isAhead = false;
@@ -197,17 +226,57 @@ const failedRecords: Step = async (rig) => {
   rig.expect('a result for which the journal has no room', await outcomeOf(true, () => 'x'.repeat(8_000)), 'unknown too-large');
 };
 
+/** However many records rest on random values, one further run gets them all. It then waits for nothing. */
+const manyRecords: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  const { caller, a } = await setting.next(true);
+  let runs = 0;
+  const code: Code = async (ctx) => {
+    runs += 1;
+    for (const name of ['a', 'b', 'c']) {
+      const key = ctx.random.int(1_000_000);
+      await ctx.record(name, () => key);
+      await Promise.all([1, 2].map(() => rig.codes.call(ctx, a, count)));
+    }
+  };
+  await setting.send(caller, thenFailing(code));
+  await rig.sleep(MOMENT_MICROS);
+  const startMicros = rig.now;
+  rig.expect('a repeat of three records, and all runs', [await setting.send(caller, code), runs], [null, 3]);
+  rig.expectBetween('its time', rig.now - startMicros, 0, 3 * MOMENT_MICROS);
+};
+
+/** The function of a record may have acted when its run ends. Its late result belongs to no journal. */
+const lateRecord: Step = async (rig) => {
+  const setting = await new Setting(rig, { config: { invocationMicros: SECOND } }).start();
+  for (const isAwaited of [false, true]) {
+    const { caller } = await setting.next(true);
+    let runs = 0;
+    const code: Code = async (ctx, { clock }) => {
+      const charge = ctx.record('charge', () => clock.sleep(++runs === 1 ? SECOND : 0).then(() => runs));
+      if (isAwaited) return charge;
+      charge.catch(() => undefined);
+      return clock.sleep(MOMENT_MICROS);
+    };
+    rig.expect('a run that ends before its record', await setting.send(caller, code), isAwaited ? 'unknown timeout' : null);
+    await rig.sleep(SECOND + MOMENT_MICROS);
+    rig.expect('its repeat', await setting.send(caller, code), isAwaited ? 2 : null);
+    rig.expect('the journals that are left', (await rig.store.keys(repeatPrefixes.JOURNALS)).length, 0);
+  }
+};
+
 /** Each chain makes its second call when its first has ended, and the first of them is the slowest only in the first run. */
 const parallel: Step = async (rig) => {
   const setting = await new Setting(rig).start();
   const slow: Code = (ctx, place) => place.clock.sleep(Number(place.argument)).then(() => count(ctx, place));
+  const slowest: Code = (ctx, place) => slow(ctx, { ...place, argument: 2 * MOMENT_MICROS });
   for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
     const { caller, a, b } = await setting.next(true);
     let isAhead = true;
     const chain = async (ctx: CellContext, first: ActorRef, micros: number): Promise<void> => {
       const result = await rig.codes.call(ctx, first, slow, micros);
       if (micros === 0) await ctx.kv.get('something slower than a repeated result');
-      await rig.codes.call(ctx, a, count, [first.id, result, ctx.wallMicros()]);
+      await rig.codes.call(ctx, a, micros === 0 ? slowest : count, [first.id, result, ctx.wallMicros()]);
     };
     const code: Code = async (ctx) => {
       await Promise.all([chain(ctx, b, MOMENT_MICROS), chain(ctx, cell(`other-${b.id}`), 0)]);
@@ -237,11 +306,14 @@ const parallel: Step = async (rig) => {
 
 export const RECORD_STEPS: Readonly<Record<string, Step>> = {
   'drawn early': drawnEarly,
+  'drawn for later': drawnForLater,
   'unknown end': unknownEnd,
   stamped,
   later,
   long,
   recorded,
   'failed records': failedRecords,
+  'many records': manyRecords,
+  'late record': lateRecord,
   parallel,
 };

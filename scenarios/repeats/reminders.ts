@@ -2,10 +2,11 @@
 import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
-import type { ActorRef } from '../../src/kelpie/values/ids.js';
+import { ON_REMINDER } from '../../src/kelpie/calls/call-messages.js';
+import { type ActorRef, requestId } from '../../src/kelpie/values/ids.js';
 import { add, cell, type Code, read, strictCell } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
-import { type NodePlan, type Rig, settled } from '../drills/rig.js';
+import { MOMENT_MICROS, type NodePlan, type Rig, settled } from '../drills/rig.js';
 import { CALLEE, CALLER, rejection, Setting, transferOf, unless } from './setting.js';
 
 const PLAN: NodePlan = { services: () => [new Reminders()], config: { outcomeKeptMicros: SECOND } };
@@ -151,11 +152,89 @@ const standingOrders: Step = async (rig) => {
   await Promise.all(works);
 };
 
+/** Its second attempt takes over two periods, and reads less than the first. It goes on with the latest period that has begun. */
+const slowOrder: Step = async (rig) => {
+  const setting = await new Setting(rig, PLAN).start();
+  const works = [false, true].map(async (isSlow) => {
+    const { caller, a, b } = await setting.next(true);
+    const refunding = transferOf(
+      rig,
+      a,
+      b,
+      unless(() => true),
+    );
+    const everyMicros = isSlow ? PERIOD_MICROS : 4 * PERIOD_MICROS;
+    let attempts = 0;
+    const code: Code = async (ctx, place) => {
+      await settled(() => refunding(ctx, place));
+      if (++attempts > 1) throw rejection('refunded');
+      await rig.codes.call(ctx, a, read);
+      await place.clock.sleep(isSlow ? 2 * PERIOD_MICROS : 0);
+      throw new Error('not yet');
+    };
+    await plan(rig, caller, code, { everyMicros });
+    await written(rig, caller, 'set', 2);
+    await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
+    const [first, next] = rig.events('reminder.set').filter(({ body }) => body.actor === caller.key);
+    if (first === undefined || next === undefined) throw new Error('a reminder was written without its event');
+    const periods = (next.body.dueMicros - first.body.dueMicros) / everyMicros;
+    const begun = (micros: Micros): number => Math.max(1, Math.floor((next.atMicros - first.atMicros + micros) / everyMicros));
+    rig.expect('the period that follows an abandoned due time', periods, begun(-SECOND / 2), begun(0));
+    rig.expectBetween('the wait for it', next.body.afterMicros, 0, everyMicros);
+  });
+  await Promise.all(works);
+};
+
+/** The node dies between the refund and the end of the first attempt, so no failure is counted. */
+const lostRefund: Step = async (rig) => {
+  const setting = await new Setting(rig, PLAN).start();
+  const { caller, a, b } = await setting.next(false);
+  let isFrozen = true;
+  const transfer = transferOf(
+    rig,
+    a,
+    b,
+    unless(() => isFrozen),
+  );
+  const code: Code = async (ctx, place) => {
+    if (!isFrozen) return transfer(ctx, place);
+    await settled(() => transfer(ctx, place));
+    isFrozen = false;
+    rig.platform.clock.after(0, () => setting.restart(CALLER));
+    return place.clock.sleep(MOMENT_MICROS);
+  };
+  await plan(rig, caller, code);
+  await rig.until('the next attempt ends', () => writesOf(rig, caller).length > 1);
+  await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
+  rig.expect('the balances', await setting.totals(a, b), [0, 0]);
+};
+
+/** No actor keeps the result of a record, so the journal of a reminder must. A stale delivery leaves it, even one that is slow enough to commit. */
+const recordedOnce: Step = async (rig) => {
+  await rig.start([CALLER], { ...PLAN, config: { forwardMicros: 1 } });
+  const caller = strictCell('caller');
+  let [attempts, mails] = [0, 0];
+  await plan(rig, caller, async (ctx) => {
+    await ctx.record('mail', () => ++mails);
+    if (++attempts === 1) throw rejection('the first attempt fails');
+  });
+  await written(rig, caller, 'retry');
+  const { request, name, plannedBy } = (await rig.until('a delivery', () => rig.events('reminder.find')[0])).body;
+  await rig.on(CALLER, ({ clock }) => {
+    const call = { actor: caller, request: requestId(request), operation: ON_REMINDER, payload: null, mayRepeat: true };
+    const route = { chain: [], hops: 0, place: false, deadlineMicros: clock.monotonicMicros() + SECOND };
+    return rig.access(CALLER).dispatcher.dispatch({ ...call, ...route, reminder: { name, plannedBy, failures: 9 } });
+  });
+  await written(rig, caller, 'end');
+  rig.expect('the attempts and the mails of a reminder', [attempts, mails], [2, 1]);
+};
+
 const WAYS = [
   'has no error',
   'only reads',
   'imports',
   'is rejected',
+  'is rejected, and reads',
   'counts',
   'fires once',
   'fires rarely',
@@ -163,6 +242,7 @@ const WAYS = [
   'waits for an actor',
   'waits for a key',
   'waits for its state',
+  'waits, and then stops sooner',
 ] as const;
 
 /** These may still succeed, or have no next period yet. Giving up would leave their work half done, or do it twice. */
@@ -173,10 +253,15 @@ const unfinished: Step = async (rig) => {
     WAYS.map(async (way) => {
       const { caller, a, b } = await setting.next(isStrict);
       const refunding = transferOf(rig, a, b, rejecting);
+      let attempts = 0;
       const code: Code = async (ctx, place) => {
         if (way === 'has no error') await rig.codes.call(ctx, a, add);
         else if (way === 'only reads') await rig.codes.call(ctx, a, read);
-        else await settled(() => refunding(ctx, place));
+        else if (way === 'waits, and then stops sooner' && ++attempts > 1) {
+          await rig.codes.call(ctx, a, add, -30);
+          await rig.codes.call(ctx, b, rejecting, 30);
+        } else await settled(() => refunding(ctx, place));
+        if (way === 'is rejected, and reads') await rig.codes.call(ctx, b, rejecting).catch(() => rig.codes.call(ctx, a, read));
         if (way === 'imports') await rig.codes.call(ctx, a, isStrict ? rejecting : add);
         if (way === 'is rejected') await rig.codes.call(ctx, b, rejecting);
         if (!way.startsWith('waits')) throw rejection(way === 'counts' ? `failure ${(place.reminder?.failures ?? 0) + 1}` : 'a failure');
@@ -184,7 +269,7 @@ const unfinished: Step = async (rig) => {
         await rig.codes.call(ctx, a, add);
         if (way === 'waits outside' && isStrict) await ctx.record('receipt', () => Promise.reject(rejection('not yet')));
         if (way === 'waits for an actor') await rig.codes.call(ctx, b, read);
-        if (way === 'waits for a key') await ctx.kv.get('approved');
+        if (way === 'waits for a key' || way === 'waits, and then stops sooner') await ctx.kv.get('approved');
         throw new Error(way === 'waits for its state' ? JSON.stringify(ctx.state) : 'not yet');
       };
       await plan(rig, caller, code, way === 'fires once' ? {} : { everyMicros: way === 'fires rarely' ? 60 * SECOND : PERIOD_MICROS });
@@ -202,5 +287,8 @@ export const REMINDER_STEPS: Readonly<Record<string, Step>> = {
   'too late': tooLate,
   'replaced read': replacedRead,
   'standing orders': standingOrders,
+  'slow order': slowOrder,
+  'lost refund': lostRefund,
+  'recorded once': recordedOnce,
   unfinished,
 };
