@@ -54,6 +54,19 @@ describe.skipIf(tlcPlace === undefined)('TLC', () => {
     },
   );
 
+  test('KelpieActorState leaves an actor with more than 1000 keys, and counts it', () => {
+    const commit = {
+      body: { type: 'database', operation: 'commit', outcome: 'committed', version: 1 },
+      details: storeWitness().committed([]),
+    };
+    const about = { actor: 'cart:1', token: 1 };
+    const leftWith = (count) => {
+      const writes = Array.from({ length: count }, (_, nth) => ({ body: { type: 'kv.write', ...about, key: `k${nth}`, value: 1 } }));
+      return recorded(actorState, [commit, ...writes, { body: { type: 'invoke.end', ...about } }]).report().left;
+    };
+    expect([leftWith(1_000), leftWith(1_001)]).toEqual([{}, { 'its actor has more than 1000 keys': 1 }]);
+  });
+
   test('KelpieWAL rejects a record with another payload or result than the node had', async () => {
     const run = ({ payload = 'ask', applied = 'ask', copied = payload, result = 'answer' }) => {
       const witness = diskWitness();

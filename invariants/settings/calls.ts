@@ -200,8 +200,8 @@ const forwardsWait: Rule = {
   },
 };
 
-/** The id of a call that `onActivate` or `onDeactivate` has begun. A stopping node gives those a time of their own. */
-const OF_A_HOOK = /\.\d+\.[ad]\//;
+/** The id of a call that `onActivate` or `onDeactivate` has begun, in any of its runs. A stopping node gives those a time of their own. */
+const OF_A_HOOK = /\.\d+\.[ad]\d*\//;
 
 export const CALL_PROMISES = {
   invocationMicros: {
