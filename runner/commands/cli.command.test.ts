@@ -258,7 +258,10 @@ describe('list', () => {
       readonly id: string;
       readonly offers: readonly string[];
     }[];
-    expect(scenarios.filter(({ offers }) => offers.length === 0).map(({ id }) => id)).toContain('ordinary-days');
+    const withoutOffers = scenarios.filter(({ offers }) => offers.length === 0).map(({ id }) => id);
+    const drills = ['cyclic-hooks', 'damaged-records', 'fatal-calls', 'full-store', 'kept-times', 'lost-members', 'malformed-messages'];
+    drills.push('mistaken-code', 'quiet-cluster', 'reached-limits', 'repeated-calls', 'repeated-messages', 'uncertain-commits');
+    expect(withoutOffers.toSorted()).toEqual([...drills, 'unreliable-peers', 'wrong-deployments', 'ordinary-days'].toSorted());
     expect(scenarios.filter(({ offers }) => offers.includes('disk')).map(({ id }) => id)).toContain('kelpie-cluster');
   });
 

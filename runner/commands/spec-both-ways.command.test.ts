@@ -131,13 +131,27 @@ describe('spec trace', { timeout: TIMEOUT_MS }, () => {
 
   test('runs a case file again, and checks that run', { tags: 'full' }, () => {
     // One of these seeds fails with this bug.
-    const storm = ['storm', '--scenario', 'wal-recovery', '--bug', 'wal-duplicate-key', '--seeds', '5', '--workers', '1', '--out', 'found'];
+    const storm = [
+      'storm',
+      '--scenario',
+      'wal-recovery',
+      '--bug',
+      'wal-premature-complete',
+      '--seeds',
+      '5',
+      '--workers',
+      '1',
+      '--out',
+      'found',
+    ];
     expect(run(storm).code).toBe(1);
     const file = readdirSync(join(folder, 'found', 'failures')).find((name) => name.endsWith('.min.json'));
     const { code, stdout, stderr } = run(['spec', 'trace', join('found', 'failures', file ?? ''), '--module', 'wal']);
     expect({ code, stderr }).toEqual({ code: 1, stderr: '' });
     expect(stdout).toMatch(/^the case was run again: verdict violation, as before$/m);
-    expect(stdout).toMatch(/^✗ KelpieWAL, instance 'n1 pair \d+': the spec does not allow observation \d+ of \d+: Ack k\d$/m);
+    expect(stdout).toMatch(
+      /^✗ KelpieWAL, instance 'n1 pair \d+': the spec does not allow observation \d+ of \d+: k\d is durable and takes effect now$/m,
+    );
     expect(JSON.parse(run(['spec', 'trace', join('found', 'failures', file ?? ''), '--module', 'wal', '--json']).stdout)).toMatchObject({
       rerun: { verdict: 'violation', before: { verdict: 'violation' } },
     });

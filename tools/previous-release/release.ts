@@ -56,6 +56,17 @@ export const DIFFERENCES: readonly Difference[] = [
     today: 'expect(small.length).toBe(local.failures.flatMap(({ causes }) => causes).length)',
     unpromised: "The runs of the seeds of Kelpie's scenarios. Here, one failure now has three causes.",
   },
+  {
+    file: 'runner/commands/spec-both-ways.command.test.ts',
+    released: "'--bug', 'wal-duplicate-key', '--seeds', '5'",
+    today: "'--bug', 'wal-premature-complete', '--seeds', '5'",
+    unpromised: 'Which check finds a known bug first. An assertion now finds this one before the first step of its spec.',
+  },
+  ofReports(
+    'runner/commands/spec-both-ways.command.test.ts',
+    String.raw`: Ack k\d$/m`,
+    String.raw`: k\d is durable and takes effect now$/m`,
+  ),
   ofReports('runner/commands/interrupt.command.test.ts', String.raw`^\d+ runs not done`, String.raw`^[\d ]+ runs not done`),
   ofReports(
     'runner/commands/budgets.command.test.ts',
