@@ -67,6 +67,12 @@ export const DIFFERENCES: readonly Difference[] = [
     String.raw`: Ack k\d$/m`,
     String.raw`: k\d is durable and takes effect now$/m`,
   ),
+  {
+    file: 'runner/real-node/kelpie-nodes.sim.ts',
+    released: "'../kelpie-node.ts'",
+    today: "'../../dist/runner/kelpie-node.js'",
+    unpromised: "The source of the command. It would run the release's runtime on today's platform, whose errors are of other classes.",
+  },
   ofReports('runner/commands/interrupt.command.test.ts', String.raw`^\d+ runs not done`, String.raw`^[\d ]+ runs not done`),
   ofReports(
     'runner/commands/budgets.command.test.ts',
