@@ -146,19 +146,21 @@ const stamped: Step = async (rig) => {
 };
 
 /** The second run leaves out two calls, so its last one has the number of the first run's call to the lobby. */
-const fewerCalls: Step = async (rig) => {
-  await rig.start(['n1']);
-  const begun = new Set<string>();
-  await enter(rig, { a: 'n1', b: 'n1' }, async (ctx) => {
-    if (!begun.has(ctx.actor.id)) await Promise.all([1, 2].map(() => rig.codes.call(ctx, cell('doorman'), read)));
-    begun.add(ctx.actor.id);
-    await rig.codes.call(ctx, cell('lobby'), add);
-    await rig.codes.call(ctx, otherOf(ctx), add);
-    await rig.codes.call(ctx, cell('lobby'), add, 10);
-  });
-  await leave(rig, ['n1']);
-  rig.expect('the effects of hooks that leave out a call', await statesOf(rig, ['a', 'b', 'lobby']), [1, 1, 22]);
-};
+const fewerCalls =
+  (strictCalls: boolean): Step =>
+  async (rig) => {
+    await rig.start(['n1'], { strictCalls });
+    const begun = new Set<string>();
+    await enter(rig, { a: 'n1', b: 'n1' }, async (ctx) => {
+      if (!begun.has(ctx.actor.id)) await Promise.all([1, 2].map(() => rig.codes.call(ctx, cell('doorman'), read)));
+      begun.add(ctx.actor.id);
+      await rig.codes.call(ctx, cell('lobby'), add);
+      await rig.codes.call(ctx, otherOf(ctx), add);
+      await rig.codes.call(ctx, cell('lobby'), add, 10);
+    });
+    await leave(rig, ['n1']);
+    rig.expect('the effects of hooks that leave out a call', await statesOf(rig, ['a', 'b', 'lobby']), [1, 1, 22]);
+  };
 
 /** Starts an operation that keeps a room busy, and then calls the player. */
 function callLater(rig: Rig, node: NodeId, room: string, afterMicros: Micros): Promise<Json> {
@@ -233,6 +235,11 @@ const noCycle: Step = async (rig) => {
   });
   const left = rig.deactivate('n1');
   await rig.sleep(3 * MOMENT_MICROS);
+  const startMicros = rig.now;
+  await rig.attempt('n1', cell('b'), (ctx) =>
+    settled(() => ctx.call(cell('a'), RUN, rig.codes.payload(read), { timeoutMicros: MOMENT_MICROS })),
+  );
+  rig.expectBetween('the time of a call that cannot wait for the hook', rig.now - startMicros, MOMENT_MICROS, 2 * MOMENT_MICROS);
   rig.expect('a call that waits for a slow hook', await rig.call(cell('b'), (ctx) => rig.codes.call(ctx, cell('a'), read)), 0);
   await left;
   rig.expect('the interruptions of that hook', rig.events('deactivate.yield').length, 0);
@@ -278,7 +285,8 @@ export const cyclicHooks = drill({
     operation,
     otherCall,
     stamped,
-    fewerCalls,
+    fewerCalls: fewerCalls(false),
+    fewerStrictCalls: fewerCalls(true),
     threeRuns,
     twoCalls,
     busyWhileStopping,

@@ -3,7 +3,6 @@ import type { Micros } from '../src/core/ports.js';
 import { SECOND } from '../src/core/time.js';
 import type { ActorType } from '../src/kelpie/actor/actor.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
-import { StoreCheck } from '../src/kelpie/membership/store-check.js';
 import { Reminders } from '../src/kelpie/reminders/reminders.js';
 import type { Home } from '../src/kelpie/runtime.js';
 import { registryKeys } from '../src/kelpie/storage/keys.js';
@@ -11,7 +10,7 @@ import type { Json } from '../src/kelpie/values/json.js';
 import { add, cell, nodeOf, read } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './drills/rig.js';
-import { nodeRecord } from '../src/kelpie/storage/records.js';
+import { STORE_STEPS } from './deployments/other-stores.js';
 
 const { leaseMicros, leaseRenewMicros } = CONFIG;
 const ACTOR = cell('a');
@@ -100,78 +99,29 @@ const oldMember: Step = async (rig) => {
   rig.expect('a call of its actor', await rig.attempt('n2', ACTOR, add), 2);
 };
 
-const otherStore: Step = async (rig) => {
-  let servedMicros: Json = 0;
-  await rig.startPeer('p1', (rpc) => rpc.handle('registration', () => ({ boot: 'another', servedMicros })));
-  const checks = [new StoreCheck(['n2']), new StoreCheck(['n1']), new StoreCheck(['p1'])];
-  for (const [nth, check] of checks.slice(0, 2).entries()) await rig.start([`n${nth + 1}`], { services: () => [check] });
-  rig.store.cutOff.add('n1');
-  await rig.sleep(1.5 * SECOND);
-  rig.store.cutOff.clear();
-  await rig.sleep(10 * SECOND);
-  const asked = (): number => rig.wires.sent.filter(({ kind }) => kind === 'registration').length;
-  const before = asked();
-  await rig.sleep(2.5 * SECOND);
-  rig.expect('further checks and alarms between nodes with one store', [asked() - before, rig.events('node.other-store').length], [0, 0]);
-
-  servedMicros = null;
-  await rig.start(['n3'], { services: () => checks.slice(2) });
-  servedMicros = SECOND;
-  const first = await rig.until('the node finds the other store', () => rig.events('node.other-store')[0]);
-  rig.expect('whether a node yields to a peer that has served for less time', first.body.yields, false);
-  servedMicros = 5 * SECOND;
-  await rig.until('it stops for one that has served for longer', () => rig.events('node.leave')[0]);
-  rig.expect('the peer that it names', checks[2]?.yieldedTo ?? null, 'p1');
+/** The process may live for less time than a service, a call and a hook would take. The node must still leave in order. */
+const shortStop: Step = async (rig) => {
+  const limitMicros = 2 * SECOND;
+  let drainsUntilMicros = 0;
+  const drain = (endMicros: Micros): Promise<void> => {
+    const { clock } = rig.access('n1').runtime.platform;
+    const micros = endMicros - clock.monotonicMicros();
+    drainsUntilMicros = rig.now + micros;
+    return clock.sleep(micros);
+  };
+  rig.codes.onDeactivate = (_, { clock }) => clock.sleep(limitMicros);
+  await rig.start(['n1'], { stopMicrosMax: limitMicros, services: () => [{ name: 'slow', drain }] });
+  await rig.call(cell('resting'), add);
+  const ended = rig.call(ACTOR, (_, { clock }) => clock.sleep(2 * limitMicros), { deadlineMicros: limitMicros });
+  await rig.sleep(MOMENT_MICROS);
+  const startMicros = rig.now;
+  await rig.host('n1').stop();
+  rig.expectBetween('the time of the stop', rig.now - startMicros, limitMicros / 2, limitMicros);
+  rig.expectBetween('the time that its service gets', drainsUntilMicros - startMicros, limitMicros / 4, limitMicros / 2);
+  rig.expect('the ends of its intake after that', rig.events('node.stop', drainsUntilMicros - 1_000).length, 1);
+  rig.expect('whether it has left the registry', rig.events('node.leave')[0]?.body.recorded ?? null, true);
+  await ended;
 };
-
-/** The signs that a node has lost its store. If one is missing, the time of service decides. */
-const SIGNS = ['knowsPeer', 'hadActors', 'isKnown', 'peerHadActors', 'isCopy'] as const;
-
-/** The node without the data has served for longer. */
-const lostStore =
-  (hasData: boolean, missing?: (typeof SIGNS)[number]): Step =>
-  async (rig) => {
-    const sign = (name: (typeof SIGNS)[number], usual: boolean): boolean => usual !== (name === missing);
-    const earlier = sign('knowsPeer', hasData) ? 'p1' : 'n9';
-    await rig.start([earlier]);
-    if (sign('hadActors', hasData)) await rig.call(ACTOR, add);
-    await rig.host(earlier).stop();
-    const response = {
-      boot: sign('isKnown', !hasData) ? 'another' : null,
-      hadActors: sign('peerHadActors', !hasData),
-      ownBoot: sign('isCopy', false) ? (nodeRecord.decode(await rig.store.get(registryKeys.node('p1')), 'p1')?.boot ?? null) : 'new',
-      servedMicros: hasData ? 60 * SECOND : -1,
-    };
-    await rig.startPeer('p1', (rpc) => rpc.handle('registration', () => response));
-    rig.launchNode('n1', { services: () => [new StoreCheck(['p1'])] });
-    const { body } = await rig.until('the node finds the other store', () => rig.events('node.other-store')[0]);
-    rig.expect('whether the node yields', body.yields, hasData === (missing !== undefined));
-  };
-
-/** The stores have never met. The one without actors yields, whichever node has served for longer. */
-const strangers =
-  (hasActors: boolean, peerHasActors: boolean): Step =>
-  async (rig) => {
-    await rig.start(['n9']);
-    if (hasActors) await rig.call(ACTOR, add);
-    await rig.host('n9').stop();
-    const isFirst = hasActors === peerHasActors ? rig.random.chance(1, 2) : !hasActors;
-    const response = { boot: null, hadActors: false, hasActors: peerHasActors, ownBoot: 'new', servedMicros: isFirst ? -1 : 60 * SECOND };
-    await rig.startPeer('p1', (rpc) => rpc.handle('registration', () => response));
-    rig.launchNode('n1', { services: () => [new StoreCheck(['p1'])] });
-    const { body } = await rig.until('the node finds the other store', () => rig.events('node.other-store')[0]);
-    rig.expect('whether the node yields', body.yields, hasActors === peerHasActors ? !isFirst : peerHasActors);
-  };
-
-const LOST_STORES = Object.fromEntries([
-  ['own store empty', strangers(false, true)] as const,
-  ['store of the peer empty', strangers(true, false)] as const,
-  ['both stores empty', strangers(false, false)] as const,
-  ...[undefined, ...SIGNS].map((missing) => [`store of the peer lost, but for ${missing ?? 'nothing'}`, lostStore(true, missing)] as const),
-  ...[undefined, ...SIGNS.slice(0, -1)].map(
-    (missing) => [`own store lost, but for ${missing ?? 'nothing'}`, lostStore(false, missing)] as const,
-  ),
-]);
 
 const versions: Step = async (rig) => {
   let migrations = 0;
@@ -242,8 +192,8 @@ export const wrongDeployments = drill({
     namesakes,
     'replaced member': replacedMember,
     'old member': oldMember,
-    'other store': otherStore,
-    ...LOST_STORES,
+    ...STORE_STEPS,
+    'short stop': shortStop,
     versions,
     'full node': fullNode,
     'without a hook': withoutHook,

@@ -28,28 +28,29 @@ const restingStates: Step = async (rig) => {
   rig.expect('its activations', rig.events('activate.done').filter(({ body }) => body.actor === 'cell:largest').length, 1);
 };
 
-const busyStates: Step = async (rig) => {
-  const ids = named(5);
-  const areHooksSlow = rig.random.chance(1, 2);
-  rig.codes.onDeactivate = async (ctx, { clock }) => {
-    if (!areHooksSlow || !ids.includes(ctx.actor.id)) return;
-    await clock.sleep(2 * SECOND);
-    await rig.codes.call(ctx, cell('archive'), add);
+const busyStates =
+  (areHooksSlow: boolean): Step =>
+  async (rig) => {
+    const ids = named(5);
+    rig.codes.onDeactivate = async (ctx, { clock }) => {
+      if (!areHooksSlow || !ids.includes(ctx.actor.id)) return;
+      await clock.sleep(2 * SECOND);
+      await rig.codes.call(ctx, cell('archive'), add);
+    };
+    await rig.start(['n1'], FOR_STATES);
+    const busy = [];
+    for (const id of ids) {
+      await rig.attempt('n1', cell(id), fill);
+      if (!areHooksSlow) busy.push(rig.attempt('n1', cell(id), (_, { clock }) => clock.sleep(2 * SECOND)));
+    }
+    rig.expect('a new actor while large ones cannot leave yet', await rig.attempt('n1', cell('new'), add), 'error overloaded');
+    rig.expect('the reports of that', rig.events('actor.no-memory').length, 1);
+    rig.expect('the actors that have begun to leave', rig.events('deactivate.start').length, areHooksSlow ? 2 : 0);
+    await Promise.all(busy);
+    await rig.until('two have left', () => rig.events('deactivate.done').length >= 2);
+    rig.expect('a new actor afterwards', await rig.attempt('n1', cell('new'), add), 1);
+    rig.expect('the calls of their hooks', await rig.attempt('n1', cell('archive'), read), areHooksSlow ? 2 : 0);
   };
-  await rig.start(['n1'], FOR_STATES);
-  const busy = [];
-  for (const id of ids) {
-    await rig.attempt('n1', cell(id), fill);
-    if (!areHooksSlow) busy.push(rig.attempt('n1', cell(id), (_, { clock }) => clock.sleep(2 * SECOND)));
-  }
-  rig.expect('a new actor while large ones cannot leave yet', await rig.attempt('n1', cell('new'), add), 'error overloaded');
-  rig.expect('the reports of that', rig.events('actor.no-memory').length, 1);
-  rig.expect('the actors that have begun to leave', rig.events('deactivate.start').length, areHooksSlow ? 2 : 0);
-  await Promise.all(busy);
-  await rig.until('two have left', () => rig.events('deactivate.done').length >= 2);
-  rig.expect('a new actor afterwards', await rig.attempt('n1', cell('new'), add), 1);
-  rig.expect('the calls of their hooks', await rig.attempt('n1', cell('archive'), read), areHooksSlow ? 2 : 0);
-};
 
 const growingStates: Step = async (rig) => {
   const ids = named(8);
@@ -81,7 +82,7 @@ const STATES: readonly (readonly [Json, number])[] = [
   ['"{['.repeat(1_000), 7_000],
   [Array<number>(1_000).fill(1), 10_000],
   [named(1_000).map(() => [0.5, null]), 90_000],
-  [named(1_000).map(() => ({})), 60_000],
+  [['x', ...named(1_000).map(() => ({}))], 60_000],
   [named(1_000), 30_000],
   [Object.fromEntries(named(1_000).map((name) => [name, 1])), 55_000],
 ];
@@ -155,7 +156,8 @@ const migratedStates: Step = async (rig) => {
 
 export const STATE_STEPS: Readonly<Record<string, Step>> = {
   restingStates,
-  busyStates,
+  busyStates: busyStates(false),
+  leavingStates: busyStates(true),
   growingStates,
   estimates,
   startingTogether,

@@ -56,7 +56,11 @@ const KINDS: Readonly<Record<string, { readonly replies: readonly Reply[]; reado
     oneTry: [3, 7, 2],
     threeTries: [2, 14, 6],
   },
-  'a delay of an hour': { replies: [failure(429, { 'retry-after': '3600' })], oneTry: [3, 7, 2], threeTries: [3, 7, 2] },
+  'a delay beyond the time of a step': {
+    replies: ['240', '3600'].map((seconds) => failure(429, { 'retry-after': seconds })),
+    oneTry: [3, 7, 2],
+    threeTries: [3, 7, 2],
+  },
 };
 
 /** The model steps of one agent, without its actor. Each asks about the same conversation. */

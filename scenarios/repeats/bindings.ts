@@ -1,12 +1,10 @@
 /** Which calls of a failed run bind the next one: those that may have left an effect, however the run has heard of it. */
-import type { JournalEntry } from '../../src/kelpie/repeats/journal-entries.js';
 import { callDigest } from '../../src/kelpie/repeats/nested-call.js';
 import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
-import { decodeRecord } from '../../src/kelpie/storage/sealed.js';
 import { add, type Code, read, RUN } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, settled } from '../drills/rig.js';
-import { CALLEE, MISMATCH, REJECTED, Setting, thenFailing, unless } from './setting.js';
+import { CALLEE, MISMATCH, REJECTED, Setting, storedEntries, thenFailing, unless } from './setting.js';
 
 /** A rejection binds only if an actor further down has had an effect. A later attempt that reaches no actor does not change that. */
 const remains: Step = async (rig) => {
@@ -120,9 +118,7 @@ const storedDigest: Step = async (rig) => {
     caller,
     thenFailing((ctx) => rig.codes.call(ctx, a, add)),
   );
-  const [, key = new Uint8Array()] = await rig.store.keys(repeatPrefixes.JOURNALS);
-  const fields = { target: 'string', operation: 'string', mayHaveEffect: 'boolean' };
-  const { digest = null } = decodeRecord<JournalEntry>((await rig.store.get(key)) ?? key, 'an entry', fields);
+  const [{ digest = '' } = {}] = await storedEntries(rig, repeatPrefixes.JOURNALS);
   rig.expect('the stored digest of a call', digest, callDigest({ operation: RUN, payload: rig.codes.payload(add) }));
 };
 

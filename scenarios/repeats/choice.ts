@@ -37,7 +37,7 @@ const chosen: Step = async (rig) => {
 /** The first copy of a request does not know of its repetitions, which have overtaken it. */
 const overtaken: Step = async (rig) => {
   const setting = await new Setting(rig).start();
-  for (const hasFailed of [false, true]) {
+  for (const end of ['success', 'failure', 'lost response'] as const) {
     const { caller, a, b } = await setting.next(true);
     const send = (code: Code, mayRepeat: boolean): Promise<Json> =>
       rig.on(CALLER, async ({ clock }) => {
@@ -46,12 +46,21 @@ const overtaken: Step = async (rig) => {
         const answer = await rig.access(CALLER).dispatcher.dispatch({ ...call, ...route });
         return answer.ok ? answer.result : `unknown ${answer.error.code}`;
       });
-    const repetition: Code = (ctx) => rig.codes.call(ctx, a, add, 5);
-    await send(hasFailed ? thenFailing(repetition) : repetition, true);
+    const repetition: Code = (ctx) => ctx.call(a, RUN, rig.codes.payload(add, 5), { timeoutMicros: 2 * MOMENT_MICROS });
+    if (end === 'lost response') rig.wires.dropOnce(({ kind }) => kind === 'reply');
+    await send(end === 'failure' ? thenFailing(repetition) : repetition, true);
     await rig.sleep(MOMENT_MICROS);
+    if (end === 'lost response') {
+      rig.expect(
+        'a late first copy with the same call, and its effects',
+        [await send(repetition, false), await setting.totals(a)],
+        [5, [5]],
+      );
+      continue;
+    }
     const outcome = await send((ctx, place) => rig.codes.call(ctx, b, add, add(ctx, place) as Json).catch(() => 'caught'), false);
     const seen = [outcome, await setting.totals(caller, a, b)];
-    rig.expect('a late first copy with another call, and the totals', seen, [hasFailed ? MISMATCH : 5, [0, 5, 0]]);
+    rig.expect('a late first copy with another call, and the totals', seen, [end === 'failure' ? MISMATCH : 5, [0, 5, 0]]);
   }
 };
 

@@ -1,12 +1,11 @@
 /** Runs that react to a failed call with another. Their repeats must neither make nor lose money. */
 import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
-import { decodeRecord, encodeRecord } from '../../src/kelpie/storage/sealed.js';
-import type { JournalEntry } from '../../src/kelpie/repeats/journal-entries.js';
+import { encodeRecord } from '../../src/kelpie/storage/sealed.js';
 import type { RequestId } from '../../src/kelpie/values/ids.js';
 import { add, cell, type Code, read, RUN } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, settled } from '../drills/rig.js';
-import { CALLEE, CALLER, REJECTED, Setting, thenFailing, transferOf, unless } from './setting.js';
+import { CALLEE, CALLER, decodeEntry, REJECTED, Setting, thenFailing, transferOf, unless } from './setting.js';
 import { decodeHeader } from '../../src/kelpie/repeats/stored-journal.js';
 import { OUTCOME_KEPT_MICROS } from '../../src/kelpie/settings/limits.js';
 
@@ -151,18 +150,22 @@ const olderNode: Step = async (rig) => {
     await setting.send(caller, transfer);
     await rig.sleep(MOMENT_MICROS);
     const [header = new Uint8Array(), ...entries] = await rig.store.keys(repeatPrefixes.JOURNALS);
-    const { keptMicros } = decodeHeader((await rig.store.get(header)) ?? header, 'the journal');
-    rig.expect('whether the journal outlasts the results of its calls', keptMicros > OUTCOME_KEPT_MICROS, true);
+    const expectKept = async (): Promise<void> => {
+      const { keptMicros } = decodeHeader((await rig.store.get(header)) ?? header, 'the journal');
+      rig.expect('whether the journal outlasts the results of its calls', keptMicros > OUTCOME_KEPT_MICROS, true);
+    };
+    await expectKept();
     const seen = [];
     for (const [number, key] of entries.entries()) {
-      const stored = (await rig.store.get(key)) ?? new Uint8Array();
-      const fields = { target: 'string', operation: 'string', mayHaveEffect: 'boolean' };
-      const { target, operation, mayHaveEffect, undone } = decodeRecord<JournalEntry>(stored, 'an entry', fields);
+      const { target, operation, mayHaveEffect, undone } = decodeEntry(await rig.store.get(key));
       seen.push([mayHaveEffect, undone ?? 0]);
       if (number < rewritten) await rig.store.set(key, encodeRecord({ target, operation, mayHaveEffect, undone }));
     }
     rig.expect('the effects and ids that 0.8.0 reads', seen.flat(), [false, 1, false, 0, false, 1]);
     isFrozen = false;
+    await setting.send(caller, thenFailing(transfer));
+    await rig.sleep(MOMENT_MICROS);
+    await expectKept();
     rig.expect('the next run, and the balances', [await setting.send(caller, transfer), await setting.totals(a, b)], [null, [-30, 30]]);
   }
 };

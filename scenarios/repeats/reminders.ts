@@ -1,13 +1,17 @@
 /** Reminders that fail after their calls. One that waits for a change gets to see it, and one that can only fail again blocks no later period. */
-import type { Micros } from '../../src/core/ports.js';
+import type { Bytes, Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import { ON_REMINDER } from '../../src/kelpie/calls/call-messages.js';
+import { callDigest } from '../../src/kelpie/repeats/nested-call.js';
+import { withoutSuffix } from '../../src/kelpie/repeats/repeat-keys.js';
+import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import { type ActorRef, requestId } from '../../src/kelpie/values/ids.js';
-import { add, cell, type Code, read, strictCell } from '../drills/cells.js';
+import { fromUtf8 } from '../../src/kelpie/values/json.js';
+import { add, cell, type Code, read, RUN, strictCell } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, type NodePlan, type Rig, settled } from '../drills/rig.js';
-import { CALLEE, CALLER, rejection, Setting, transferOf, unless } from './setting.js';
+import { CALLEE, CALLER, rejection, Setting, storedEntries, thenFailing, transferOf, unless } from './setting.js';
 
 const PLAN: NodePlan = { services: () => [new Reminders()], config: { outcomeKeptMicros: SECOND } };
 const PERIOD_MICROS: Micros = SECOND;
@@ -96,8 +100,33 @@ const replacedRead: Step = async (rig) => {
     if (attempts < 3) throw rejection('not yet');
   };
   await plan(rig, caller, code);
+  await written(rig, caller, 'retry', 2);
+  // A node of 0.8.0 would send the write under the id of the read. Another digest makes it reject the run.
+  const [{ digest = '' } = {}] = await storedEntries(rig, repeatPrefixes.DUE_TIMES);
+  rig.expect('the digest of a call under a new id', digest, `${callDigest({ operation: RUN, payload: rig.codes.payload(add) })}.1`);
   await written(rig, caller, 'end');
   rig.expect('the writes, and the reported differences', [await setting.totals(a), setting.mismatches(0)], [[1], []]);
+};
+
+/** Releases up to 0.7.0 store a result without a digest, and without a copy under the due time. Such a call may have been a write. */
+const olderResult: Step = async (rig) => {
+  const setting = await new Setting(rig, { ...PLAN, config: {} }).start();
+  const { caller, a, b } = await setting.next(true);
+  let attempts = 0;
+  await plan(
+    rig,
+    caller,
+    thenFailing((ctx) => rig.codes.call(ctx, ++attempts < 3 ? a : b, add)),
+  );
+  await written(rig, caller, 'retry');
+  const isAdded = (key: Bytes): boolean => {
+    const name = fromUtf8(withoutSuffix(key));
+    return name.startsWith(repeatPrefixes.DUE_TIMES) ? name.includes('/done/') : name.includes('/reminder/') && withoutSuffix(key) !== key;
+  };
+  for (const key of (await rig.store.keys('kelpie/')).filter(isAdded)) await rig.store.set(key, undefined);
+  await written(rig, caller, 'retry', 3);
+  await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
+  rig.expect('the effects of a third attempt that calls another actor', await setting.totals(a, b), [1, 0]);
 };
 
 /** The first period refunds a rejected deposit, or no longer repeats its call. The later ones must pay, in their rhythm. */
@@ -286,6 +315,7 @@ export const REMINDER_STEPS: Readonly<Record<string, Step>> = {
   gated,
   'too late': tooLate,
   'replaced read': replacedRead,
+  'older result': olderResult,
   'standing orders': standingOrders,
   'slow order': slowOrder,
   'lost refund': lostRefund,

@@ -1,5 +1,7 @@
 /** What the steps of `repeated-calls` share. */
-import type { NodeId } from '../../src/core/ports.js';
+import type { Bytes, NodeId } from '../../src/core/ports.js';
+import type { JournalEntry } from '../../src/kelpie/repeats/journal-entries.js';
+import { decodeRecord } from '../../src/kelpie/storage/sealed.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
@@ -88,6 +90,15 @@ export const INTERRUPTIONS: Readonly<Record<string, (setting: Setting) => void>>
   },
   'a lost lease': ({ rig }) => void rig.access(CALLER).dispatcher.leases.loseAll(),
 };
+
+export const decodeEntry = (stored: Bytes = new Uint8Array()): JournalEntry =>
+  decodeRecord<JournalEntry>(stored, 'an entry', { target: 'string', operation: 'string', mayHaveEffect: 'boolean' });
+
+/** Those of the one journal under this prefix. */
+export async function storedEntries({ store }: Rig, prefix: string): Promise<readonly JournalEntry[]> {
+  const keys = (await store.keys(prefix)).filter((key) => key.includes(0));
+  return Promise.all(keys.map(async (key) => decodeEntry(await store.get(key))));
+}
 
 export function thenFailing(first: Code): Code {
   return async (ctx, place) => {
