@@ -7,7 +7,7 @@
  */
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { localKey } from '../bookkeeping/event-keys.js';
+import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type Checker, type Knobs, type Invariant } from '../../src/core/invariant.js';
@@ -29,6 +29,9 @@ class LeasesAreTakenOverChecker implements Checker {
   readonly #differenceMicros: Micros;
   /** By node and actor. */
   readonly #observed = new Map<NodeId, Map<string, Observed>>();
+  /** The leases that each node may be watching. It has room for a limited number, and a further one must wait. */
+  readonly #watched = new Map<NodeId, Set<string>>();
+  readonly #watchedMax: number;
   /** When each node began its latest claim of an actor. */
   readonly #wanted = new Map<string, Micros>();
   #violation: ViolationDetails | undefined;
@@ -36,6 +39,7 @@ class LeasesAreTakenOverChecker implements Checker {
   constructor(knobs: Knobs) {
     const { leaseGraceMicros, leaseSkewMicros } = { ...KNOB_MAXIMA, ...knobs };
     this.#differenceMicros = leaseGraceMicros + leaseSkewMicros;
+    this.#watchedMax = knobs['capacities.observedLeases'] ?? Number.POSITIVE_INFINITY;
   }
 
   observe(event: TraceEvent): ViolationDetails | undefined {
@@ -43,6 +47,7 @@ class LeasesAreTakenOverChecker implements Checker {
     switch (body.type) {
       case 'boot':
         this.#observed.delete(event.node);
+        this.#watched.delete(event.node);
         return undefined;
       case 'activate.start':
         return void this.#wanted.set(localKey(event, body.actor), event.at);
@@ -53,6 +58,7 @@ class LeasesAreTakenOverChecker implements Checker {
       // The lease has changed. A read that started before may still have its event later, so the time starts again.
       case 'failover.actor':
       case 'claim.commit':
+        this.#watched.get(event.node)?.delete(body.actor);
         this.#forget(event.node, body.actor);
         return undefined;
       default:
@@ -73,7 +79,9 @@ class LeasesAreTakenOverChecker implements Checker {
     this.#observed.set(event.node, observed);
     const first = observed.get(actor);
     if (first === undefined || first.token !== token || first.leaseVersion !== leaseVersion) {
-      observed.set(actor, { token, leaseVersion, at: event.at, event: event.index });
+      const watched = getOrInsert(this.#watched, event.node, () => new Set()).add(actor);
+      if (watched.size > this.#watchedMax) observed.delete(actor);
+      else observed.set(actor, { token, leaseVersion, at: event.at, event: event.index });
       return undefined;
     }
     // A node sees the lease at some time between the start of a claim and its event. Slow reads can put seconds between these.
