@@ -1,11 +1,11 @@
 /** Runs that react to a failed call with another. Their repeats must neither make nor lose money. */
 import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import { encodeRecord } from '../../src/kelpie/storage/sealed.js';
-import type { RequestId } from '../../src/kelpie/values/ids.js';
+import type { ActorRef, RequestId } from '../../src/kelpie/values/ids.js';
 import { add, cell, type Code, read, RUN } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, settled } from '../drills/rig.js';
-import { CALLEE, CALLER, decodeEntry, REJECTED, Setting, thenFailing, transferOf, unless } from './setting.js';
+import { CALLEE, CALLER, decodeEntry, REJECTED, rejection, Setting, thenFailing, transferOf, unless } from './setting.js';
 import { decodeHeader } from '../../src/kelpie/repeats/stored-journal.js';
 import { OUTCOME_KEPT_MICROS } from '../../src/kelpie/settings/limits.js';
 
@@ -63,30 +63,33 @@ const halfRefunded: Step = async (rig) => {
   }
 };
 
-/** A change between the failure and the refund does not hide the refund. The stored failure belongs to one operation. */
+/** A change between the failure and the refund does not hide the refund. A repeat that goes on from the refunded withdrawal in any other way fails too. */
 const reportedRefund: Step = async (rig) => {
   const setting = await new Setting(rig).start();
   const { caller, a, b } = await setting.next(false);
+  const other = cell('other');
   let isFrozen = true;
   const deposit = rig.codes.payload(
     unless(() => isFrozen),
     30,
   );
   const transfer =
-    (operation: string): Code =>
+    (payer: ActorRef, payees: readonly ActorRef[], operation = RUN): Code =>
     async (ctx) => {
-      await rig.codes.call(ctx, a, add, -30);
-      await ctx.call(b, operation, deposit).catch(async (error: unknown) => {
-        await rig.codes.call(ctx, cell('reports'), add);
-        await rig.codes.call(ctx, a, add, 30);
-        throw error;
-      });
+      await rig.codes.call(ctx, payer, add, -30);
+      for (const payee of payees) if ((await settled(() => ctx.call(payee, operation, deposit))) === 30) return;
+      await rig.codes.call(ctx, cell('reports'), add);
+      await rig.codes.call(ctx, payer, add, 30);
+      throw rejection('refunded');
     };
-  await setting.send(caller, transfer(RUN));
-  isFrozen = false;
-  await setting.forget();
-  rig.expect('a repeat, and the balances', [await setting.send(caller, transfer(RUN)), await setting.totals(a, b)], [REJECTED, [0, 0]]);
-  rig.expect('another operation in the place of the failed one', await setting.send(caller, transfer('other')), null);
+  for (const code of [transfer(a, [b]), transfer(a, [b]), transfer(a, [b], 'other'), transfer(a, [other]), transfer(a, [b, other])]) {
+    rig.expect('a run, and the balances', [await setting.send(caller, code), await setting.totals(a, b, other)], [REJECTED, [0, 0, 0]]);
+    isFrozen = false;
+    await setting.forget();
+  }
+  const payer = cell('payer');
+  const seen = [await setting.send(caller, transfer(payer, [other])), await setting.totals(a, payer, other)];
+  rig.expect('a run that does not rest on that withdrawal', seen, [null, [0, -30, 30]]);
 };
 
 /** The caller dies while its callee fails after calls of its own. That id is never revoked, and its failure is certain only if it is final. */

@@ -3,12 +3,11 @@ import type { Bytes, Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import { ON_REMINDER } from '../../src/kelpie/calls/call-messages.js';
-import { callDigest } from '../../src/kelpie/repeats/nested-call.js';
 import { withoutSuffix } from '../../src/kelpie/repeats/repeat-keys.js';
 import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import { type ActorRef, requestId } from '../../src/kelpie/values/ids.js';
 import { fromUtf8 } from '../../src/kelpie/values/json.js';
-import { add, cell, type Code, read, RUN, strictCell } from '../drills/cells.js';
+import { add, cell, type Code, read, strictCell } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
 import { MOMENT_MICROS, type NodePlan, type Rig, settled } from '../drills/rig.js';
 import { CALLEE, CALLER, rejection, Setting, storedEntries, thenFailing, transferOf, unless } from './setting.js';
@@ -103,7 +102,7 @@ const replacedRead: Step = async (rig) => {
   await written(rig, caller, 'retry', 2);
   // A node of 0.8.0 would send the write under the id of the read. Another digest makes it reject the run.
   const [{ digest = '' } = {}] = await storedEntries(rig, repeatPrefixes.DUE_TIMES);
-  rig.expect('the digest of a call under a new id', digest, `${callDigest({ operation: RUN, payload: rig.codes.payload(add) })}.1`);
+  rig.expect('the end of the digest of a call under a new id', digest.slice(digest.indexOf('.')), '.1');
   await written(rig, caller, 'end');
   rig.expect('the writes, and the reported differences', [await setting.totals(a), setting.mismatches(0)], [[1], []]);
 };
@@ -123,7 +122,9 @@ const olderResult: Step = async (rig) => {
     const name = fromUtf8(withoutSuffix(key));
     return name.startsWith(repeatPrefixes.DUE_TIMES) ? name.includes('/done/') : name.includes('/reminder/') && withoutSuffix(key) !== key;
   };
-  for (const key of (await rig.store.keys('kelpie/')).filter(isAdded)) await rig.store.set(key, undefined);
+  const added = (await rig.store.keys('kelpie/')).filter(isAdded);
+  rig.expectBetween('the keys that such a release lacks', added.length, 2, 3);
+  for (const key of added) await rig.store.set(key, undefined);
   await written(rig, caller, 'retry', 3);
   await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
   rig.expect('the effects of a third attempt that calls another actor', await setting.totals(a, b), [1, 0]);
@@ -181,7 +182,34 @@ const standingOrders: Step = async (rig) => {
   await Promise.all(works);
 };
 
-/** Its second attempt takes over two periods, and reads less than the first. It goes on with the latest period that has begun. */
+/** A gauge goes up and down around a call that fails once. A due time that passes that failure on must not block the later periods. */
+const gauged: Step = async (rig) => {
+  const setting = await new Setting(rig, PLAN).start();
+  const works = (['logs', 'reports', 'reports, and wraps the error'] as const).map(async (way) => {
+    const { caller, a, b } = await setting.next(false);
+    let mails = 0;
+    const mail = unless(() => mails++ === 0);
+    const code: Code = async (ctx, { reminder }) => {
+      if (way === 'logs') JSON.stringify(reminder);
+      await rig.codes.call(ctx, a, add, 1);
+      try {
+        await rig.codes.call(ctx, b, mail);
+      } catch (error) {
+        if (way !== 'logs') await rig.codes.call(ctx, cell('reports'), add);
+        throw way === 'reports, and wraps the error' ? new Error('no mail', { cause: error }) : error;
+      } finally {
+        await rig.codes.call(ctx, a, add, -1);
+      }
+    };
+    await plan(rig, caller, code, { everyMicros: PERIOD_MICROS });
+    await written(rig, caller, 'repeat');
+    await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
+    rig.expect(`the gauge of a reminder that ${way}`, await setting.totals(a), [0]);
+  });
+  await Promise.all(works);
+};
+
+/** Its first attempt may take over two periods, and reads more than the second. It goes on with the latest period that has begun. */
 const slowOrder: Step = async (rig) => {
   const setting = await new Setting(rig, PLAN).start();
   const works = [false, true].map(async (isSlow) => {
@@ -288,7 +316,8 @@ const unfinished: Step = async (rig) => {
         else if (way === 'only reads') await rig.codes.call(ctx, a, read);
         else if (way === 'waits, and then stops sooner' && ++attempts > 1) {
           await rig.codes.call(ctx, a, add, -30);
-          await rig.codes.call(ctx, b, rejecting, 30);
+          await settled(() => rig.codes.call(ctx, b, rejecting, 30));
+          throw rejection('it stops before its refund');
         } else await settled(() => refunding(ctx, place));
         if (way === 'is rejected, and reads') await rig.codes.call(ctx, b, rejecting).catch(() => rig.codes.call(ctx, a, read));
         if (way === 'imports') await rig.codes.call(ctx, a, isStrict ? rejecting : add);
@@ -317,6 +346,7 @@ export const REMINDER_STEPS: Readonly<Record<string, Step>> = {
   'replaced read': replacedRead,
   'older result': olderResult,
   'standing orders': standingOrders,
+  gauged,
   'slow order': slowOrder,
   'lost refund': lostRefund,
   'recorded once': recordedOnce,

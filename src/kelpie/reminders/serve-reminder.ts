@@ -26,7 +26,9 @@ function watched(reminder: Reminder, watch: { hasReadFailures: boolean }): Remin
     watch.hasReadFailures = true;
     return reminder.failures;
   };
-  return Object.defineProperty({ ...reminder }, 'failures', { get });
+  // A log of the whole reminder counts nothing.
+  const toJSON = (): Reminder => reminder;
+  return Object.defineProperties({ ...reminder }, { failures: { get }, toJSON: { value: toJSON } });
 }
 
 export async function serveReminder(

@@ -19,8 +19,8 @@ export type Send = (call: OutgoingCall) => Promise<CallResponse>;
 
 /** How the code of a run has thrown. */
 export interface Throw {
-  /** With a `KelpieError`. Any other error may mean "not yet". */
-  readonly isRejection: boolean;
+  /** A `KelpieError` is a rejection. Any other error may mean "not yet". */
+  readonly thrown: unknown;
   /** It has used the state or the keys of its actor, which may change before the next run. */
   readonly hasReadOwnData: boolean;
 }

@@ -111,7 +111,7 @@ export class StrictCalls implements CallRule {
     return again ?? (hasReturned ? reportOmission(entries, this.#calls, (...mismatch) => this.#rejection(...mismatch)) : undefined);
   }
 
-  remains({ isRejection, hasReadOwnData }: Throw): Remains | undefined {
+  remains({ thrown, hasReadOwnData }: Throw): Remains | undefined {
     const bound = this.#boundNow();
     if (bound === 0) return undefined;
     if (this.#isRejected) return 'final';
@@ -120,7 +120,7 @@ export class StrictCalls implements CallRule {
       return result === undefined ? this.#settled.get(number) : 'result';
     });
     const repeatsError = this.#calls >= bound && !outcomes.includes(undefined) && outcomes.includes('error');
-    const mayWait = !isRejection && (hasReadOwnData || this.#calls > bound);
+    const mayWait = !(thrown instanceof KelpieError) && (hasReadOwnData || this.#calls > bound);
     return repeatsError && !mayWait ? 'final' : 'effects';
   }
 

@@ -5,7 +5,7 @@
  */
 import { crc32c } from '../../core/frame.js';
 import type { OutgoingCall } from '../calls/call.js';
-import type { KelpieErrorData } from '../values/errors.js';
+import { KelpieError, type KelpieErrorData } from '../values/errors.js';
 import { utf8 } from '../values/json.js';
 import type { JournalEntry } from './journal-entries.js';
 
@@ -37,10 +37,32 @@ export class UndoneCalls {
   #marks = new Map<number, Pick<JournalEntry, 'error' | 'isCanceled'>>();
   /** How many calls had begun when the latest one failed. */
   #begunAtFailure = 0;
+  /** The canceled calls that this run has repeated, and not yet with their inverses. Their results are no longer true. */
+  readonly #stale = new Set<number>();
+  readonly #repeatedErrors = new Set<unknown>();
 
   /** Whether each change of the run has an inverse. */
   get isEven(): boolean {
     return this.#changes.length === 0;
+  }
+
+  /** Whether the run fails because of a failure that it has got again. */
+  isPassedOn(thrown: unknown): boolean {
+    return this.#repeatedErrors.has(thrown) || (thrown instanceof Error && this.#repeatedErrors.has(thrown.cause));
+  }
+
+  /** Throws the stored failure of this call. Any call that leaves the earlier path after a stale result gets that failure too. */
+  begin(number: number, { target, operation }: OutgoingCall, entries: readonly JournalEntry[]): void {
+    const earlier = entries[number];
+    const isSame = earlier?.target === target.key && earlier.operation === operation;
+    if (isSame && earlier.isCanceled) this.#stale.add(number);
+    if (!isSame && this.#stale.size === 0) return;
+    const stored = isSame ? earlier.error : entries.find(({ error }) => error !== undefined)?.error;
+    if (stored === undefined) return;
+    if (earlier?.error !== undefined) this.failed(number, earlier.error, number + 1);
+    const error = KelpieError.fromData(stored);
+    this.#repeatedErrors.add(error);
+    throw error;
   }
 
   failed(number: number, error: KelpieErrorData, begun: number): void {
@@ -62,6 +84,7 @@ export class UndoneCalls {
       this.#changes.push(change);
       return NO_MARKS;
     }
+    for (const paired of [undone.number, number]) this.#stale.delete(paired);
     const marks = this.#marks.set(undone.number, { isCanceled: true }).set(number, { isCanceled: true });
     if (this.#changes.some((other) => other.number < this.#begunAtFailure)) return NO_MARKS;
     this.#marks = new Map();

@@ -38,10 +38,7 @@ export class WatchedCalls implements CallRule {
     const target = call.target.key;
     const earlier = this.#journal.entries[number];
     const same = earlier?.target === target ? earlier : undefined;
-    if (same?.error !== undefined && same.operation === call.operation) {
-      this.#undone.failed(number, same.error, this.#calls);
-      throw KelpieError.fromData(same.error);
-    }
+    this.#undone.begin(number, call, this.#journal.entries);
     const hadEffect = same?.mayHaveEffect === true;
     if (earlier?.mayHaveEffect === true && !earlier.isRead && !hadEffect) this.#report(number, earlier, 'replaced');
     const entry: JournalEntry = {
@@ -84,11 +81,11 @@ export class WatchedCalls implements CallRule {
     if (hasReturned) reportOmission(this.#journal.entries, this.#calls, this.#report);
   }
 
-  /** An import looks like a refund, so the failure of a run with further changes is final only if it passes on that of a called actor. */
-  remains({ isRejection }: Throw): Remains | undefined {
+  /** An import looks like a refund, so the failure of a run with further changes is final only if it passes on that of a call. */
+  remains({ thrown }: Throw): Remains | undefined {
     const { entries } = this.#journal;
     const repeatsError = this.#hasFinalCall || entries.slice(0, this.#calls).some(({ error }) => error !== undefined);
-    const isOver = this.#undone.isEven || (this.#hasFinalCall && isRejection);
+    const isOver = this.#undone.isEven || this.#undone.isPassedOn(thrown) || (this.#hasFinalCall && thrown instanceof KelpieError);
     if (repeatsError && isOver && this.#unsettled.size === 0) return 'final';
     return entries.some(hasEffect) ? 'effects' : undefined;
   }
