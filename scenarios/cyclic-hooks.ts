@@ -75,7 +75,7 @@ const twoNodes =
     rig.expect('the goodbyes of hooks on two nodes', await statesOf(rig, ['a', 'b']), [1, 1]);
   };
 
-/** A stopping node serves an actor for which its hook waits, although nothing else on it shows that actor. */
+/** A stopping node serves the call of an actor of another node, if its hook waits for that actor. */
 const awaitedByStop: Step = async (rig) => {
   await rig.start(['n1', 'n2']);
   await rig.attempt('n2', cell('room'), read);

@@ -99,7 +99,7 @@ const oldMember: Step = async (rig) => {
   rig.expect('a call of its actor', await rig.attempt('n2', ACTOR, add), 2);
 };
 
-/** The process may live for less time than a service, a call and a hook would take. The node must still leave in order. */
+/** The process may live for less time than a service, a call and a hook would take. The node must still shut down gracefully. */
 const shortStop: Step = async (rig) => {
   const limitMicros = 2 * SECOND;
   let drainsUntilMicros = 0;
@@ -118,7 +118,7 @@ const shortStop: Step = async (rig) => {
   await rig.host('n1').stop();
   rig.expectBetween('the time of the stop', rig.now - startMicros, limitMicros / 2, limitMicros);
   rig.expectBetween('the time that its service gets', drainsUntilMicros - startMicros, limitMicros / 4, limitMicros / 2);
-  rig.expect('the ends of its intake after that', rig.events('node.stop', drainsUntilMicros - 1_000).length, 1);
+  rig.expect('whether it accepts calls until then', rig.events('node.stop', drainsUntilMicros - 1_000).length === 1, true);
   rig.expect('whether it has left the registry', rig.events('node.leave')[0]?.body.recorded ?? null, true);
   await ended;
 };

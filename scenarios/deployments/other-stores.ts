@@ -76,7 +76,12 @@ const strangers =
     rig.expect('whether the node yields', body.yields, hasActors === peerHasActors ? !isFirst : peerHasActors);
   };
 
-/** A check against p1. Each of its transactions takes the next item of the script, and fails if that says so. */
+/**
+ * A check against p1. Each of its transactions takes the next item of the script, and fails if that says so. It reads in these orders:
+ * - at its start: the actors;
+ * - to compare: its own registration, that of the peer, the actors if it has not read them yet, and the actors again if it had none;
+ * - to respond: the registration of the peer, its own, and the actors again if it had none.
+ */
 function checkWith(script: ('fails' | 'works')[]): NodeService {
   const check = new StoreCheck(['p1']);
   const scripted = (database: Database): Database =>

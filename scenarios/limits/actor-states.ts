@@ -112,12 +112,17 @@ const withLongTurns = (given: Platform): Platform => ({
   clock: overriding(given.clock, { after: (micros, work) => given.clock.after(micros || MOMENT_MICROS, work) }),
 });
 
-/** Only as many actors start in one turn as fit at their largest, beside those that rest or leave. */
+/** An actor waits for the next turn if those that have started in this one may fill the memory, together with those that rest or leave. */
 const startingTogether: Step = async (rig) => {
   await rig.start(['n1'], { actorBytesMax: 2.5 * LARGEST_BYTES, platform: withLongTurns });
   await Promise.all(named(8).map((id) => rig.call(cell(id), read)));
   const times = rig.events('activate.load').map(({ atMicros }) => atMicros);
-  rig.expectBetween('the time in which eight actors load', (times.at(-1) ?? 0) - (times[0] ?? 0), 2 * MOMENT_MICROS - 1_000, SECOND / 2);
+  rig.expectBetween(
+    'the time in which eight actors load, three in a turn',
+    (times.at(-1) ?? 0) - (times[0] ?? 0),
+    1.5 * MOMENT_MICROS,
+    2.5 * MOMENT_MICROS,
+  );
   for (const leaves of [false, true]) {
     const bytes = new ActorBytes(4 * LARGEST_BYTES, rig.platform.clock);
     for (const share of [2, 1.5]) bytes.note({ stateBytes: share * LARGEST_BYTES, evict: () => leaves });
@@ -131,7 +136,7 @@ const startingTogether: Step = async (rig) => {
   }
 };
 
-/** `Rig.close` finds its size if the node still counts it. */
+/** `Rig.close` fails if the node still counts the bytes of the actor that it has lost. */
 const lostWhileBusy: Step = async (rig) => {
   await rig.start(['n1'], FOR_STATES);
   const losing: Code = (_, { clock }) => {

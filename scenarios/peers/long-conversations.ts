@@ -132,7 +132,7 @@ const failingModels: Step = async (rig) => {
   await Promise.all(works);
 };
 
-/** A shorter request helps neither without a connection nor after a part of an answer. After none, a first step tries one. */
+/** A shorter request helps neither without a connection nor after a part of an answer. After an empty answer, the first step tries one shorter request. */
 const hopelessModels: Step = async (rig) => {
   const cut = (text: string): Reply => response(200, { type: 'cut', text, reason: 'length' });
   const rows = [

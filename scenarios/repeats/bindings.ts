@@ -1,5 +1,4 @@
 /** Which calls of a failed run bind the next one: those that may have left an effect, however the run has heard of it. */
-import { callDigest } from '../../src/kelpie/repeats/nested-call.js';
 import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import { add, type Code, read, RUN } from '../drills/cells.js';
 import type { Step } from '../drills/drill.js';
@@ -110,16 +109,18 @@ const slowJournal: Step = async (rig) => {
   rig.expect('the differences of a run that overtakes the journal', setting.mismatches(0), ['replaced']);
 };
 
-/** Nodes of 0.8.0 compare the same digest. */
+/** What 0.8.0 stores for the call of `storedDigest`. Its nodes compare the two. */
+const DIGEST_OF_RELEASE = 'eb91e67b';
+
 const storedDigest: Step = async (rig) => {
   const setting = await new Setting(rig).start();
   const { caller, a } = await setting.next(true);
   await setting.send(
     caller,
-    thenFailing((ctx) => rig.codes.call(ctx, a, add)),
+    thenFailing((ctx) => ctx.call(a, RUN, [0, null])),
   );
   const [{ digest = '' } = {}] = await storedEntries(rig, repeatPrefixes.JOURNALS);
-  rig.expect('the stored digest of a call', digest, callDigest({ operation: RUN, payload: rig.codes.payload(add) }));
+  rig.expect('the stored digest of a call', digest, DIGEST_OF_RELEASE);
 };
 
 export const BINDING_STEPS: Readonly<Record<string, Step>> = {

@@ -147,7 +147,7 @@ const long: Step = async (rig) => {
       const got = await rig.codes.call(ctx, a, one, ctx.wallMicros()).catch((error: unknown) => KelpieError.from(error).message);
       seen.push(got as string);
     }
-    // A run that differs by its time gets a short error, and runs again.
+    // A run whose new time changes an argument gets short errors, and runs again with the earlier time.
     if (seen.every(({ length }) => length >= 1_000)) runs.push(seen.map((got) => `${got.length}${got[0]}`).join(' '));
   });
   for (letter of ['a', 'b', 'c']) {
@@ -260,7 +260,7 @@ const lateRecord: Step = async (rig) => {
     };
     rig.expect('a run that ends before its record', await setting.send(caller, code), isAwaited ? 'unknown timeout' : null);
     await rig.sleep(SECOND + MOMENT_MICROS);
-    rig.expect('its repeat', await setting.send(caller, code), isAwaited ? 2 : null);
+    rig.expect('its repeat, and the runs of the function', [await setting.send(caller, code), runs], isAwaited ? [2, 2] : [null, 1]);
     rig.expect('the journals that are left', (await rig.store.keys(repeatPrefixes.JOURNALS)).length, 0);
   }
 };

@@ -53,6 +53,7 @@ if (unknownScenario !== undefined) refuse(`there is no scenario '${unknownScenar
 const seeds = Array.from({ length: flags.seeds }, (_, seed) => seed).filter(
   (seed) => flags.scenario?.includes(scenarioOfSeed(seed, mix)) ?? true,
 );
+if (seeds.length === 0) refuse(`none of the first ${flags.seeds} seeds runs these scenarios; raise --seeds`);
 
 const root = packageRoot();
 
