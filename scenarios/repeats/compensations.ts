@@ -125,11 +125,12 @@ const imported: Step = async (rig) => {
   for (const isStrict of [false, true]) {
     const { caller, a } = await setting.next(isStrict);
     const post: Code = (ctx, place) => unless(() => place.argument === null)(ctx, { ...place, argument: 1 });
-    const load: Code = async (ctx) => {
-      for (const amount of [30, null, -30, 12]) await settled(() => rig.codes.call(ctx, a, post, amount));
-    };
-    const failing = thenFailing(load);
-    for (const code of [failing, failing, load]) {
+    const load =
+      (lines: number): Code =>
+      async (ctx) => {
+        for (const amount of [30, null, -30, 12].slice(0, lines)) await settled(() => rig.codes.call(ctx, a, post, amount));
+      };
+    for (const code of [thenFailing(load(3)), thenFailing(load(4)), load(4)]) {
       await setting.send(caller, code);
       await setting.forget();
     }

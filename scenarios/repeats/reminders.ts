@@ -185,12 +185,13 @@ const standingOrders: Step = async (rig) => {
 /** A gauge goes up and down around a call that fails once. A due time that passes that failure on must not block the later periods. */
 const gauged: Step = async (rig) => {
   const setting = await new Setting(rig, PLAN).start();
+  const logs: string[] = [];
   const works = (['logs', 'reports', 'reports, and wraps the error'] as const).map(async (way) => {
     const { caller, a, b } = await setting.next(false);
     let mails = 0;
     const mail = unless(() => mails++ === 0);
     const code: Code = async (ctx, { reminder }) => {
-      if (way === 'logs') JSON.stringify(reminder);
+      if (way === 'logs') logs.push(JSON.stringify(reminder));
       await rig.codes.call(ctx, a, add, 1);
       try {
         await rig.codes.call(ctx, b, mail);
@@ -207,6 +208,7 @@ const gauged: Step = async (rig) => {
     rig.expect(`the gauge of a reminder that ${way}`, await setting.totals(a), [0]);
   });
   await Promise.all(works);
+  rig.expect('whether its first log has the failures', logs[0]?.includes('"failures":0') ?? false, true);
 };
 
 /** Its first attempt may take over two periods, and reads more than the second. It goes on with the latest period that has begun. */
