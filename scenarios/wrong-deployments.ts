@@ -6,7 +6,6 @@ import { Membership } from '../src/kelpie/membership/membership.js';
 import { Reminders } from '../src/kelpie/reminders/reminders.js';
 import type { Home } from '../src/kelpie/runtime.js';
 import { registryKeys } from '../src/kelpie/storage/keys.js';
-import type { Json } from '../src/kelpie/values/json.js';
 import { add, cell, nodeOf, read } from './drills/cells.js';
 import { drill, type Step } from './drills/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './drills/rig.js';

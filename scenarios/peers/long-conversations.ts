@@ -3,7 +3,6 @@
  * say what it has left out, and lose nothing to the second.
  */
 import { type Micros, ServiceError, type ServiceResponse, type Services } from '../../src/core/ports.js';
-import { SECOND } from '../../src/core/time.js';
 import { AgentNode } from '../../src/kelpie/agents/agent-node.js';
 import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
 import { AgentService } from '../../src/kelpie/agents/agent-service.js';

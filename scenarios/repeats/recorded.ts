@@ -142,7 +142,7 @@ const long: Step = async (rig) => {
   const calls = [text, failure(3_000), failure(3_000), failure(1_500), text];
   const runs: string[] = [];
   const code = thenFailing(async (ctx) => {
-    const seen = [];
+    const seen: string[] = [];
     for (const one of calls) {
       const got = await rig.codes.call(ctx, a, one, ctx.wallMicros()).catch((error: unknown) => KelpieError.from(error).message);
       seen.push(got as string);
