@@ -5,6 +5,7 @@
 import { violationAt } from '../../src/core/invariant.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { isCurrent, isVoter } from '../bookkeeping/members.js';
 import type { Facts, Row } from '../tables/row.js';
 import { alarm, DELAYS, STORE_DELAYS } from './alarm.js';
@@ -14,7 +15,7 @@ const ROUND_TRIP = 2;
 
 /** Whether the node of the event has suspected this registration lately. It decides, and reports the decision when that has committed. */
 function hasSuspected({ members, settings, truth }: Facts, event: TraceEvent, member: NodeId, life: number): boolean {
-  const suspicion = members.suspicion(event.node, member, life);
+  const suspicion = members.suspicionAt(event, member, life);
   if (suspicion === undefined) return false;
   const delayedMicros = Math.max(truth.untilMicros(STORE_DELAYS), truth.absentMicros(event.node));
   return (
@@ -96,7 +97,7 @@ const elections: Row = {
           if (node === undefined || term !== former + 1 || !members.lives(node, life) || truth.isStopping(node)) return undefined;
           const member = members.all.get(node);
           if (member?.life !== life || !isCurrent(member) || mayHaveSteppedDown(node)) return undefined;
-          if (members.suspicion(event.node, node, life) !== undefined) return undefined;
+          if (members.suspicionAt(event, node, life) !== undefined) return undefined;
           const seen = `it replaces ${node}, which runs and which it does not suspect`;
           return violationAt(event, `${event.node} leaves term ${former} to its primary`, seen, [event.node, node], [member.event.index]);
         },
@@ -122,13 +123,15 @@ const lockOuts = alarm('A node gives up joining only if it cannot reach a member
 const stops: Row = {
   statement: 'A node stops only on request, or when no member admits it.',
   start({ truth }) {
-    const refused = new Set<NodeId>();
+    /** By process, since one may run on after another has taken its name. */
+    const mayStop = new Set<string>();
+    const allow = (_: unknown, event: TraceEvent): undefined => void mayStop.add(localKey(event));
     return {
       on: {
-        boot: (_, { node }) => void refused.delete(node),
-        'member.join-fail': (_, { node }) => void refused.add(node),
+        stop: allow,
+        'member.join-fail': allow,
         'node.stop': (_, event) =>
-          truth.isStopping(event.node) || refused.has(event.node)
+          truth.isStopping(event.node) || mayStop.has(localKey(event))
             ? undefined
             : violationAt(event, `${event.node} keeps running`, 'it stops, although nobody has asked it to'),
       },

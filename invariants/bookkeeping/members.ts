@@ -5,7 +5,7 @@
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { getOrInsert } from './event-keys.js';
+import { localKey } from './event-keys.js';
 import type { Truth } from './truth.js';
 
 export const MEMBER_TYPES = [
@@ -46,10 +46,14 @@ export class Members {
   readonly #truth: Truth;
   /** The registration of each running process. */
   readonly #lives = new Map<NodeId, number>();
+  /** The same by process, also for one whose name another has taken. */
+  readonly #ownLives = new Map<string, number>();
   /** The running processes that take part in the cluster, with the event since which they do. */
   readonly #joined = new Map<NodeId, TraceEvent>();
-  /** By the process that suspects, and by the member: the latest. */
-  readonly #suspicions = new Map<NodeId, Map<NodeId, Suspicion>>();
+  /** By the process that suspects, and by the member: the latest. A process may run on after another has taken its name. */
+  readonly #suspicions = new Map<string, Suspicion>();
+  /** An event of the latest process of each node. */
+  readonly #latest = new Map<NodeId, TraceEvent>();
 
   constructor(truth: Truth) {
     this.#truth = truth;
@@ -61,10 +65,11 @@ export class Members {
       case 'boot':
         this.#lives.delete(node);
         this.#joined.delete(node);
-        this.#suspicions.delete(node);
+        this.#latest.set(node, event);
         return;
       case 'node.register':
         this.#lives.set(node, body.nodeLife);
+        this.#ownLives.set(localKey(event), body.nodeLife);
         this.#joined.delete(node);
         return;
       case 'member.join':
@@ -76,14 +81,11 @@ export class Members {
       case 'member.state':
         return this.#note(event, body.member, body.nodeLife, body.to);
       case 'heartbeat.suspect':
-        getOrInsert(this.#suspicions, node, () => new Map()).set(body.member, {
-          life: body.nodeLife,
-          event,
-          untilMicros: Number.POSITIVE_INFINITY,
-        });
+        if (!this.#latest.has(node)) this.#latest.set(node, event);
+        this.#suspicions.set(localKey(event, body.member), { life: body.nodeLife, event, untilMicros: Number.POSITIVE_INFINITY });
         return;
       case 'heartbeat.trust':
-        Object.assign(this.#suspicions.get(node)?.get(body.member) ?? {}, { untilMicros: event.at });
+        Object.assign(this.#suspicions.get(localKey(event, body.member)) ?? {}, { untilMicros: event.at });
         return;
       case 'primary.view':
         for (const member of body.members) this.#note(event, member.node, member.nodeLife, member.state);
@@ -115,7 +117,13 @@ export class Members {
 
   /** The latest suspicion of the node's current process against this registration. */
   suspicion(by: NodeId, member: NodeId, life: number): Suspicion | undefined {
-    const suspicion = this.#suspicions.get(by)?.get(member);
+    const latest = this.#latest.get(by);
+    return latest && this.suspicionAt(latest, member, life);
+  }
+
+  /** The same for the process of this event. */
+  suspicionAt(event: TraceEvent, member: NodeId, life: number): Suspicion | undefined {
+    const suspicion = this.#suspicions.get(localKey(event, member));
     return suspicion?.life === life ? suspicion : undefined;
   }
 
@@ -129,7 +137,7 @@ export class Members {
 
   #leads(event: TraceEvent, term: number): void {
     if (term <= this.primary.term) return;
-    this.primary = { term, node: event.node, life: this.#lives.get(event.node) ?? 0 };
+    this.primary = { term, node: event.node, life: this.#ownLives.get(localKey(event)) ?? 0 };
     this.changedMicros = event.at;
   }
 }

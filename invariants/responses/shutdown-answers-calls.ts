@@ -1,12 +1,13 @@
 /** Before a node stops in order it answers every call that it accepted, if only with `shutting-down`. */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { listed } from '../bookkeeping/message-text.js';
 import { type ViolationDetails, violationAt, type Checker, type Invariant } from '../../src/core/invariant.js';
 
 class ShutdownAnswersCallsChecker implements Checker {
   comparisons = 0;
-  /** Open requests of the running incarnation of each node, with how many responses each needs. */
+  /** Open requests of each process, with how many responses each needs. */
   readonly #open = new Map<string, Map<string, number>>();
   /** The event that accepted each of them. */
   readonly #accepted = new Map<string, number>();
@@ -14,14 +15,15 @@ class ShutdownAnswersCallsChecker implements Checker {
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
     const { node } = event;
+    const owner = localKey(event);
     switch (body.type) {
       case 'kill':
-        this.#open.delete(node);
+        this.#open.delete(owner);
         return undefined;
       case 'request.accept':
       case 'request.answer': {
-        const open = this.#open.get(node) ?? new Map<string, number>();
-        this.#open.set(node, open);
+        const open = this.#open.get(owner) ?? new Map<string, number>();
+        this.#open.set(owner, open);
         const times = (open.get(body.request) ?? 0) + (body.type === 'request.accept' ? 1 : -1);
         if (body.type === 'request.answer') this.comparisons++;
         if (times < 0) return violationAt(event, `${node} responds to ${body.request} as often as it accepted it`, 'it responds again');
@@ -35,8 +37,10 @@ class ShutdownAnswersCallsChecker implements Checker {
         return undefined;
       }
       case 'exit': {
-        const unanswered = [...(this.#open.get(node)?.keys() ?? [])];
-        this.#open.delete(node);
+        // Another process has taken the name of the node, and this one has not stopped yet.
+        if ('isReplaced' in body) return undefined;
+        const unanswered = [...(this.#open.get(owner)?.keys() ?? [])];
+        this.#open.delete(owner);
         if (unanswered.length === 0) return undefined;
         return violationAt(
           event,

@@ -16,6 +16,9 @@ export const replacementEvents: EventDescriptions = describing(
   () => IMPORTANCE,
 );
 
+/** The process runs on, and may still respond to its calls. */
+const END_OF_REPLACED = { type: 'exit', isReplaced: true } as const;
+
 const ENDS: ReadonlySet<string> = new Set(['exit', 'kill', 'crash']);
 
 interface Host {
@@ -41,7 +44,7 @@ export function underNodeNames(judge: TraceListener): TraceListener {
 
   const takeOver = (event: TraceEvent, host: Host, { name, settings }: NonNullable<Host['waiting']>): void => {
     const predecessor = successors.get(name) ?? hosts.get(name);
-    if (predecessor?.isUp === true) pass(event, predecessor, { type: 'exit' });
+    if (predecessor?.isUp === true) pass(event, predecessor, END_OF_REPLACED);
     successors.set(name, host);
     host.name = name;
     host.incarnationsBefore = (predecessor?.incarnationsBefore ?? 0) + (predecessor?.incarnation ?? 0);
