@@ -25,6 +25,8 @@ interface About {
 interface Call {
   readonly actor: string;
   readonly sinceMicros: Micros;
+  /** An actor's call begins anew, with a new deadline, in each run of its caller. */
+  latestStartMicros?: Micros;
   isAnswered?: true;
 }
 
@@ -51,11 +53,11 @@ export const troubledCalls = alarm(
     const callOf = ({ actor, request }: About, { at }: TraceEvent): Call => getOrInsert(calls, request, () => ({ actor, sinceMicros: at }));
 
     function causesOf(about: About, event: TraceEvent, code: string): Causes | undefined {
-      const { sinceMicros } = callOf(about, event);
+      const { sinceMicros, latestStartMicros = sinceMicros } = callOf(about, event);
       if (!TROUBLES.has(code)) return undefined;
       if (Math.max(...starting.values(), ...(working.get(about.actor)?.values() ?? [])) >= sinceMicros) return undefined;
       // A caller may allow less time than a healthy call needs.
-      if (code === 'timeout' && !(event.at - sinceMicros >= settings.of(event, 'forwardMicros'))) return undefined;
+      if (code === 'timeout' && !(event.at - latestStartMicros >= settings.of(event, 'forwardMicros'))) return undefined;
       return {
         does: `has trouble with the call ${about.request} of ${about.actor}: ${code}`,
         withinMicros: event.at - sinceMicros + recoveryMicros(knobs),
@@ -100,6 +102,7 @@ export const troubledCalls = alarm(
         const { actor = '', isAnswered = false } = calls.get(request) ?? {};
         return attempt === 1 || isAnswered ? undefined : causesOf({ actor, request }, event, 'node-unavailable');
       },
+      'call.start': ({ target, request }, event) => void (callOf({ actor: target, request }, event).latestStartMicros = event.at),
       'request.accept': (body, event) => void callOf(body, event),
       'request.refuse': (body, event) => answered(body, event, body.code),
       'request.answer': (body, event) => answered(body, event, body.outcome),
