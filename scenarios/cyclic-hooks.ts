@@ -163,8 +163,8 @@ const fewerCalls =
   };
 
 /** Starts an operation that keeps a room busy, and then calls the player. */
-function callLater(rig: Rig, node: NodeId, room: string, afterMicros: Micros): Promise<Json> {
-  return rig.attempt(node, cell(room), (ctx, { clock }) => clock.sleep(afterMicros).then(() => rig.codes.call(ctx, cell('player'), read)));
+function callLater(rig: Rig, room: string, afterMicros: Micros): Promise<Json> {
+  return rig.attempt('n1', cell(room), (ctx, { clock }) => clock.sleep(afterMicros).then(() => rig.codes.call(ctx, cell('player'), read)));
 }
 
 /** The hook gives way twice. Its third run leaves out two calls, so its last one has the number of the second run's call to the lobby. */
@@ -178,7 +178,7 @@ const threeRuns: Step = async (rig) => {
     await rig.codes.call(ctx, cell('hall'), add);
     await rig.codes.call(ctx, cell('lobby'), add, 10);
   });
-  await Promise.all([callLater(rig, 'n1', 'room', 2 * MOMENT_MICROS), callLater(rig, 'n1', 'hall', 1.5 * SECOND), dismiss(rig)]);
+  await Promise.all([callLater(rig, 'room', 2 * MOMENT_MICROS), callLater(rig, 'hall', 1.5 * SECOND), dismiss(rig)]);
   rig.expect('the runs of a hook, and its effects', [runs, await statesOf(rig, ['room', 'hall', 'lobby'])], [3, [1, 1, 11]]);
 };
 
@@ -190,7 +190,7 @@ const twoCalls: Step = async (rig) => {
   rig.wires.dropOnce(({ to, kind }) => to === 'n2' && kind === INVOKE);
   const startMicros = rig.now;
   const left = dismiss(rig);
-  await callLater(rig, 'n1', 'room', 2 * MOMENT_MICROS);
+  await callLater(rig, 'room', 2 * MOMENT_MICROS);
   rig.expectBetween('the time of the call that the hook blocks', rig.now - startMicros, 0, SOON_MICROS);
   await left;
   rig.expect('the effects of the hook', await statesOf(rig, ['player', 'room', 'far']), [0, 1, 1]);

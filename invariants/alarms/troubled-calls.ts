@@ -25,7 +25,7 @@ interface About {
 interface Call {
   readonly actor: string;
   readonly sinceMicros: Micros;
-  /** An actor's call begins anew, with a new deadline, in each run of its caller. */
+  /** An actor's call begins again, with a new deadline, in each run of its caller. */
   latestStartMicros?: Micros;
   isAnswered?: true;
 }

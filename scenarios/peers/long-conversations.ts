@@ -105,7 +105,8 @@ const overflowing =
     messages.length > turnsMax ? reply : counting(messages);
 
 async function expectCosts(rig: Rig, what: string, reply: Reply, peerTries: number, costs: Costs): Promise<void> {
-  const [overflow, outage] = [new Steps(rig, peerTries), new Steps(rig, peerTries)];
+  const overflow = new Steps(rig, peerTries);
+  const outage = new Steps(rig, peerTries);
   const [ends] = await Promise.all([overflow.several(5, overflowing(reply)), outage.several(2, () => reply)]);
   const failed = ends.findIndex(([answer]) => answer !== 'failed');
   rig.expect(`the costs of ${what}`, [failed, overflow.requests, outage.requests], costs);

@@ -272,7 +272,8 @@ const lostRefund: Step = async (rig) => {
 const recordedOnce: Step = async (rig) => {
   await rig.start([CALLER], { ...PLAN, config: { forwardMicros: 1 } });
   const caller = strictCell('caller');
-  let [attempts, mails] = [0, 0];
+  let attempts = 0;
+  let mails = 0;
   await plan(rig, caller, async (ctx) => {
     await ctx.record('mail', () => ++mails);
     if (++attempts === 1) throw rejection('the first attempt fails');
