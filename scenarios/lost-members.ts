@@ -222,6 +222,20 @@ const replaced: Step = async (rig) => {
   rig.expect('the records of members, nodes and signs of life after two have left', await Promise.all(records), [3, 3, 3]);
 };
 
+/** The others read their views while the member is still leaving. */
+const slowStop: Step = async (rig) => {
+  const cluster = await new Cluster(rig).start(3);
+  const leaving = rig.random.pick(cluster.names.filter((name) => name !== cluster.primary));
+  const hookMicros = ROUND_MICROS + rig.random.int(2 * ROUND_MICROS);
+  rig.codes.onDeactivate = (_, { clock }) => clock.sleep(hookMicros);
+  await rig.attempt(leaving, cell('a'), add);
+  const stopMicros = rig.now;
+  await rig.host(leaving).stop();
+  cluster.without(leaving);
+  cluster.expectRounds('all know that a slow member has left', await cluster.agreement(), 0, 1);
+  rig.expect('the suspicions', rig.events('heartbeat.suspect', stopMicros).length, 0);
+};
+
 const newcomers: Step = async (rig) => {
   const cluster = await new Cluster(rig).start(2);
   rig.wires.drops = ({ from, to }) => from === 'n3' && to === 'n1';
@@ -264,6 +278,7 @@ export const lostMembers = drill({
     'one link cut': oneLink,
     'majority lost': majorityLost,
     replaced,
+    'slow stop': slowStop,
     newcomers,
   },
 });
