@@ -147,6 +147,24 @@ const unreadable: Step = async (rig) => {
   );
 };
 
+/** The store rejects the resolution at once, as a full one does. */
+const refused: Step = async (rig) => {
+  await rig.start(['n1']);
+  await rig.attempt('n1', ACTOR, add);
+  let refusals = 0;
+  atNextCommit(rig, () => {
+    const untilMicros = rig.now + SECOND / 2;
+    rig.store.onCommit = ({ keys, send }) => {
+      if (rig.now >= untilMicros || !keys.some((key) => key.endsWith('/head'))) return send();
+      refusals += 1;
+      return Promise.reject(new DatabaseError(databaseErrorCode.ioError, 'the store is full'));
+    };
+    return Promise.reject(lostResponse());
+  });
+  rig.expect('a call whose resolution is refused for half a second', await rig.attempt('n1', ACTOR, add), 2);
+  rig.expectBetween('the refused attempts', refusals, 3, 6);
+};
+
 const keyed: Step = async (rig) => {
   await rig.start(['n1', 'n2']);
   await rig.attempt('n1', ACTOR, read);
@@ -168,5 +186,5 @@ const keyed: Step = async (rig) => {
 export const uncertainCommits = drill({
   id: 'uncertain-commits',
   summary: 'The response to a commit is lost, and the commit is applied at once, late, never, or before other claims',
-  steps: { resolved, overtaken, superseded, 'superseded again': superseded, unreadable, keyed },
+  steps: { resolved, overtaken, superseded, 'superseded again': superseded, unreadable, refused, keyed },
 });
