@@ -33,7 +33,7 @@ const flags = yargs(process.argv.slice(2))
     only: { type: 'string', array: true, requiresArg: true, describe: 'Test the mutants with these keys' },
     scenario: { type: 'string', array: true, requiresArg: true, describe: 'Use only the seeds of these scenarios' },
     draw: { type: 'number', default: 0, describe: 'The seed of the draw' },
-    count: { type: 'number', default: 300, describe: 'Test at most this many mutants that compile' },
+    count: { type: 'number', default: 300, describe: 'Draw this many mutants that compile; --only makes no draw' },
     seeds: { type: 'number', default: 1000, describe: 'The size of the storm' },
     depth: { type: 'number', default: 5, describe: 'Further runs for each mutant that survives its first five' },
     tables: { type: 'boolean', describe: 'Also print the cost, reach and kills of each scenario, and the kills of each check' },
