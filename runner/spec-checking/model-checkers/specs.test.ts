@@ -7,7 +7,7 @@ import { cachedGraph, packagedGraphs } from './graph-cache.js';
 import { encodeGraph } from './graph-file.js';
 import type { GraphExplorer } from './model-checker.js';
 import { readSpecs, type Spec, type SpecConfig } from './spec-catalogue.js';
-import { resultOfTlc } from '../../fixtures/recorded-tlc.js';
+import { resultOfTlc, UNHURRIED } from '../../fixtures/recorded-tlc.js';
 
 const specs = readSpecs();
 
@@ -169,7 +169,7 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
   });
 
   test('has the packaged graph', exploring, async () => {
-    const explored = encodeGraph(await embeddedChecker.graph(good.model));
+    const explored = encodeGraph(await embeddedChecker.graph(good.model, UNHURRIED));
     expect(encodeGraph(await packagedGraph()).equals(explored), 'specs/graphs/ is old; run npm run generate -- graphs').toBe(true);
   });
 
@@ -181,7 +181,7 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
       });
 
       test('in the embedded engine, at the same depth', exploring, async (context) => {
-        const embedded = await embeddedChecker.check(model);
+        const embedded = await embeddedChecker.check(model, UNHURRIED);
         expect(embedded).toMatchObject({ verdict: 'violated', invariant });
         expect(embedded.trace.slice(1).every(({ action }) => action !== null)).toBe(true);
         expect(await resultOfTlc(model, context)).toMatchObject({ depth: embedded.depth });
