@@ -73,12 +73,17 @@ test.each([
     ['mailbox', 1 / 2, 'backpressure', NONE],
     ['mailbox', 2, 'backpressure', NONE],
     ['leaseRenewMicros', 4, 'lease-handover', NONE],
-    ['leaseGraceMicros', 2, 'lease-handover', NONE],
     ['nodeListMicros', 1 / 4, 'placement', NONE],
     ['reminderPollMicros', 1 / 8, 'reminders', NONE],
   ),
 ])('a node that ignores %s, by a factor of %d, fails %s', async (setting, factor, id, options) => {
   expect((await firstViolation(ignoring(id, setting, factor), options))?.seen).toContain(`it ignores ${setting}`);
+});
+
+test.each(['leaseGraceMicros', 'leaseSkewMicros'])('a node that serves through half of %s fails an assertion', async (setting) => {
+  const until = (startMicros, config) => correctParts.leaseTerm.until(startMicros, config) + config[setting] / 2;
+  const violation = await firstViolation(withParts('lease-handover', { leaseTerm: { ...correctParts.leaseTerm, until } }), NONE);
+  expect(violation).toMatchObject({ invariant: 'assertions-hold', expected: expect.stringContaining('the grace period and the skew') });
 });
 
 test.each([
