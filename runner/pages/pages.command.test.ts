@@ -276,7 +276,7 @@ describe.skipIf(!hasChromium)('a page made of hostile text', () => {
   test('makes elements only for the events in view, so that 100,000 open quickly', { tags: 'full' }, async () => {
     writeFileSync(join(folder, 'long.html'), failurePage(hostile(100_000), await pageAssets(), []));
     const page = await opened('long.html');
-    expect(await page.locator('.count').innerText()).toBe('100,000 events');
+    expect(await page.locator('.count').innerText()).toBe('100 000 events');
     expect(await page.locator('.line').count()).toBeLessThan(200);
     await close(page);
   });
