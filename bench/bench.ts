@@ -16,7 +16,7 @@ export interface BenchRow {
   readonly lessIsBetter?: boolean;
 }
 
-/** With this flag, `sideBySide` and the starts of commands run once and cold, so their figures mean nothing. Other benchmarks run in full. */
+/** With this flag, a benchmark that has rounds makes only one. `sideBySide` and the starts of commands then run cold, so their figures mean nothing. */
 export const ONCE = '--once';
 export const isOnce = process.argv.includes(ONCE);
 

@@ -13,13 +13,13 @@ import { faults } from '../faults/index.js';
 import { draw } from '../runner/cases/draw.js';
 import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
 import { prepareHere, runHere } from '../runner/testing/run-here.js';
-import { type BenchRow, median, nodeCpuMs, processorMs, sideBySide } from './bench.js';
+import { type BenchRow, isOnce, median, nodeCpuMs, processorMs, sideBySide } from './bench.js';
 import { initdb } from './wallet/real-servers.js';
 import { inUserProject } from './wallet/user-project.js';
 import { walletOf } from './wallet/wallet.sim.js';
 import { type Sizes, USUAL } from './wallet/workload.js';
 
-const ROUNDS = 3;
+const ROUNDS = isOnce ? 1 : 3;
 /** As many as a test has by default. */
 const SEEDS = 100;
 const REAL_RUNS = 10;
