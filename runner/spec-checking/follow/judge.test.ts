@@ -205,9 +205,9 @@ Next == Tick \/ \E t \in 0..100 : Read(t)
       [[read(1), read(40)], 'accepted'],
       [[read(70)], 'undecided: TLC found no execution with up to 64 hidden steps in a row'],
     ]);
-    await expectAll(mappingOf(source.replace('Init == time = 0', 'Init == time \\in 1..120000'), 'INIT Init\nNEXT Next'), [
-      [[read(0)], 'undecided: TLC has reached its bound of 100000 states'],
-    ]);
+    // TLC tries every argument in each state, so with many of them a slow machine reaches the bound of time first.
+    const wide = source.replace('Init == time = 0', 'Init == time \\in 1..120000').replace('0..100', '{0}');
+    await expectAll(mappingOf(wide, 'INIT Init\nNEXT Next'), [[[read(0)], 'undecided: TLC has reached its bound of 100000 states']]);
   });
 
   test('agrees with brute force on random steps with hidden actions and partial states', async () => {
