@@ -61,7 +61,7 @@ export interface SaveOptions {
 export async function saveFailures(folder: string, plan: Plan, examples: readonly Failure[], asked: SaveOptions): Promise<string[]> {
   const options: Saving = { ...asked, when: new WorkBudget(WHEN_WORK) };
   // The claim to shrink these belongs to the process that wrote them.
-  const earlier = (await removeSaved(folder)).map((name) => name.replace(/^\d+-/, ''));
+  const shrunkEarlier = await removeSaved(folder);
   if (examples.length === 0) return [];
   await mkdir(folder, { recursive: true });
   const paths: string[] = [];
@@ -88,7 +88,7 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
       // Each try of a case that hangs takes the whole hang timeout, so shrinking it could outlast a CI job.
       !(example.verdict === 'hang' && example.traceHash === '') &&
       !options.signal.aborted &&
-      (earlier.includes(`${slug(signature)}.min.json`) || (await options.claims?.(example)) !== false)
+      (shrunkEarlier.has(reproduce) || (await options.claims?.(example)) !== false)
     ) {
       minimised++;
       paths.push(await saveMinimised(stem, saved, options.shrinkWorkers, options));
@@ -100,20 +100,26 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
   return paths;
 }
 
-/** Resolves to the names of the removed files. Others stay: `--out .` may name a project that has its own `failures/`. */
-async function removeSaved(folder: string): Promise<readonly string[]> {
+/**
+ * Resolves to the commands that reproduce the failures with a shrunk case. Other files stay: `--out .` may name a project that has its own
+ * `failures/`.
+ */
+async function removeSaved(folder: string): Promise<ReadonlySet<string>> {
   const names = await readdir(folder).catch((): string[] => []);
   const stems: string[] = [];
+  const shrunk = new Set<string>();
   for (const name of names.filter((one) => /^\d\d-[a-z\d-]+\.json$/.test(one))) {
-    if (await isCaseFile(join(folder, name))) stems.push(name.replace(/\.json$/, ''));
+    const file = await readCaseFile(join(folder, name)).catch(() => undefined);
+    if (file === undefined) continue;
+    const stem = name.replace(/\.json$/, '');
+    stems.push(stem);
+    if (names.includes(`${stem}.min.json`)) shrunk.add(file.reproduce);
   }
   const saved = stems.flatMap((stem) => SAVED_ENDINGS.map((ending) => `${stem}${ending}`)).filter((name) => names.includes(name));
   for (const name of saved) await rm(join(folder, name));
   if (saved.length > 0 && saved.length === names.length) await rm(folder, { recursive: true });
-  return saved;
+  return shrunk;
 }
-
-const isCaseFile = (path: string): Promise<boolean> => readCaseFile(path).then(Boolean, () => false);
 
 /** With what is left for finding out when failures became inevitable. */
 interface Saving extends SaveOptions {
