@@ -16,7 +16,10 @@ export interface BenchRow {
   readonly lessIsBetter?: boolean;
 }
 
-/** With this flag, a benchmark that has rounds makes only one. `sideBySide` and the starts of commands then run cold, so their figures mean nothing. */
+/**
+ * With this flag, the searches of stores and the wallet's benchmarks make one round. `sideBySide` and the starts of commands run once and
+ * cold, so their figures mean nothing. A benchmark with a loop of its own may still run in full.
+ */
 export const ONCE = '--once';
 export const isOnce = process.argv.includes(ONCE);
 
