@@ -78,10 +78,13 @@ async function stepsOf(run: Case, catalogue: Catalogue): Promise<{ run: Run; tra
   // A recorder of its own would replace the one that describes events, so this notes where each step begins.
   const firsts: number[] = [0];
   let next = 0;
+  let lastEvent = -1;
   const watching: Watching = {
     record: true,
     listeners: [({ index }) => void (next = index + 1)],
-    onProgress(_events, _micros, host) {
+    onProgress(events, _micros, host) {
+      if (events === lastEvent) return;
+      lastEvent = events;
       steps.push({ events: [], host, hasWrongPart: false });
       firsts.push(next);
     },

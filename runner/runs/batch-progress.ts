@@ -35,7 +35,13 @@ export class BatchProgress {
   }
 
   /** `nth` is -1 while the worker is still being loaded. */
-  read(): Position & { readonly nth: number; readonly exited: boolean } {
-    return { ...this.progress.read(), nth: Atomics.load(this.#numbers, AT) - 1, exited: Atomics.load(this.#numbers, EXITED) === 1 };
+  read(): Position & { readonly advances: number; readonly nth: number; readonly exited: boolean } {
+    const { advances } = this.progress;
+    return {
+      ...this.progress.read(),
+      advances,
+      nth: Atomics.load(this.#numbers, AT) - 1,
+      exited: Atomics.load(this.#numbers, EXITED) === 1,
+    };
   }
 }

@@ -99,6 +99,25 @@ test('a loop that needs no fault is a hang in its event, in a run and in a worke
   expect(node([bin, 'run', '--scenario', './loop.sim.js', '--hang-timeout', '1s']).stdout).toMatch(/no progress for 1 s .* on app/);
 });
 
+test('the check of a hard history is no hang', () => {
+  const source = `import { simulation } from 'kelpie-dst';
+    export default simulation('hard', async (sim) => {
+      const history = sim.history('counter');
+      await Promise.all(Array.from({ length: 30 }, (_, bit) => history.operation('c' + bit, 'add', 2 ** bit, () => sim.sleep(1))));
+      await history.operation('ann', 'read', null, async () => -1);
+    });`;
+  writeFileSync(join(folder, 'hard.sim.js'), source);
+  const script = `
+    import { openProject } from ${JSON.stringify(built('runner/cases/project.js'))};
+    import { draw } from ${JSON.stringify(built('runner/cases/draw.js'))};
+    import { runCase } from ${JSON.stringify(built('runner/runs/run-case.js'))};
+    const { catalogue, workers } = await openProject(['./hard.sim.js']);
+    const drawn = draw(1, catalogue.scenarios.find(({ id }) => id === 'hard'), catalogue);
+    console.log((await runCase(drawn, { ...workers, hangTimeoutMs: 1_000 })).run.verdict);`;
+  writeFileSync(join(folder, 'hard.js'), script);
+  expect(node(['hard.js']).stdout).toBe('unknown\n');
+});
+
 test('a simulation that hangs does not fail another one of its file', { tags: 'full' }, () => {
   writeFileSync(
     join(folder, 'neighbours.js'),

@@ -13,7 +13,7 @@ export interface Position {
 }
 
 const NODE_UNITS_MAX = 64;
-const NUMBERS = 4;
+const NUMBERS = 5;
 
 /** Both threads have one with the same buffer. The watchdog may read a half-written position, which does no harm because it reads again. */
 export class Progress {
@@ -28,8 +28,9 @@ export class Progress {
     this.#node = new Uint16Array(buffer, NUMBERS * Float64Array.BYTES_PER_ELEMENT, NODE_UNITS_MAX);
   }
 
-  /** Called before every event, so it allocates nothing. */
+  /** Called before every event, so it allocates nothing. A repeated number means that a checker has advanced within that event. */
   write(events: number, simMicros: Micros, node: NodeId): void {
+    if (events !== 0 && events === this.#numbers[0]) this.#numbers[4] = this.advances + 1;
     this.#numbers[0] = events;
     this.#numbers[1] = simMicros;
     if (node === this.#lastNode) return;
@@ -43,6 +44,11 @@ export class Progress {
   /** Whether any run has begun, such as the one that prepares a simulation. */
   get hasBegun(): boolean {
     return this.#numbers[3] === 1;
+  }
+
+  /** How often checkers have advanced within an event. */
+  get advances(): number {
+    return this.#numbers[4] ?? 0;
   }
 
   read(): Position {

@@ -122,7 +122,7 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
     // Preparing may start a database. Only a project whose own modules never finish loading is given up early.
     const isLoading = ({ events }: Position): boolean => events === 0 && (run !== undefined || progress.hasBegun);
     const watchdog = startWatchdog(hangTimeoutMs, {
-      read: () => progress.read(),
+      read: () => ({ ...progress.read(), advances: progress.advances }),
       isLoading,
       stuck(position, bound) {
         if (isLoading(position)) fail('unknown', `loading the program or starting a server did not finish within ${bound}`);

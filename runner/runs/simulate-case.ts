@@ -123,8 +123,7 @@ const BEAT_MS = 500;
 
 /** TLC has bounds of its own, and the watchdog must not take the wait for a hang. */
 async function showingLife<T>(work: Promise<T>, { events, simMicros }: Run, onProgress: Watching['onProgress']): Promise<T> {
-  let beats = 0;
-  const beating = setInterval(() => onProgress?.(events + ++beats, simMicros, ''), BEAT_MS);
+  const beating = setInterval(() => onProgress?.(events, simMicros, ''), BEAT_MS);
   try {
     return await work;
   } finally {

@@ -4,9 +4,11 @@ import { CHECKS_PER_TIMEOUT, Stall } from './stall.js';
 /** The default heap of a watched thread. */
 export const HEAP_MB_MAX = 2_048;
 
-/** What shared memory shows of a thread. It has progressed if `events` or `nth` has changed. */
+/** What shared memory shows of a thread. It has progressed if `events`, `advances` or `nth` has changed. */
 export interface Reading {
   readonly events: number;
+  /** See `Progress.advances`. */
+  readonly advances?: number;
   /** The current run, for a thread that makes several. */
   readonly nth?: number;
   readonly exited?: boolean;
@@ -27,7 +29,7 @@ export function startWatchdog<Seen extends Reading>(hangTimeoutMs: number, watch
   const stall = new Stall(hangTimeoutMs);
   const timer = setInterval(() => {
     const seen = watched.read();
-    const hasProgressed = seen.nth !== last.nth || seen.events !== last.events;
+    const hasProgressed = seen.nth !== last.nth || seen.events !== last.events || seen.advances !== last.advances;
     last = seen;
     const isLoading = watched.isLoading(seen);
     if (stall.isStuck(hasProgressed, isLoading, watched.threads?.()) || seen.exited === true) watched.stuck(seen, stall.reached(isLoading));

@@ -46,14 +46,14 @@ const shareOfCpu = (share: number) =>
   vi.spyOn(process, 'cpuUsage').mockImplementation(() => ({ user: performance.now() * 1_000 * share, system: 0 }));
 
 /** The first order runs for this long and reports its progress. */
-async function busyFor(ms: number): Promise<void> {
+async function busyFor(ms: number, eventsAt = (nth: number) => [nth]): Promise<void> {
   await vi.advanceTimersByTimeAsync(0);
   const [first] = begun;
   if (first === undefined) throw new Error('no order has begun');
   const batchProgress = new BatchProgress(first.batchProgress);
   batchProgress.begin(0);
-  for (let at = 0, events = 1; at < ms; at += HANG_MS / CHECKS_PER_TIMEOUT, events++) {
-    batchProgress.progress.write(events, 0, '');
+  for (let at = 0, nth = 1; at < ms; at += HANG_MS / CHECKS_PER_TIMEOUT, nth++) {
+    for (const events of eventsAt(nth)) batchProgress.progress.write(events, 0, '');
     await vi.advanceTimersByTimeAsync(HANG_MS / CHECKS_PER_TIMEOUT);
   }
 }
@@ -82,6 +82,24 @@ describe('a watched pool', () => {
     await vi.advanceTimersByTimeAsync(0);
     begun[1]?.answer('two');
     expect(await orders[1]).toEqual({ kind: 'answered', answer: 'two' });
+  });
+
+  test('waits for a checker within one event, until it no longer advances', async () => {
+    const order = new WatchedPool({ workers: 1, hangTimeoutMs: HANG_MS }).run(WORKER, {});
+    await busyFor(2 * LOADING_MS_MAX, () => [7]);
+    expect(begun[0]?.signal.aborted).toBe(false);
+    await vi.advanceTimersByTimeAsync(2 * HANG_MS);
+    expect(await order).toEqual({ kind: 'died', nth: 0 });
+  });
+
+  test.each([
+    ['an event that keeps compiling code', [0, 7]],
+    ['real work that keeps being announced', [0]],
+  ])('ends %s', async (_, events) => {
+    const order = new WatchedPool({ workers: 1, hangTimeoutMs: HANG_MS }).run(WORKER, {});
+    await busyFor(2 * LOADING_MS_MAX, () => events);
+    expect(begun[0]?.signal.aborted).toBe(true);
+    expect(await order).toEqual({ kind: 'died', nth: 0 });
   });
 
   test('waits for a thread that gets little CPU time, and ends one that is blocked', async () => {

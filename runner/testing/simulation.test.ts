@@ -72,6 +72,29 @@ describe('checks', () => {
     expect([run.verdict, run.judgements['stated-checks']]).toEqual(['unknown', 'unknown']);
   });
 
+  test.each([
+    ['counter', 12, (history, nth, sim) => history.operation(`c${nth}`, 'add', 2 ** nth, () => sim.sleep(1)), -1],
+    [
+      'rw-register',
+      400,
+      (history, nth, sim) => history.operation(`c${nth}`, 'txn', [['w', 'x', nth]], () => sim.sleep(1).then(() => [['w', 'x', nth]])),
+    ],
+  ])('the long check of a %s shows its progress to watchdogs, and a short one does not', async (model, many, update, wrongRead) => {
+    const repeatsWith = async (updates) => {
+      const scenario = simulation('long', {}, async (sim) => {
+        const history = sim.history(model);
+        await Promise.all(Array.from({ length: updates }, (_, nth) => update(history, nth, sim)));
+        if (wrongRead !== undefined) return void (await history.operation('ann', 'read', null, async () => wrongRead));
+        await history.operation('ann', 'txn', [['r', 'x', null]], async () => [['r', 'x', 0]]);
+      });
+      const numbers = [];
+      await simulate(draw(1, scenario), { scenario, onProgress: (events) => void numbers.push(events) });
+      return numbers.filter((events, at) => events !== 0 && events === numbers[at - 1]).length;
+    };
+    expect(await repeatsWith(many)).toBeGreaterThan(0);
+    expect(await repeatsWith(2)).toBe(0);
+  });
+
   test('transactions must keep a consistency model', async () => {
     const program = (consistency: 'serializable' | 'snapshot-isolation') => async (sim: Sim) => {
       const history = sim.history('rw-register', { consistency });

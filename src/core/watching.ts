@@ -10,7 +10,7 @@ export interface Watching {
   readonly wasTerminated?: () => boolean;
   /**
    * Called before each event. Returns a reason if the run must end, which then has verdict `hang`. `events` is 0 before real work, which may take
-   * long.
+   * long. It is called again with the same number while a checker advances.
    */
   readonly onProgress?: (events: number, simMicros: Micros, node: NodeId) => string | undefined | void;
 }

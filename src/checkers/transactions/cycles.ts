@@ -2,6 +2,7 @@
  * Finds cycles of dependencies, by their kinds. The order in time has a chain of moments in place of a dependency between every two
  * transactions: one that returned leads to the moment, and the moment to those that were called after it.
  */
+import { searchMoved } from '../../core/search-progress.js';
 import type { Dependency, DependencyKind, Transaction } from './transaction.js';
 
 export interface CycleKind {
@@ -17,6 +18,11 @@ export interface CycleKind {
 /** Dependencies that a search may still follow. */
 export interface CycleBudget {
   left: number;
+}
+
+export function spend(budget: CycleBudget, steps: number): void {
+  searchMoved(budget.left, budget.left - steps);
+  budget.left -= steps;
 }
 
 export class DependencyGraph {
@@ -161,7 +167,8 @@ export class DependencyGraph {
       for (const at of level) {
         const isBehindRead = at % 2 === 1;
         for (const dependency of this.#after[at >> 1] ?? []) {
-          if (--budget.left <= 0) return undefined;
+          spend(budget, 1);
+          if (budget.left <= 0) return undefined;
           const { kind, to } = dependency;
           if (!others.includes(kind) || !isAllowed(dependency) || (isBehindRead && kind === 'rw')) continue;
           if (to === start.from && !(isNonadjacent && kind === 'rw')) {

@@ -2,7 +2,7 @@
  * A directed graph that keeps its nodes in a topological order while edges come and go. An added edge moves only the nodes between its ends
  * (Pearce and Kelly, 2006), and a removed edge moves none.
  */
-import type { CycleBudget } from './cycles.js';
+import { type CycleBudget, spend } from './cycles.js';
 
 export interface Edge {
   readonly from: number;
@@ -102,7 +102,7 @@ export class EventOrder<Own extends Edge> {
     const reached = new Map<number, Own | undefined>([[edge[side], undefined]]);
     for (const node of reached.keys()) {
       for (const next of edges[node] ?? []) {
-        this.#budget.left--;
+        spend(this.#budget, 1);
         const place = this.placeOf(next[side]);
         if (place >= low && place <= high && !reached.has(next[side])) reached.set(next[side], next);
       }

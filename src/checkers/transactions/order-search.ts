@@ -10,7 +10,7 @@
  * Under snapshot isolation a transaction is two events, its snapshot and its commit, and writers of one key must not overlap. Under
  * serializability both are the same event.
  */
-import type { CycleBudget } from './cycles.js';
+import { type CycleBudget, spend } from './cycles.js';
 import type { Access } from './dependencies.js';
 import { type Edge, EventOrder } from './event-order.js';
 import type { Dependency, Transaction } from './transaction.js';
@@ -106,7 +106,7 @@ class OrderSearch {
       if (cycle !== undefined) return this.#refuted(reasonOf(cycle));
       const conflicts = this.#conflicts();
       if (conflicts.length === 0) return { verdict: 'yes' };
-      this.#budget.left -= Math.ceil(times.length / EVENTS_PER_STEP);
+      spend(this.#budget, Math.ceil(times.length / EVENTS_PER_STEP));
       for (const conflict of conflicts) {
         if (this.#budget.left <= 0) return { verdict: 'unknown' };
         if (conflict.some((edge) => this.#order.follows(edge))) continue;
@@ -188,7 +188,7 @@ class OrderSearch {
   /** Adds an edge, or returns the contradiction. */
   #force({ from, to }: Edge, reason: Reason): Reason | undefined {
     const edge = { from, to, reason };
-    this.#budget.left -= reason.choices.size;
+    spend(this.#budget, reason.choices.size);
     const path = this.#order.pathAgainst(edge);
     if (path !== undefined) return reasonOf([edge, ...path]);
     for (const choice of reason.choices) this.#choices[choice]?.edges.push(edge);

@@ -268,6 +268,11 @@ export class Kernel implements Host {
     }
   }
 
+  /** Tells watchdogs that work with a bound of its own has advanced within the current event. */
+  advanced(): void {
+    this.#onProgress?.(this.#events, this.#now, this.current?.node ?? '');
+  }
+
   #doRealWork(): Promise<void> {
     // Like the loading of a run, this may take long.
     this.#onProgress?.(0, this.#now, this.#realWork.waiting[0]?.owner.node ?? '');

@@ -42,6 +42,7 @@ import type { Simulated, SimulateOptions, Tracking } from '../simulate-options.j
 import type { Watching } from '../../core/watching.js';
 import { BuggifyPoints } from '../injection/buggify-points.js';
 import { listenForIgnored } from '../../core/ignored-input.js';
+import { listenForSearches } from '../../core/search-progress.js';
 import { hostsOf, modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
 import { checkIdentity, type FailedCheck, placeIdentity, wentPast } from '../../core/failure-identity.js';
 import { behaves, hasDefaultsOf, ON_SINCE, optionOf, switchesIn } from '../../core/defaults.js';
@@ -277,6 +278,15 @@ export class Simulation<Parts> {
   }
 
   async run(): Promise<Simulated> {
+    listenForSearches(() => this.#kernel.advanced());
+    try {
+      return await this.#runToResult();
+    } finally {
+      listenForSearches(undefined);
+    }
+  }
+
+  async #runToResult(): Promise<Simulated> {
     this.#kernel.after(0, undefined, 'set up', () => this.#phases.setUp());
     for (const link of this.#options.heldLinks ?? []) this.#network.links.holdFor(link);
     let ending: Ending;
