@@ -152,6 +152,10 @@ describe('spec trace', { timeout: TIMEOUT_MS }, () => {
     expect(stdout).toMatch(
       /^✗ KelpieWAL, instance 'n1 pair \d+': the spec does not allow observation \d+ of \d+: k\d is durable and takes effect now$/m,
     );
+    expect(run(['spec', 'trace', join('found', 'failures', file ?? ''), '--module', 'lease'])).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/has nothing to check: its run ends with the verdict violation and takes no step of Lease; .* replay /),
+    });
     expect(JSON.parse(run(['spec', 'trace', join('found', 'failures', file ?? ''), '--module', 'wal', '--json']).stdout)).toMatchObject({
       rerun: { verdict: 'violation', before: { verdict: 'violation' } },
     });

@@ -6,6 +6,7 @@ import type { InferredOptionTypes } from 'yargs';
 import { defaultsIn } from '../../src/core/defaults.js';
 import { type Case, EXIT, type Violation } from '../../src/core/run.js';
 import { InvariantChecker } from '../../src/sim/trace/invariant-checker.js';
+import { pathWord, toolCommand } from '../../reports/shell-command.js';
 import { counted, printable } from '../../reports/text.js';
 import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
 import { nearest } from '../../src/core/nearest.js';
@@ -329,6 +330,11 @@ async function instancesOf(
     return { modules, rerun, violations: invariants.violations };
   const among = specs.map(shortName).join(', ');
   if (known.length === 0) {
+    // A case names its scenario, so it cannot be the run of another program.
+    if (rerun !== undefined)
+      throw new UsageError(
+        `'${file}' has nothing to check: its run ends with the verdict ${rerun.verdict} and takes no step of ${among}; to see the run, use: ${toolCommand('replay', pathWord(file))}`,
+      );
     throw new UsageError(
       `none of the ${events} events in '${file}' belongs to ${among}; is it the run of another program? Name its simulation with --scenario`,
     );
