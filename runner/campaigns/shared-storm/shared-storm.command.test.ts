@@ -1,7 +1,7 @@
 /** Storms that several processes share through a real Redis server, like several machines. */
 // @module-tag slow
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -114,10 +114,15 @@ describe.skipIf(!hasRedis)(NAME, () => {
     const before = readFileSync(join(folder, 'first', 'report.json'), 'utf8');
     expect((await kelpie('report', 'first', '--json')).stdout).toBe(before);
 
-    // A machine that resumes keeps the cases that it has shrunk.
+    // A machine that resumes keeps the cases that it has shrunk, even if it now writes their commands differently.
     const shrunkIn = (out: string) => readdirSync(join(folder, out, 'failures')).filter((name) => name.endsWith('.min.json'));
     const owner = shrunkIn('first').length > 0 ? 'first' : 'second';
     const own = shrunkIn(owner);
+    for (const name of own) {
+      const path = join(folder, owner, 'failures', name.replace('.min.json', '.json'));
+      const saved = JSON.parse(readFileSync(path, 'utf8'));
+      writeFileSync(path, JSON.stringify({ ...saved, reproduce: `cd elsewhere && ${saved.reproduce}` }));
+    }
     await kelpie(...shared, '--out', owner, '--resume');
     expect(shrunkIn(owner)).toEqual(own);
 

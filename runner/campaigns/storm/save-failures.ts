@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { masked } from '../../../reports/credentials.js';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
-import type { Seed } from '../../../src/core/run.js';
+import type { Case, Seed } from '../../../src/core/run.js';
 import { withoutSecrets } from '../../../src/core/secrets/known-secrets.js';
 import { CasePool } from '../../runs/case-pool.js';
 import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
@@ -88,7 +88,7 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
       // Each try of a case that hangs takes the whole hang timeout, so shrinking it could outlast a CI job.
       !(example.verdict === 'hang' && example.traceHash === '') &&
       !options.signal.aborted &&
-      (shrunkEarlier.has(reproduce) || (await options.claims?.(example)) !== false)
+      (shrunkEarlier.has(runName(run)) || (await options.claims?.(example)) !== false)
     ) {
       minimised++;
       paths.push(await saveMinimised(stem, saved, options.shrinkWorkers, options));
@@ -100,10 +100,10 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
   return paths;
 }
 
-/**
- * Resolves to the commands that reproduce the failures with a shrunk case. Other files stay: `--out .` may name a project that has its own
- * `failures/`.
- */
+/** Unlike the command that repeats a run, this does not depend on the working directory. */
+const runName = ({ scenario, seed }: Case): string => `${seed} ${scenario}`;
+
+/** Resolves to the names of the runs that had a shrunk case. Other files stay: `--out .` may name a project that has its own `failures/`. */
 async function removeSaved(folder: string): Promise<ReadonlySet<string>> {
   const names = await readdir(folder).catch((): string[] => []);
   const stems: string[] = [];
@@ -113,7 +113,7 @@ async function removeSaved(folder: string): Promise<ReadonlySet<string>> {
     if (file === undefined) continue;
     const stem = name.replace(/\.json$/, '');
     stems.push(stem);
-    if (names.includes(`${stem}.min.json`)) shrunk.add(file.reproduce);
+    if (names.includes(`${stem}.min.json`)) shrunk.add(runName(file.case));
   }
   const saved = stems.flatMap((stem) => SAVED_ENDINGS.map((ending) => `${stem}${ending}`)).filter((name) => names.includes(name));
   for (const name of saved) await rm(join(folder, name));
