@@ -28,7 +28,7 @@ export class Progress {
     this.#node = new Uint16Array(buffer, NUMBERS * Float64Array.BYTES_PER_ELEMENT, NODE_UNITS_MAX);
   }
 
-  /** Called before every event, so it allocates nothing. A repeated number means that a checker has advanced within that event. */
+  /** Called before every event, so it allocates nothing. A repeated number means that work within that event has advanced. */
   write(events: number, simMicros: Micros, node: NodeId): void {
     if (events !== 0 && events === this.#numbers[0]) this.#numbers[4] = this.advances + 1;
     this.#numbers[0] = events;
@@ -46,7 +46,7 @@ export class Progress {
     return this.#numbers[3] === 1;
   }
 
-  /** How often checkers have advanced within an event. */
+  /** How often work has advanced within an event, such as the search of a checker. */
   get advances(): number {
     return this.#numbers[4] ?? 0;
   }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { countSearchSteps } from '../../src/core/search-progress.js';
 import { countStatement } from '../../src/servers/statement-count.js';
 import { plainCase } from '../../src/simulation-api/discovery.js';
 import { simulation } from '../entries/index.js';
@@ -16,10 +17,11 @@ async function limited(limit: Partial<RunLimit>, each = (): void => {}) {
   return { by: rerun.limited, events: rerun.verdict.events };
 }
 
-test('a rerun ends at the event at which its work is used up, and statements count', async () => {
+test('a rerun ends at the event at which its work is used up, and statements and searches count', async () => {
   expect((await limited({ work: 5_000 })).by).toBeUndefined();
   expect(await limited({ work: 500 })).toEqual({ by: 'work', events: 401 });
   expect((await limited({ work: 5_000 }, countStatement)).by).toBe('work');
+  expect((await limited({ work: 5_000 }, () => countSearchSteps(100))).by).toBe('work');
 });
 
 test('the limit of time counts real time, and not simulated time', async () => {

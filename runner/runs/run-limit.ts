@@ -28,7 +28,7 @@ export function startBusyClock(ms: number): () => number {
 }
 
 /** To read the CPU time takes as long as some events. */
-const EVENTS_PER_READING = 8;
+const CALLS_PER_READING = 8;
 
 export class LimitWatch {
   /** Set when it has ended the run. */
@@ -45,11 +45,12 @@ export class LimitWatch {
 
   /** @param watchdog is called first. Real work, for which `events` is 0, cannot be ended. */
   after(watchdog: OnProgress | undefined): OnProgress {
+    let calls = 0;
     return (events, simMicros, node) => {
       const reason = watchdog?.(events, simMicros, node);
       if (reason !== undefined || events === 0) return reason;
       if (this.#workOf({ events }) > this.#work) this.reached = 'work';
-      else if (events % EVENTS_PER_READING === 0 && unguarded(this.#msLeft) < 0) this.reached = 'time';
+      else if (++calls % CALLS_PER_READING === 0 && unguarded(this.#msLeft) < 0) this.reached = 'time';
       return this.reached && 'the budget of reruns ran out';
     };
   }

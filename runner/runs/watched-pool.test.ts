@@ -93,7 +93,7 @@ describe('a watched pool', () => {
   });
 
   test.each([
-    ['an event that keeps compiling code', [0, 7]],
+    ['an event that only returns from real work', [0, 7]],
     ['real work that keeps being announced', [0]],
   ])('ends %s', async (_, events) => {
     const order = new WatchedPool({ workers: 1, hangTimeoutMs: HANG_MS }).run(WORKER, {});

@@ -3,6 +3,7 @@
  * one seed gives one report.
  */
 import type { Run } from '../../src/core/run.js';
+import { searchReportsSoFar, STEPS_PER_REPORT } from '../../src/core/search-progress.js';
 import { modulesSoFar } from '../../src/node/loader/module-count.js';
 import { statementsSoFar } from '../../src/servers/statement-count.js';
 
@@ -13,12 +14,15 @@ const WORK_PER_MODULE = 10;
 /** For a run that TLC follows. It takes a second to start, but many runs of a search have the same steps. */
 const WORK_PER_TLC = WORK_PER_SECOND / 4;
 export const WORK_PER_STATEMENT = 25;
+/** About eight steps of a checker's search cost as much as an event. */
+const WORK_PER_SEARCH_REPORT = STEPS_PER_REPORT / 8;
 /** A program can compute for long without an event. This distant bound ends such a search. */
 const WALL_MS_MAX = 600_000;
 
 /** Call it before a run, and its result afterwards. No other run may use the thread in between. */
 export function startMeasuring(): (run: Pick<Run, 'events'> & Partial<Pick<Run, 'spec'>>) => number {
-  const besideEvents = (): number => WORK_PER_MODULE * modulesSoFar() + WORK_PER_STATEMENT * statementsSoFar();
+  const besideEvents = (): number =>
+    WORK_PER_MODULE * modulesSoFar() + WORK_PER_STATEMENT * statementsSoFar() + WORK_PER_SEARCH_REPORT * searchReportsSoFar();
   const before = besideEvents();
   return ({ events, spec = {} }) => {
     const followed = Object.values(spec).filter(({ tlc }) => tlc !== undefined && !tlc.isPath).length;

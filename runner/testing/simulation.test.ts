@@ -95,6 +95,17 @@ describe('checks', () => {
     expect(await repeatsWith(2)).toBe(0);
   });
 
+  test('many short searches show their progress together', async () => {
+    const scenario = simulation('keys', {}, async (sim) => {
+      const history = sim.history('kv');
+      for (let nth = 0; nth < 1_500; nth++) await history.operation('ann', 'put', [`k${nth}`, 'v'], async () => {});
+    });
+    const numbers = [];
+    const { run } = await simulate(draw(1, scenario), { scenario, onProgress: (events) => void numbers.push(events) });
+    expect(run.verdict).toBe('pass');
+    expect(numbers.some((events, at) => events !== 0 && events === numbers[at - 1])).toBe(true);
+  });
+
   test('transactions must keep a consistency model', async () => {
     const program = (consistency: 'serializable' | 'snapshot-isolation') => async (sim: Sim) => {
       const history = sim.history('rw-register', { consistency });

@@ -3,16 +3,24 @@
  * progress. A model that never returns takes no further step, and is still a hang.
  */
 
-const STEPS_PER_REPORT = 1_024;
+export const STEPS_PER_REPORT = 1_024;
 
 let listener: (() => void) | undefined;
+let unreported = 0;
+let reports = 0;
 
-/** A thread has one run at a time, which listens until it has its result. */
+/** A thread has one run at a time, which listens until it has its result. Its reports do not depend on earlier runs. */
 export function listenForSearches(next: (() => void) | undefined): void {
   listener = next;
+  unreported = 0;
 }
 
-/** A search calls this when its count of steps changes, upwards or downwards. */
-export function searchMoved(from: number, to: number): void {
-  if (Math.floor(from / STEPS_PER_REPORT) !== Math.floor(to / STEPS_PER_REPORT)) listener?.();
+export function countSearchSteps(steps: number): void {
+  for (unreported += steps; unreported >= STEPS_PER_REPORT; unreported -= STEPS_PER_REPORT) {
+    reports++;
+    listener?.();
+  }
 }
+
+/** In this thread. */
+export const searchReportsSoFar = (): number => reports;

@@ -10,6 +10,9 @@ const simulationOf = (body: string): string =>
 const project = new UserProject({
   'fails.js': simulationOf("sim.assert(false, 'wrong');"),
   'hangs.js': simulationOf("await sim.host('a', () => { for (;;); }).finished;"),
+  'hard.js': simulationOf(`const history = sim.history('counter');
+    await Promise.all(Array.from({ length: 30 }, (_, bit) => history.operation('c' + bit, 'add', 2 ** bit, () => sim.sleep(1))));
+    await history.operation('ann', 'read', null, async () => -1);`),
   'leaks.js': simulationOf(
     "sim.host('a', (host) => host.handle(() => 0)); await sim.host('b', (host) => host.request('a', (globalThis.runs = (globalThis.runs ?? 0) + 1))).finished;",
   ),
@@ -35,6 +38,11 @@ test("a storm replaces the failures that it saved earlier, and leaves the user's
 test('a storm saves a case that hangs its thread without shrinking it', () => {
   expect(kelpie('storm --scenario ./hangs.js --seeds 1 --out hung').code).toBe(1);
   expect(savedIn('hung').map((name) => name.replace(/^01-hang[^.]*/, ''))).toEqual(['.html', '.json', '.txt']);
+});
+
+test('a storm does not shrink a history that is too hard to check', () => {
+  expect(kelpie('storm --scenario ./hard.js --seeds 1 --out hard').output).toContain('the search reached its bound');
+  expect(savedIn('hard').map((name) => name.replace(/^01-unknown[^.]*/, ''))).toEqual(['.html', '.json', '.txt']);
 });
 
 test('replay and shrink do not blame changed code for a saved nondeterminism', () => {

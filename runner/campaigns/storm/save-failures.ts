@@ -37,6 +37,8 @@ const SAVED_ENDINGS = ['.json', '.min.json', '.txt', '.html'];
 /** Groups that are shrunk, with a bound on runs that takes about half a minute for each. The command `shrink` tries more. */
 const SHRUNK_MAX = 5;
 const SHRINK_RUNS = 400;
+/** A run with the verdict `unknown` has reached a bound, and so must each smaller one. Above this cost, trying them takes too long. */
+const UNKNOWN_WORK_MAX = 10 * WORK_PER_SECOND;
 /** For finding out when failures became inevitable, all of them together. */
 const WHEN_WORK = 20 * WORK_PER_SECOND;
 
@@ -138,8 +140,9 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
   let smallest = `${stem}.json`;
   try {
     const verdict = await pool.judge(run);
-    // The run differs from the one in the storm. `saveRun` writes a report that says so.
-    if (verdict.traceHash !== saved.expected.traceHash || verdict.verdict !== saved.expected.verdict) {
+    // If the run differs from the one in the storm, `saveRun` writes a report that says so.
+    const differs = verdict.traceHash !== saved.expected.traceHash || verdict.verdict !== saved.expected.verdict;
+    if (differs || (verdict.verdict === 'unknown' && (verdict.work ?? 0) > UNKNOWN_WORK_MAX)) {
       await saveRun(stem, smallest, saved, options);
       return smallest;
     }

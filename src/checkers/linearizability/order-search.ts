@@ -7,7 +7,7 @@
  * 3. Operations without an answer. They never have to be placed, so a configuration that has used fewer of them is at least as good. The
  *    search skips one that changes nothing, one whose effect the next operation hides, and all but the first of equal ones.
  */
-import { searchMoved } from '../../core/search-progress.js';
+import { countSearchSteps } from '../../core/search-progress.js';
 import { type DeadEnds, SetHash } from './dead-ends.js';
 import type { HistoryOperation, LeadsOn, SequentialModel } from './sequential-model.js';
 
@@ -148,7 +148,7 @@ export class OrderSearch<State, Input, Output> {
       } else {
         if (this.steps >= stepsMax) return 'unknown';
         this.steps++;
-        searchMoved(this.steps - 1, this.steps);
+        countSearchSteps(1);
         if (!this.#place(entry)) this.#pass(entry);
       }
     }

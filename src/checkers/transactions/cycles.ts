@@ -2,7 +2,7 @@
  * Finds cycles of dependencies, by their kinds. The order in time has a chain of moments in place of a dependency between every two
  * transactions: one that returned leads to the moment, and the moment to those that were called after it.
  */
-import { searchMoved } from '../../core/search-progress.js';
+import { countSearchSteps } from '../../core/search-progress.js';
 import type { Dependency, DependencyKind, Transaction } from './transaction.js';
 
 export interface CycleKind {
@@ -21,7 +21,7 @@ export interface CycleBudget {
 }
 
 export function spend(budget: CycleBudget, steps: number): void {
-  searchMoved(budget.left, budget.left - steps);
+  countSearchSteps(steps);
   budget.left -= steps;
 }
 

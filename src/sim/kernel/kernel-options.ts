@@ -26,7 +26,7 @@ export interface KernelOptions {
   readonly forgetsDecisions?: boolean;
   /** Replaces the strategy in a search through all schedules. */
   readonly explorer?: Explorer;
-  /** Called before each event, so that a watchdog knows where a run hangs. Returns a reason if the run must end. */
+  /** Tells a watchdog where a run is. See `Watching.onProgress`. */
   readonly onProgress?: (events: number, simMicros: Micros, node: NodeId) => string | undefined | void;
   /** A program threw, or nothing handled a rejected promise of it. */
   readonly onCrash: (process: Process, error: unknown) => void;
