@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { draw, simulate } from '../entries/index.js';
+import { searchReportsSoFar } from '../../src/core/search-progress.js';
 import type { Sim, SimulationOptions } from '../../src/simulation-api/sim.js';
 import { simulation } from '../../src/simulation-api/simulation.js';
 import { checkSeeds, seedNotice, seedsOf } from './check-seeds.js';
@@ -104,6 +105,21 @@ describe('checks', () => {
     const { run } = await simulate(draw(1, scenario), { scenario, onProgress: (events) => void numbers.push(events) });
     expect(run.verdict).toBe('pass');
     expect(numbers.some((events, at) => events !== 0 && events === numbers[at - 1])).toBe(true);
+  });
+
+  test('the long check of a set shows its progress', async () => {
+    const scenario = simulation('elements', {}, async (sim) => {
+      const history = sim.history('set-full');
+      const elements = [];
+      for (let nth = 0; nth < 400; nth++) {
+        await history.operation('ann', 'add', nth, async () => void elements.push(nth));
+        await history.operation('ann', 'read', null, async () => [...elements]);
+      }
+    });
+    const before = searchReportsSoFar();
+    expect((await simulate(draw(1, scenario), { scenario })).run.verdict).toBe('pass');
+    // One for the elements of the reads, and two for following each element through them.
+    expect(searchReportsSoFar() - before).toBe(3);
   });
 
   test('transactions must keep a consistency model', async () => {

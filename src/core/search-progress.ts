@@ -4,6 +4,7 @@
  */
 
 export const STEPS_PER_REPORT = 1_024;
+const COMPARISONS_PER_STEP = 64;
 
 let listener: (() => void) | undefined;
 let unreported = 0;
@@ -21,6 +22,9 @@ export function countSearchSteps(steps: number): void {
     listener?.();
   }
 }
+
+/** For a checker that needs no search, but compares each operation with many others. */
+export const countComparisons = (comparisons: number): void => countSearchSteps(comparisons / COMPARISONS_PER_STEP);
 
 /** In this thread. */
 export const searchReportsSoFar = (): number => reports;

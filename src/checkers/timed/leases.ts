@@ -2,6 +2,7 @@
  * A lock or semaphore: the model `mutex` with holders, leases and permits. The value of `acquire`, `renew` and `release` is the holder.
  * `acquire` returns false, true or a fencing token, and `renew` whether the holder has had the lock all the time.
  */
+import { countComparisons } from '../../core/search-progress.js';
 import type { Invocation } from '../histories/history.js';
 import { type Json, valueText } from '../linearizability/value-text.js';
 import { byValue, callsOf, hasFailed, hasSucceeded, type Succeeded } from '../weak/weak-checker.js';
@@ -52,8 +53,10 @@ export function tenuresOf(history: TimedHistory, terms: LockTerms): readonly Ten
 }
 
 /** Positions decide between entries of the same time. */
-const holdersAt = (tenures: readonly Tenure[], position: number, ms: number): readonly Tenure[] =>
-  tenures.filter(({ grant, untilMs, releasedAt }) => grant.answerAt <= position && position < releasedAt && ms <= untilMs);
+function holdersAt(tenures: readonly Tenure[], position: number, ms: number): readonly Tenure[] {
+  countComparisons(tenures.length);
+  return tenures.filter(({ grant, untilMs, releasedAt }) => grant.answerAt <= position && position < releasedAt && ms <= untilMs);
+}
 
 /** Those that count on the lock during the whole request. The newcomer has had a permit in that time, even if its response came too late. */
 const holdersDuring = (tenures: readonly Tenure[], { callAt, answer, answerAt }: Succeeded): readonly Tenure[] =>
@@ -97,6 +100,7 @@ function wrongToken(history: TimedHistory, tenures: readonly Tenure[]): Breach |
   const textOf = (tenure: Tenure): string => `${nameOf(history, tenure)} got the token ${tokenOf(tenure)}`;
   const fenced = tenures.filter(({ grant }) => typeof grant.answer.value === 'number');
   for (const [at, later] of fenced.entries()) {
+    countComparisons(at);
     const earlier = fenced
       .slice(0, at)
       .findLast((one) => tokenOf(one) === tokenOf(later) || (one.grant.answerAt < later.grant.callAt && tokenOf(one) > tokenOf(later)));

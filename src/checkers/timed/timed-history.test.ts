@@ -1,7 +1,9 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { listenForSearches, searchReportsSoFar } from '../../core/search-progress.js';
 import type { HistoryEvent, HistoryValue } from '../histories/history.js';
 import { checkLeases, successorOf, tenuresOf, wasContended } from './leases.js';
-import { checkRate, type RateTerms } from './rate-windows.js';
+import { checkRate, type RateTerms, WINDOW_KINDS } from './rate-windows.js';
 import type { TimedHistory } from './timed-history.js';
 
 /** An operation without a result gets no response. */
@@ -91,4 +93,76 @@ test.each<[RateTerms['window'], string, Row[], isWrong: boolean, clockErrorMs?: 
   ['from-first-request', 'a first request without a response', [['take', 'key', 0], ...admitted(990, 1_010, 1_020)], false],
 ])('a %s window with %s', (window, _name, rows, isWrong, clockErrorMs) => {
   expect(checkRate(historyOf(rows, clockErrorMs), { limit: 2, windowMs: 1_000, window }) !== undefined).toBe(isWrong);
+});
+
+function firstBreachOfAllPeriods({ invocations }, { limit, windowMs, window }) {
+  const granted = invocations.filter(({ answer }) => answer?.value === true).sort((a, b) => a.answerAt - b.answerAt);
+  for (const [at, first] of invocations.entries()) {
+    const extra = window === 'sliding' || (window === 'from-first-request' && at === 0) ? 0 : 1;
+    const since = granted.filter(({ callAt }) => callAt >= first.callAt);
+    const windowsUntil = ({ answerAt }) => Math.floor((answerAt - first.callAt) / (windowMs - 2)) + 1 + extra;
+    const last = since.findIndex((one, before) => before >= limit * windowsUntil(one));
+    if (last >= 0) return since.slice(0, last + 1);
+  }
+  return undefined;
+}
+
+test('the check of a rate finds the breach that trying all periods finds first', () => {
+  const request = fc.record({
+    callMs: fc.nat(150),
+    tookMs: fc.oneof(fc.nat(3), fc.nat(60)),
+    result: fc.constantFrom(true, true, true, false, undefined),
+  });
+  const anyTerms = fc.record({
+    limit: fc.integer({ min: 1, max: 4 }),
+    windowMs: fc.integer({ min: 3, max: 50 }),
+    window: fc.constantFrom(...WINDOW_KINDS),
+  });
+  const verdicts = { wrong: 0, right: 0 };
+  fc.assert(
+    fc.property(fc.array(request, { maxLength: 50, size: 'max' }), anyTerms, (requests, terms) => {
+      const rows = requests
+        .toSorted((a, b) => a.callMs - b.callMs)
+        .map(({ callMs, tookMs, result }) => ['take', 'key', callMs, result === undefined ? undefined : callMs + tookMs, result]);
+      const history = historyOf(rows);
+      const expected = firstBreachOfAllPeriods(history, terms);
+      verdicts[expected === undefined ? 'right' : 'wrong']++;
+      expect(checkRate(history, terms)?.finding.invocations).toEqual(expected);
+    }),
+    { seed: 1, numRuns: 2_000 },
+  );
+  expect(Math.min(verdicts.wrong, verdicts.right)).toBeGreaterThan(300);
+});
+
+test.each(WINDOW_KINDS)('the check of a %s window reads each time of a long history only a few times', (window) => {
+  const history = historyOf(admitted(...Array.from({ length: 2_000 }, (_, nth) => nth * 10)));
+  let reads = 0;
+  for (const { answer } of history.invocations) {
+    const { timeMs } = answer.fields;
+    Object.defineProperty(answer.fields, 'timeMs', {
+      get() {
+        reads++;
+        return timeMs;
+      },
+    });
+  }
+  expect(checkRate(history, { limit: 2, windowMs: 20, window })).toBeUndefined();
+  expect(reads).toBeLessThan(20 * history.invocations.length);
+});
+
+const turns = (token) =>
+  Array.from({ length: 300 }, (_, nth) => ['acquire', nth, nth * 2_000, nth * 2_000 + 10, token ? nth : true] as const);
+
+test('long checks of locks and rates show their progress to watchdogs', () => {
+  const reportsOf = (check) => {
+    listenForSearches(undefined);
+    const before = searchReportsSoFar();
+    expect(check()).toBeUndefined();
+    return searchReportsSoFar() - before;
+  };
+  const withoutTokens = reportsOf(() => checkLeases(historyOf(turns(false)), MUTEX));
+  expect(withoutTokens).toBeGreaterThan(0);
+  expect(reportsOf(() => checkLeases(historyOf(turns(true)), MUTEX))).toBeGreaterThan(withoutTokens);
+  const bursts = admitted(...Array.from({ length: 1_000 }, (_, nth) => Math.floor(nth / 10) * 1_000));
+  expect(reportsOf(() => checkRate(historyOf(bursts), { limit: 10, windowMs: 1_000, window: 'sliding' }))).toBeGreaterThan(0);
 });

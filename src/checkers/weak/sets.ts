@@ -1,4 +1,5 @@
 /** Sets that only grow: `add` has one element, and `read` returns all. */
+import { countComparisons } from '../../core/search-progress.js';
 import type { Invocation, Undecided } from '../histories/history.js';
 import { type Json, valueText } from '../linearizability/value-text.js';
 import {
@@ -45,7 +46,9 @@ function sightingsIn(file: string, reads: readonly Succeeded[]): ReadonlyMap<str
     return own;
   };
   for (const read of reads) {
-    for (const value of elementsOf(file, read)) {
+    const elements = elementsOf(file, read);
+    countComparisons(elements.length);
+    for (const value of elements) {
       const own = byElement.get(value) ?? sightingsOf(value);
       if (own.reads.at(-1) !== read) own.reads.push(read);
       else if (own.repeated === undefined) own.repeated = { read, copies: 2 };
@@ -94,6 +97,7 @@ function lastAbsentIn(all: readonly Succeeded[], present: readonly Succeeded[], 
 /** An element is known from the end of its add or of the first read that has it. Only a read that begins later must have it. */
 function fateOf(name: string, adds: Adds, reads: readonly Succeeded[], sightings: Sightings | undefined): readonly Finding[] {
   const [{ call, callAt }] = adds;
+  countComparisons(reads.length);
   const present = sightings?.reads.filter(({ answerAt }) => answerAt > callAt) ?? [];
   const lastAbsent = lastAbsentIn(reads, present, callAt);
   const known = firstToEnd(adds.filter(hasSucceeded).concat(present));
