@@ -100,6 +100,7 @@ function openingLines(run: Case, paint: ChalkInstance, origin?: Origin, none = [
       `${counted(workload.nodes, 'server')}, ${counted(workload.clients, 'client')}, ${counted(workload.operations.length, 'operation')}`,
     ),
     label('chaos', `${duration(run.chaosMicros)} of simulated time, in steps of ${duration(run.quantumMicros)}`),
+    ...(run.rounds ? [label('rounds', `${run.rounds}, each with such a chaos phase, healing and verification`)] : []),
     ...(run.quietMicros ? [label('quiet', `at least ${duration(run.quietMicros)} after healing`)] : []),
     ...(run.clockReadMicros ? [label('clocks', `each read takes ${duration(run.clockReadMicros)}`)] : []),
     ...(run.fastMachines ? [label('machines', 'fast disks and threads')] : []),

@@ -1,5 +1,6 @@
 /** Puts a failure into the facts and sentences that its page shows. */
 import type { Micros, NodeId } from '../../src/core/ports.js';
+import { roundAt, withinRound } from '../../src/core/rounds.js';
 import type { FaultDraw, Run, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Explanation } from '../explanation.js';
@@ -146,12 +147,13 @@ const hostsOf = ({ params }: FaultDraw): readonly NodeId[] =>
   [params['nodes'], params['pair'], params['among'], params['node']].flat().filter((host) => typeof host === 'string');
 
 function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): readonly FaultFacts[] {
-  const chaosMicros = trace.find(({ body }) => body.type === 'phase' && 'phase' in body && body.phase === 'chaos')?.at ?? 0;
+  const starts = trace.filter(({ body }) => body.type === 'phase' && 'phase' in body && body.phase === 'chaos').map(({ at }) => at);
+  const startOf = (round: number): Micros => starts[round - 1] ?? (round === 1 ? 0 : Number.POSITIVE_INFINITY);
   const fired = new Map(run.faults.map((fault) => [fault.id, fault.fired]));
   const { labels, confirmed = [] } = explanation.neededFaults ?? {};
   const beginOf = ({ before, label, params }: FaultDraw): Micros =>
     before === undefined
-      ? chaosMicros + params.startMicros
+      ? startOf(roundAt(run.case, params.startMicros)) + withinRound(run.case, params.startMicros)
       : (trace.find(({ body }) => body.type === 'fault' && 'label' in body && body.label === label)?.at ?? Number.POSITIVE_INFINITY);
   return run.case.faults
     .filter((fault) => beginOf(fault) <= endMicros)

@@ -17,6 +17,7 @@ import { ORIGIN_SCHEMA, SEED_SCHEMA, HASH_VERSION_SCHEMA } from './stored-fields
 import { exact } from '../../src/core/secrets/exact-text.js';
 import { RELEASES } from '../../src/core/defaults.js';
 import { ROLLOUT_KINDS } from '../../src/core/rollout.js';
+import { ROUNDS_MAX } from '../../src/core/rounds.js';
 
 const FORMAT = 'kelpie-dst-case';
 const VERSION = 1;
@@ -110,6 +111,7 @@ export const CASE_SCHEMA = z.strictObject({
   knobs: z.record(z.string(), z.number()),
   choices: z.record(z.string(), z.int().min(1)).optional(),
   chaosMicros: z.int().min(1),
+  rounds: z.int().min(1).max(ROUNDS_MAX).optional(),
   limits: z.strictObject({ events: z.int().min(1), simMicros: z.int().min(1), queueLength: z.int().min(1) }),
   past: z.array(z.string()).optional(),
 });

@@ -37,13 +37,19 @@ export function wrongInWorkload(run: Case, scenario: Scenario): string | undefin
     if (wrongOperation !== undefined) return text(`workload.operations.${index}`, wrongOperation);
   }
   // Shrinking leaves the names of removed servers and clients in faults.
-  const addresses = new Set([...allAddresses(budget), ...(budget.clientHosts ?? []), ...drawn.addresses]);
+  const addresses = new Set([...allAddresses(budget), ...(budget.clientHosts ?? []), ...laterServers(scenario, run), ...drawn.addresses]);
   for (const [index, fault] of run.faults.entries()) {
     const unknown = unknownTarget(fault, fault.dormant?.host === undefined ? addresses : new Set([...addresses, OTHER_HOST]));
     if (unknown !== undefined) return text(`faults.${index}.params`, unknown);
   }
   return undefined;
 }
+
+/** Those that faults may aim at in each round. */
+const laterServers = (
+  scenario: Scenario,
+  { workload, chaosMicros, rounds = 0 }: Pick<Case, 'workload' | 'chaosMicros' | 'rounds'>,
+): readonly NodeId[] => Array.from({ length: rounds }, (_, before) => scenario.budget(workload, chaosMicros, before + 1).nodes).flat();
 
 const text = (place: string, { field, problem }: WrongValue): string => `${place}${field === '' ? '' : `.${field}`} ${problem}`;
 
@@ -62,7 +68,8 @@ function learn(scenario: Scenario): Drawn {
   const kinds = new Map<string, DrawnShape>();
   const servers = new Set<NodeId>();
   const addresses = new Set<NodeId>();
-  for (const { workload, chaosMicros } of all) {
+  for (const one of all) {
+    const { workload, chaosMicros } = one;
     const { operations, ...rest } = workload;
     workloads.learn(rest);
     for (const operation of operations) {
@@ -72,7 +79,7 @@ function learn(scenario: Scenario): Drawn {
     }
     const budget: Budget = scenario.budget(workload, chaosMicros);
     for (const node of budget.nodes) servers.add(node);
-    for (const address of allAddresses(budget)) addresses.add(address);
+    for (const address of [...allAddresses(budget), ...laterServers(scenario, one)]) addresses.add(address);
   }
   const nodesMin = Math.min(1, ...all.map(({ workload }) => workload.nodes));
   return { workload: workloads, operations: kinds, nodesMin, servers, addresses };

@@ -139,6 +139,11 @@ export interface Case {
   /** Buggify points that may return true during the chaos phase, each with a chance of one in so many. None when absent. */
   readonly choices?: Readonly<Record<string, number>>;
   readonly chaosMicros: Micros;
+  /**
+   * How often the run goes through chaos, healing and verification; once when absent. Each chaos phase lasts `chaosMicros`, and the times of
+   * operations, faults and the rollout count them as if they followed each other without a break.
+   */
+  readonly rounds?: number;
   /** The final reads begin no sooner than this after healing, so that the deadlines of checks can expire. */
   readonly quietMicros?: Micros;
   readonly limits: Limits;

@@ -10,7 +10,8 @@ import { type EventDescriptions, type EventMeaning, meaningOf } from './event-de
 
 /** Emitted by the simulated world. Invariants, goals and specs never get packets: `deliver`, `lose`, and `send` without a `port`. */
 export type WorldEvent =
-  | { readonly type: 'phase'; readonly phase: 'setup' | 'chaos' | 'heal' | 'verify' | 'end' }
+  /** `round` counts from 1. Only the chaos, healing and verification of a case with `rounds` have it. */
+  | { readonly type: 'phase'; readonly phase: 'setup' | 'chaos' | 'heal' | 'verify' | 'end'; readonly round?: number }
   /** All wall clocks move forward, and nothing else happens in that time. See `Calendar`. */
   | { readonly type: 'skip'; readonly micros: Micros }
   | { readonly type: 'boot'; readonly reason: 'start' | 'restart'; readonly outside?: true; readonly version?: string }
@@ -120,7 +121,7 @@ const DISK_DAMAGE: Readonly<Record<string, (path: string, outcome: string) => st
 };
 
 export const WORLD_SENTENCES: Sentences<WorldEvent> = {
-  phase: ({ phase }) => PHASES[phase],
+  phase: ({ phase, round }) => (round === undefined ? PHASES[phase] : `round ${round}: ${PHASES[phase]}`),
   skip: ({ micros }) => `lets ${roughly(micros)} pass`,
   boot({ reason, version }) {
     const name = version === 'previous' || version === 'current' ? `the ${version} version` : version;

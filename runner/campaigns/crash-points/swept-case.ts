@@ -9,9 +9,9 @@ import { defaultsIn } from '../../../src/core/defaults.js';
 import { HASH_VERSION } from '../../../src/core/trace.js';
 import { searchedSettings } from '../../cases/searched-settings.js';
 
-/** The seed decides the workload, and what the programs draw. */
+/** The seed decides the workload, and what the programs draw. It has one round, since a fault lengthens the chaos phase. */
 export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sweep, 'run' | 'servers' | 'downMax'> {
-  const { workload, chaosMicros } = scenario.small?.() ?? workloadOf(seed, scenario);
+  const { workload, chaosMicros } = scenario.small?.() ?? workloadOf(seed, { ...scenario, rounds: [1] });
   const { nodes: servers, downMax } = scenario.budget(workload, chaosMicros);
   const effectLimits = effectLimitsIn(scenario);
   return {

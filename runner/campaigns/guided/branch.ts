@@ -41,7 +41,7 @@ export function branchOf(prefix: Prefix, random: Random, material: Material): Ca
     ...parent,
     faults: [...kept, ...added],
     chaosMicros,
-    limits: limitsOf(chaosMicros + (parent.quietMicros ?? 0), scenario.convergenceMicros),
+    limits: limitsOf(chaosMicros + (parent.quietMicros ?? 0), scenario.convergenceMicros, parent.rounds),
   };
 }
 

@@ -37,6 +37,7 @@ const FEATURES_MAX = 2_000;
 const FAULTS_MAX = 3;
 
 export class SignalWatch {
+  readonly #chaosMicros: Micros;
   readonly #servers: ReadonlySet<NodeId>;
   readonly #begun = new Map<string, Micros>();
   readonly #features = { goal: new Map<string, Moment>(), step: new Map<string, Moment>(), pair: new Map<string, Moment>() };
@@ -50,6 +51,7 @@ export class SignalWatch {
   #host: NodeId = '';
 
   constructor(scenario: Scenario, { workload, chaosMicros }: Case) {
+    this.#chaosMicros = chaosMicros;
     this.#servers = new Set(scenario.budget(workload, chaosMicros).nodes);
     const declared = modeOf(scenario).learnsGoals ? [] : Object.entries(scenario.sometimes ?? {});
     this.#goals = declared.map(([name, goal]) => [name, 'watch' in goal ? goal.watch() : goal]);
@@ -68,7 +70,10 @@ export class SignalWatch {
 
   #event(event: TraceEvent): void {
     const { body, at } = event;
-    if (body.type === 'phase' && 'phase' in body) this.#chaosAt = body.phase === 'chaos' ? at : undefined;
+    if (body.type === 'phase' && 'phase' in body) {
+      const earlierRounds = 'round' in body ? Number(body.round) - 1 : 0;
+      this.#chaosAt = body.phase === 'chaos' ? at - earlierRounds * this.#chaosMicros : undefined;
+    }
     if (body.type === 'fault' && 'action' in body && body.action === 'begins' && 'label' in body && this.#chaosAt !== undefined) {
       this.#begun.set(String(body.label), at - this.#chaosAt);
     }

@@ -4,6 +4,7 @@ import type { Fault } from '../../../src/core/fault.js';
 import { operationKindOf, type Scenario, serverIds } from '../../../src/core/scenario.js';
 import type { TraceValue } from '../../../src/core/ports.js';
 import type { Case, FaultDraw, Operation, Workload } from '../../../src/core/run.js';
+import { withoutRound } from '../../../src/core/rounds.js';
 import { modeOf } from '../../../src/core/scenario-mode.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf, withUsualMachines } from '../../cases/plain-world.js';
 import type { Minimiser } from './minimiser.js';
@@ -47,6 +48,11 @@ const nothingLater: Pass = async (minimiser) => {
   const operations = best.workload.operations.filter(({ atMicros }) => atMicros <= endMicros);
   return minimiser.takeFirst([withFaults(withOperations(best, operations), faults)]);
 };
+
+const fewerRounds: Pass = (minimiser) =>
+  minimiser.takeAll(function* (best) {
+    for (let round = best.rounds ?? 1; round >= 1 && best.rounds !== undefined; round--) yield withoutRound(best, round);
+  });
 
 const fewerFaults: Pass = (minimiser) => minimiser.thinOut((run) => run.faults, withFaults);
 
@@ -284,6 +290,7 @@ export type NamedPass = readonly [name: string, pass: Pass];
 /** Repeated in this order until none succeeds. Those that usually remove most come first. */
 export const COARSE_PASSES: readonly NamedPass[] = [
   ['what follows the failure', nothingLater],
+  ['rounds', fewerRounds],
   ['faults', fewerFaults],
   ['rollout', simplerRollout],
   ['operations', fewerOperations],

@@ -4,6 +4,7 @@ import { behaves } from '../../core/defaults.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import { type RolloutStep, stepsOf, type Version } from '../../core/rollout.js';
 import type { AdvisedCaveat } from '../../core/option-advice.js';
+import { withinRound } from '../../core/rounds.js';
 import type { Asked, Case, Caveat, Run } from '../../core/run.js';
 import { SECOND } from '../../core/time.js';
 import type { RolloutAudit } from '../audit/rollout-audit.js';
@@ -19,7 +20,7 @@ export const idleRollout = (rollout: Case['rollout']): readonly Caveat[] => (rol
 
 export interface DeployerOptions {
   readonly kernel: Kernel;
-  readonly run: Pick<Case, 'rollout' | 'effectLimits' | 'defaults'>;
+  readonly run: Pick<Case, 'rollout' | 'effectLimits' | 'defaults' | 'rounds' | 'chaosMicros'>;
   /** Without `previous-version` or `current-version`, the same restarts keep the other one. Without `rollout`, there are none. */
   readonly disabled: readonly string[];
   /** Whether the hosts are programs of a simulation, which may well ignore SIGTERM. */
@@ -103,7 +104,8 @@ export class Deployer {
   begin(): void {
     if (this.#state !== 'planned') return;
     this.#state = 'due';
-    this.#after(this.#options.run.rollout?.atMicros ?? 0, () => this.#perform(0));
+    const { run } = this.#options;
+    this.#after(withinRound(run, run.rollout?.atMicros ?? 0), () => this.#perform(0));
   }
 
   /** Begins the rollout if need be. */

@@ -88,12 +88,9 @@ export class HostControl implements Hosts {
   }
 
   start<T>(name: NodeId, program: HostStart<T>, options: HostOptions = {}): HostHandle<T> {
-    const { kernel, servers, machine: make, random, isKnown } = this.#options;
-    if (typeof name !== 'string' || !NAME.test(name)) {
-      throw new UsageError(`a host cannot be called '${name}': use letters, digits, '-' and '.', as in a DNS name`);
-    }
+    const { kernel, servers, machine: make, random } = this.#options;
+    this.#checkName(name);
     if (typeof program !== 'function') throw new UsageError(`host '${name}' needs a function as its program, not ${typeof program}`);
-    if (isKnown(name)) throw new UsageError(`there is a host '${name}' already; give each host a name of its own`);
     const caller = kernel.current;
     let finish: (value: T) => void = () => undefined;
     const finished = new Promise<T>((resolve) => {
@@ -126,6 +123,43 @@ export class HostControl implements Hosts {
     return handle;
   }
 
+  #checkName(name: NodeId): void {
+    if (typeof name !== 'string' || !NAME.test(name)) {
+      throw new UsageError(`a host cannot be called '${name}': use letters, digits, '-' and '.', as in a DNS name`);
+    }
+    if (this.#options.isKnown(name)) throw new UsageError(`there is a host '${name}' already; give each host a name of its own`);
+  }
+
+  /** See `Servers.get`. The program of a server has no result. */
+  handleOfServer(name: NodeId): HostHandle<void> {
+    return this.#handle(this.#server(name), new Promise(() => {}));
+  }
+
+  /** See `Servers.add`. */
+  addServer(name: NodeId, make: () => Machine): HostHandle<void> {
+    this.#checkName(name);
+    make().boot('start');
+    return this.handleOfServer(name);
+  }
+
+  /** See `Servers.retire`. */
+  retire(name: NodeId): void {
+    const { servers } = this.#options;
+    const machine = this.#server(name);
+    if (machine.process !== undefined) throw new UsageError(`server '${name}' still runs; stop or crash it before you retire it`);
+    machine.isHalted = true;
+    machine.isRetired = true;
+    this.#leftDown.add(name);
+    servers.splice(servers.indexOf(machine), 1);
+  }
+
+  #server(name: NodeId): Machine {
+    const { servers } = this.#options;
+    const machine = servers.find(({ node }) => node === name);
+    if (machine !== undefined) return machine;
+    throw new UsageError(`there is no server '${name}'; choose from ${servers.map(({ node }) => node).join(', ')}`);
+  }
+
   #restartWith(machine: Machine, release: Release): Promise<void> {
     const { kernel, deployer } = this.#options;
     const caller = kernel.current;
@@ -145,6 +179,7 @@ export class HostControl implements Hosts {
   }
 
   #restart(machine: Machine): void {
+    if (machine.isRetired) return;
     machine.isHalted = false;
     this.#leftDown.delete(machine.node);
     this.#ended.delete(machine.node);

@@ -1,5 +1,5 @@
 /**
- * Runs the drawn faults of a case at their seams and times, and counts their effects. Episodes are counted from the start of the chaos
+ * Runs the drawn faults of a case at their seams and times, and counts their effects. Episodes are counted from the start of their chaos
  * phase. Healing ends every episode, undoes every strike and releases everything that is held. A dormant fault joins when it wakes.
  * A fault with `before` begins at its step. Until then it schedules and emits nothing, and neither does a fault that chooses steps. So a run
  * is the same whether its faults at steps are chosen while it runs or written in its case.
@@ -7,6 +7,7 @@
 import type { EffectLimits } from '../../core/effect-limits.js';
 import { killsOnly, type RunnableFault, type StepChooser } from '../../core/fault.js';
 import type { Micros, NodeId, Random, TraceValue } from '../../core/ports.js';
+import { roundAt, type Timing, withinRound } from '../../core/rounds.js';
 import type { Dormancy, FaultDraw, FaultReport } from '../../core/run.js';
 import { describeStep, type Step, type StepContext, weightOfStep } from '../../core/steps.js';
 import type { Incarnation } from '../kernel/host.js';
@@ -24,6 +25,8 @@ const RESTART_MICROS_MAX: Micros = 3_000_000;
 
 /** Episodes that are placed at steps are numbered from here, after those that seeds draw. */
 const PLACED_EPISODES = 200;
+
+const ONE_ROUND: Timing = { chaosMicros: Number.MAX_SAFE_INTEGER };
 
 interface Instance {
   readonly fault: RunnableFault;
@@ -57,7 +60,7 @@ export class FaultPlan implements Judge {
   readonly #instances: Instance[];
   /** Faults that wait for a step, by its label. */
   readonly #scripted = new Map<string, Instance[]>();
-  readonly #choosers: { readonly instance: Instance; readonly choose: StepChooser }[] = [];
+  readonly #choosers: { readonly instance: Instance; readonly fromMicros: Micros; readonly choose: StepChooser }[] = [];
   #placed = 0;
   /** Faults that wait for a `stepWeight`. */
   #weighing: Instance[] = [];
@@ -72,6 +75,7 @@ export class FaultPlan implements Judge {
   #filter: EffectFilter | undefined;
   readonly #disabled: ReadonlySet<string>;
   readonly #startOf: (draw: FaultDraw) => Micros;
+  #round = 0;
   #ended = false;
   #quietSince: Micros | undefined;
   #healedAt: Micros = 0;
@@ -145,10 +149,9 @@ export class FaultPlan implements Judge {
     }
     if (this.#weighing.length > 0 && world.nodes.includes(host))
       this.#weigh({ step, owner }, world, this.#kernel.traceEvents === traceEvents);
-    for (const { instance, choose } of this.#choosers) {
-      const { startMicros, durationMicros } = instance.params;
-      const elapsed = step.atMicros - this.#begunAt - startMicros;
-      const chosen = elapsed >= 0 && elapsed < durationMicros ? choose(step) : undefined;
+    for (const { instance, fromMicros, choose } of this.#choosers) {
+      const elapsed = step.atMicros - fromMicros;
+      const chosen = elapsed >= 0 && elapsed < instance.params.durationMicros ? choose(step) : undefined;
       if (chosen === undefined) continue;
       const label = this.#freeLabel(chosen.id);
       const placed = this.#instanceOf({ ...chosen, label, before: { host, step: step.step, occurrence } });
@@ -180,17 +183,25 @@ export class FaultPlan implements Judge {
     }
   }
 
-  /** Schedules every episode, counted from now. */
-  begin(world: SharedWorld, clients: readonly NodeId[] = [], limits?: EffectLimits): void {
+  /**
+   * Schedules episodes, counted from now. After healing, it may be called again for the next round.
+   * @param timing says to which round each episode belongs. One that waits for a step may begin in any.
+   */
+  begin(world: SharedWorld, clients: readonly NodeId[] = [], limits?: EffectLimits, timing: Timing = ONE_ROUND): void {
+    const round = ++this.#round;
     this.#world = world;
+    this.#ended = false;
+    this.#quietSince = undefined;
+    this.#choosers.length = 0;
     if (limits !== undefined || this.#disabled.size > 0) this.#filter = new EffectFilter(world, limits, this.#disabled);
     this.#begunAt = this.#kernel.now();
     for (const instance of this.#instances) {
       const { dormant, before, params, label } = instance.draw;
       if (before !== undefined) {
-        this.#scripted.set(before.step, [...(this.#scripted.get(before.step) ?? []), instance]);
+        if (round === 1) this.#scripted.set(before.step, [...(this.#scripted.get(before.step) ?? []), instance]);
         continue;
       }
+      if (roundAt(timing, params.startMicros) !== round) continue;
       if (instance.draw.stepWeight !== undefined) {
         this.#weighing.push(instance);
         continue;
@@ -201,14 +212,15 @@ export class FaultPlan implements Judge {
           allows: (effect, host) => this.#filter?.allows(effect, [host]) ?? true,
           timeouts: () => this.#kernel.steps?.timeouts() ?? [],
         };
+        const fromMicros = this.#begunAt + withinRound(timing, params.startMicros);
         if (!this.#disabled.has(label))
-          this.#choosers.push({ instance, choose: instance.fault.chooseSteps(params, instance.random, context) });
+          this.#choosers.push({ instance, fromMicros, choose: instance.fault.chooseSteps(params, instance.random, context) });
         continue;
       }
       if (dormant === undefined) {
-        this.#kernel.after(this.#startOf(instance.draw), undefined, 'fault begins', () =>
-          this.#run(instance, world, params.durationMicros),
-        );
+        this.#kernel.after(this.#startOf(instance.draw), undefined, 'fault begins', () => {
+          if (round === this.#round) this.#run(instance, world, params.durationMicros);
+        });
         continue;
       }
       this.#wakeUps ??= new WakeUps([...world.nodes, ...clients]);

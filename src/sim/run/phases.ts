@@ -1,5 +1,9 @@
-/** The phases of one run: setup without faults, chaos with workload and faults, healing with convergence within a limit, and verification. */
+/**
+ * The phases of one run: setup without faults, chaos with workload and faults, healing with convergence within a limit, and verification.
+ * The last three are a round, of which a case may have several.
+ */
 import type { Micros, NodeId, Platform } from '../../core/ports.js';
+import { roundAt, withinRound } from '../../core/rounds.js';
 import type { Case, Caveat, Limits, Operation, Verdict } from '../../core/run.js';
 import type { PhaseControl, RunnableScenario, Stage } from '../../core/scenario.js';
 import type { Budget } from '../../core/seams.js';
@@ -34,11 +38,11 @@ export interface RunParts<Parts> {
   readonly hosts: HostControl;
   readonly deployer: Deployer;
   readonly servers: readonly Machine[];
-  readonly budget: Budget;
   readonly withinBudget: boolean;
   readonly convergence: { pending(): readonly string[] } | undefined;
-  /** What faults can change. */
-  world(): SharedWorld;
+  budget(round: number): Budget;
+  /** What faults can change within this budget. */
+  world(budget: Budget): SharedWorld;
   /** Runs a program on a new machine. `what` labels its random stream. */
   asClient(node: NodeId, what: string, program: (platform: Platform) => Promise<void>, done: () => void): void;
   /** Only the first verdict counts. */
@@ -54,7 +58,11 @@ export class Phases<Parts> {
   /** Callbacks that have only looked for convergence. */
   looks = 0;
   #phase: Phase = 'setup';
+  #round = 0;
   #pending: readonly string[] = [];
+  /** Calls of `delayHealing` that have not ended, and whether healing waits for them. */
+  #delays = 0;
+  #isHealingDue = false;
 
   constructor(kernel: Kernel, scenario: RunnableScenario<Parts>, parts: RunParts<Parts>) {
     this.#kernel = kernel;
@@ -65,6 +73,11 @@ export class Phases<Parts> {
 
   get current(): Phase {
     return this.#phase;
+  }
+
+  get round(): { readonly number: number; readonly isLast: boolean } {
+    const number = Math.max(1, this.#round);
+    return { number, isLast: number === (this.#parts.run.rounds ?? 1) };
   }
 
   setUp(): void {
@@ -81,15 +94,38 @@ export class Phases<Parts> {
   }
 
   chaos(): void {
+    const { run, plan, deployer } = this.#parts;
+    const round = ++this.#round;
+    const budget = this.#parts.budget(round);
     this.#enter('chaos');
-    this.#parts.plan.begin(this.#parts.world(), this.#parts.budget.clients, this.#parts.run.effectLimits);
-    if (this.#parts.run.rollout?.awaitsCall !== true) this.#parts.deployer.begin();
-    const { clients, operations } = this.#parts.run.workload;
-    for (let client = 1; client <= clients && !this.#isLedByClient; client++) {
+    plan.begin(this.#parts.world(budget), budget.clients, run.effectLimits, run);
+    if (run.rollout?.awaitsCall !== true && this.#isRolloutDue()) deployer.begin();
+    const operations = this.#operationsOfRound();
+    for (let client = 1; client <= run.workload.clients && !this.#isLedByClient; client++) {
       const own = operations.filter((operation) => operation.client === client);
       this.#startClient(client, own);
     }
-    this.#kernel.after(this.#parts.run.chaosMicros, undefined, 'heal', () => this.heal());
+    this.#kernel.after(run.chaosMicros, undefined, 'heal', () => {
+      if (round === this.#round) this.heal();
+    });
+  }
+
+  #operationsOfRound(): readonly Operation[] {
+    const { run } = this.#parts;
+    if (run.rounds === undefined) return run.workload.operations;
+    return run.workload.operations
+      .filter(({ atMicros }) => roundAt(run, atMicros) === this.#round)
+      .map((operation) => ({ ...operation, atMicros: withinRound(run, operation.atMicros) }));
+  }
+
+  #isRolloutDue(): boolean {
+    const { run } = this.#parts;
+    return roundAt(run, run.rollout?.atMicros ?? 0) <= this.#round;
+  }
+
+  /** Labels the random stream of a program that each round starts again. */
+  #inRound(what: string): string {
+    return this.#round > 1 ? `${what} in round ${this.#round}` : what;
   }
 
   #startClient(client: number, operations: readonly Operation[]): void {
@@ -101,13 +137,31 @@ export class Phases<Parts> {
       else this.#parts.plan.healAll();
     };
     this.#busyClients.add(node);
-    this.#parts.asClient(node, 'client', (platform) => this.#scenario.client(platform, this.#parts.stage, operations), done);
+    this.#parts.asClient(node, this.#inRound('client'), (platform) => this.#scenario.client(platform, this.#parts.stage, operations), done);
+  }
+
+  /** See `Stage.delayHealing`. */
+  delayHealing(): (() => void) | undefined {
+    if (this.#phase !== 'chaos') return undefined;
+    let isOver = false;
+    this.#delays++;
+    return () => {
+      if (isOver) return;
+      isOver = true;
+      if (--this.#delays > 0 || !this.#isHealingDue) return;
+      this.#isHealingDue = false;
+      this.#kernel.after(0, undefined, 'heal', () => this.heal());
+    };
   }
 
   heal(): void {
     if (this.#phase !== 'chaos') return;
+    if (this.#delays > 0) {
+      this.#isHealingDue = true;
+      return this.#endFaults();
+    }
     // Invariants expect calm from this phase on. The function of a simulation awaits its rollout itself.
-    if (!this.#parts.deployer.isOver && this.#scenario.endsWithClients !== true) {
+    if (!this.#parts.deployer.isOver && this.#isRolloutDue() && this.#scenario.endsWithClients !== true) {
       this.#endFaults();
       return this.#parts.deployer.whenOver(() => this.heal());
     }
@@ -152,16 +206,18 @@ export class Phases<Parts> {
   #verify(bound: Micros): void {
     this.#enter('verify');
     const { verify } = this.#scenario;
+    const { number, isLast } = this.round;
     const end = (): void => {
+      if (!isLast) return void this.#kernel.after(0, undefined, 'chaos', () => this.chaos());
       this.#enter('end');
       this.#kernel.stop();
     };
     if (verify === undefined) return end();
-    this.#parts.asClient(OBSERVER, 'verify', (platform) => verify.call(this.#scenario, platform, this.#parts.stage), end);
+    this.#parts.asClient(OBSERVER, this.#inRound('verify'), (platform) => verify.call(this.#scenario, platform, this.#parts.stage), end);
     // Reading back has the same time limit as converging, from here on.
     const verifyBound = Math.max(bound, this.#kernel.now() + this.#scenario.convergenceMicros);
     this.#parts.calendar.limit(verifyBound - this.#kernel.now(), 'verify bound', () => {
-      if (this.#phase === 'verify') this.#endPending(['reading everything back after healing has not completed']);
+      if (this.#phase === 'verify' && number === this.#round) this.#endPending(['reading everything back after healing has not completed']);
     });
   }
 
@@ -186,7 +242,8 @@ export class Phases<Parts> {
 
   #enter(phase: Phase): void {
     this.#phase = phase;
-    this.#kernel.emit(undefined, { type: 'phase', phase });
+    const hasRound = this.#parts.run.rounds !== undefined && phase !== 'setup' && phase !== 'end';
+    this.#kernel.emit(undefined, hasRound ? { type: 'phase', phase, round: this.#round } : { type: 'phase', phase });
   }
 
   /** Decides the verdict of a run that the kernel has ended by itself. Returns what was left unfinished. */

@@ -214,6 +214,15 @@ export class Simulation<Parts> {
       knobs: run.knobs,
       parts: options.parts ?? scenario.parts,
       hosts: this.#hosts,
+      ...(this.#mode.serversStartedBy === 'simulator' && {
+        servers: {
+          get: (node) => this.#hosts.handleOfServer(node),
+          add: (node) => this.#hosts.addServer(node, () => this.#server(node, machines)),
+          retire: (node) => this.#hosts.retire(node),
+        },
+      }),
+      round: () => this.#phases.round,
+      delayHealing: () => this.#phases.delayHealing(),
       calendar: this.#calendar,
       withinBudget: this.#withinBudget,
       ...(this.#mode.phasesLedBy === 'client' && {
@@ -244,21 +253,15 @@ export class Simulation<Parts> {
       hosts: this.#hosts,
       servers: this.#servers,
       deployer: this.#deployer,
-      budget: this.#budget,
+      budget: (round) => (run.rounds === undefined ? this.#budget : scenario.budget(run.workload, run.chaosMicros, round)),
       withinBudget: this.#withinBudget,
       convergence: this.#convergence,
-      world: () => this.#world(),
+      world: (budget) => this.#world(budget),
       asClient: (node, what, program, done) => this.#asClient(node, what, program, done),
       decide: (verdict, reason) => this.#decide(verdict, reason),
     });
     // Hosts that the scenario starts itself do not exist yet.
-    for (const node of this.#mode.serversStartedBy === 'scenario' ? [] : this.#budget.nodes) {
-      const server = this.#machine(node, (platform, variant) => scenario.serve(platform, this.#stageOf(variant)), machines);
-      this.#servers.push(server);
-      if (run.rollout !== undefined)
-        this.#deployer.add(server, (platform, variant) => scenario.serve(platform, { ...this.#stageOf(variant), isPrevious: true }));
-      this.#hosts.supervise(node, scenario.restart ?? 'never');
-    }
+    for (const node of this.#mode.serversStartedBy === 'scenario' ? [] : this.#budget.nodes) this.#server(node, machines);
     this.#guard = new Guard({
       mode: scenario.ambient ?? 'strict',
       current: () => {
@@ -375,7 +378,18 @@ export class Simulation<Parts> {
     return (this.#kernel as Kernel | undefined)?.now() ?? 0;
   }
 
-  #world(): SharedWorld {
+  /** Makes a machine that runs `serve`, and does not start it. */
+  #server(node: NodeId, random: Random): Machine {
+    const scenario = this.#scenario;
+    const server = this.#machine(node, (platform, variant) => scenario.serve(platform, this.#stageOf(variant)), random);
+    this.#servers.push(server);
+    if (this.#case.rollout !== undefined)
+      this.#deployer.add(server, (platform, variant) => scenario.serve(platform, { ...this.#stageOf(variant), isPrevious: true }));
+    this.#hosts.supervise(node, scenario.restart ?? 'never');
+    return server;
+  }
+
+  #world(budget: Budget): SharedWorld {
     return simulatedWorld({
       kernel: this.#kernel,
       network: this.#network,
@@ -384,7 +398,7 @@ export class Simulation<Parts> {
       test: (node) => (this.#mode.isDiscovered && node === this.#scenario.clientName?.(1) ? this.#machines.get(node) : undefined),
       pausesInCallbacks: this.#case.pausesInCallbacks === true,
       shared: this.#hosts.shared,
-      budget: this.#budget,
+      budget,
       // Clients end by themselves, and a host that the scenario is just starting has not gone down.
       isExcused: (machine) =>
         this.#scenario.clientHosts?.includes(machine.node) === true ||

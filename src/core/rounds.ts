@@ -1,0 +1,34 @@
+/**
+ * A case with rounds goes through chaos, healing and verification several times. The times of its operations, faults and rollout count only
+ * the chaos phases, as if those followed each other without a break.
+ */
+import type { Micros } from './ports.js';
+import type { Case } from './run.js';
+
+/** Bounds the length of a run. */
+export const ROUNDS_MAX = 100;
+
+export type Timing = Pick<Case, 'rounds' | 'chaosMicros'>;
+
+/** The round, from 1, to which a time of the case belongs. The last round also gets all later times. */
+export const roundAt = ({ rounds = 1, chaosMicros }: Timing, micros: Micros): number =>
+  Math.min(rounds, Math.floor(micros / chaosMicros) + 1);
+
+/** A time of the case, counted from the start of its round. */
+export const withinRound = (run: Timing, micros: Micros): Micros => micros - (roundAt(run, micros) - 1) * run.chaosMicros;
+
+/** The case without one of its rounds, and without all that happens in that. */
+export function withoutRound(run: Case, round: number): Case {
+  const { rounds = 1, rollout, ...others } = run;
+  const isKept = (micros: Micros): boolean => roundAt(run, micros) !== round;
+  const moved = (micros: Micros): Micros => (roundAt(run, micros) > round ? micros - run.chaosMicros : micros);
+  const operations = run.workload.operations.filter(({ atMicros }) => isKept(atMicros));
+  const faults = run.faults.filter(({ params, before }) => before !== undefined || isKept(params.startMicros));
+  return {
+    ...others,
+    ...(rounds > 2 && { rounds: rounds - 1 }),
+    ...(rollout !== undefined && isKept(rollout.atMicros) && { rollout: { ...rollout, atMicros: moved(rollout.atMicros) } }),
+    workload: { ...run.workload, operations: operations.map((operation) => ({ ...operation, atMicros: moved(operation.atMicros) })) },
+    faults: faults.map((fault) => ({ ...fault, params: { ...fault.params, startMicros: moved(fault.params.startMicros) } })),
+  };
+}
