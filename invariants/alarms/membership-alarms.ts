@@ -5,6 +5,7 @@
 import { violationAt } from '../../src/core/invariant.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { isCurrent, isVoter } from '../bookkeeping/members.js';
 import type { Facts, Row } from '../tables/row.js';
@@ -55,6 +56,26 @@ const failures: Row = {
     };
   },
 };
+
+const expulsions = alarm(
+  'A running member is declared failed only if it, or the way to it, was in trouble just before.',
+  ({ members, settings, messageMicros = 0 }) => ({
+    'member.state'({ member, nodeLife, to }, event) {
+      const roundMicros = settings.of(event, 'heartbeatMicros');
+      // A node that does not take part yet fails others only by a takeover.
+      if (to !== 'failed' || !members.lives(member, nodeLife) || members.takesPartSince(event.node) === undefined) return undefined;
+      if (ROUND_TRIP * messageMicros >= roundMicros) return undefined;
+      return {
+        does: `declares ${member} failed`,
+        withinMicros: (settings.of(event, 'heartbeatsMissedFailed') + 2) * roundMicros + 2 * settings.of(event, 'storeMicros'),
+        troubles: STORE_DELAYS,
+        stalled: [member, event.node],
+        chosen: ['heartbeat/late-answer'],
+        isNormalIfSlow: true,
+      };
+    },
+  }),
+);
 
 const stepDowns: Row = {
   statement: 'A primary steps down only if it leaves, another was elected, or it suspects half of the voters.',
@@ -116,8 +137,14 @@ const takeovers = alarm('A node takes a cluster over only from members that are 
   },
 }));
 
-const lockOuts = alarm('A node gives up joining only if it cannot reach a member, or that cannot admit it.', ({ members }) => ({
-  'member.join-fail': () => ({ does: 'gives up joining', troubles: STORE_DELAYS, absent: [...members.all.keys()], isNormalIfSlow: true }),
+const lockOuts = alarm('A node gives up joining only if it cannot reach a member, or that cannot admit it.', ({ members, knobs }) => ({
+  'member.join-fail': () => ({
+    does: 'gives up joining',
+    withinMicros: recoveryMicros(knobs),
+    troubles: STORE_DELAYS,
+    absent: [...members.all.values()].filter(isCurrent).map(({ node }) => node),
+    isNormalIfSlow: true,
+  }),
 }));
 
 const stops: Row = {
@@ -139,4 +166,4 @@ const stops: Row = {
   },
 };
 
-export const MEMBERSHIP_ALARMS: readonly Row[] = [suspicions, failures, stepDowns, elections, takeovers, lockOuts, stops];
+export const MEMBERSHIP_ALARMS: readonly Row[] = [suspicions, failures, expulsions, stepDowns, elections, takeovers, lockOuts, stops];

@@ -14,6 +14,8 @@ import { STORE_DELAYS } from './alarm.js';
 const ROUNDS_TO_LEARN = 7;
 /** Those of three transactions, one of which conflicts. */
 const MESSAGES_TO_ACT = 40;
+/** The longest pause between two attempts to join. */
+const JOIN_PAUSE_MICROS: Micros = 1_000_000;
 
 /** The cluster at one moment. */
 interface Cluster {
@@ -198,7 +200,7 @@ const failovers: Row = {
   },
 };
 
-/** A failed node is left out, since a minority of members can neither admit it nor be taken over. */
+/** `admissions` judges a node that has been declared failed. */
 const restarts: Row = {
   statement: 'A node that restarts while it is still a member takes part again, even if other nodes are down.',
   start: ({ truth, members, settings, messageMicros = 0 }) => ({
@@ -223,4 +225,36 @@ const restarts: Row = {
   }),
 };
 
-export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), failovers, restarts];
+const admissions: Row = {
+  statement: 'A node that is no member joins as soon as an active member runs, with or without a primary.',
+  start: ({ truth, members, settings, messageMicros = 0 }) => {
+    const registered = new Set<NodeId>();
+    return {
+      on: { 'node.register': (_, { node }) => void registered.add(node) },
+      tick(now) {
+        const calmMicros = calmMicrosOf({ truth, members }, now);
+        if (calmMicros <= 0 || truth.isSlow) return undefined;
+        const node = [...registered].find(
+          (one) => members.isRegistered(one) && truth.serves(one) && members.takesPartSince(one) === undefined,
+        );
+        const host = [...members.all.values()].find((one) => one.state === 'active' && members.takesPartSince(one.node) !== undefined);
+        if (node === undefined || host === undefined) return undefined;
+        const setting = (name: string): number => settings.of({ ...now, node }, name);
+        // An attempt that has failed ends with its slowest seed, and the next one gives each seed a round before it asks another.
+        const attemptMicros = registered.size * setting('heartbeatMicros');
+        const allowed = setting('forwardMicros') + JOIN_PAUSE_MICROS + 2 * attemptMicros + MESSAGES_TO_ACT * messageMicros;
+        if (!(calmMicros > allowed + allowed / DRIFT_ONE_IN)) return undefined;
+        const seen = `it is still outside after ${calmMicros} us without a fault`;
+        return violationAt(
+          now,
+          `${host.node} admits ${node} within ${allowed} us`,
+          seen,
+          [node, host.node],
+          [truth.lastChangeOf(node)?.index],
+        );
+      },
+    };
+  },
+};
+
+export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), failovers, restarts, admissions];

@@ -28,6 +28,8 @@ export const stopsReturnAll: Row = {
         'claim.commit': takes,
         'claim.release': gives,
         'claim.release-void': gives,
+        // The alarm for damaged records judges that.
+        'claim.release-fail': gives,
         'lease.lost': gives,
         'lease.expire-local': gives,
         'migrate.move': gives,

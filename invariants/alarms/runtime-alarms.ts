@@ -1,4 +1,6 @@
 /** The alarms of leases, calls, migrations, agents, the disk and sandboxes. Each is safe, so no other invariant asks why it was raised. */
+import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { violationAt } from '../../src/core/invariant.js';
 import { databaseErrorCode, type Micros, type NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -21,22 +23,25 @@ const ofStore = ({ settings }: Facts, event: TraceEvent, does: string, moreMicro
 /** An actor whose lease is lost ends without `onDeactivate`, and starts again at its next call. */
 const losses: Row = {
   id: LOSSES,
-  statement: 'A node loses a lease only to a newer claim, or when the members of its cluster may have declared it failed.',
+  statement: 'A node loses a lease only to a newer claim, or when the members of its cluster may just have declared it failed.',
   start(facts) {
     const { truth } = facts;
     let hasMembers = false;
     /** A node that takes the cluster over has suspected nobody, and may die before it says so. */
-    let mayTakeOver = false;
-    const suspected = new Set<NodeId>();
+    let takeoverMicros = Number.NEGATIVE_INFINITY;
+    const suspectedMicros = new Map<NodeId, Micros>();
     const claims = new Map<string, number>();
     return {
       on: {
         'member.join': () => void (hasMembers = true),
-        'primary.takeover': () => void (mayTakeOver = true),
-        'heartbeat.suspect': ({ member }) => void suspected.add(member),
+        'primary.takeover': (_, { at }) => void (takeoverMicros = at),
+        'heartbeat.suspect': ({ member }, { at }) => void suspectedMicros.set(member, at),
         'claim.commit': ({ actor, token }, { index }) => void claims.set(`${actor} ${token}`, index),
         'lease.lost'({ actor, token, newestToken }, event) {
-          const mayBeFailed = suspected.has(event.node) || mayTakeOver || truth.isSlow || truth.had([...STORE_DELAYS, 'kill']);
+          const troubledMicros = truth.untilMicros([...STORE_DELAYS, 'kill', 'pause', 'heartbeat/late-answer']);
+          const causeMicros = Math.max(troubledMicros, takeoverMicros, suspectedMicros.get(event.node) ?? troubledMicros);
+          // The node learns of its failure at its next renewal, or at its next commit.
+          const mayBeFailed = truth.isSlow || causeMicros >= event.at - recoveryMicros(facts.knobs);
           facts.comparisons++;
           if (newestToken !== token || (hasMembers && mayBeFailed)) return undefined;
           const expected = `${event.node} keeps ${actor}, since its claim is the newest`;
@@ -87,7 +92,7 @@ const storeFailures = alarm(
       'commit.unknown': ({ actor }, event) => ({
         // `commit/late` waits for two periods of renewal, in which the transaction may time out.
         ...ofStore(facts, event, `has no result for a commit of ${actor}`, 2 * facts.settings.of(event, 'leaseRenewMicros')),
-        chosen: ['commit/doubt', 'commit/late'],
+        chosen: ['commit/doubt', 'commit/late', 'full-store'],
       }),
       'activate.fail': ({ actor, code }, event) =>
         code === 'store-unavailable' ? unlessContended(event, `cannot start ${actor}`) : undefined,
@@ -96,18 +101,22 @@ const storeFailures = alarm(
   },
 );
 
-const damagedRecords = alarm('A node finds a record of the database damaged only if it is, and no fault damages one.', () => ({
-  'member.blocked': ({ reason }) => ({ does: `cannot change the list of members: ${reason}` }),
-  'claim.release-fail': ({ actor, code }) => ({ does: `cannot release ${actor}: ${code}` }),
-  'lease.damaged': ({ actor }) => ({ does: `cannot read its lease of ${actor}` }),
+const ofDamage = (does: string): Causes => ({ does, chosen: ['damaged-record'] });
+
+const damagedRecords = alarm('A node finds a record of the database damaged only if it is.', () => ({
+  'member.blocked': ({ reason }) => ofDamage(`cannot change the list of members: ${reason}`),
+  'claim.release-fail': ({ actor, code }) => ofDamage(`cannot release ${actor}: ${code}`),
+  'lease.damaged': ({ actor }) => ofDamage(`cannot read its lease of ${actor}`),
 }));
 
 const LASTING_ERRORS: ReadonlySet<string> = new Set(['corrupted', 'invalid-argument', 'too-large']);
 
 const hopelessWork = alarm('The background work of the runtime fails only with errors that pass.', () => ({
-  'work.fail': ({ work, code }) =>
+  'work.fail'({ work, code }) {
     // The code of an actor may reject a reminder with any error.
-    work !== 'reminder-delivery' && LASTING_ERRORS.has(code) ? { does: `fails in its ${work}: ${code}` } : undefined,
+    if (work === 'reminder-delivery' || !LASTING_ERRORS.has(code)) return undefined;
+    return { does: `fails in its ${work}: ${code}`, chosen: code === 'corrupted' ? ['damaged-record'] : [] };
+  },
 }));
 
 const uncleanStops: Row = {
@@ -146,8 +155,43 @@ const abortedMoves = alarm('A migration is given up for a silent target only if 
 
 const droppedMessages = alarm('A node drops a message as damaged or misdelivered only if the network has done that.', () => ({
   'rpc.drop': ({ why, from }) =>
-    why === 'malformed' || why === 'misdelivered' ? { does: `drops a ${why} message of ${from}`, troubles: DELAYS } : undefined,
+    why === 'malformed' || why === 'misdelivered'
+      ? { does: `drops a ${why} message of ${from}`, troubles: DELAYS, chosen: ['malformed-message'] }
+      : undefined,
 }));
+
+const malformedCalls: Row = {
+  statement: 'A node accepts no call from a message with a field of the wrong type.',
+  start(facts) {
+    const sent = new Map<string | null, { readonly field: string; readonly event: number }>();
+    return {
+      on: {
+        'probe.malformed'({ request, field }, { index }) {
+          facts.comparisons++;
+          return void sent.set(request, { field, event: index });
+        },
+        'request.accept'({ request, actor }, event) {
+          const wrong = sent.get(request);
+          const expected = `${event.node} rejects a call to ${actor} whose field ${wrong?.field} is wrong`;
+          return wrong && violationAt(event, expected, 'it accepts the call', undefined, [wrong.event]);
+        },
+      },
+    };
+  },
+};
+
+const fullStores = alarm('A full store refuses a commit that adds nothing only if half of its reserve is taken.', () => {
+  /** By actor and commit. */
+  const small = new Set<string>();
+  return {
+    'commit.start': ({ actor, commit, writes, state }) => void (writes.length === 0 && state === null && small.add(`${actor} ${commit}`)),
+    'reminder.write': ({ actor, commit, why }) => void (why === 'set' && small.delete(`${actor} ${commit}`)),
+    'commit.unknown': ({ actor, commit, code }) =>
+      code === databaseErrorCode.ioError && small.has(`${actor} ${commit}`)
+        ? { does: `is refused a commit of ${actor} that adds nothing`, chosen: ['full-reserve'] }
+        : undefined,
+  };
+});
 
 const LOST_NODES = ['kill', 'crash', 'pause'] as const;
 
@@ -173,12 +217,23 @@ const blame: Row = {
   },
 };
 
-const suspectedCalls = alarm('A call is rejected for the loss of a node only if one was killed, paused or cut off.', ({ truth }) => ({
-  'invoke.suspected': ({ actor }) =>
-    truth.had(LOST_NODES)
-      ? undefined
-      : { does: `blames a call of ${actor} for a lost node`, troubles: STORE_DELAYS, chosen: ['lease/give-up'], isNormalIfSlow: true },
-}));
+const suspectedCalls = alarm(
+  'A call is rejected for the loss of a node only if one was killed, paused or cut off since the call began.',
+  () => {
+    const firstStarts = new Map<string, Micros>();
+    return {
+      'invoke.start': ({ actor, request }, { at }) => void getOrInsert(firstStarts, `${actor} ${request}`, () => at),
+      'invoke.suspected': ({ actor, request }, { at }) => ({
+        does: `blames a call of ${actor} for a lost node`,
+        // A node may die after it has marked the call, and before it starts that.
+        withinMicros: at - (firstStarts.get(`${actor} ${request}`) ?? 0),
+        troubles: STORE_DELAYS,
+        chosen: [...LOST_NODES, 'lease/give-up'],
+        isNormalIfSlow: true,
+      }),
+    };
+  },
+);
 
 /** A node continues without its log or checkpoints, so one that refuses every entry only costs time. */
 const unusableJournals = alarm(
@@ -283,6 +338,8 @@ export const RUNTIME_ALARMS: readonly Row[] = [
   uncleanStops,
   abortedMoves,
   droppedMessages,
+  malformedCalls,
+  fullStores,
   blame,
   suspectedCalls,
   unusableJournals,

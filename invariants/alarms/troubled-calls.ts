@@ -2,6 +2,7 @@
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { isCurrent } from '../bookkeeping/members.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { alarm, type Causes, STORE_DELAYS } from './alarm.js';
 
@@ -28,13 +29,15 @@ interface Call {
   /** An actor's call begins again, with a new deadline, in each run of its caller. */
   latestStartMicros?: Micros;
   isAnswered?: true;
+  /** The nodes to which it was sent. */
+  readonly targets: Set<NodeId>;
 }
 
 const namespaceOf = ({ actor }: Pick<About, 'actor'>): string => actor.slice(0, actor.indexOf(':'));
 
 export const troubledCalls = alarm(
   'A call is rejected, times out or is sent again only if a fault, an absent node or its own actor has caused that.',
-  ({ knobs, settings }) => {
+  ({ knobs, settings, truth, members }) => {
     /** Until when each node was starting. */
     const starting = new Map<NodeId, Micros>();
     /** Until when the code or a transaction of each actor was at work on each node. What fails there has its own rules. */
@@ -50,20 +53,25 @@ export const troubledCalls = alarm(
     const rest = ({ actor }: Pick<About, 'actor'>, { node, at }: TraceEvent): undefined => worksUntil(actor, node, at);
     const codeEnded = (about: Pick<About, 'actor'>, event: TraceEvent): undefined =>
       (deactivating.has(`${about.actor} ${event.node}`) ? work : rest)(about, event);
-    const callOf = ({ actor, request }: About, { at }: TraceEvent): Call => getOrInsert(calls, request, () => ({ actor, sinceMicros: at }));
+    const callOf = ({ actor, request }: About, { at }: TraceEvent): Call =>
+      getOrInsert(calls, request, () => ({ actor, sinceMicros: at, targets: new Set() }));
 
     function causesOf(about: About, event: TraceEvent, code: string): Causes | undefined {
-      const { sinceMicros, latestStartMicros = sinceMicros } = callOf(about, event);
+      const { sinceMicros, latestStartMicros = sinceMicros, targets } = callOf(about, event);
       if (!TROUBLES.has(code)) return undefined;
       if (Math.max(...starting.values(), ...(working.get(about.actor)?.values() ?? [])) >= sinceMicros) return undefined;
       // A caller may allow less time than a healthy call needs.
       if (code === 'timeout' && !(event.at - latestStartMicros >= settings.of(event, 'forwardMicros'))) return undefined;
+      const isGone = (node: NodeId): boolean =>
+        truth.stateOf(node) === 'down' && !targets.has(node) && !isCurrent(members.all.get(node) ?? { state: 'active' });
+      const nodes = [...starting.keys(), event.node];
       return {
         does: `has trouble with the call ${about.request} of ${about.actor}: ${code}`,
         withinMicros: event.at - sinceMicros + recoveryMicros(knobs),
         troubles: STORE_DELAYS,
-        absent: [...starting.keys(), event.node],
-        chosen: ['buggify-delay'],
+        absent: nodes.filter((node) => !isGone(node)),
+        gone: nodes.filter(isGone),
+        chosen: ['buggify-delay', 'full-store'],
         isNormalIfSlow: true,
       };
     }
@@ -97,6 +105,7 @@ export const troubledCalls = alarm(
       'client.invoke': (body, event) => void callOf(body, event),
       'client.attempt'({ request, attempt, to, allowedMicros = LASTS }, event) {
         if (!starting.has(to)) starting.set(to, LASTS);
+        calls.get(request)?.targets.add(to);
         // A client divides the time of a call among the nodes, which may leave each less than a healthy response needs.
         if (allowedMicros < settings.of({ ...event, node: to }, 'forwardMicros')) return undefined;
         const { actor = '', isAnswered = false } = calls.get(request) ?? {};
@@ -106,6 +115,7 @@ export const troubledCalls = alarm(
       'request.accept': (body, event) => void callOf(body, event),
       'request.refuse': (body, event) => answered(body, event, body.code),
       'request.answer': (body, event) => answered(body, event, body.outcome),
+      forward: (body, event) => void callOf(body, event).targets.add(body.to),
       'forward.fail': (body, event) => causesOf(body, event, body.why),
     };
   },

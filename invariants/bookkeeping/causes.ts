@@ -23,7 +23,12 @@ export type Cause =
   | 'restart'
   | 'stop'
   | 'rollout'
-  // Every node that had registered has been stopped.
+  // The store refuses writes; so much of its reserve is taken that it may refuse reads and deletions too.
+  | 'full-store'
+  | 'full-reserve'
+  | 'damaged-record'
+  | 'malformed-message'
+  // Every node that had registered has ended, or was asked to stop.
   | 'cluster-down'
   | 'lease.expire-local'
   | 'lease.lost';
@@ -73,6 +78,10 @@ export function causesOfFault(fault: string): Aftermaths {
   const lateMicros = LATE_TIMERS_MICROS[fault];
   return lateMicros === undefined ? causes : causes.set('late-timers', lateMicros);
 }
+
+/** For trouble that a scenario makes itself, which names its causes. Like those of faults, `fault` and `slowing-fault` end with it. */
+export const causesOfTrouble = (causes: readonly string[]): Aftermaths =>
+  new Map(causes.map((cause) => [cause as Cause, cause === 'fault' || cause === 'slowing-fault' ? 0 : AFTERMATH_MICROS]));
 
 export const causesOfPoint = (site: string): readonly Cause[] =>
   HARMLESS_POINT.test(site) ? ['buggify', site as Cause] : ['buggify', 'buggify-delay', site as Cause];

@@ -1,4 +1,4 @@
-/** How much time something had to settle after healing. Checkers of eventual properties need it, and the ends of processes. */
+/** How much time something had to settle after the latest healing. Checkers of eventual properties need it, and the ends of processes. */
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
@@ -17,6 +17,7 @@ export class TimeSinceHeal {
   observe(event: TraceEvent): void {
     const body = bodyOf(event);
     if (body.type !== 'phase') return;
+    if (body.phase === 'chaos') this.#healedAt = undefined;
     if (body.phase === 'heal') this.#healedAt = event.at;
     if (body.phase === 'end') this.#endedAt = event.at;
   }

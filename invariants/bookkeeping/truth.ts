@@ -2,17 +2,15 @@
  * The one record of what has happened to a cluster: which processes run, and until when each cause of `causes.ts` was at work. Only
  * `cluster-down` and lost leases rest on events of the runtime. A fault counts for all hosts, since its events do not name them.
  */
-import type { Checker } from '../../src/core/invariant.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
-import { type Aftermaths, type Cause, causesOfFault, causesOfPoint } from './causes.js';
+import { type Aftermaths, type Cause, causesOfFault, causesOfPoint, causesOfTrouble } from './causes.js';
 import { getOrInsert } from './event-keys.js';
-import { JoinedChecker } from './joined-checker.js';
 
 export const TRUTH_TYPES = [
   ...(['fault', 'phase', 'choice', 'boot', 'kill', 'exit', 'crash', 'stop', 'pause', 'resume'] as const),
-  ...(['node.register', 'node.stop', 'lease.expire-local', 'lease.lost'] as const),
+  ...(['node.register', 'node.stop', 'lease.expire-local', 'lease.lost', 'trouble.begin', 'trouble.end'] as const),
 ];
 
 /** With slower messages, transactions run out of time and are tried again. */
@@ -33,13 +31,19 @@ interface Process {
   isUninterrupted: boolean;
 }
 
+/** Whether faults may begin again with this event, after a healing. */
+export function beginsLaterRound(event: TraceEvent): boolean {
+  const body = bodyOf(event);
+  return body.type === 'phase' && body.phase === 'chaos' && (body.round ?? 1) > 1;
+}
+
 export class Truth {
   /** Messages may take long even without a fault. */
   readonly isSlow: boolean;
   /** The last time at which a process started, ended, was asked to stop, paused or continued. */
   changedMicros: Micros = NEVER;
-  /** When each phase of the run began. */
-  readonly phases: Partial<Record<string, Micros>> = {};
+  /** When each phase of the current round began. */
+  phases: Partial<Record<string, Micros>> = {};
   /** The latest event of each fault, by its id. */
   readonly faults = new Map<string, TraceEvent>();
   /** By the label of a fault that has not ended. */
@@ -47,6 +51,10 @@ export class Truth {
   readonly #causes = new Map<Cause, Map<NodeId, { readonly event: TraceEvent; readonly untilMicros: Micros }>>();
   readonly #processes = new Map<NodeId, Process>();
   readonly #registered = new Set<NodeId>();
+  /** Those that have begun in the current round. The setup counts for the first. */
+  readonly #ofRound = new Set<Cause>();
+  /** When the round before healed. */
+  #healedBeforeMicros: Micros | undefined;
   #hasVersions = false;
 
   /** @param messageMicros the longest time of a message without faults, if there is one. */
@@ -60,10 +68,21 @@ export class Truth {
     switch (body.type) {
       case 'fault':
         this.faults.set(body.fault, event);
-        if (body.action === 'begins') this.#active.set(body.label, causesOfFault(body.fault));
+        if (body.action === 'begins') this.#begin(body.label, causesOfFault(body.fault));
         else if (body.action === 'heals') this.#heal(body.label, event);
         break;
+      case 'trouble.begin':
+        this.#begin(body.label, causesOfTrouble(body.causes));
+        break;
+      case 'trouble.end':
+        this.#heal(body.label, event);
+        break;
       case 'phase':
+        if (beginsLaterRound(event)) {
+          this.#healedBeforeMicros = this.phases['heal'];
+          this.phases = {};
+          this.#ofRound.clear();
+        }
         this.phases[body.phase] = event.at;
         if (body.phase === 'heal') for (const label of this.#active.keys()) this.#heal(label, event);
         break;
@@ -81,6 +100,7 @@ export class Truth {
       case 'crash':
         if (body.type !== 'exit') this.#note(body.type, event);
         this.#change(event, 'down', false);
+        this.#unregister(event);
         break;
       case 'stop':
         this.#note('stop', event);
@@ -122,6 +142,15 @@ export class Truth {
 
   had(causes: readonly Cause[], node?: NodeId): boolean {
     return this.untilMicros(causes, node) !== NEVER;
+  }
+
+  hadInRound(causes: readonly Cause[]): boolean {
+    return causes.some((cause) => this.#ofRound.has(cause));
+  }
+
+  /** When the healing after all of these causes began. Undefined before that. */
+  healedMicros(causes: readonly Cause[]): Micros | undefined {
+    return this.hadInRound(causes) ? this.phases['heal'] : this.#healedBeforeMicros;
   }
 
   /** The last event of a cause on the node, or of `cluster-down`. */
@@ -169,6 +198,11 @@ export class Truth {
     if (this.#registered.delete(event.node) && this.#registered.size === 0) this.#note('cluster-down', event, LASTS);
   }
 
+  #begin(label: string, causes: Aftermaths): void {
+    this.#active.set(label, causes);
+    for (const cause of causes.keys()) this.#ofRound.add(cause);
+  }
+
   #heal(label: string, event: TraceEvent): void {
     for (const [cause, aftermathMicros] of this.#active.get(label) ?? []) {
       const before = this.#causes.get(cause)?.get(ANYWHERE)?.untilMicros ?? NEVER;
@@ -178,21 +212,7 @@ export class Truth {
   }
 
   #note(cause: Cause, event: TraceEvent, untilMicros = event.at, node = cause === 'cluster-down' ? ANYWHERE : event.node): void {
+    this.#ofRound.add(cause);
     getOrInsert(this.#causes, cause, () => new Map()).set(node, { event, untilMicros });
   }
-}
-
-/** A checker that sees the events before the first of these causes, and none where the time of a message has no useful bound. */
-export function untilFirst(
-  causes: readonly Cause[],
-  messageMicros: Micros | undefined,
-  start: (truth: Truth, messageMicros: Micros) => Checker,
-): Checker {
-  const truth = new Truth(messageMicros);
-  const checker = start(truth, messageMicros ?? LASTS);
-  let isOver = truth.isSlow;
-  return new JoinedChecker([checker], (event) => {
-    isOver ||= truth.observe(event) && truth.had(causes);
-    return isOver ? undefined : checker.observe(event);
-  });
 }

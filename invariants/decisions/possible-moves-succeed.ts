@@ -4,8 +4,8 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
-import { DISTURBANCES } from '../bookkeeping/causes.js';
-import { TRUTH_TYPES, untilFirst } from '../bookkeeping/truth.js';
+import { TRUTH_TYPES } from '../bookkeeping/truth.js';
+import { whileUndisturbed } from '../bookkeeping/undisturbed.js';
 
 /** With less capacity, a node may be full. */
 const CAPACITY_MIN = 100;
@@ -108,6 +108,10 @@ export const possibleMovesSucceed: Invariant<EventBody> = {
     'op.ok',
     'op.fail',
   ],
-  start: ({ migrationCooldownMicros = Number.POSITIVE_INFINITY } = {}, messageMicros) =>
-    untilFirst(DISTURBANCES, messageMicros, () => new PossibleMovesSucceedChecker(migrationCooldownMicros)),
+  start: (knobs = {}, messageMicros) =>
+    whileUndisturbed(
+      knobs,
+      messageMicros,
+      () => new PossibleMovesSucceedChecker(knobs['migrationCooldownMicros'] ?? Number.POSITIVE_INFINITY),
+    ),
 };

@@ -11,8 +11,8 @@ import type { AnyBody } from '../programs/program-events.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { type CountingChecker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import { JoinedChecker } from '../bookkeeping/joined-checker.js';
-import { DISTURBANCES } from '../bookkeeping/causes.js';
-import { TRUTH_TYPES, untilFirst } from '../bookkeeping/truth.js';
+import { TRUTH_TYPES } from '../bookkeeping/truth.js';
+import { whileUndisturbed } from '../bookkeeping/undisturbed.js';
 
 /** A sender that does not know the incarnation of the receiver learns it and sends again. */
 const MESSAGES_PER_DELIVERY = 3;
@@ -103,8 +103,9 @@ export const deadlinesArePassedOn: Invariant<AnyBody> = withoutIdsOfNodes({
     'invoke.start',
     'commit.start',
   ],
-  start({ hops = KNOB_MAXIMA.hops } = {}, messageMicros) {
-    const undisturbed = untilFirst(DISTURBANCES, messageMicros, (_, micros) => withinTravel((hops + 1) * MESSAGES_PER_DELIVERY * micros));
+  start(knobs = {}, messageMicros) {
+    const { hops = KNOB_MAXIMA.hops } = knobs;
+    const undisturbed = whileUndisturbed(knobs, messageMicros, (_, micros) => withinTravel((hops + 1) * MESSAGES_PER_DELIVERY * micros));
     const always = withinMeasuredTravel();
     return new JoinedChecker([undisturbed, always], (event) => undisturbed.observe(event) ?? always.observe(event));
   },

@@ -32,7 +32,7 @@ export const memoryReturns: CountingInvariant<EventBody> = {
   id: 'memory-returns',
   statement: 'After healing, the collections in the memory of a node return to their baseline: none grows with the number of calls.',
   kind: 'eventually',
-  eventTypes: ['boot', 'request.accept', 'message.step', 'database', 'node.sizes', 'kill', 'exit'],
+  eventTypes: ['boot', 'request.accept', 'message.step', 'database', 'node.sizes'],
   start() {
     const actors = new Set<string>();
     let processes = 0;
@@ -48,8 +48,7 @@ export const memoryReturns: CountingInvariant<EventBody> = {
         else if (body.type === 'database') answeredAt.set(event.node, event.at);
         else if (body.type === 'request.accept') actors.add(body.actor);
         else if (body.type === 'message.step') workUntil = body.how === 'new' ? event.at + STEP_MICROS : workUntil;
-        else if (body.type !== 'node.sizes') excesses.delete(incarnationOf(event));
-        else {
+        else if (body.type === 'node.sizes') {
           const before = excesses.get(incarnationOf(event))?.collections ?? body.collections;
           const collections = body.collections.filter((one) => one.entries > baseLine(one) && before.some(({ name }) => name === one.name));
           const isCutOff = event.at - (answeredAt.get(event.node) ?? event.at) > SILENCE_MICROS;

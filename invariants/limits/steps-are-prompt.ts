@@ -6,8 +6,8 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
-import { DISTURBANCES } from '../bookkeeping/causes.js';
-import { type Truth, TRUTH_TYPES, untilFirst } from '../bookkeeping/truth.js';
+import { type Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
+import { whileUndisturbed } from '../bookkeeping/undisturbed.js';
 import { type AnyBody, anyBodyOf } from '../programs/program-events.js';
 
 /** Messages in a row that each step may take. A read, a commit and the read version of a transaction are two each. */
@@ -234,5 +234,5 @@ export const stepsArePrompt: Invariant<AnyBody> = {
     'migrate.move',
     'migrate.start',
   ],
-  start: (_, messageMicros) => untilFirst(DISTURBANCES, messageMicros, (truth, micros) => new StepsArePromptChecker(truth, micros)),
+  start: (knobs = {}, messageMicros) => whileUndisturbed(knobs, messageMicros, (truth, micros) => new StepsArePromptChecker(truth, micros)),
 };

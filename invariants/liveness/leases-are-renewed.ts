@@ -53,7 +53,8 @@ class LeasesAreRenewedChecker implements Checker {
     const body = bodyOf(event);
     switch (body.type) {
       case 'phase':
-        this.#healed ||= body.phase === 'heal';
+        if (body.phase === 'chaos') this.#holders.clear();
+        this.#healed = body.phase !== 'setup' && body.phase !== 'chaos';
         return undefined;
       case 'boot':
       case 'lease.renew':

@@ -5,18 +5,20 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 
-/** With the settings of scenarios: a start that hangs (2 s) on the latest timer of a fault (5 s), the next sweep (1 s), and a margin. */
-const CLEAN_UP_MICROS_MAX: Micros = 9_000_000;
+/** The latest timer of a fault (5 s), and a margin. */
+const LATE_MICROS: Micros = 6_000_000;
 
 export const noSandboxIsLeft: CountingInvariant<EventBody> = {
   id: 'no-sandbox-is-left',
-  statement: 'Some time after healing, a host has no sandbox that its node does not hold.',
+  statement: 'Some time after healing, the host of a running node has no sandbox that this node does not hold.',
   kind: 'eventually',
-  eventTypes: ['sandbox', 'sandbox.change', ...TIME_SINCE_HEAL_TYPES],
+  eventTypes: ['sandbox', 'sandbox.change', 'node.settings', ...TIME_SINCE_HEAL_TYPES],
   start() {
     /** Sandboxes on hosts, with the event since which nobody holds them. */
     const sandboxes = new Map<string, { readonly node: string; readonly since: TraceEvent | undefined }>();
     const sinceHeal = new TimeSinceHeal();
+    /** The running nodes, with the time by which each has had a start that hangs and its next sweep. One that is down removes nothing. */
+    const pools = new Map<string, { readonly sinceMicros: Micros; readonly cleanUpMicros: Micros }>();
     let last: TraceEvent | undefined;
     return {
       comparisons: 0,
@@ -24,7 +26,11 @@ export const noSandboxIsLeft: CountingInvariant<EventBody> = {
         sinceHeal.observe(event);
         last = event;
         const body = bodyOf(event);
-        if (endsIncarnation(body)) {
+        if (body.type === 'node.settings') {
+          const { 'sandboxPool.stepMicros': step, 'sandboxPool.sweepMicros': sweep = 0 } = body.settings;
+          if (step !== undefined) pools.set(event.node, { sinceMicros: event.at, cleanUpMicros: step + sweep + LATE_MICROS });
+        } else if (endsIncarnation(body)) {
+          pools.delete(event.node);
           for (const [id, { node, since }] of sandboxes) if (node === event.node) sandboxes.set(id, { node, since: since ?? event });
         } else if (body.type === 'sandbox') {
           if (body.outcome === 'gone') sandboxes.delete(body.sandbox);
@@ -38,7 +44,9 @@ export const noSandboxIsLeft: CountingInvariant<EventBody> = {
         if (last === undefined || !sinceHeal.ended) return 'unknown';
         this.comparisons += sandboxes.size;
         for (const [id, { node, since }] of sandboxes) {
-          if (since === undefined || sinceHeal.untilEnd(since.at) < CLEAN_UP_MICROS_MAX) continue;
+          const pool = pools.get(node);
+          if (since === undefined || pool === undefined) continue;
+          if (sinceHeal.untilEnd(Math.max(since.at, pool.sinceMicros)) < pool.cleanUpMicros) continue;
           return violationAt(last, `${node} has ended sandbox ${id}, which nobody holds`, 'it is still there', [node], [since.index]);
         }
         return undefined;

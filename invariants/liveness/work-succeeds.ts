@@ -138,7 +138,7 @@ class WorkSucceedsChecker implements Checker {
       return violationAt(event, `${operation} succeeds, because there was no fault since its invocation`, seen, undefined, events);
     }
     // A buggify point is legal but may cost time, for example if it gives up a lease. Buggify ends with healing.
-    if (!this.#truth.had(FAULTS) && this.#truth.had(['buggify'])) return undefined;
+    if (!this.#truth.hadInRound(FAULTS) && this.#truth.hadInRound(['buggify'])) return undefined;
     const durationMicros = event.at - Math.max(faultFreeSince, this.#truth.untilMicros(['cluster-down']));
     // Each further target is another call in a row.
     const furtherMicros = Math.max(0, invocation.writes.length - 1) * faultlessMicros(this.#knobs);
@@ -153,9 +153,9 @@ class WorkSucceedsChecker implements Checker {
     );
   }
 
-  /** When the time without faults started for something that began then. Undefined between the first fault and healing. */
+  /** When the time without faults started for something that began then. Undefined between the first fault of a round and its healing. */
   #faultFreeSince(beganMicros: Micros): Micros | undefined {
-    const healedMicros = this.#truth.had(FAULTS) ? this.#truth.phases['heal'] : beganMicros;
+    const healedMicros = this.#truth.had(FAULTS) ? this.#truth.healedMicros(FAULTS) : beganMicros;
     return healedMicros === undefined ? undefined : Math.max(beganMicros, healedMicros);
   }
 

@@ -20,6 +20,8 @@ const MESSAGES = 140;
 const SLACK_MICROS: Micros = 50_000;
 /** The longest pause of a caller after a retriable error, and of a transaction after a conflict. */
 const PAUSE_MICROS: Micros = SECOND;
+/** A node that has just started runs no reminder before it has read their clock three times, at most a second apart. */
+const KNOWING_THE_TIME_MICROS: Micros = 4 * SECOND;
 /** Kelpie's defaults, for scenarios that do not draw these settings. */
 const DEFAULTS = { invocationMicros: 120 * SECOND, drainMicros: 10 * SECOND } as const;
 /** A call is not started again for these without a fault, so they explain no pause. */
@@ -72,7 +74,8 @@ class CallsTakeTheirTimeChecker implements Checker {
       if (body.outcome !== 'committed') this.#conflictUntil = event.at + PAUSE_MICROS + this.#stepMicros;
     }
     if (!this.#truth.observe(event)) return;
-    const { chaos = Number.POSITIVE_INFINITY, heal = Number.POSITIVE_INFINITY } = this.#truth.phases;
+    const { chaos = Number.POSITIVE_INFINITY } = this.#truth.phases;
+    const heal = this.#truth.healedMicros(ALLOWED) ?? Number.POSITIVE_INFINITY;
     this.#quietSince = this.#truth.had(ALLOWED) ? Math.max(heal, this.#truth.untilMicros(ALLOWED)) + this.#recoveryMicros : chaos;
     // Any caller may have died with a killed process, and nobody gets the responses to a node's last process.
     for (const { calls } of this.#actors.values())
@@ -104,6 +107,10 @@ class CallsTakeTheirTimeChecker implements Checker {
         if (body.type === 'program.step' && body.seen === 'started') time.until = Math.max(time.until, run?.until ?? 0);
         if (run !== undefined) run.until = 0;
         return progress();
+      case 'invoke.start': {
+        const knowsTimeAt = this.#truth.untilMicros(['start'], event.node) + KNOWING_THE_TIME_MICROS;
+        return body.operation === 'onReminder' && knowsTimeAt > event.at ? progress(knowsTimeAt - event.at) : undefined;
+      }
       case 'invoke.end':
         return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
       case 'request.refuse':
@@ -137,7 +144,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
   kind: 'always',
   eventTypes: [
     ...TRUTH_TYPES,
-    ...(['database', 'request.refuse', 'activate.load', 'activate.fail', 'deactivate.done', 'invoke.end'] as const),
+    ...(['database', 'request.refuse', 'activate.load', 'activate.fail', 'deactivate.done', 'invoke.start', 'invoke.end'] as const),
     ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.step', 'program.end'] as const),
   ],
   start: (knobs = {}, messageMicros = Number.POSITIVE_INFINITY) =>

@@ -32,14 +32,15 @@ function isAudit(result: TraceValue): result is TraceValue & Audit {
 class ConservationChecker implements Checker {
   comparisons = 0;
   readonly #kinds = new Map<string, string>();
-  /** The latest audit of each ledger in the verify phase. */
+  /** The latest audit of each ledger in the last verify phase. */
   readonly #final = new Map<string, { readonly audit: Audit; readonly event: TraceEvent }>();
   readonly #ledgers = new Set<string>();
   #verifying = false;
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
-    if (body.type === 'phase' && body.phase === 'verify') this.#verifying = true;
+    if (body.type === 'phase') this.#verifying = body.phase === 'verify';
+    if (body.type === 'phase' && body.phase === 'chaos') this.#final.clear();
     if (body.type === 'op.invoke') this.#kinds.set(body.op, body.kind);
     if (body.type !== 'op.ok' || this.#kinds.get(body.op) !== 'audit' || !isAudit(body.result)) return undefined;
     const audit = body.result;

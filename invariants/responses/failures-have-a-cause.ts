@@ -7,8 +7,8 @@ import { databaseErrorCode } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { type Checker, type CountingChecker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import { JoinedChecker } from '../bookkeeping/joined-checker.js';
-import { DISTURBANCES } from '../bookkeeping/causes.js';
-import { type Truth, TRUTH_TYPES, untilFirst } from '../bookkeeping/truth.js';
+import { type Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
+import { whileUndisturbed } from '../bookkeeping/undisturbed.js';
 
 type Abort = Extract<EventBody, { readonly type: 'migrate.abort' }>;
 
@@ -119,9 +119,9 @@ export const failuresHaveACause: Invariant<EventBody> = {
     'migrate.prepare',
     'migrate.abort',
   ],
-  start(_, messageMicros) {
+  start(knobs = {}, messageMicros) {
     const always = unknownCommits();
-    const undisturbed = untilFirst(DISTURBANCES, messageMicros, (truth) => new FailuresHaveACauseChecker(truth));
+    const undisturbed = whileUndisturbed(knobs, messageMicros, (truth) => new FailuresHaveACauseChecker(truth));
     return new JoinedChecker([undisturbed, always], (event) => always.observe(event) ?? undisturbed.observe(event));
   },
 };

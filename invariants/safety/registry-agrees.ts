@@ -33,8 +33,13 @@ class RegistryAgreesChecker implements Checker {
         return undefined;
       case 'audit.actor':
         return this.#actor(event, body);
-      case 'audit.end':
-        return body.complete ? this.#end(event, body.misplaced) : undefined;
+      case 'audit.end': {
+        const violation = body.complete ? this.#end(event, body.misplaced) : undefined;
+        // Each round has an audit of its own.
+        this.#nodes.clear();
+        this.#placed.clear();
+        return violation;
+      }
       default:
         return undefined;
     }

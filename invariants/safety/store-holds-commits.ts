@@ -51,9 +51,13 @@ class StoreHoldsCommitsChecker implements Checker {
       case 'audit.actor':
         this.#audited.add(body.actor);
         return this.#judge(event, body);
-      case 'audit.end':
+      case 'audit.end': {
+        const violation = body.complete ? this.#judgeMissing(event) : undefined;
         this.#complete = body.complete;
-        return body.complete ? this.#judgeMissing(event) : undefined;
+        // Each round has an audit of its own.
+        this.#audited.clear();
+        return violation;
+      }
       default:
         return undefined;
     }

@@ -25,7 +25,7 @@ export interface Facts extends Count {
   readonly knobs: Knobs;
   /** The longest time of a message without faults; undefined if there is no such bound. */
   readonly messageMicros: Micros | undefined;
-  /** No fault or buggify point has delayed the runtime so far, and messages are quick. */
+  /** See `bookkeeping/undisturbed.ts`. */
   isUndisturbed: boolean;
 }
 

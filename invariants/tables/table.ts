@@ -7,7 +7,7 @@ import { MEMBER_TYPES, Members } from '../bookkeeping/members.js';
 import { NodeSettings, SETTINGS_TYPES } from '../bookkeeping/node-settings.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 import { applied, type EventType, type Facts, type Row, type RowChecker, type Verdict } from './row.js';
-import { DISTURBANCES } from '../bookkeeping/causes.js';
+import { isUndisturbedAfter } from '../bookkeeping/undisturbed.js';
 
 const FACT_TYPES: ReadonlySet<EventType> = new Set([...TRUTH_TYPES, ...MEMBER_TYPES, ...SETTINGS_TYPES]);
 /** A cluster that does nothing else still renews its leases and reads its list of members. */
@@ -73,7 +73,7 @@ class TableChecker implements Checker {
 
   #learn(event: TraceEvent, body: EventBody): void {
     const facts = this.#facts;
-    if (facts.truth.observe(event)) facts.isUndisturbed &&= !facts.truth.had(DISTURBANCES);
+    if (facts.truth.observe(event)) facts.isUndisturbed = isUndisturbedAfter(event, facts.isUndisturbed, facts.truth, facts.knobs);
     facts.members.observe(event, body);
     facts.settings.observe(event);
   }

@@ -26,9 +26,26 @@ export type ProbeEvent =
   | { readonly type: 'probe.removed'; readonly path: string }
   /** The node has stopped, and has had these files open for some time. */
   | { readonly type: 'probe.stopped'; readonly files: readonly string[]; readonly timers: number }
-  | { readonly type: 'probe.swept'; readonly nodeLife: number };
+  | { readonly type: 'probe.swept'; readonly nodeLife: number }
+  /** A client begins its operations of this workload in a round. */
+  | { readonly type: 'workload.begin'; readonly workload: string }
+  /** Trouble that a scenario makes itself. `label` is unique in the run, and `causes` are what invariants may excuse by it. */
+  | {
+      readonly type: 'trouble.begin';
+      readonly trouble: string;
+      readonly label: string;
+      readonly words: string;
+      readonly causes: readonly string[];
+    }
+  | { readonly type: 'trouble.end'; readonly trouble: string; readonly label: string }
+  /** A host sends a copy of a message with one wrong field. The copy of a call has this `request` as its id. */
+  | { readonly type: 'probe.malformed'; readonly to: NodeId; readonly field: string; readonly request: string | null };
 
 export const PROBE_SENTENCES: Sentences<ProbeEvent> = {
+  'workload.begin': ({ workload }) => `begins the workload '${workload}'`,
+  'trouble.begin': ({ words }) => words,
+  'trouble.end': ({ trouble }) => `ends the trouble '${trouble}'`,
+  'probe.malformed': ({ to, field }) => `sends ${to} a message whose field ${field} is wrong`,
   'fitness.measured': (event) => `measures ${measurementText(event)}`,
   'probe.claimed': ({ actor, trials }) =>
     `assumes that ${trials === 'none' ? `no earlier owner of ${actor} has` : `an earlier owner of ${actor} may have`} crashed`,
