@@ -74,6 +74,7 @@ export class ClusterConvergence {
         if (event.at >= this.#healedMicros + JOIN_MICROS) this.#lockedOut.add(event.node);
         return;
       case 'phase':
+        if (body.phase === 'chaos') this.#healedMicros = Number.POSITIVE_INFINITY;
         if (body.phase === 'heal') this.#healedMicros = event.at;
         return;
       // A primary that never got the answer to its election emits only `primary.view`.

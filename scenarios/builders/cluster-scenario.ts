@@ -2,7 +2,6 @@
 import { invariants } from '../../invariants/index.js';
 import { auditDatabase } from '../audit/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
-import type { KelpieClient } from '../../src/kelpie/calls/client.js';
 import { PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
@@ -13,12 +12,10 @@ import { AgentClient } from '../workloads/agent-client.js';
 import { AGENT_KNOBS, agentProgram } from '../workloads/agent-program.js';
 import { alarmType } from '../workloads/alarm-actor.js';
 import { AlarmClient } from '../workloads/alarm-client.js';
-import { bankActors, ledger as ledgerRef } from '../workloads/bank.js';
+import { bankActors } from '../workloads/bank.js';
 import { BankClient } from '../workloads/bank-client.js';
 import { ClusterConvergence } from './cluster-convergence.js';
-import { type ClusterOperation, type ClusterWorkload, drawClusterWorkload } from '../workloads/cluster-workload.js';
-import { isExactly } from '../workloads/answer-checks.js';
-import { type History, MIGRATION_REFUSALS } from '../workloads/history.js';
+import { type ClusterOperation, type ClusterWorkload, drawClusterWorkload, migrateLedger } from '../workloads/cluster-workload.js';
 import {
   type ClientContext,
   type KelpieKnobs,
@@ -179,20 +176,16 @@ export class User {
   readonly alarms: AlarmClient;
   readonly boxes: SandboxClient;
   readonly programs: ProgramClient;
-  readonly #client: KelpieClient;
-  readonly #history: History;
 
   constructor(platform: Platform, stage: Stage<KelpieParts>, series = '') {
     const context = clientContext(platform, stage.workload, { series, nodes: () => nodesInService(stage) });
     this.context = context;
     const { client, history } = context;
-    this.#client = client;
-    this.#history = history;
     this.alarms = new AlarmClient(context);
     this.boxes = new SandboxClient(context);
     this.programs = new ProgramClient(context, stage.hosts);
-    this.bank = new BankClient(this.#client, this.#history);
-    this.agents = new AgentClient(this.#client, platform.clock, this.#history);
+    this.bank = new BankClient(client, history);
+    this.agents = new AgentClient(client, platform.clock, history);
   }
 
   async perform(operation: ClusterOperation): Promise<void> {
@@ -200,9 +193,6 @@ export class User {
     if (operation.kind === 'agent') return this.agents.perform(operation);
     if (operation.kind === 'alarm') return this.alarms.perform(operation);
     if (operation.kind === 'append' || operation.kind === 'teleport') return this.boxes.perform(operation);
-    if (operation.kind !== 'migrate') return this.bank.perform(operation);
-    const { op, ledger, to, deadlineMicros } = operation;
-    const entry = { op, kind: 'migrate', args: { ledger, to }, refusals: MIGRATION_REFUSALS, answer: isExactly(null) };
-    await this.#history.record(entry, () => this.#client.migrate(ledgerRef(ledger), to, { deadlineMicros }));
+    return operation.kind === 'migrate' ? migrateLedger(this.context, operation) : this.bank.perform(operation);
   }
 }

@@ -12,6 +12,14 @@ export interface RequestContext extends Pick<Surface, 'others'> {
   readonly clock: Clock;
   readonly tracer: Tracer;
   readonly attempt: Attempt;
+  /** By target. Clients that continue the work of earlier ones share it. */
+  readonly memory?: Map<string, TargetMemory>;
+}
+
+export interface TargetMemory {
+  /** Keys under which a request has taken effect. */
+  readonly keys: Set<string>;
+  exists: boolean;
 }
 
 const PAUSE_MICROS_MIN: Micros = 200_000;
@@ -21,27 +29,27 @@ const PAUSE_MICROS_MAX: Micros = 2 * SECOND;
 class Lane {
   readonly #context: RequestContext;
   readonly #target: string;
-  /** Keys under which a request has taken effect. */
-  readonly #keys = new Set<string>();
+  readonly #known: TargetMemory;
   readonly #unread: { readonly incarnation: string; readonly message: number }[] = [];
-  #exists = false;
 
   constructor(context: RequestContext, target: string) {
     this.#context = context;
     this.#target = target;
+    this.#known = context.memory?.get(target) ?? { keys: new Set(), exists: false };
+    context.memory?.set(target, this.#known);
   }
 
   async perform({ request, waits }: Pick<RequestOperation, 'request' | 'waits'>): Promise<void> {
     const { action, key } = request;
     // An agent may be deleted at work, and its successor must get nothing of that work.
     // A message under a used key is refused as long as the first one is open.
-    if (waits || (action !== 'send' && action !== 'delete') || this.#keys.has(key)) await this.settle();
-    const isNew = !this.#keys.has(key) && action !== 'get' && action !== 'list';
-    if (this.#target === RENEWED && isNew && (action === 'create') === this.#exists) return this.#instead(request, waits);
+    if (waits || (action !== 'send' && action !== 'delete') || this.#known.keys.has(key)) await this.settle();
+    const isNew = !this.#known.keys.has(key) && action !== 'get' && action !== 'list';
+    if (this.#target === RENEWED && isNew && (action === 'create') === this.#known.exists) return this.#instead(request, waits);
     const answer = await this.ask(request);
     if (!isNew || !('result' in answer)) return;
-    this.#keys.add(key);
-    if (action === 'create' || action === 'delete') this.#exists = action === 'create';
+    this.#known.keys.add(key);
+    if (action === 'create' || action === 'delete') this.#known.exists = action === 'create';
     const { incarnation, message } = isFields(answer.result) ? answer.result : { incarnation: null, message: null };
     if (action === 'send' && typeof incarnation === 'string' && typeof message === 'number') this.#unread.push({ incarnation, message });
   }
@@ -72,10 +80,12 @@ class Lane {
 
   /** Turns the agent that comes and goes into one that accepts the request. */
   async #instead(request: Request, waits: boolean): Promise<void> {
-    const to = { target: this.#target, key: `${request.key}-${this.#keys.size}` };
-    const first: Request = this.#exists ? { ...to, action: 'delete' } : { ...to, action: 'create', profile: firstProfileOf(this.#context) };
+    const to = { target: this.#target, key: `${request.key}-${this.#known.keys.size}` };
+    const first: Request = this.#known.exists
+      ? { ...to, action: 'delete' }
+      : { ...to, action: 'create', profile: firstProfileOf(this.#context) };
     await this.perform({ request: first, waits });
-    if (this.#keys.has(to.key)) await this.perform({ request, waits });
+    if (this.#known.keys.has(to.key)) await this.perform({ request, waits });
   }
 }
 
@@ -101,8 +111,12 @@ export async function performRequests(context: RequestContext, operations: reado
 }
 
 /** Reads everything back. A last message shows the conversation and the memory. Nodes with counters are those with an HTTP API. */
-export async function verifyRequests(context: RequestContext): Promise<void> {
-  const key = 'last';
+export function verifyRequests(context: RequestContext): Promise<void> {
+  return readBackRequests(context, 'last');
+}
+
+/** @param key one that no request has used. */
+export async function readBackRequests(context: RequestContext, key: string): Promise<void> {
   const text = ['use archival_search {"query":""}', ...KEYS.slice(0, 2).map((one) => `use working_get {"key":"${one}"}`)].join('\n');
   const requests: readonly Request[] = [
     { action: 'send', target: KEPT, key, text },

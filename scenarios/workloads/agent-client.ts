@@ -57,9 +57,12 @@ const MAYBE_SLOW = ['timeout'];
 export class AgentClient implements WorkloadClient<AgentOperation> {
   readonly #service: AgentService;
   readonly #history: History;
+  readonly #isOwn: (agent: string) => boolean;
   #hasNewcomer = false;
 
-  constructor(client: KelpieClient, clock: Clock, history: History) {
+  /** @param isOwn leaves the agents of other workloads out of lists. */
+  constructor(client: KelpieClient, clock: Clock, history: History, isOwn: (agent: string) => boolean = () => true) {
+    this.#isOwn = isOwn;
     this.#service = new AgentService(client, clock);
     this.#history = history;
   }
@@ -128,7 +131,10 @@ export class AgentClient implements WorkloadClient<AgentOperation> {
         );
         return;
       case 'list':
-        await this.#history.record({ ...entry, answer: PAGE }, () => outcomeOf(service.list({}, { deadlineMicros })));
+        await this.#history.record({ ...entry, answer: PAGE }, async () => {
+          const page = await service.list({}, { deadlineMicros });
+          return page.kind === 'ok' ? { ...page, result: { ...page.result, agents: page.result.agents.filter(this.#isOwn) } } : page;
+        });
         return;
     }
   }

@@ -112,16 +112,20 @@ export class AlarmClient implements WorkloadClient<AlarmOperation> {
 
   /** Waits until no reminder of the alarm is left. */
   async waitUntilSilent(name: string): Promise<void> {
-    const { history, platform } = this.#context;
+    const { platform } = this.#context;
     const until = platform.clock.monotonicMicros() + PATIENCE_MICROS;
     while (platform.clock.monotonicMicros() < until) {
-      const { open } = await history.recordUntilSuccess(
-        (op) => readEntry(op, name),
-        () => this.#read(name, LONG_DEADLINE_MICROS),
-      );
+      const { open } = await this.readUntilAnswered(name);
       if (open.length === 0) return;
       await platform.clock.sleep(LOOK_MICROS);
     }
+  }
+
+  readUntilAnswered(name: string): Promise<AlarmView> {
+    return this.#context.history.recordUntilSuccess(
+      (op) => readEntry(op, name),
+      () => this.#read(name, LONG_DEADLINE_MICROS),
+    );
   }
 
   /** The actor answers `read` with an `AlarmView`. */

@@ -10,6 +10,10 @@ import type { SandboxOperation } from './sandbox-client.js';
 import type { SmallCase } from '../../src/core/scenario.js';
 import { type OperationSlot, drawBurstMoments, pickHot, numbered, pickOther } from './draw-operations.js';
 import { SECOND } from '../../src/core/time.js';
+import type { ClientContext } from '../builders/kelpie-system.js';
+import { isExactly } from './answer-checks.js';
+import { ledger as ledgerRef } from './bank.js';
+import { MIGRATION_REFUSALS } from './history.js';
 
 /** An operator migrates a ledger to another node. */
 export type MigrateOperation = Operation & {
@@ -19,6 +23,14 @@ export type MigrateOperation = Operation & {
   readonly ledger: string;
   readonly to: string;
 };
+
+export async function migrateLedger(
+  { client, history }: ClientContext,
+  { op, ledger, to, deadlineMicros }: MigrateOperation,
+): Promise<void> {
+  const entry = { op, kind: 'migrate', args: { ledger, to }, refusals: MIGRATION_REFUSALS, answer: isExactly(null) };
+  await history.record(entry, () => client.migrate(ledgerRef(ledger), to, { deadlineMicros }));
+}
 
 export type BoxOperation = Extract<SandboxOperation, { readonly kind: 'append' | 'teleport' }>;
 
@@ -71,8 +83,8 @@ const OVERDRAFT = { min: 1_000, max: 2_000 };
 
 type Sizes = Pick<ClusterWorkload, 'nodes' | 'ledgers' | 'accounts' | 'agents'>;
 
-function drawOperation(random: Random, slot: OperationSlot, { nodes, ledgers, accounts, agents }: Sizes): ClusterOperation {
-  const kind = random.pick(KINDS);
+function drawOperation(random: Random, slot: OperationSlot, { nodes, ledgers, accounts, agents }: Sizes, kinds = KINDS): ClusterOperation {
+  const kind = random.pick(kinds);
   const ledger = pickHot(random, ledgers);
   const account = pickHot(random, accounts);
   const amount = random.chance(1, 8) ? random.between(OVERDRAFT.min, OVERDRAFT.max) : random.between(1, AMOUNT_MAX);
@@ -100,7 +112,21 @@ function drawOperation(random: Random, slot: OperationSlot, { nodes, ledgers, ac
   }
 }
 
-function drawAgentOperation(random: Random, slot: OperationSlot, agents: readonly string[]): AgentOperation {
+export const drawBankOperation = (random: Random, slot: OperationSlot, sizes: Omit<Sizes, 'agents'>): BankOperation | MigrateOperation =>
+  drawOperation(
+    random,
+    slot,
+    { ...sizes, agents: [] },
+    KINDS.filter((kind) => kind !== 'agent'),
+  ) as BankOperation | MigrateOperation; // the other kinds
+
+/** @param temporary the agents that are created and deleted during the run. */
+export function drawAgentOperation(
+  random: Random,
+  slot: OperationSlot,
+  agents: readonly string[],
+  temporary = TEMPORARY_AGENTS,
+): AgentOperation {
   // Half of the requests to agents are messages.
   const action = random.chance(1, 2) ? 'message' : random.pick(AGENT_ACTIONS);
   const comesAndGoes = action === 'create' || action === 'delete' || (action === 'message' && random.chance(1, 3));
@@ -108,7 +134,7 @@ function drawAgentOperation(random: Random, slot: OperationSlot, agents: readonl
     ...slot,
     kind: 'agent',
     action,
-    agent: comesAndGoes ? random.pick(TEMPORARY_AGENTS) : pickHot(random, agents),
+    agent: comesAndGoes ? random.pick(temporary) : pickHot(random, agents),
     text: random.pick(MESSAGES),
     deadlineMicros: action === 'message' ? random.pick(MESSAGE_DEADLINES_MICROS) : slot.deadlineMicros,
   };

@@ -1,0 +1,105 @@
+/** The nodes of a run as their operator sees them. Clients know those that are in service, as through a load balancer. */
+import { Attached } from '../../src/core/attached.js';
+import type { HostHandle, Hosts } from '../../src/core/hosts.js';
+import type { Clock, Micros, NodeId, Tracer } from '../../src/core/ports.js';
+import type { Workload } from '../../src/core/run.js';
+import { serverIds, type Servers, type Stage } from '../../src/core/scenario.js';
+import { SECOND } from '../../src/core/time.js';
+import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import { TroubledStore } from './troubled-store.js';
+
+export interface Roster {
+  /** Those that are meant to run. */
+  readonly nodes: readonly NodeId[];
+  /** How many names have been used. */
+  readonly named: number;
+}
+
+export const firstRoster = (workload: Workload): Roster => ({ nodes: serverIds(workload), named: workload.nodes });
+
+/** Acts name a node by its place, since the names change. */
+export const nodeAt = (nodes: readonly NodeId[], place: number): NodeId => nodes[place % nodes.length] as NodeId; // no act removes the last node
+
+const LOOK_MICROS: Micros = SECOND / 5;
+
+export class Cluster {
+  roster: Roster;
+  readonly store = new TroubledStore();
+  /** They run inside the process that has emitted or sent something. */
+  readonly eventWatchers = new Set<(event: KelpieEvent, node: NodeId) => void>();
+  readonly messageWatchers = new Set<(to: NodeId, bytes: Uint8Array) => void>();
+  readonly #servers: Servers;
+  readonly #hosts = new Map<NodeId, HostHandle<void>>();
+  /** A node that has died stays here until the operator notices that. */
+  #inService: Set<NodeId>;
+  readonly #members = new Set<NodeId>();
+
+  constructor(workload: Workload, servers: Servers) {
+    this.roster = firstRoster(workload);
+    this.#servers = servers;
+    this.#inService = new Set(this.roster.nodes);
+    for (const node of this.roster.nodes) this.#hosts.set(node, servers.get(node));
+  }
+
+  /** While none is in service, clients try them all. */
+  get entries(): readonly NodeId[] {
+    return this.#inService.size > 0 ? [...this.#inService] : this.roster.nodes;
+  }
+
+  /** The tracer for a new process of this node. */
+  watching(node: NodeId, tracer: Tracer): Tracer {
+    this.#members.delete(node);
+    return {
+      count: (name, amount) => tracer.count(name, amount),
+      emit: (event, error) => {
+        tracer.emit(event, error);
+        if (event.type === 'member.join') this.#members.add(node);
+        for (const watcher of this.eventWatchers) watcher(event as KelpieEvent, node); // only the runtime gets this tracer
+      },
+    };
+  }
+
+  host(node: NodeId): HostHandle<void> {
+    return this.#hosts.get(node) as HostHandle<void>; // every name comes from a roster
+  }
+
+  add(node: NodeId): void {
+    this.#hosts.set(node, this.#servers.add(node));
+  }
+
+  /** A graceful stop takes the node out of service first. */
+  async end(node: NodeId, how: 'stop' | 'crash'): Promise<void> {
+    this.#members.delete(node);
+    if (how === 'crash') return this.host(node).crash();
+    this.#inService.delete(node);
+    await this.host(node).stop();
+  }
+
+  /** The node never returns. */
+  retire(node: NodeId): void {
+    this.host(node).crash();
+    this.#servers.retire(node);
+  }
+
+  /** Starts the nodes that are down, and puts them into service when they have joined, or after this time. */
+  async bringUp(clock: Clock, nodes: readonly NodeId[], waitMicrosMax: Micros): Promise<void> {
+    const isWanted = (node: NodeId): boolean => this.roster.nodes.includes(node);
+    for (const node of nodes.filter(isWanted)) this.host(node).restart();
+    const untilMicros = clock.monotonicMicros() + waitMicrosMax;
+    while (nodes.some((node) => isWanted(node) && !this.#members.has(node)) && clock.monotonicMicros() < untilMicros)
+      await clock.sleep(LOOK_MICROS);
+    for (const node of nodes.filter(isWanted)) this.#inService.add(node);
+  }
+
+  forgetRetired(): void {
+    this.#inService = new Set(this.roster.nodes);
+  }
+}
+
+const clusters = new Attached<Hosts, Cluster>();
+
+export function clusterOf({ hosts, workload, servers }: Stage<unknown>): Cluster {
+  const cluster = clusters.get(hosts) ?? new Cluster(workload, servers as Servers); // the simulator starts the nodes of this scenario
+  clusters.set(hosts, cluster);
+  return cluster;
+}

@@ -1,0 +1,69 @@
+/** The program of a node. Like `kelpie-node`, it has every service and every type of actor, whatever its clients use. */
+import type { Micros, Platform, Transport } from '../../src/core/ports.js';
+import type { Stage } from '../../src/core/scenario.js';
+import { clusterServices } from '../../src/kelpie/cluster-services.js';
+import { StoreCheck } from '../../src/kelpie/membership/store-check.js';
+import type { KelpieParts } from '../../src/kelpie/parts.js';
+import { SandboxNode } from '../../src/kelpie/sandboxes/sandbox-node.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
+import { applicationActors } from '../applications/application-client.js';
+import { STANDING_TIMERS } from '../builders/held-resources.js';
+import { serveWatched } from '../builders/kelpie-system.js';
+import { sandboxNode } from '../builders/sandbox-scenario.js';
+import { overriding } from '../drills/store.js';
+import { ownProgram, programActors } from '../programs/program-actors.js';
+import { agentProgram } from '../workloads/agent-program.js';
+import { alarmType } from '../workloads/alarm-actor.js';
+import { bankActors } from '../workloads/bank.js';
+import { notebookActors } from '../workloads/notebook-actors.js';
+import { type Cluster, clusterOf } from './cluster.js';
+import { planOf } from './plan.js';
+import { agentServices } from './workloads/agents.js';
+
+/** The default of `kelpie-node`. */
+export const STOP_MICROS_MAX: Micros = 60_000_000;
+
+function tapped(transport: Transport, { messageWatchers }: Cluster): Transport {
+  return overriding(transport, {
+    send(to, bytes) {
+      for (const watcher of messageWatchers) watcher(to, bytes);
+      return transport.send(to, bytes);
+    },
+  });
+}
+
+export async function serveComposed(given: Platform, stage: Stage<KelpieParts>): Promise<void> {
+  const { isShipped, strictCalls } = planOf(stage.workload);
+  const cluster = clusterOf(stage);
+  const platform: Platform = {
+    ...given,
+    tracer: cluster.watching(given.node, given.tracer),
+    database: cluster.store.seenThrough(given.database),
+    transport: tapped(given.transport, cluster),
+    services: agentServices(given, stage.workload),
+  };
+  const peers = cluster.roster.nodes.filter((node) => node !== given.node);
+  const agents = agentProgram(platform, stage);
+  const sandboxes = isShipped ? new SandboxNode({}) : sandboxNode({ max: 2, ready: given.node === 'n3' ? 1 : 0 });
+  const version = stage.rollout && (stage.isPrevious === true ? 1 : 2);
+  const served = serveWatched(platform, stage, {
+    ...(strictCalls && { strictCalls }),
+    stopMicrosMax: STOP_MICROS_MAX,
+    actors: [
+      ...bankActors,
+      alarmType,
+      ...notebookActors(platform.clock),
+      ...programActors(platform, stage.hosts, version),
+      ...applicationActors(platform, stage),
+      ...agents.actors,
+      ...sandboxes.actors,
+    ],
+    services: [new StoreCheck(peers), ...clusterServices(peers), ...agents.services, sandboxes, ownProgram(stage.hosts)],
+    // One more sweeps the sandboxes, and the check of the store keeps asking each peer that has not responded.
+    standingTimers: STANDING_TIMERS + 1 + peers.length,
+  });
+  // A node refuses to start while its own record is damaged, and healing starts it again.
+  await served.catch((error: unknown) => {
+    if (!(error instanceof KelpieError && error.code === 'corrupted' && cluster.store.damages.size > 0)) throw error;
+  });
+}

@@ -1,0 +1,73 @@
+/** What a seed of `composed` picks. */
+import type { Micros, Random } from '../../src/core/ports.js';
+import type { Operation, Workload } from '../../src/core/run.js';
+import { drawProvider } from '../generated-agents.js';
+import { firstRoster, type Roster } from './cluster.js';
+import type { TroublePart, WorkloadPart } from './parts.js';
+import { TROUBLES } from './troubles/index.js';
+import { APPLICATIONS } from './workloads/applications.js';
+import { WORKLOADS } from './workloads/index.js';
+
+export type Plan = Workload & {
+  /** The nodes and clients have the settings of an unconfigured `kelpie-node`. */
+  readonly isShipped: boolean;
+  readonly strictCalls: boolean;
+  /** The names of those that were picked. Only generating reads them: a run has the faults and acts that its case lists. */
+  readonly troubles: readonly string[];
+};
+
+export const planOf = (workload: Workload): Plan => workload as Plan; // `drawPlan` made it
+
+const NODES = [3, 3, 3, 3, 3, 3, 4, 5] as const;
+/** The operator is one more. */
+const CLIENTS = 3;
+const WORKLOADS_OF_SEED = [2, 2, 2, 3, 3, 4] as const;
+
+function drawActs(random: Random, trouble: TroublePart, nodes: number, chaosMicros: Micros, rounds: number): Operation[] {
+  const certain = random.int(rounds);
+  return Array.from({ length: rounds }, (_, before) => {
+    const own = random.fork(`round ${before + 1}`);
+    const act = before === certain || own.chance(1, 3) ? trouble.draw?.(own, nodes, chaosMicros) : undefined;
+    const slot = { op: `${trouble.name}-${before + 1}`, client: CLIENTS + 1, atMicros: before * chaosMicros + own.int(chaosMicros) };
+    return act === undefined ? [] : [{ ...slot, kind: trouble.name, ...act }];
+  }).flat();
+}
+
+export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan {
+  const nodes = random.fork('nodes').pick(NODES);
+  const isShipped = random.fork('shipped').chance(1, 3);
+  const sizes = { nodes, clients: CLIENTS, rounds, workMicros: rounds * chaosMicros };
+  // Each part has a stream of its own, so that a new one leaves the others as they are.
+  const rankOf = ({ name }: WorkloadPart): number => random.fork(`rank of ${name}`).int(2 ** 30);
+  const workloads = WORKLOADS.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, random.fork('workloads').pick(WORKLOADS_OF_SEED));
+  const troubles = TROUBLES.filter(({ name, share }) => random.fork(`has ${name}`).chance(share, 10));
+  const work = workloads.flatMap((part) =>
+    part.draw(random.fork(part.name), sizes).map((one) => ('op' in one ? { ...one, op: `${part.name}-${String(one['op'])}` } : one)),
+  );
+  const acts = troubles.flatMap((part) => drawActs(random.fork(part.name), part, nodes, chaosMicros, rounds));
+  return {
+    nodes,
+    clients: CLIENTS + 1,
+    isShipped,
+    strictCalls: !isShipped && random.fork('strictCalls').chance(1, 2),
+    troubles: troubles.map(({ name }) => name),
+    applications: APPLICATIONS,
+    ...drawProvider(random.fork('provider')),
+    operations: [...work, ...acts].toSorted((a, b) => a.atMicros - b.atMicros),
+  };
+}
+
+export const troublesOf = (workload: Workload): readonly TroublePart[] =>
+  TROUBLES.filter(({ name }) => planOf(workload).troubles.includes(name));
+
+export const troubleOf = ({ kind }: Operation): TroublePart | undefined => TROUBLES.find(({ name }) => name === kind);
+
+/** The workloads that these operations belong to, each with its own. */
+export const workIn = (operations: readonly Operation[]): readonly (readonly [WorkloadPart, readonly Operation[]])[] =>
+  WORKLOADS.map((part) => [part, operations.filter(({ kind }) => part.kinds.includes(kind))] as const).filter(([, own]) => own.length > 0);
+
+/** The nodes after all acts before this time. */
+export const rosterBefore = (workload: Workload, micros: Micros): Roster =>
+  workload.operations
+    .filter(({ atMicros }) => atMicros < micros)
+    .reduce((roster, act) => troubleOf(act)?.changeRoster?.(roster, act) ?? roster, firstRoster(workload));

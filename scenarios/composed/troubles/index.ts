@@ -1,0 +1,22 @@
+/** Every trouble. A new one meets all workloads, and gets a coverage goal with each. */
+import type { TroublePart } from '../parts.js';
+import { aimedStrikes } from './aimed-strikes.js';
+import { failingCommits, partitions, randomFaults, rollouts } from './generated.js';
+import { malformedMessages } from './malformed-messages.js';
+import { lostNodes, outages, replacements, restarts } from './operators.js';
+import { damagedRecords, fullStore } from './store.js';
+
+export const TROUBLES: readonly TroublePart[] = [
+  randomFaults,
+  failingCommits,
+  partitions,
+  rollouts,
+  lostNodes,
+  outages,
+  restarts,
+  replacements,
+  aimedStrikes,
+  fullStore,
+  damagedRecords,
+  malformedMessages,
+];

@@ -1,0 +1,21 @@
+/** Clients set, replace and cancel reminders. Those that are still set at the end of a round meet its restart and the next round. */
+import { performOnSchedule } from '../../builders/kelpie-system.js';
+import { AlarmClient, type AlarmOperation, drawAlarmOperation } from '../../workloads/alarm-client.js';
+import { numbered } from '../../workloads/draw-operations.js';
+import type { WorkloadPart } from '../parts.js';
+import { drawInRounds } from './moments.js';
+
+const ALARMS = numbered('a', 3);
+
+export const alarms: WorkloadPart<AlarmOperation> = {
+  name: 'alarms',
+  kinds: ['alarm'],
+  draw: (random, sizes) => drawInRounds(random, sizes, 6, (own, slot) => drawAlarmOperation(own, slot, ALARMS, sizes.nodes)),
+  perform: (user, operations) => performOnSchedule(user.platform, operations, (operation) => new AlarmClient(user).perform(operation)),
+  async finish(user) {
+    await Promise.all(ALARMS.map((name) => new AlarmClient(user).waitUntilSilent(name)));
+  },
+  async readBack(user) {
+    await Promise.all(ALARMS.map((name) => new AlarmClient(user).readUntilAnswered(name)));
+  },
+};

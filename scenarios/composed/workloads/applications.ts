@@ -1,0 +1,25 @@
+/** Ordinary applications, which only the rules of their owners judge. They use `strictCalls` and `ctx.record`. */
+import type { Micros } from '../../../src/core/ports.js';
+import { SECOND } from '../../../src/core/time.js';
+import { ApplicationClient, drawVisits, type Visit } from '../../applications/application-client.js';
+import { performOnSchedule } from '../../builders/kelpie-system.js';
+import type { User, WorkloadPart } from '../parts.js';
+
+/** The others need days, or a rollout without faults. */
+export const APPLICATIONS: readonly string[] = ['transfers', 'metering', 'addresses'];
+/** For the pauses after the failures of a meter's reminder. */
+const SETTLE_MICROS: Micros = 20 * SECOND;
+
+const clientOf = (user: User): ApplicationClient => new ApplicationClient(user, user.stage);
+
+export const applications: WorkloadPart<Visit> = {
+  name: 'applications',
+  kinds: ['visit'],
+  draw: (random, { clients, workMicros }) => drawVisits(random, clients, workMicros),
+  perform: (user, visits) => performOnSchedule(user.platform, visits, (visit) => clientOf(user).perform(visit)),
+  finish: (user) => clientOf(user).verify({ sleep: () => user.platform.clock.sleep(SETTLE_MICROS) }),
+  async readBack(user) {
+    const slot = { kind: 'visit', client: 0, atMicros: 0, deadlineMicros: 60 * SECOND } as const;
+    await clientOf(user).perform({ ...slot, op: user.history.nextName(), application: 'transfers' });
+  },
+};

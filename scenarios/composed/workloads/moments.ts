@@ -1,0 +1,20 @@
+import type { Random } from '../../../src/core/ports.js';
+import type { Operation } from '../../../src/core/run.js';
+import { drawBurstMoments, drawOperations, type OperationSlot } from '../../workloads/draw-operations.js';
+import type { Sizes } from '../parts.js';
+
+/** About `perRound` operations in each round, in bursts. */
+export function drawInRounds<Op extends Operation>(
+  random: Random,
+  { clients, rounds, workMicros }: Sizes,
+  perRound: number,
+  draw: (random: Random, slot: OperationSlot) => Op,
+): readonly Op[] {
+  const chaosMicros = workMicros / rounds;
+  const moments = Array.from({ length: rounds }, (_, before) => {
+    const own = random.fork(`round ${before + 1}`);
+    const count = own.between(Math.ceil(perRound / 2), Math.floor((3 * perRound) / 2));
+    return drawBurstMoments(own, count, chaosMicros).map((micros) => before * chaosMicros + micros);
+  });
+  return drawOperations(random, clients, moments.flat(), draw);
+}

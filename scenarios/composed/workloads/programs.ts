@@ -1,0 +1,29 @@
+/** Generated actors, which the reference model judges. */
+import { performOnSchedule } from '../../builders/kelpie-system.js';
+import { drawProgramOperations } from '../../programs/generate.js';
+import { PROGRAM_KINDS, type ProgramOperation } from '../../programs/operations.js';
+import { ProgramClient } from '../../programs/program-client.js';
+import type { User, WorkloadPart } from '../parts.js';
+
+const clientOf = (user: User): ProgramClient => new ProgramClient(user, user.stage.hosts);
+
+export const programs: WorkloadPart<ProgramOperation> = {
+  name: 'generated actors',
+  kinds: PROGRAM_KINDS,
+  draw: (random, { nodes, clients, rounds, workMicros }) =>
+    drawProgramOperations(random, {
+      nodes,
+      clients: Array.from({ length: clients }, (_, before) => before + 1),
+      chaosMicros: workMicros,
+      operations: 12 * rounds,
+      features: { limits: 'never' },
+    }),
+  // A client does not wait for a response before its next call, or one actor that hangs would end the workload.
+  async perform(user, operations) {
+    const open: Promise<void>[] = [];
+    await performOnSchedule(user.platform, operations, async (operation) => void open.push(clientOf(user).perform(operation)));
+    await Promise.all(open);
+  },
+  finish: (user, all) => clientOf(user).finish(all),
+  readBack: (user, all) => clientOf(user).readBack(all),
+};

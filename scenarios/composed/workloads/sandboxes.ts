@@ -1,0 +1,29 @@
+/** Clients append to files in sandboxes, and an operator teleports those. */
+import { performOnSchedule } from '../../builders/kelpie-system.js';
+import type { BoxOperation } from '../../workloads/cluster-workload.js';
+import { numbered } from '../../workloads/draw-operations.js';
+import { SandboxClient } from '../../workloads/sandbox-client.js';
+import type { WorkloadPart } from '../parts.js';
+import { drawInRounds } from './moments.js';
+
+const BOXES = numbered('s', 2);
+
+export const sandboxes: WorkloadPart<BoxOperation> = {
+  name: 'sandboxes',
+  kinds: ['append', 'teleport'],
+  draw: (random, sizes) =>
+    drawInRounds(random, sizes, 4, (own, slot): BoxOperation => {
+      const box = own.pick(BOXES);
+      return own.chance(1, 4)
+        ? { ...slot, box, kind: 'teleport', to: own.pick(numbered('n', sizes.nodes)) }
+        : { ...slot, box, kind: 'append', wasm: own.chance(1, 4) };
+    }),
+  async setUp(user) {
+    await Promise.all(BOXES.map((box) => new SandboxClient(user).begin(box, 0)));
+  },
+  perform: (user, operations) => performOnSchedule(user.platform, operations, (operation) => new SandboxClient(user).perform(operation)),
+  finish: (user) => new SandboxClient(user).finish(BOXES),
+  async readBack(user) {
+    await Promise.all(BOXES.map((box) => new SandboxClient(user).probe(box)));
+  },
+};
