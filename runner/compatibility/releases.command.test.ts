@@ -3,7 +3,7 @@
  * samples is named after the commit that made it. Never edit or record their projects again: stored storms and cases have digests of them.
  */
 import { execFile, execFileSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -34,6 +34,7 @@ const PASSES = /"verdict": ?"pass"/;
 const FAILS = /"verdict": ?"violation"/;
 const SHELF = 'storm --scenario ./shelf.sim.ts --workers 1 --no-shrink';
 const SHOP = 'storm --scenario ./shop.sim.js --seeds 4 --workers 1 --no-shrink --reruns 0';
+const IDS = 'storm --scenario ./ids.sim.js --seeds 2 --workers 1 --no-shrink';
 const KELPIE = 'storm --scenario wal-recovery --bug wal-no-fsync --workers 1 --no-shrink';
 const TRIALS = ['start', 'burst', 'abort', 'sigterm', 'job', 'webhook', 'events', 'stall', 'token'];
 const WITHOUT_SERVERS = 'KELPIE_DST_MYSQLD=/no-server KELPIE_DST_MONGOD=/no-server';
@@ -55,14 +56,16 @@ const fifth = copyOf('959c4da4');
 const sixth = copyOf('eec0c061');
 const seventh = copyOf('21a6e594');
 const eighth = copyOf('3dc023ad');
+const ninth = copyOf('a4085a10');
 // Its description imports the files of the project.
 for (const samples of [sixth, seventh]) execFileSync('tar', ['xzf', '../recording.tar.gz'], { cwd: join(samples, 'project') });
 // Kelpie's own cases and traces need a project without simulations.
 const seventhEmpty = join(seventh, 'cluster');
 const eighthEmpty = join(eighth, 'cluster');
-for (const empty of [seventhEmpty, eighthEmpty]) writeFileSync(join(empty, 'package.json'), '{}');
+const ninthEmpty = join(ninth, 'cluster');
+for (const empty of [seventhEmpty, eighthEmpty, ninthEmpty]) writeFileSync(join(empty, 'package.json'), '{}');
 afterAll(() => {
-  for (const path of [second, third, fourth, fifth, sixth, seventh, eighth]) rmSync(path, { recursive: true });
+  for (const path of [second, third, fourth, fifth, sixth, seventh, eighth, ninth]) rmSync(path, { recursive: true });
 });
 
 const RELEASES: readonly Release[] = [
@@ -216,6 +219,23 @@ const RELEASES: readonly Release[] = [
     programs: ['library.mjs'],
     hasCluster: false,
   },
+  {
+    version: '0.9.0',
+    samples: ninth,
+    project: join(ninth, 'project'),
+    commands: [
+      replayOf('fast-machines'),
+      // Node 20 words the error of `JSON.parse` differently, so the outcome there is `changed`.
+      ['replay saved/late-error.json --json', 1, /"verdict": ?"crash"[\s\S]*SyntaxError/],
+      ['replay saved/kill-at-a-step.json', 1, AGAIN, 'kill-at-a-step'],
+      ['report ../storm-with-sample', 0, /"tlc"/, 'storm-with-sample'],
+      ['report ../storm-undecided', 3, /"verdict": ?"unknown"/, 'storm-undecided'],
+      [`${IDS} --out ../storm-stopped --resume --json`, 0, /"count": ?2,/],
+      [`${IDS} --json`, 0, /"accepted": ?"it is known"/],
+    ],
+    programs: ['library.mjs'],
+    hasCluster: false,
+  },
 ];
 
 /** Fields that describe one run, and that another run of the same command need not have. */
@@ -285,6 +305,34 @@ describe.skipIf(tlcPlace === undefined)('0.8.0 with TLC', () => {
   ])('%s', (...command) => expectAsReleased(eighth, eighthEmpty, command));
 });
 
+describe.skipIf(tlcPlace === undefined)('0.9.0 with TLC', () => {
+  test('a run on which TLC gives no verdict has every field', () => {
+    const command = 'run --scenario ./shares.sim.js --seed 0 --tlc';
+    expectAsReleased(ninth, join(ninth, 'project'), [command, 3, /"verdict": ?"unknown"/, 'undecided']);
+  });
+
+  test('TLC accepts a trace whose events of the log have checksums', () => {
+    expectAsReleased(ninth, ninthEmpty, ['spec trace ../events.jsonl --engine tlc --json', 0, /KelpieWAL/]);
+  });
+});
+
+/** A change of Kelpie's runtime or scenarios changes the run of a case, so the promise allows each of these. */
+const EXIT_CODES_OF_REPLAY: Readonly<Record<string, number>> = { reproduced: 1, drifted: 1, changed: 1, gone: 0, unknown: 3 };
+
+// Both have a failed assertion of the runtime. The second takes three times as long.
+test.each(['drill', ...fullOnly('assertion')])("Kelpie's own case %s of 0.9.0 opens", (name) => {
+  execFileSync('gunzip', [`${name}.json.gz`], { cwd: join(ninth, 'project', 'saved') });
+  const { code, stdout, stderr } = kelpie(ninthEmpty, ['replay', `../project/saved/${name}.json`, '--json']);
+  expect(stdout, stderr).toContain('"outcome"');
+  expect(code, stdout).toBe(EXIT_CODES_OF_REPLAY[JSON.parse(stdout).outcome]);
+});
+
+test("the accepted id of Kelpie's assertion still matches in a storm of 0.9.0", () => {
+  copyFileSync(join(ninth, 'kelpie-dst.accepted.json'), join(ninthEmpty, 'kelpie-dst.accepted.json'));
+  // The stored run has a second failure, which is not accepted.
+  expectAsReleased(ninth, ninthEmpty, ['report ../storm-past-an-assertion --json', 1, /"accepted": ?"it is known"/]);
+});
+
 test('a storm of 0.6.0 whose seeds chose their scenarios can be resumed', () => {
   // That needs a project without simulations.
   const empty = join(sixth, 'cluster');
@@ -307,6 +355,7 @@ test.each([
 test.each([
   ['0.3.0', third, /Tests +2 passed/],
   ['0.7.0', seventh, /Tests +(?:6 passed|5 passed \| 1 expected fail)/],
+  ['0.9.0', ninth, /Tests +1 passed/],
 ])('the tests of %s pass under Vitest', (_, samples, summary) => {
   // Vitest transforms a linked checkout, but not an installed package.
   writeFileSync(join(samples, 'vitest.config.mjs'), 'export default { test: { server: { deps: { external: [/\\/dist\\//] } } } };');
@@ -341,6 +390,7 @@ const STORES = ['SIGTERM', 'SIGKILL'].flatMap((signal) => [
   ['0.6.0', signal, sixth] as const,
   ['0.7.0', signal, seventh] as const,
   ['0.8.0', signal, eighth] as const,
+  ['0.9.0', signal, ninth] as const,
 ]);
 
 test.skipIf(process.arch !== 'x64').concurrent.each(STORES)(
