@@ -188,3 +188,20 @@ test('a node that tries again to continue the clock does not put it back', () =>
   const ofAnother = { ...writer, version: 3, micros: first.micros + SECOND, storedMicros: first.micros };
   expect(candidate.count(ofAnother).micros).toBe(ofAnother.micros);
 });
+
+test('a node that stops before it has seen the clock run keeps nobody waiting', async () => {
+  const clock = new ReminderClock(new ManualClock(() => 0, 0));
+  const before = [clock.latest(), clock.closeLatest(SECOND)];
+  clock.stopReading();
+  const outcomes = await Promise.allSettled([...before, clock.latest(), clock.closeLatest(SECOND)]);
+  expect(outcomes).toMatchObject(Array.from({ length: 4 }, () => ({ reason: { code: 'shutting-down' } })));
+});
+
+test('a node that stops after an outage sets reminders by the upper bound that it has', async () => {
+  const { time, clock } = following();
+  time.now = 40 * SECOND;
+  clock.saw({ ...writer, version: 40, micros: time.now, storedMicros: time.now - SECOND }, time.now, time.now);
+  const latest = clock.closeLatest(5 * SECOND);
+  clock.stopReading();
+  expect(await latest).toBeGreaterThanOrEqual(time.now);
+});
