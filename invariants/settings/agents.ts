@@ -65,8 +65,6 @@ const keysGo: Rule = {
 const sweepsGoOn = deadline({
   what: 'pauses between two sweeps',
   from: { 'sweep.page': (_, { node }) => node },
-  // A sweep calls the actors of deleted agents, and waits for those of a dead node.
-  until: { 'sweep.retired': (_, { node }) => node, 'sweep.replaced': (_, { node }) => node },
   unless: [...STORE_DELAYS, 'disk'],
   messages: SWEEP_MESSAGES,
   micros: (setting) => setting('agents.sweepMicros'),

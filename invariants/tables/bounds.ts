@@ -115,7 +115,7 @@ interface Deadline {
   readonly isAction?: boolean;
   readonly from: On<Key>;
   /** What was waited for, on any node, or makes it needless. */
-  readonly until: On<Key>;
+  readonly until?: On<Key>;
   /** The time counts only after these troubles, and while the node runs. */
   readonly unless: readonly Trouble[];
   /** Messages that it may take besides. */
@@ -124,7 +124,7 @@ interface Deadline {
 }
 
 /** Something that a node must do in time. Unlike a span, it is also violated if the end never comes. */
-export function deadline({ what, isAction = false, from, until, unless, messages, micros }: Deadline): Rule {
+export function deadline({ what, isAction = false, from, until = {}, unless, messages, micros }: Deadline): Rule {
   return {
     what,
     unit: 'time',

@@ -138,6 +138,27 @@ test('steps that a stopping node gave back continue at the next sweep, even if t
   expect(result).toEqual(Array(20).fill('done'));
 });
 
+test('sweeps go on while the sandbox of a deleted agent does not respond', async () => {
+  let isStuck = false;
+  const commit: KelpieParts['commit'] = async (runtime, transaction, plan) => {
+    if (isStuck && plan.held.actor.key.startsWith('sandboxes:')) await runtime.platform.clock.sleep(20 * SECOND);
+    return correctParts.commit(runtime, transaction, plan);
+  };
+  const { result } = await oneNode(
+    async (stage) => {
+      await converse(stage, use('write', '{"input":"x"}'));
+      isStuck = true;
+      await stage.agents.delete('a');
+      const before = eventsOf(stage.eventLog, 'sweep.page').length;
+      await stage.sleep(10 * SECOND);
+      return { pages: eventsOf(stage.eventLog, 'sweep.page').length - before, retired: eventsOf(stage.eventLog, 'sweep.retired').length };
+    },
+    { parts: { commit } },
+  );
+  expect(result.retired).toBe(1);
+  expect(result.pages).toBeGreaterThanOrEqual(5);
+});
+
 test('a crash during a call of the model does not count as an interruption of the tool after it', async () => {
   const { result } = await oneNode(async (stage) => {
     const ended = converse(stage, use('pay'));

@@ -14,6 +14,7 @@ export class DeletedAgents {
   readonly #watch = new ProgressWatch();
   #retiredAfter: string | null = null;
   #replacedAfter: string | null = null;
+  #isSweeping = false;
 
   constructor(options: AgentOptions, calls: DriverCalls, isDraining: () => boolean) {
     this.#options = options;
@@ -25,8 +26,24 @@ export class DeletedAgents {
     return this.#watch.size;
   }
 
-  /** Works on the next page of each index. Errors: `store-unavailable`. */
+  /**
+   * Works on the next page of each index, unless the last call is still at work. That can take as long as a failover, since it calls actors
+   * whose node may be dead, so other work must not wait for it.
+   */
   async sweep(access: Access): Promise<void> {
+    if (this.#isSweeping) return;
+    this.#isSweeping = true;
+    try {
+      await this.#sweepPages(access);
+    } catch (error) {
+      if (!(error instanceof KelpieError)) throw error;
+      access.runtime.emitter.workFailed('agent-sweep', error);
+    } finally {
+      this.#isSweeping = false;
+    }
+  }
+
+  async #sweepPages(access: Access): Promise<void> {
     const { runtime } = access;
     const { sweepPage } = this.#options;
     const [retired, replaced] = await Promise.all([
