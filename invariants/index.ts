@@ -90,6 +90,7 @@ import { retriesAreBounded } from './limits/retries-are-bounded.js';
 import { rollbackCorrectness } from './actor-state/rollback-correctness.js';
 import { routesHaveACause } from './decisions/routes-have-a-cause.js';
 import { sandboxStateConsistency } from './sandbox/sandbox-state-consistency.js';
+import { deletedIsGone } from './safety/deleted-is-gone.js';
 import { sandboxesEndWithTheirActor } from './safety/sandboxes-end-with-their-actor.js';
 import { sequenceGapFree } from './checkpoint/sequence-gap-free.js';
 import { serializableIsolation } from './fdb-transaction/serializable-isolation.js';
@@ -195,6 +196,7 @@ const all: readonly Invariant[] = [
   rollbackCorrectness,
   sandboxStateConsistency,
   sandboxesEndWithTheirActor,
+  deletedIsGone,
   sequenceGapFree,
   serializableIsolation,
   servedCallsDoNotRunAgain,
