@@ -121,12 +121,13 @@ class StorageClient {
   readonly #history: History;
   readonly #order: ReadOrder;
 
-  constructor(platform: Platform, order: ReadOrder) {
+  /** @param series makes the names of its own operations unique. */
+  constructor(platform: Platform, order: ReadOrder, series?: string) {
     this.#platform = platform;
     this.#order = order;
     this.#rpc = new Rpc(platform, new Deadlines(platform.clock), new Emitter(platform.tracer));
     this.#rpc.listen();
-    this.#history = new History(platform);
+    this.#history = new History(platform, series);
   }
 
   async perform(operation: StorageOperation): Promise<void> {
@@ -221,7 +222,8 @@ export function storageScenario(
     parts: correctParts,
     convergenceMicros: CONVERGENCE_MICROS,
     topicOf: kelpieTopicOf,
-    draw: (random, chaosMicros) => drawStorageWorkload(random, chaosMicros, lyingDisks),
+    rounds: [1, 2],
+    draw: (random, chaosMicros, rounds = 1) => drawStorageWorkload(random, rounds * chaosMicros, lyingDisks),
     // The servers are independent, so all may be down at once.
     budget: (workload, chaosMicros): Budget => ({
       nodes: serverIds(workload),
@@ -240,10 +242,15 @@ export function storageScenario(
       const client = new StorageClient(platform, order);
       return performOnSchedule(platform, operations as readonly StorageOperation[], (operation) => client.perform(operation));
     },
-    async verify(platform, { workload }) {
-      const client = new StorageClient(platform, order);
-      for (const node of serverIds(workload)) {
+    async verify(platform, stage) {
+      const client = new StorageClient(platform, order, `verify${stage.round?.().number}-`);
+      for (const node of serverIds(stage.workload)) {
         await client.probe(node);
+        // A recovery that went wrong may show only in the next one, after a write.
+        const server = stage.servers?.get(node);
+        if (platform.random.chance(1, 2)) server?.crash();
+        else await server?.stop();
+        server?.restart();
         await client.readUntilAnswered(node);
       }
     },
@@ -251,10 +258,10 @@ export function storageScenario(
   };
 }
 
-function drawStorageWorkload(random: Random, chaosMicros: Micros, mayLie: boolean): StorageWorkload {
+function drawStorageWorkload(random: Random, workMicros: Micros, mayLie: boolean): StorageWorkload {
   const size = random.fork('sizes');
   const clients = size.between(2, 3);
-  const moments = drawBurstMoments(random.fork('moments'), size.between(15, 45), chaosMicros);
+  const moments = drawBurstMoments(random.fork('moments'), size.between(15, 45), workMicros);
   const operations = drawOperations(random, clients, moments, (own, slot): StorageOperation => {
     // The first server is hot.
     const node = own.chance(1, 2) ? 'n1' : own.pick(numbered('n', NODES));
