@@ -25,6 +25,7 @@ describe('events of a log that the spec allows:', () => {
   test.each<[string, Line[]]>([
     ['two concurrent operations', [append('a'), append('b'), end('b'), end('a', 'failed')]],
     ['an operation that begins when it is durable', [open, append('a'), call('a'), call('a'), end('a'), call('a')]],
+    ['an operation that fails before its call, and is tried again', [open, append('a'), apply('a'), end('a', 'failed'), call('a')]],
     ['a repeated operation whose entry has no event', [open, kill, recover, call('a'), end('a')]],
     ['an operation without a usable log', [open, ['n1', { type: 'journal.unusable', what: 'journal', code: 'io' }], call('a')]],
     ['a crash and replay', [append('a'), append('b'), kill, recover, replay('a'), end('a'), replay('b'), end('b')]],

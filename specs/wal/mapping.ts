@@ -109,9 +109,11 @@ class Logs implements Projection<Type> {
         return;
       case 'wal.end': {
         const log = this.#log(event.node);
-        const { pair, place } = this.#slotOfEntry(log, body, 'old');
+        const slot = this.#slotOfEntry(log, body, 'old');
         if (body.id < log.nextId) log.waiting--;
-        return this.#instances.see(pair.instance, step('MarkDurable', place));
+        // A step can fail before its call, as on a damaged record. The agent still has it, and it is tried again without the log.
+        if (body.status === 'failed') slot.awaited = false;
+        return this.#instances.see(slot.pair.instance, step('MarkDurable', slot.place));
       }
       case 'wal.cleanup':
         return this.#cleanedUp(this.#log(event.node), body.keys);
