@@ -42,9 +42,12 @@ const SPECS = [
   'KelpieWAL',
 ];
 
-export const drill = ({ id, summary, steps }: Drill): Scenario<KelpieParts> => ({
+export const isDrill = (scenario: Scenario): boolean => 'steps' in scenario;
+
+export const drill = ({ id, summary, steps }: Drill): Scenario<KelpieParts> & Drill => ({
   id,
   summary,
+  steps,
   // The others, like the specs, assume one cluster on a store that only its nodes write.
   invariants: invariants.filter((invariant) => invariant.id === 'assertions-hold' || invariant.id === 'answers-fit-requests'),
   withoutSpecs: SPECS,

@@ -51,3 +51,15 @@ test('a failure that an earlier mutant has left in the thread kills nothing', as
   const [{ seed }] = await outcomes([mutant(1)], ({ isFresh }) => isFresh !== true && FAILS);
   expect(seed).toBeUndefined();
 });
+
+test('a drill gets the credit only for a mutant that no other seed kills', async () => {
+  const fails = ({ mutants, seed }) => mutants.includes(0) || (mutants.includes(1) && seed === 39);
+  const run = async (order) => ({ ...storm[order.seed], ...(fails(order) && FAILS) });
+  const mutants = [mutant(1), mutant(2), mutant(2)];
+  const found = await hunt({ mutants, storm, drills: ['special'], branches: [], depth: 4, run, progress() {} });
+  expect(found.map(({ killedBy, needsDrill }) => [killedBy?.seed, needsDrill])).toEqual([
+    [0, false],
+    [39, true],
+    [undefined, false],
+  ]);
+});

@@ -13,6 +13,8 @@ export interface Outcome {
   readonly runs: number;
   readonly changedTraces: number;
   readonly killedBy: Pick<SeedResult, 'seed' | 'scenario' | 'failed' | 'reason'> | undefined;
+  /** Only a drill has killed it. */
+  readonly needsDrill: boolean;
 }
 
 /** Runs that every mutant gets alone. The first are the cheapest. */
@@ -133,6 +135,8 @@ export interface Hunt {
   readonly mutants: readonly Mutant[];
   /** The passing runs of the storm without mutants, with their probes. */
   readonly storm: readonly SeedResult[];
+  /** The ids of the scenarios that are drills. */
+  readonly drills?: readonly string[];
   readonly branches: readonly Branch[];
   /** The runs that a mutant gets alone, after the first few, once it has changed a trace. The others share ten times as many. */
   readonly depth: number;
@@ -142,17 +146,22 @@ export interface Hunt {
 
 const SHARED_RUNS_PER_DEPTH = 10;
 
-export async function hunt({ mutants, storm, branches, depth, run, progress }: Hunt): Promise<readonly Outcome[]> {
+/** @param mutants each with its number. */
+async function huntIn(
+  storm: readonly SeedResult[],
+  mutants: readonly (readonly [number, Mutant])[],
+  { branches, depth, run, progress }: Hunt,
+): Promise<readonly Hunted[]> {
   const raritiesOf = (file: string) =>
     raritiesIn(
       branches.filter((branch) => branch.file === file),
       storm,
     );
-  const rarities = new Map([...new Set(mutants.map(({ file }) => file))].map((file) => [file, raritiesOf(file)]));
-  const all = mutants.map((mutant, nth) => new Hunted(mutant, nth, storm, rarities.get(mutant.file)));
-  for (const hunted of all) {
+  const rarities = new Map([...new Set(mutants.map(([, { file }]) => file))].map((file) => [file, raritiesOf(file)]));
+  const all = mutants.map(([nth, mutant]) => new Hunted(mutant, nth, storm, rarities.get(mutant.file)));
+  for (const [at, hunted] of all.entries()) {
     await runAlone(hunted, FIRST_RUNS, run);
-    progress('first runs of each mutant', hunted.nth + 1, all.length);
+    progress('first runs of each mutant', at + 1, all.length);
   }
   const used: SeedResult[] = [];
   const sharedRuns = SHARED_RUNS_PER_DEPTH * depth;
@@ -170,5 +179,26 @@ export async function hunt({ mutants, storm, branches, depth, run, progress }: H
     await runAlone(hunted, depth, run);
     progress('further runs of survivors', at + 1, noisy.length);
   }
-  return all.map(({ mutant, seeds, runs, changedTraces, killedBy }) => ({ mutant, seeds, runs, changedTraces, killedBy }));
+  return all;
+}
+
+/** Drills get only the mutants that survive all other seeds, so a kill by a drill is one that the storm would lack without them. */
+export async function hunt(given: Hunt): Promise<readonly Outcome[]> {
+  const { mutants, storm, drills = [] } = given;
+  const others = storm.filter(({ scenario }) => !drills.includes(scenario));
+  const first = await huntIn(others, [...mutants.entries()], given);
+  const survivors = first.flatMap(({ nth, mutant, killedBy }) => (killedBy === undefined ? [[nth, mutant] as const] : []));
+  const ofDrills = storm.filter(({ scenario }) => drills.includes(scenario));
+  const second = await huntIn(ofDrills, survivors, given);
+  return first.map(({ nth, mutant, seeds, runs, changedTraces, killedBy }) => {
+    const later = second.find((hunted) => hunted.nth === nth);
+    return {
+      mutant,
+      seeds: seeds + (later?.seeds ?? 0),
+      runs: runs + (later?.runs ?? 0),
+      changedTraces: changedTraces + (later?.changedTraces ?? 0),
+      killedBy: killedBy ?? later?.killedBy,
+      needsDrill: later?.killedBy !== undefined,
+    };
+  });
 }

@@ -8,6 +8,7 @@ import { catalogue } from '../../runner/real-node/built-in-catalogue.js';
 import { tuneEngine } from '../../runner/runs/engine-flags.js';
 import { cpuMs } from '../../runner/runs/stall.js';
 import { packageRoot } from '../../runner/spec-checking/model-checkers/package-root.js';
+import { isDrill } from '../../scenarios/drills/drill.js';
 import { changedLines } from './changed-lines.js';
 import { compiling } from './compile-check.js';
 import { hunt } from './hunt.js';
@@ -126,8 +127,9 @@ const numbersIn = (file: string): ReadonlyMap<string, number> =>
   new Map(mutants.flatMap((mutant, nth) => (mutant.file === file ? [[mutant.id, nth] as const] : [])));
 const switched = new Map(files.map((one) => [one.file, one.switched(numbersIn(one.file))]));
 const passing = storm.filter(({ failed }) => failed.length === 0);
+const drills = catalogue.scenarios.filter(isDrill).map(({ id }) => id);
 const outcomes = await withBuild(root, switched, 0, (run) =>
-  hunt({ mutants, storm: passing, branches: files.flatMap((file) => file.branches), depth: flags.depth, run, progress }),
+  hunt({ mutants, storm: passing, drills, branches: files.flatMap((file) => file.branches), depth: flags.depth, run, progress }),
 );
 
 if (flags.tables === true) console.log(killTables({ storm, branches, outcomes }));

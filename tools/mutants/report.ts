@@ -23,13 +23,20 @@ const section = (title: string, lines: readonly string[]): readonly string[] => 
 const reaching = (storm: readonly SeedResult[], { counter }: Branch): readonly SeedResult[] =>
   storm.filter(({ hits }) => (hits[counter] ?? 0) > 0);
 
-function survivorLines({ mutant, seeds, runs, changedTraces }: Outcome): readonly string[] {
-  const tried = seeds === 0 ? 'no seed gives it another value' : `${changedTraces} of ${runs} runs had another trace`;
-  return [
-    `  ${mutant.file}:${mutant.line} (${mutant.key}): ${tried}`,
-    `    - ${excerpt(mutant.original)}`,
-    `    + ${excerpt(mutant.replacement)}`,
-  ];
+function score(killed: number, all: number): string {
+  const { low, high } = wilson(killed, Math.max(1, all));
+  return `${killed} of ${all} mutants: ${percent(killed / all)} (95 % interval: ${percent(low)} to ${percent(high)})`;
+}
+
+const mutantLines = ({ mutant }: Outcome, remark: string): readonly string[] => [
+  `  ${mutant.file}:${mutant.line} (${mutant.key}): ${remark}`,
+  `    - ${excerpt(mutant.original)}`,
+  `    + ${excerpt(mutant.replacement)}`,
+];
+
+function survivorLines(outcome: Outcome): readonly string[] {
+  const { seeds, runs, changedTraces } = outcome;
+  return mutantLines(outcome, seeds === 0 ? 'no seed gives it another value' : `${changedTraces} of ${runs} runs had another trace`);
 }
 
 /** What a change of the shares of scenarios, or the retirement of a check, rests on. */
@@ -47,7 +54,8 @@ export function killTables({ storm, branches, outcomes }: Measured): string {
     const own = kills.filter(({ failed }) => failed.includes(id));
     return `  ${id}: ${own.length} kills, ${own.filter(({ failed }) => failed.length === 1).length} alone`;
   });
-  return [...section('Scenarios', scenarios), ...section('Checks', checks)].join('\n');
+  const byDrills = outcomes.filter(({ needsDrill }) => needsDrill).flatMap((one) => mutantLines(one, `${one.killedBy?.scenario}`));
+  return [...section('Scenarios', scenarios), ...section('Checks', checks), ...section('Killed only by drills', byDrills)].join('\n');
 }
 
 export function report({ storm, branches, outcomes }: Measured): string {
@@ -57,8 +65,8 @@ export function report({ storm, branches, outcomes }: Measured): string {
     .filter(({ killedBy }) => killedBy === undefined)
     .sort(({ mutant: a }, { mutant: b }) => a.file.localeCompare(b.file, 'en') || a.start - b.start);
   const killed = outcomes.length - survivors.length;
-  const { low, high } = wilson(killed, Math.max(1, outcomes.length));
-  const score = `${percent(killed / outcomes.length)} (95 % interval: ${percent(low)} to ${percent(high)})`;
+  const withoutDrills = killed - outcomes.filter(({ needsDrill }) => needsDrill).length;
+  const scores = [`They kill ${score(killed, outcomes.length)}.`, `Without drills, they kill ${score(withoutDrills, outcomes.length)}.`];
   return [
     ...section(
       'Seeds that fail without a mutant, and were not used',
@@ -73,6 +81,6 @@ export function report({ storm, branches, outcomes }: Measured): string {
     ),
     ...section('Survivors', survivors.flatMap(survivorLines)),
     `${storm.length} seeds leave ${unreached.length} of ${branches.length} branches unreached: ${percent(unreached.length / Math.max(1, branches.length))}.`,
-    outcomes.length === 0 ? 'There is no mutant that compiles.' : `They kill ${killed} of ${outcomes.length} mutants: ${score}.`,
+    ...(outcomes.length === 0 ? ['There is no mutant that compiles.'] : scores),
   ].join('\n');
 }
