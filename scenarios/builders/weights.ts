@@ -1,65 +1,89 @@
 /** How storms divide their runs among the scenarios. One that is not listed has the weight 1. */
 
 /**
- * For seeds that choose their scenario. The first group has its shares from `npm run mutants -- --tables`: by the mutants that a scenario kills and
- * the branches that only it reaches, for its time. A known bug sets the least share of the scenario that finds it, which is enough for about five
- * runs in 1000. Measure such rates only on seeds below 10,000,000, because `npm run generate -- bugs` uses later ones. A change gives many seeds
- * another scenario.
+ * For seeds that choose their scenario. The weights add up to about 500, so each stands for two seeds of 1000. A scenario whose known bugs and
+ * mutants `composed` also finds is not listed: see `npm run mutants -- --tables`. A known bug sets the least share of the scenario that finds
+ * it. Measure such rates only on seeds below 10,000,000, because `npm run generate -- bugs` uses later ones. A change gives many seeds another
+ * scenario.
  */
 export const shares: ReadonlyMap<string, number> = new Map([
-  // As the first, and with a twentieth of the seeds, it has seed 42 of the README.
-  ['kelpie-cluster', 9],
-  ['generated-actors', 10],
-  ['generated-faults', 5],
+  // As the first, and with this share, it has seed 42 of the README.
+  ['kelpie-cluster', 22],
+  ['composed', 101],
+  // Only these go beyond the limits of actors and agents.
+  ['generated-actors', 14],
+  ['generated-faults', 4],
   ['generated-agents', 4],
-  ['ledger', 3],
-  ['kv-state-atomicity', 2],
-  ['mixed-nodes', 2],
-  ['ordinary-days', 2],
-  ['lost-members', 2],
-  ['lost-minority', 2],
-  ['repeated-calls', 2],
-  ['uncertain-commits', 2],
-  ['unreliable-peers', 2],
-  // A run takes about ten times as long as others.
   ['kelpie-node', 2],
+  // Drills. Every seed has all their steps.
+  ['repeated-calls', 2],
+  ['lost-members', 3],
+  ['kept-times', 2],
+  ['damaged-records', 2],
+  ['full-store', 2],
+  ['wrong-deployments', 2],
+  ['reached-limits', 2],
+  ['cyclic-hooks', 2],
+  ['unreliable-peers', 4],
+  ['uncertain-commits', 5],
+  ['quiet-cluster', 3],
+  ['fatal-calls', 3],
+  ['malformed-messages', 3],
+  ['mistaken-code', 3],
+  ['repeated-messages', 3],
   // Short runs, with which `recovery-completeness` and `lease-validity-if-active` judge a tenth of all runs.
-  ['wal-recovery', 32],
-  ['stuck-commits', 12],
+  ['wal-recovery', 70],
+  ['stuck-commits', 8],
   // `wal-endless-cleanup`
-  ['wal-model', 5],
+  ['wal-model', 4],
   // `racy-register`
-  ['registry-capacity', 7],
+  ['registry-capacity', 17],
   // `default-state-on-read-error`
-  ['agent-durability', 7],
+  ['agent-durability', 4],
   // `checkpoint-split`
-  ['torn-checkpoints', 5],
+  ['torn-checkpoints', 25],
   // `late-after-outage`, `blamed-for-outage`
-  ['database-outages', 5],
+  ['database-outages', 8],
   // `racy-heartbeat`
-  ['false-suspicions', 5],
+  ['false-suspicions', 10],
   // `reminder-after-end`
-  ['slow-reminders', 3],
+  ['slow-reminders', 7],
   // `revived-after-cancel`
-  ['reminders', 2],
+  ['reminders', 5],
   // `unknown-commit-as-failure`
   ['failing-commits', 2],
   // `migration-no-abort`
-  ['failing-links', 3],
-  ['migration', 2],
+  ['failing-links', 4],
+  ['migration', 5],
   // `sandbox-check-then-act`
-  ['sandbox-pools', 3],
+  ['sandbox-pools', 7],
   // `snapshot-weak-checksum`
-  ['damaged-snapshots', 2],
+  ['damaged-snapshots', 10],
   // `expired-entries-capacity`
-  ['memory-tiers', 3],
+  ['memory-tiers', 8],
   // `shutdown-signal-missed`
-  ['membership-churn', 2],
+  ['membership-churn', 3],
   // `racy-claim`
-  ['single-activation-race', 2],
-  // Short runs with rare coverage goals.
-  ['checkpoint-restore', 5],
+  ['single-activation-race', 5],
+  // `silent-departure`
+  ['ordinary-days', 2],
+  // Short runs, each with a known bug or a rare coverage goal of its own.
+  ['checkpoint-restore', 15],
   ['snapshot-disks', 5],
+  ['kv-state-atomicity', 15],
+  ['slow-calls', 8],
+  ['backpressure', 4],
+  ['forwarding', 5],
+  ['placement', 3],
+  ['idle-deactivation', 4],
+  ['zombie-owner', 3],
+  ['phantom-list', 2],
+  ['teleport', 3],
+  ['wrong-clocks', 3],
+  ['agent-idempotency', 2],
+  ['without-lease-check', 3],
+  ['without-fence', 5],
+  ['without-conflicts', 5],
 ]);
 
 /** For `storm --all --runs N`. A stored storm can only be resumed with the weights that began it. */
