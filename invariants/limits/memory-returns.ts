@@ -24,6 +24,8 @@ interface Excess {
   readonly event: TraceEvent;
   /** Its work may wait for the database. */
   readonly isCutOff: boolean;
+  /** The node has reported only once, so its work may have been about to end. */
+  readonly isFirst: boolean;
   /** Collections that were above their base line in every report of the node. */
   readonly collections: readonly CollectionSize[];
 }
@@ -32,7 +34,7 @@ export const memoryReturns: CountingInvariant<EventBody> = {
   id: 'memory-returns',
   statement: 'After healing, the collections in the memory of a node return to their baseline: none grows with the number of calls.',
   kind: 'eventually',
-  eventTypes: ['boot', 'request.accept', 'message.step', 'database', 'node.sizes'],
+  eventTypes: ['boot', 'request.accept', 'message.step', 'database', 'node.sizes', 'kill', 'exit'],
   start() {
     const actors = new Set<string>();
     let processes = 0;
@@ -52,8 +54,8 @@ export const memoryReturns: CountingInvariant<EventBody> = {
           const before = excesses.get(incarnationOf(event))?.collections ?? body.collections;
           const collections = body.collections.filter((one) => one.entries > baseLine(one) && before.some(({ name }) => name === one.name));
           const isCutOff = event.at - (answeredAt.get(event.node) ?? event.at) > SILENCE_MICROS;
-          excesses.set(incarnationOf(event), { event, isCutOff, collections });
-        }
+          excesses.set(incarnationOf(event), { event, isCutOff, isFirst: !excesses.has(incarnationOf(event)), collections });
+        } else if (excesses.get(incarnationOf(event))?.isFirst === true) excesses.delete(incarnationOf(event));
       },
       finish() {
         for (const { event, isCutOff, collections } of excesses.values()) {
