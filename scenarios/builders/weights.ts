@@ -32,7 +32,7 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['mistaken-code', 3],
   ['repeated-messages', 3],
   // Short runs, with which `recovery-completeness` and `lease-validity-if-active` judge a tenth of all runs.
-  ['wal-recovery', 70],
+  ['wal-recovery', 65],
   ['stuck-commits', 8],
   // `wal-endless-cleanup`
   ['wal-model', 4],
@@ -77,6 +77,9 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['placement', 3],
   ['idle-deactivation', 4],
   ['zombie-owner', 3],
+  ['aimed-crashes', 2],
+  ['agent-calls', 3],
+  ['replaced-nodes', 3],
   ['phantom-list', 2],
   ['teleport', 3],
   ['wrong-clocks', 3],

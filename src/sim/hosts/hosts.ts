@@ -132,7 +132,9 @@ export class HostControl implements Hosts {
 
   /** See `Servers.get`. The program of a server has no result. */
   handleOfServer(name: NodeId): HostHandle<void> {
-    return this.#handle(this.#server(name), new Promise(() => {}));
+    const machine = this.#server(name);
+    machine.isOperated = true;
+    return this.#handle(machine, new Promise(() => {}));
   }
 
   /** See `Servers.add`. */

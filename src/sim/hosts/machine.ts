@@ -118,6 +118,8 @@ export class Machine {
   #children = 0;
   /** The scenario has stopped or crashed it, so no supervisor or fault starts it again. */
   isHalted = false;
+  /** It is a server whose operator is the scenario, which gives the faults of each round their budget. */
+  isOperated = false;
   /** It is halted for the rest of the run. */
   isRetired = false;
   /** It is halted for a short time, in some seeds of a workload. */

@@ -51,7 +51,7 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
       !other.isUp || other.process?.isPausing === true || (other !== machine && other.process?.stopping === true);
     const down = servers.filter((other) => isDown(other) && !options.isExcused(other));
     if (!withinBudget || down.length < budget.downMax) return true;
-    const halted = down.filter(({ isHalted, isAbsent }) => isHalted && !isAbsent);
+    const halted = down.filter(({ isHalted, isAbsent, isOperated }) => isHalted && !isAbsent && !isOperated);
     if (budget.downMax > 0 && halted.length >= budget.downMax) for (const { node } of halted) options.caveat(leftDown(node));
     return false;
   };
