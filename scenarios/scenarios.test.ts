@@ -42,6 +42,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   backpressure: ['call refused as overloaded', 'call accepted as the last that may wait'],
   'checkpoint-restore': ['checkpoint damaged and an older one taken'],
   'cluster-sandboxes': [],
+  composed: [],
   'crowded-node': ['many actors claimed in one transaction', 'many actors of a failed member freed in one transaction'],
   'failing-commits': ['indeterminate commit found lost'],
   'failing-links': [],
@@ -154,7 +155,7 @@ describe.each(scenarios.map((scenario) => [scenario.id, scenario] as const))('%s
       const ids = operations.filter((operation) => !('request' in operation)).map(({ op }) => op);
       expect(new Set(ids).size).toBe(ids.length);
       for (const { client, atMicros } of operations) {
-        expect(client >= 1 && client <= clients && atMicros >= 0 && atMicros < one.chaosMicros).toBe(true);
+        expect(client >= 1 && client <= clients && atMicros >= 0 && atMicros < one.chaosMicros * (one.rounds ?? 1)).toBe(true);
       }
       expect(scenario.budget(one.workload, one.chaosMicros)).toMatchObject({
         nodes: serverIds(one.workload),

@@ -311,3 +311,22 @@ describe('the main fault of a scenario', () => {
     expect(() => faultsWith({ 'database/conflict': 0 })).toThrow('from 1 to 100');
   });
 });
+
+describe('rounds', () => {
+  const inRounds = (seed, rounds) => draw(seed, { ...scenario, rounds }, { faults, profile: 'all' });
+
+  test('have faults of their own, each with its own label', () => {
+    const { rounds, chaosMicros, faults: drawnFaults } = inRounds(1, [3]);
+    expect(rounds).toBe(3);
+    expect(new Set(drawnFaults.map(({ params }) => Math.floor(params.startMicros / chaosMicros)))).toEqual(new Set([0, 1, 2]));
+    expect(new Set(drawnFaults.map(({ label }) => label)).size).toBe(drawnFaults.length);
+  });
+
+  test('leave a seed with one round as it is', () => {
+    for (const seed of seeds(10)) expect(inRounds(seed, [1])).toEqual(inRounds(seed, undefined));
+  });
+
+  test.each([[[]], [[0]], [[1.5]], [2]])('are refused as %j', (rounds) => {
+    expect(() => inRounds(1, rounds)).toThrow(/must list integers from 1 to 100/);
+  });
+});
