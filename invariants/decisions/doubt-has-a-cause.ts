@@ -61,7 +61,7 @@ class DoubtHasACauseChecker implements Checker {
     if (body.type === 'activate.load')
       this.#hooks.set(localKey(event, body.actor), { hasCalled: false, mustDoubt: false, mayDoubt: false });
     else if (body.type === 'activate.done') this.#hooks.delete(localKey(event, body.actor));
-    else if (body.type === 'call.start' || body.type === 'call.end' || body.type === 'program.end') {
+    else if (isOfCode(body)) {
       const hook = this.#hooks.get(localKey(event, body.actor));
       if (hook !== undefined) note(hook, body);
     }
@@ -71,11 +71,15 @@ class DoubtHasACauseChecker implements Checker {
   #callOf(event: TraceEvent, body: AnyBody): Call | undefined {
     // After the end of an invocation, only a hook can start a call.
     if (body.type === 'call.start' && !this.#invoking.has(localKey(event, body.actor))) return undefined;
-    if (body.type === 'call.start' || body.type === 'call.end' || body.type === 'program.end')
-      return this.#running.get(localKey(event, body.actor));
+    if (isOfCode(body)) return this.#running.get(localKey(event, body.actor));
     return 'request' in body && typeof body.request === 'string' ? this.#calls.get(body.request) : undefined;
   }
 }
+
+const OF_CODE = ['call.start', 'call.end', 'program.work', 'program.end'] as const;
+
+const isOfCode = (body: AnyBody): body is Extract<AnyBody, { readonly type: (typeof OF_CODE)[number] }> =>
+  OF_CODE.some((type) => type === body.type);
 
 function note(call: Progress, body: AnyBody): undefined {
   switch (body.type) {
@@ -95,6 +99,10 @@ function note(call: Progress, body: AnyBody): undefined {
     case 'program.end':
       // Code that returns has not rejected the call, so a failure after that is like one of its commit.
       call.mayDoubt ||= call.hasCalled && !body.threw;
+      break;
+    case 'program.work':
+      // The function of a record may have had an effect, however it ends.
+      call.mayDoubt = true;
       break;
     case 'client.attempt':
       call.mayDoubt ||= body.attempt > 1;
@@ -126,6 +134,7 @@ export const doubtHasACause: Invariant<AnyBody> = {
     'call.start',
     'call.end',
     'program.send',
+    'program.work',
     'program.end',
   ],
   start: () => new DoubtHasACauseChecker(),

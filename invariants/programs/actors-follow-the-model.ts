@@ -7,14 +7,16 @@ import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
-import { type ActorData, differs, isRetriable, NO_DATA } from './model.js';
+import { firstIdOf } from './flow.js';
+import { type ActorData, CORRUPTED, differs, type Expectation, hasWritten, isRetriable, NO_DATA } from './model.js';
 import { ACTOR_TYPES, typeOf } from './program.js';
 import { type AnyBody, anyBodyOf, type ProgramEventOf } from './program-events.js';
 import { ReminderTimes } from './reminder-times.js';
+import { Repeats } from './repeats.js';
 import { Requests } from './requests.js';
 import { Run } from './run.js';
-import { codeIn, STARTED, thrown } from './values.js';
-import { TRUTH_TYPES } from '../bookkeeping/truth.js';
+import { codeIn, SKIPPED, STARTED, thrown } from './values.js';
+import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
 interface Commit {
   readonly token: number;
@@ -46,12 +48,16 @@ interface Activation {
   hasYielded?: true;
 }
 
+type Success = NonNullable<Expectation['success']>;
+
 /** Steps that use `ctx`, and so must throw once it is invalid. */
 const USES_CONTEXT = /^(?:kv\.|reminders\.|call$|flood$|state\.(?:read|delete|assign)$)/;
 
 class ModelChecker implements Checker {
   comparisons = 0;
   readonly #requests: Requests;
+  readonly #repeats = new Repeats();
+  readonly #truth = new Truth();
   readonly #reminderTimes: ReminderTimes;
   /** By incarnation and actor: the newest. */
   readonly #activations = new Map<string, Activation>();
@@ -69,16 +75,35 @@ class ModelChecker implements Checker {
   readonly #served = new Map<string, string>();
 
   constructor(knobs: Knobs, messageMicros: Micros | undefined) {
-    this.#requests = new Requests(knobs['callDepth'] ?? KNOB_MAXIMA.callDepth);
+    this.#requests = new Requests(knobs['callDepth'] ?? KNOB_MAXIMA.callDepth, (micros) => this.#hadDamageSince(micros));
     this.#reminderTimes = new ReminderTimes(knobs, messageMicros);
   }
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = anyBodyOf(event);
     const actor = 'actor' in body && typeof body.actor === 'string' ? body.actor : undefined;
-    if (actor === undefined) return this.#reminderTimes.observe(event);
+    if (actor === undefined) {
+      this.#truth.observe(event);
+      return this.#reminderTimes.observe(event);
+    }
     if (!ACTOR_TYPES.includes(typeOf(actor))) return undefined;
     return this.#reminderTimes.observe(event) ?? this.#ofCode(event, body) ?? this.#ofRuntime(event, body, actor);
+  }
+
+  #hadDamageSince(micros: Micros): boolean {
+    return this.#truth.untilMicros(['damaged-record']) >= micros;
+  }
+
+  /** Whether the runtime may fail work that began at this time with this code, whatever the program says. */
+  #mayFail(code: string, beganMicros: Micros): boolean {
+    return isRetriable(code) || (code === CORRUPTED && this.#hadDamageSince(beganMicros));
+  }
+
+  /** The run that reports a step or a record. */
+  #running(name: string): Run | undefined {
+    const run = this.#runs.get(name);
+    if (run !== undefined) run.mayMeetDamage ||= this.#hadDamageSince(run.beganMicros);
+    return run;
   }
 
   #ofCode(event: TraceEvent, body: AnyBody): ViolationDetails | undefined {
@@ -94,13 +119,18 @@ class ModelChecker implements Checker {
         if (caller !== undefined && event.at > (caller.overAt ?? event.at) && codeIn(body.seen) === undefined) {
           return tooLate(event, caller, `the call ${body.send}`, 'rejects', body.seen);
         }
-        // Each run names its calls differently in their arguments, which a hook that has given way must not do.
+        // A hook that has given way must repeat its arguments. Without `strictCalls`, each run names its calls differently in them.
         const isRepeat =
           caller?.begin.entry.is === 'onDeactivate' && this.#activations.get(localKey(event, caller.begin.actor))?.hasYielded;
         if (isRepeat === true && body.unsure && body.seen === thrown('actor-error')) return undefined;
         // Code that was stopped gets its error a moment before any event says so.
-        return this.#requests.received(event, body, caller !== undefined && body.seen === thrown('actor-deactivated'));
+        const isLate = caller !== undefined && body.seen === thrown('actor-deactivated');
+        return this.#requests.received(event, body, isLate, caller?.overAt === undefined);
       }
+      case 'program.record':
+      case 'program.work':
+      case 'program.recorded':
+        return ofRecord(event, body, this.#running(body.run));
       case 'program.begin':
         return this.#begin(event, body);
       case 'program.step':
@@ -144,7 +174,7 @@ class ModelChecker implements Checker {
         const serving = this.#activations.get(localKey(event, actor));
         if (serving === undefined) return undefined;
         // A reminder can time out while it waits for its actor, and then fails without an invocation.
-        if (serving.failedRequest !== body.request && isRetriable(body.code)) serving.failedWith = body.code;
+        if (serving.failedRequest !== body.request && this.#mayFail(body.code, event.at)) serving.failedWith = body.code;
         serving.failedRequest = null;
         return undefined;
       }
@@ -185,6 +215,7 @@ class ModelChecker implements Checker {
         activation.phase = 'active';
         return this.#conclude(event, activation, 'ok');
       case 'deactivate.yield':
+        activation.run?.attempt?.givesWay();
         Object.assign(activation, { phase: 'active', hasYielded: true });
         return this.#conclude(event, activation, 'ended');
       case 'deactivate.done':
@@ -230,7 +261,8 @@ class ModelChecker implements Checker {
   #activationFailed(event: TraceEvent, actor: string, code: string): ViolationDetails | undefined {
     const activation = this.#activations.get(localKey(event, actor));
     if (activation?.phase !== 'loaded' || activation.run === undefined) {
-      return isRetriable(code) ? undefined : violationAt(event, `${actor} is activated`, `that fails with ${code}, and no code has run`);
+      if (this.#mayFail(code, event.at)) return undefined;
+      return violationAt(event, `${actor} is activated`, `that fails with ${code}, and no code has run`);
     }
     this.#requests.allowForAll(actor, code);
     return this.#conclude(event, activation, code);
@@ -255,16 +287,20 @@ class ModelChecker implements Checker {
     const send = entry.is === 'call' ? this.#requests.find(entry.send) : undefined;
     const run = new Run(event, body, { before, token, send, lateMicros: this.#reminderTimes.lateMicros(event, actor, request) });
     this.#runs.set(body.run, run);
+    if (body.isStrict === true) run.attempt = this.#repeats.begin(event, run.serves, run.isForReminder, run.program);
+    if (send?.copies.length === 1) send.act?.attempt.arrived(event, send.act);
     Object.assign(activation, { run, fate: 'open', hasRunCode: true });
     if (entry.is === 'onDeactivate') activation.phase = 'deactivating';
     return undefined;
   }
 
   #step(event: TraceEvent, { run: name, code, seen }: ProgramEventOf<'program.step'>): ViolationDetails | undefined {
-    const run = this.#runs.get(name);
+    const run = this.#running(name);
     const step = run?.nextStep;
     run?.stepEnded(event);
-    if (run === undefined || step === undefined || event.at <= (run.overAt ?? event.at) || seen === STARTED) return undefined;
+    if (run === undefined || step === undefined) return undefined;
+    run.attempt?.stepEnded(event, step, seen);
+    if (event.at <= (run.overAt ?? event.at) || seen === STARTED || seen === SKIPPED) return undefined;
     if (step.do === 'sleep') return seen === '"not aborted"' ? tooLate(event, run, code, 'finds its signal aborted', seen) : undefined;
     return USES_CONTEXT.test(step.do) && codeIn(seen) === undefined ? tooLate(event, run, code, 'throws', seen) : undefined;
   }
@@ -280,18 +316,25 @@ class ModelChecker implements Checker {
       if ('expected' in success) return success;
       commit.after = success.after;
       activation.fate = 'committed';
-      const { send } = run.start;
-      if (send !== undefined && differs(before, success.after)) {
-        const violation = this.#requests.tookEffect(event, send, success.result);
-        if (violation !== undefined) return violation;
-      }
+      const violation = differs(before, success.after) ? this.#changed(event, run, success) : undefined;
+      if (violation !== undefined) return violation;
     }
     activation.data = commit.after;
     return undefined;
   }
 
+  #changed(event: TraceEvent, run: Run, { result, after }: Success): ViolationDetails | undefined {
+    const { send, before } = run.start;
+    if (send === undefined) return undefined;
+    const isRead = !hasWritten(before, after, run.begin.version);
+    // A reminder may replace a read with another call.
+    if (isRead && run.mayBeRenamed && run.isForReminder) return undefined;
+    const violation = this.#requests.tookEffect(event, send, result);
+    return violation ?? (isRead ? undefined : send.act?.attempt.tookEffect(event, send.act, send.copies[0] === send));
+  }
+
   /** The runtime says that the run has succeeded. */
-  #success(event: TraceEvent, run: Run): { readonly result: string; readonly after: ActorData } | ViolationDetails {
+  #success(event: TraceEvent, run: Run): Success | ViolationDetails {
     this.comparisons++;
     const judgement = run.judge();
     if ('mismatch' in judgement) return run.violation(event, judgement.mismatch);
@@ -301,7 +344,7 @@ class ModelChecker implements Checker {
       return run.violation(event, { expected, seen: 'it succeeds', event: run.event });
     }
     run.start.send?.request.allowed.set(success.result, event.index);
-    return this.#wrongRequestId(event, run) ?? success;
+    return run.attempt?.judge(event, 'ok') ?? this.#wrongRequestId(event, run) ?? success;
   }
 
   /** The outcome of the activation's run is decided: `ok`, `ended` or the code of an error. */
@@ -323,20 +366,23 @@ class ModelChecker implements Checker {
         event: run.event,
       });
     }
-    if (outcome === 'ended' || isRetriable(outcome)) return this.#wrongRequestId(event, run);
+    if (outcome === 'ended' || this.#mayFail(outcome, run.beganMicros)) return this.#wrongRequestId(event, run);
     this.comparisons++;
     const judgement = run.judge();
     if ('mismatch' in judgement) return run.violation(event, judgement.mismatch);
     const { errors } = judgement.expectation;
     run.start.send?.request.allowed.set(thrown(outcome), event.index);
-    if (errors.includes(outcome)) return this.#wrongRequestId(event, run);
+    if (errors.includes(outcome) || run.attempt?.mayFailWith(outcome) === true) {
+      return run.attempt?.judge(event, outcome) ?? this.#wrongRequestId(event, run);
+    }
     const expected = `${titleOf(run)} ${errors.length > 0 ? `fails with ${errors.join(' or ')}` : 'succeeds'}`;
     return run.violation(event, { expected, seen: `it fails with ${outcome}`, event: run.event });
   }
 
   /** Code deduplicates its outside effects by `ctx.request`, so that must be equal in all runs for one purpose, and in no others. */
   #wrongRequestId(event: TraceEvent, run: Run): ViolationDetails | undefined {
-    const { actor, request, entry } = run.begin;
+    const { actor, request: given, entry } = run.begin;
+    const request = given !== null && run.mayBeRenamed ? firstIdOf(given) : given;
     const wrong = (expected: string): ViolationDetails =>
       run.violation(event, { expected: `ctx.request of ${titleOf(run)} ${expected}`, seen: `it is ${request}`, event: run.event });
     if (entry.is === 'onActivate' || entry.is === 'onDeactivate') return request === null ? undefined : wrong('is null');
@@ -348,6 +394,27 @@ class ModelChecker implements Checker {
     const served = getOrInsert(this.#served, `${actor} ${request}`, () => run.serves);
     return served === run.serves ? undefined : wrong(`differs from that of ${served}`);
   }
+}
+
+function ofRecord(
+  event: TraceEvent,
+  body: ProgramEventOf<'program.record' | 'program.work' | 'program.recorded'>,
+  run: Run | undefined,
+): ViolationDetails | undefined {
+  if (run === undefined) return undefined;
+  const { attempt } = run;
+  if (attempt === undefined) {
+    if (body.type !== 'program.work') return undefined;
+    return run.violation(event, {
+      expected: `${body.actor} cannot record without strictCalls`,
+      seen: 'the function runs',
+      event: run.event,
+    });
+  }
+  if (body.type === 'program.work') return attempt.works(event, body);
+  if (body.type === 'program.recorded') return attempt.recorded(event, body, run.mayMeetDamage);
+  run.calls += 1;
+  return void attempt.begins(event, `the record ${body.name}`, undefined);
 }
 
 const titleOf = ({ begin, serves }: Run): string => `run ${begin.run}, for ${serves},`;
@@ -372,6 +439,7 @@ export const actorsFollowTheModel: Invariant<AnyBody> = {
   kind: 'always',
   eventTypes: [
     ...(['program.send', 'program.receive', 'program.begin', 'program.step', 'program.end', 'program.on-end'] as const),
+    ...(['program.record', 'program.work', 'program.recorded'] as const),
     ...(['activate.load', 'activate.done', 'activate.cycle', 'activate.fail', 'activate.drop'] as const),
     ...(['deactivate.yield', 'deactivate.done'] as const),
     ...(['invoke.start', 'invoke.end', 'invoke.suspected', 'commit.start', 'commit.done', 'rollback'] as const),

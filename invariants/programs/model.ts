@@ -4,8 +4,9 @@
  */
 import type { Micros } from '../../src/core/ports.js';
 import { isObject } from '../../src/core/values.js';
-import { type Action, type Call, type Program, typeOf } from './program.js';
-import { asJson, build, codeIn, shown, STARTED, thrown } from './values.js';
+import { isHeld, resolved } from './flow.js';
+import { type Action, type Call, type Program, type Source, typeOf } from './program.js';
+import { asJson, build, codeIn, shown, SKIPPED, STARTED, thrown } from './values.js';
 
 const KEY_BYTES = 9_500;
 const MESSAGE_BYTES = 1_000_000;
@@ -13,13 +14,18 @@ const STATE_BYTES = 10_000_000;
 const LIST_LIMIT = 10_000;
 const NAME_BYTES = 128;
 const PAYLOAD_BYTES = 10_000;
+const REMINDERS_MAX = 100;
 const PERIOD_MICROS_MIN: Micros = 1_000_000;
 const DUE_MICROS_MAX: Micros = 3_650 * 86_400_000_000;
 const REQUEST_ID_LENGTH = 200;
 /** Of a client's call that names none. */
 export const DEADLINE_MICROS: Micros = 120_000_000;
+/** Calls and records of one run with `strictCalls`. */
+export const STRICT_CALLS_MAX = 1_000;
 
-const FINAL_CODES = ['actor-error', 'reentrant', 'invalid-argument', 'too-large', 'not-found', 'already-exists', 'corrupted'];
+export const MISMATCH = 'idempotency-mismatch';
+export const CORRUPTED = 'corrupted';
+const FINAL_CODES = [MISMATCH, 'actor-error', 'reentrant', 'invalid-argument', 'too-large', 'not-found', 'already-exists', CORRUPTED];
 const RETRIABLE_CODES = [
   ...['transaction-conflict', 'commit-unknown', 'store-unavailable', 'timeout', 'overloaded'],
   ...['node-unavailable', 'not-owner', 'lease-lost', 'actor-deactivated', 'shutting-down'],
@@ -84,6 +90,7 @@ export interface Execution {
   readonly actor: string;
   readonly run: string;
   readonly version: number;
+  /** Without loops. */
   readonly steps: Program;
   /** The state that it begins with. */
   readonly state: State;
@@ -91,7 +98,14 @@ export interface Execution {
   readonly hasResult: boolean;
   /** True for `onDeactivate`. */
   readonly storesOnlyChanges?: boolean;
-  /** What the run has reported for each step. The model takes only the responses to calls from it. */
+  /** These two are those of `program.begin`. */
+  readonly isStrict?: boolean;
+  readonly repeats?: number;
+  /** Of the reminder that it serves. */
+  readonly failures?: number;
+  /** A record was damaged while it ran, so its uses of `kv` and `reminders` may fail with `corrupted`. */
+  readonly mayMeetDamage?: boolean;
+  /** What the run has reported for each step. The model takes from it only the outcomes of calls and records, the time and random values. */
   readonly seen: readonly string[];
 }
 
@@ -125,7 +139,20 @@ function rejectionOf(action: () => unknown): string | undefined {
   }
 }
 
-const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
+const ENCODER = new TextEncoder();
+const utf8 = (text: string): Uint8Array => ENCODER.encode(text);
+
+/** What each source of the interpreter can give. */
+const RANGES: Readonly<Partial<Record<Source, RegExp>>> = {
+  time: /^-?\d+$/,
+  int: /^\d{1,3}$/,
+  between: /^[1-9]\d$/,
+  chance: /^(?:true|false)$/,
+  pick: /^"[abc]"$/,
+  shuffle: /^"(?:abc|acb|bac|bca|cab|cba)"$/,
+  bytes: /^\[\d+,\d+\]$/,
+  fork: /^\d{1,3}$/,
+};
 
 function isPlain(value: unknown): boolean {
   if (typeof value === 'number') return Number.isFinite(value);
@@ -151,11 +178,11 @@ function nameOf(name: string, characters: RegExp, lengthMax: number): string {
 
 const reminderNameOf = (name: string): string => nameOf(name, /^[\w.-]+$/, NAME_BYTES);
 
+/** UTF-8 sorts as code points do. */
 function byUtf8(a: string, b: string): number {
-  const left = utf8(a);
-  const right = utf8(b);
-  const at = left.findIndex((byte, index) => byte !== right[index]);
-  return at < 0 ? left.length - right.length : (left[at] ?? 0) - (right[at] ?? -1);
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
 }
 
 function checkRange(value: number, min: number, max: number): void {
@@ -167,6 +194,8 @@ const orderOf = (state: State): string =>
   Object.entries(state)
     .flatMap(([field, value]) => (value === undefined ? [] : field))
     .join();
+
+const USES_STORE = /^(?:kv\.|reminders\.|flood$)/;
 
 /** The data of an actor while one run changes it. */
 class Draft {
@@ -185,7 +214,9 @@ class Draft {
 
   /** Returns the value of the step. */
   apply(step: Action, index: number): unknown {
-    this.#usesState ||= step.do.startsWith('state.');
+    this.#usesState ||= step.do.startsWith('state.') || (step.do === 'take' && step.from === 'state');
+    const { mayMeetDamage = false, seen } = this.#execution;
+    if (mayMeetDamage && USES_STORE.test(step.do) && seen[index] === thrown(CORRUPTED)) reject(CORRUPTED);
     switch (step.do) {
       case 'state.read':
         return this.state;
@@ -222,10 +253,15 @@ class Draft {
         return this.reminders.delete(reminderNameOf(step.name));
       case 'reminders.list':
         return [...this.reminders].sort(([a], [b]) => byUtf8(a, b)).map(([name, reminder]) => listed(name, reminder));
-      case 'call': {
-        const code = codeIn(this.#execution.seen[index] ?? '');
+      case 'call':
+      case 'record': {
+        if (step.do === 'record' && this.#execution.isStrict !== true) reject('invalid-argument');
+        const code = codeIn(seen[index] ?? '');
         return code === undefined ? null : reject(code);
       }
+      case 'join':
+      case 'take':
+        return null;
       case 'throw':
         return reject(step.what);
       case 'flood':
@@ -242,6 +278,16 @@ class Draft {
       case 'hang':
         return undefined;
     }
+  }
+
+  /** What a step observes that has not thrown, and whose value the run holds. */
+  held(step: Action, index: number): string {
+    const { seen, failures = 0, repeats = 0 } = this.#execution;
+    const reported = seen[index] ?? '';
+    if (step.do !== 'take') return reported;
+    if (step.from === 'state') return shown(this.state?.items.length ?? null);
+    if (step.from === 'failures' || step.from === 'runs') return shown(step.from === 'runs' ? repeats : failures);
+    return RANGES[step.from]?.test(reported) === true ? reported : 'a value within its range';
   }
 
   #existingState(): State {
@@ -263,6 +309,7 @@ class Draft {
     checkRange(afterMicros, 0, DUE_MICROS_MAX);
     if (everyMicros !== undefined) checkRange(everyMicros, PERIOD_MICROS_MIN, DUE_MICROS_MAX);
     const payload = transferred({ steps, value: build(value) }, PAYLOAD_BYTES) as ModelReminder['payload'];
+    if (!this.reminders.has(name) && this.reminders.size >= REMINDERS_MAX) reject('too-large');
     this.reminders.set(name, { origin: `${run}.${index}`, payload, everyMicros: everyMicros ?? null, failures: 0, error: null });
   }
 
@@ -298,10 +345,16 @@ export function execute(before: ActorData, execution: Execution): Expectation {
   /** A read that is awaited later sees the writes that were made before it was called. */
   const readAtEnd: unknown[] = [];
   let result: unknown = [execution.run, null];
-  for (const [index, step] of execution.steps.entries()) {
+  const held: string[] = [];
+  for (const [index, written] of execution.steps.entries()) {
+    const step = resolved(written, held, execution.repeats ?? 0);
+    if (step === undefined) {
+      seen.push(SKIPPED);
+      continue;
+    }
     if (step.do === 'hang') return { seen, errors: [] };
     // The outcome of a call is unknown until the run has reported it.
-    if (step.do === 'call' && execution.seen[index] === undefined) return { seen, errors: [] };
+    if ((step.do === 'call' || isHeld(step)) && execution.seen[index] === undefined) return { seen, errors: [] };
     let value: unknown;
     const code = step.do === 'call' && step.awaits !== undefined ? undefined : rejectionOf(() => (value = draft.apply(step, index)));
     if (step.awaits !== undefined) {
@@ -310,7 +363,9 @@ export function execute(before: ActorData, execution: Execution): Expectation {
       if (code !== undefined && step.do.startsWith('reminders.')) possibleErrors.push(code);
       continue;
     }
-    seen.push(code === undefined ? (step.do === 'call' ? (execution.seen[index] as string) : shown(value)) : thrown(code));
+    const observed = code === undefined ? (isHeld(step) ? draft.held(step, index) : shown(value)) : thrown(code);
+    seen.push(observed);
+    if (isHeld(step)) held.push(observed);
     if (code !== undefined && step.catches !== true) return { seen, errors: [ERROR_CODES.includes(code) ? code : 'actor-error'] };
     result = step.do === 'return' ? value : [execution.run, value];
     if (step.do === 'return') break;
@@ -325,6 +380,11 @@ export function differs(before: ActorData, after: ActorData): boolean {
     a.size === b.size && [...a].every(([key, value]) => equal(value, b.get(key)));
   const sameValue = (x: unknown, y: unknown): boolean => x === y || shown(x) === shown(y);
   return before.state !== after.state || !isSame(before.kv, after.kv, sameValue) || !isSame(before.reminders, after.reminders, Object.is);
+}
+
+/** Whether a run has done more than to store an initial or migrated state, which leaves it a read. */
+export function hasWritten(before: ActorData, after: ActorData, version: number): boolean {
+  return differs(before, { ...after, state: before.state }) || shown(stateOf(before, version)) !== shown(stateOf(after, version));
 }
 
 /** What the actor gets as the argument of a call. */

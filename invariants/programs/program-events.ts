@@ -14,8 +14,18 @@ export type Entry =
 
 /** `run` and `send` are unique in a simulation. A run is one attempt of an operation or a hook. */
 export type ProgramEventBody =
-  /** `by` is the run that calls, `client`, or `node` for the program of a node. */
-  | { readonly type: 'program.send'; readonly actor: string; readonly send: string; readonly by: string; readonly call: Call }
+  /**
+   * `by` is the run that calls, `client`, or `node` for the program of a node. The argument carries `name`, or else `send`. A caller with
+   * `strictCalls` gives a call the same `name` in each of its runs.
+   */
+  | {
+      readonly type: 'program.send';
+      readonly actor: string;
+      readonly send: string;
+      readonly by: string;
+      readonly call: Call;
+      readonly name?: string;
+    }
   | { readonly type: 'program.receive'; readonly actor: string; readonly send: string; readonly seen: string; readonly unsure: boolean }
   /** `actor` is `ctx.self`, `request` is `ctx.request`, and `version` is that of the code. */
   | {
@@ -25,7 +35,17 @@ export type ProgramEventBody =
       readonly request: string | null;
       readonly version: number;
       readonly entry: Entry;
+      /** The actor has `strictCalls`, from its type or its node. */
+      readonly isStrict?: true;
+      /** How many runs have served the same request, due time or hook before. Absent for none. */
+      readonly repeats?: number;
     }
+  /** The code calls `ctx.record`. */
+  | { readonly type: 'program.record'; readonly actor: string; readonly run: string; readonly name: string }
+  /** The function of that record begins. `seen` and `unsure` say what the code must get from it. */
+  | { readonly type: 'program.work'; readonly actor: string; readonly run: string; readonly seen: string; readonly unsure: boolean }
+  /** That record ends, and `ctx.signal` is not aborted. */
+  | { readonly type: 'program.recorded'; readonly actor: string; readonly run: string; readonly seen: string; readonly unsure: boolean }
   /** The next step has ended. `code` is its text. */
   | { readonly type: 'program.step'; readonly actor: string; readonly run: string; readonly code: string; readonly seen: string }
   /** The code waits for a timer or another actor until its next step ends. `micros` is null if it cannot tell for how long. */
@@ -48,6 +68,9 @@ const SENTENCES: Sentences<ProgramEventBody> = {
   'program.begin': ({ actor, run, entry }) =>
     `${actor} begins run ${run}, of ${entry.is === 'call' ? `${entry.send} with ${entry.argument}` : entry.is}`,
   'program.step': ({ actor, code, seen }) => `${actor}: ${code} -> ${seen}`,
+  'program.record': ({ actor, run, name }) => `${actor} records ${name} in run ${run}`,
+  'program.work': ({ actor, seen }) => `${actor} runs the function of its record -> ${seen}`,
+  'program.recorded': ({ actor, seen, unsure }) => `${actor} gets from its record: ${seen}${unsure ? ', indeterminate' : ''}`,
   'program.wait': ({ actor, run }) => `${actor} waits in run ${run}`,
   'program.end': ({ actor, run, threw }) => `${actor} ${threw ? 'throws in' : 'returns from'} run ${run}`,
   'program.on-end': ({ actor }) => `runs onEnd of ${actor}`,

@@ -34,6 +34,14 @@ export type Call = {
 
 type ListOptions = { readonly limit?: number; readonly reverse?: true };
 
+/** The time and the methods of `ctx.random`. With `strictCalls`, they never make a repeat differ. */
+export const REPEATED_SOURCES = ['time', 'int', 'between', 'chance', 'pick', 'shuffle', 'bytes', 'fork'] as const;
+/** The number of items in the state, the failures of the reminder, and a counter of runs outside of Kelpie. */
+export const CHANGING_SOURCES = ['state', 'failures', 'runs'] as const;
+export type Source = (typeof REPEATED_SOURCES)[number] | (typeof CHANGING_SOURCES)[number];
+
+export const isRepeatedSource = (source: Source): boolean => REPEATED_SOURCES.some((one) => one === source);
+
 export type Action =
   | { readonly do: 'state.read' | 'state.delete' }
   /** Assigns the state, or its field `items`, the value that it has. */
@@ -59,10 +67,22 @@ export type Action =
   | { readonly do: 'reminders.cancel'; readonly name: string }
   | { readonly do: 'reminders.list' }
   | ({ readonly do: 'call' } & Call)
+  /** Awaits the open calls that are awaited at the end, and observes their outcomes in the order in which they have ended. */
+  | { readonly do: 'join' }
+  /** Its function takes `micros`, and returns a new name and `value`. With `throws`, it throws that instead, in its first `runs` or in all. */
+  | {
+      readonly do: 'record';
+      readonly name: string;
+      readonly value: Value;
+      readonly micros?: Micros;
+      readonly throws?: string;
+      readonly runs?: number;
+    }
+  | { readonly do: 'take'; readonly from: Source }
   | { readonly do: 'sleep'; readonly micros: Micros; readonly heedsSignal?: true }
   | { readonly do: 'hang' }
-  /** `error` and `string` are no `KelpieError`. Anything else is the code of one, known or not. */
-  | { readonly do: 'throw'; readonly what: string }
+  /** `error` and `string` are no `KelpieError`. Anything else is the code of one, known or not. With `runs`, only so many runs throw. */
+  | { readonly do: 'throw'; readonly what: string; readonly runs?: number }
   /** Ends the program with this result. Otherwise it returns the name of its run and the value of its last step. */
   | { readonly do: 'return'; readonly value: Value }
   /** Changes its argument, and the results of earlier runs. */
@@ -80,6 +100,12 @@ export type Step = Action & {
   readonly awaits?: 'at-end' | 'never';
   /** Changes the objects that it passes, as soon as it has passed them, and those that it gets. */
   readonly scribbles?: true;
+  /** A loop, in which a key or the name of a reminder ends with the number of the pass. `flow.ts` defines this field and the next two. */
+  readonly times?: number;
+  /** The step runs only if the latest held value is an error, is none, or has an odd checksum. */
+  readonly when?: 'failed' | 'succeeded' | 'odd';
+  /** So many of the latest held values replace its argument or value. */
+  readonly uses?: number;
 };
 
 export const HOOKS = ['onActivate', 'onDeactivate', 'onEnd'] as const;

@@ -7,27 +7,40 @@ import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
-import { DEADLINE_MICROS, isRetriable, rejectionBySender, responseWithoutProgram } from './model.js';
-import type { Call } from './program.js';
+import { argumentOf, CORRUPTED, DEADLINE_MICROS, isRetriable, MISMATCH, rejectionBySender, responseWithoutProgram } from './model.js';
+import type { Call, Step } from './program.js';
 import type { ProgramEventOf } from './program-events.js';
-import { codeIn, thrown } from './values.js';
+import type { Act, Attempt } from './repeats.js';
+import { codeIn, shown, thrown } from './values.js';
 
 /** A run, as the maker of calls. Calls are recognized by their order, so those of every run of one request are the same requests. */
 export interface Caller {
   /** Names the request, the due time or the hook that it serves. */
   readonly serves: string;
   readonly chain: readonly string[];
+  /** A reminder has begun its chain of calls. */
+  readonly isForReminder: boolean;
+  /** A caller in its chain has `strictCalls`, and so may give its request a new id. */
+  readonly mayBeRenamed: boolean;
+  readonly attempt: Attempt | undefined;
+  readonly nextStep: Step | undefined;
   calls: number;
 }
 
 interface Request {
   readonly name: string;
+  readonly firstSentMicros: Micros;
   /** The responses that its runs allow, each with the event that has decided it. */
   readonly allowed: Map<string, number>;
   /** The commit that has changed the actor. */
-  effect?: { readonly result: string; readonly event: number };
+  effect?: Result & { readonly copies: readonly Send[] };
   /** The first result that a client got. */
-  received?: { readonly result: string; readonly event: number };
+  received?: Result;
+}
+
+interface Result {
+  readonly result: string;
+  readonly event: number;
 }
 
 export interface Send {
@@ -40,81 +53,106 @@ export interface Send {
   readonly chain: readonly string[];
   /** The error with which its sender must reject it. */
   readonly rejection: string | undefined;
-  effect?: number;
+  readonly caller: Caller | undefined;
+  /** Present if its caller has `strictCalls`. */
+  readonly act: Act | undefined;
+  /** The sends with its name, oldest first. The called actor cannot tell them apart. */
+  readonly copies: readonly Send[];
   certainError?: { readonly seen: string; readonly event: number };
 }
 
 export class Requests {
   readonly #callDepth: number;
+  readonly #hadDamageSince: (micros: Micros) => boolean;
   readonly #requests = new Map<string, Request>();
   readonly #sends = new Map<string, Send>();
+  /** By the name that their argument carries. */
+  readonly #copies = new Map<string, Send[]>();
   /** By actor: errors that all its waiting calls may get, such as that of a failed activation. */
   readonly #sharedErrors = new Map<string, Set<string>>();
 
-  constructor(callDepth: number) {
+  constructor(callDepth: number, hadDamageSince: (micros: Micros) => boolean) {
+    this.#hadDamageSince = hadDamageSince;
     this.#callDepth = callDepth;
   }
 
-  find(send: string): Send | undefined {
-    return this.#sends.get(send);
+  /** The latest send with this name in its argument. */
+  find(name: string): Send | undefined {
+    return this.#copies.get(name)?.at(-1);
   }
 
-  sent(event: TraceEvent, { actor, send, by, call }: ProgramEventOf<'program.send'>, caller: Caller | undefined): void {
+  sent(event: TraceEvent, body: ProgramEventOf<'program.send'>, caller: Caller | undefined): void {
+    const { actor, send, by, call, name: carried = send } = body;
     const chain = caller?.chain ?? [];
     // Nodes and actors accept a deadline of 0, and time out.
     const rejectionByClient = by === 'client' && call.deadlineMicros === 0 ? 'invalid-argument' : undefined;
-    const rejection = rejectionBySender(call, send, chain, this.#callDepth) ?? rejectionByClient;
+    const rejection = rejectionBySender(call, carried, chain, this.#callDepth) ?? rejectionByClient;
     let name = `request ${call.requestId ?? send} to ${actor}`;
+    let act: Act | undefined;
     if (caller !== undefined && rejection === undefined) {
+      const content = `${call.operation} of ${actor} with ${shown(argumentOf(call, carried))}`;
+      act = caller.attempt?.begins(event, content, caller.nextStep?.awaits);
       caller.calls += 1;
       name = `call ${caller.calls} of ${caller.serves}, to ${actor}`;
     }
-    const request = getOrInsert(this.#requests, name, (): Request => ({ name, allowed: new Map() }));
+    const request = getOrInsert(this.#requests, name, (): Request => ({ name, firstSentMicros: event.at, allowed: new Map() }));
     const response = rejection === undefined ? responseWithoutProgram(call) : undefined;
     if (response !== undefined) request.allowed.set(response, event.index);
     const { deadlineMicros = DEADLINE_MICROS } = call;
     const retriesUntil = by === 'client' ? event.at + deadlineMicros - Math.ceil(deadlineMicros / DRIFT_ONE_IN) : 0;
-    this.#sends.set(send, { event: event.index, retriesUntil, call, request, chain, rejection });
+    const copies = getOrInsert(this.#copies, carried, (): Send[] => []);
+    const sent: Send = { event: event.index, retriesUntil, call, request, chain, rejection, caller, act, copies };
+    copies.push(sent);
+    this.#sends.set(send, sent);
   }
 
   allowForAll(actor: string, code: string): void {
     getOrInsert(this.#sharedErrors, actor, () => new Set<string>()).add(thrown(code));
   }
 
-  /** A run for this call has committed a change. */
+  /** A run for this call, or for an earlier copy of it, has committed a change. */
   tookEffect(event: TraceEvent, send: Send, result: string): ViolationDetails | undefined {
     const { request } = send;
     if (request.effect !== undefined) {
       return violationAt(event, `${request.name} takes effect at most once`, 'it commits a second time', undefined, [request.effect.event]);
     }
-    request.effect = { result, event: event.index };
-    send.effect = event.index;
-    return brokenCertainty(event, send) ?? otherResult(event, request, result, request.received);
+    request.effect = { result, event: event.index, copies: copiesUpTo(send) };
+    return brokenCertainty(event, request) ?? otherResult(event, request, result, request.received);
   }
 
-  /** @param isLate the run that has made the call is over, and so may get any error. */
-  received(event: TraceEvent, body: ProgramEventOf<'program.receive'>, isLate: boolean): ViolationDetails | undefined {
+  /**
+   * @param isLate the run that has made the call is over, and so may get any error.
+   * @param isAwaited that run still lasts, as far as events have said.
+   */
+  received(event: TraceEvent, body: ProgramEventOf<'program.receive'>, isLate: boolean, isAwaited: boolean): ViolationDetails | undefined {
     const send = this.#sends.get(body.send);
     if (send === undefined) return undefined;
-    const { request, call, rejection } = send;
+    const { request, call, rejection, act } = send;
     const code = codeIn(body.seen);
     const violation = (expected: string): ViolationDetails =>
       violationAt(event, `${request.name} ${expected}`, `its caller gets ${body.seen}`, undefined, [
         send.event,
         ...request.allowed.values(),
       ]);
+    if (isAwaited) act?.attempt.received(event, act, body);
     if (isLate && code !== undefined) return undefined;
     if (rejection !== undefined) return code === rejection ? undefined : violation(`is rejected with ${rejection}`);
     // A typed call turns a result of null into undefined.
     const seen = call.typed === true ? ({ undefined: 'null', null: 'null through a typed call' }[body.seen] ?? body.seen) : body.seen;
-    const isAllowed = request.allowed.has(seen) || this.#sharedErrors.get(body.actor)?.has(seen) === true;
+    // A repeat may get the error of an earlier copy.
+    const isDamaged = code === CORRUPTED && this.#hadDamageSince(request.firstSentMicros);
+    const isAllowed = isDamaged || request.allowed.has(seen) || this.#sharedErrors.get(body.actor)?.has(seen) === true;
+    if (code === MISMATCH && !body.unsure) return violation(`fails with ${MISMATCH} only as indeterminate`);
+    if (!isAllowed && code !== undefined && act?.attempt.rejects(act, code) === true) return undefined;
     if (!isAllowed && (code === undefined || !isRetriable(code))) {
       return violation(`gets what its actor has returned or thrown: ${[...request.allowed.keys()].join(' or ') || 'nothing so far'}`);
     }
     if (code !== undefined) {
       if (isRetriable(code) && event.at < send.retriesUntil) return violation('is retried until its deadline');
-      if (!body.unsure) send.certainError = { seen, event: event.index };
-      return brokenCertainty(event, send);
+      // Code compensates for a certain rejection, so with `strictCalls` that also speaks for the copies of earlier runs.
+      const certain = body.unsure ? [] : isRetriable(code) ? [send] : copiesUpTo(send);
+      for (const copy of certain) copy.certainError ??= { seen, event: event.index };
+      return brokenCertainty(event, request);
     }
     if (send.chain.length > 0) {
       // Until a call between actors has written, it may run again with another result.
@@ -130,13 +168,16 @@ export class Requests {
   }
 }
 
-function otherResult(event: TraceEvent, { name }: Request, result: string, known: Request['effect']): ViolationDetails | undefined {
+function otherResult(event: TraceEvent, { name }: Request, result: string, known: Result | undefined): ViolationDetails | undefined {
   if (known === undefined || known.result === result) return undefined;
   return violationAt(event, `${name} has one result, ${known.result}`, `it also has ${result}`, undefined, [known.event]);
 }
 
-function brokenCertainty(event: TraceEvent, { request, effect, certainError }: Send): ViolationDetails | undefined {
-  if (effect === undefined || certainError === undefined) return undefined;
-  const expected = `${request.name} does not change its actor, since it ${certainError.seen} without unsure`;
-  return violationAt(event, expected, 'its changes commit', undefined, [effect, certainError.event]);
+const copiesUpTo = (send: Send): readonly Send[] => send.copies.filter(({ event }) => event <= send.event);
+
+function brokenCertainty(event: TraceEvent, { name, effect }: Request): ViolationDetails | undefined {
+  const certainError = effect?.copies.at(-1)?.certainError;
+  if (effect === undefined || certainError === undefined || effect.copies.some((copy) => copy.certainError === undefined)) return undefined;
+  const expected = `${name} does not change its actor, since it ${certainError.seen} without unsure`;
+  return violationAt(event, expected, 'its changes commit', undefined, [effect.event, certainError.event]);
 }

@@ -2,6 +2,7 @@
 import { violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { unrolled } from './flow.js';
 import {
   type ActorData,
   argumentOf,
@@ -15,6 +16,7 @@ import {
 } from './model.js';
 import { type Program, REMINDER_FAILURES_MAX, typeOf } from './program.js';
 import type { Entry, ProgramEventOf } from './program-events.js';
+import type { Attempt } from './repeats.js';
 import type { Caller, Send } from './requests.js';
 import { shown } from './values.js';
 
@@ -43,12 +45,21 @@ type Firing = Extract<Entry, { readonly is: 'onReminder' }>;
 export class Run implements Caller {
   readonly begin: ProgramEventOf<'program.begin'>;
   readonly event: number;
+  readonly beganMicros: Micros;
   readonly start: Start;
   readonly serves: string;
   readonly chain: readonly string[];
+  readonly isForReminder: boolean;
+  readonly mayBeRenamed: boolean;
+  /** Without loops. */
+  readonly program: Program;
+  /** Present if its actor has `strictCalls`. */
+  attempt: Attempt | undefined;
   calls = 0;
   /** The code has returned or thrown. */
   hasEnded = false;
+  /** A record was damaged before one of its steps ended. */
+  mayMeetDamage = false;
   /** Since when its `ctx` is invalid. */
   overAt: Micros | undefined;
   readonly #steps: TraceEvent<ProgramEventOf<'program.step'>>[] = [];
@@ -56,9 +67,13 @@ export class Run implements Caller {
   constructor(event: TraceEvent, begin: ProgramEventOf<'program.begin'>, start: Start) {
     this.begin = begin;
     this.event = event.index;
+    this.beganMicros = event.at;
     this.start = start;
     const { actor, entry } = begin;
     this.chain = [...(start.send?.chain ?? []), actor];
+    this.isForReminder = entry.is === 'onReminder' || start.send?.caller?.isForReminder === true;
+    this.mayBeRenamed = start.send?.caller?.attempt !== undefined || start.send?.caller?.mayBeRenamed === true;
+    this.program = unrolled(this.#program());
     this.serves =
       entry.is === 'onReminder'
         ? `the due time ${entry.dueMicros} of reminder ${entry.name} of ${actor}, set in ${this.#reminder(entry)?.origin}`
@@ -67,7 +82,7 @@ export class Run implements Caller {
 
   /** The step that comes next. */
   get nextStep(): Program[number] | undefined {
-    return this.#program()[this.#steps.length];
+    return this.program[this.#steps.length];
   }
 
   stepEnded(event: TraceEvent): void {
@@ -78,13 +93,14 @@ export class Run implements Caller {
   judge(): Judgement {
     const wrongBegin = this.#wrongBegin();
     if (wrongBegin !== undefined) return { mismatch: { ...wrongBegin, event: this.event } };
-    const { actor, run, version, entry } = this.begin;
+    const { actor, run, version, entry, isStrict = false, repeats = 0 } = this.begin;
     const before = entry.is === 'onReminder' ? this.#afterFiring(entry) : this.start.before;
     const found = stateOf(before, version);
     const state = entry.is === 'onActivate' && typeOf(actor) === 'checked' ? checkedState(found) : found;
     const seen = this.#steps.map(({ body }) => body.seen);
-    const kind = { hasResult: entry.is === 'call', storesOnlyChanges: entry.is === 'onDeactivate' };
-    const expectation = execute(before, { actor, run, version, steps: this.#program(), state, seen, ...kind });
+    const kind = { hasResult: entry.is === 'call', storesOnlyChanges: entry.is === 'onDeactivate', mayMeetDamage: this.mayMeetDamage };
+    const failures = entry.is === 'onReminder' ? (this.#reminder(entry)?.failures ?? 0) : 0;
+    const expectation = execute(before, { actor, run, version, steps: this.program, state, seen, isStrict, repeats, failures, ...kind });
     const at = this.#steps.findIndex(({ body }, index) => body.seen !== expectation.seen[index]);
     const step = this.#steps[at];
     if (step === undefined) return { expectation };

@@ -44,3 +44,13 @@ export const codeIn = (seen: string): string | undefined => (seen.startsWith(THR
 
 /** What a step reports that the program has not awaited. */
 export const STARTED = 'started';
+
+/** What a step reports whose condition is not met. */
+export const SKIPPED = 'skipped';
+
+/** A short name that is equal for values with the same JSON. */
+export function digestOf(value: unknown): string {
+  const hash = new RollingHash();
+  hash.value(JSON.stringify(value));
+  return hash.digest();
+}

@@ -33,7 +33,7 @@ function tapped(transport: Transport, { messageWatchers }: Cluster): Transport {
 }
 
 export async function serveComposed(given: Platform, stage: Stage<KelpieParts>): Promise<void> {
-  const { isShipped, strictCalls } = planOf(stage.workload);
+  const { isShipped, strictness } = planOf(stage.workload);
   const cluster = clusterOf(stage);
   const platform: Platform = {
     ...given,
@@ -47,13 +47,13 @@ export async function serveComposed(given: Platform, stage: Stage<KelpieParts>):
   const sandboxes = isShipped ? new SandboxNode({}) : sandboxNode({ max: 2, ready: given.node === 'n3' ? 1 : 0 });
   const version = stage.rollout && (stage.isPrevious === true ? 1 : 2);
   const served = serveWatched(platform, stage, {
-    ...(strictCalls && { strictCalls }),
+    strictCalls: strictness.node,
     stopMicrosMax: STOP_MICROS_MAX,
     actors: [
       ...bankActors,
       alarmType,
       ...notebookActors(platform.clock),
-      ...programActors(platform, stage.hosts, version),
+      ...programActors(platform, stage.hosts, version, strictness),
       ...applicationActors(platform, stage),
       ...agents.actors,
       ...sandboxes.actors,

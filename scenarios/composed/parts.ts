@@ -6,6 +6,7 @@ import type { GoalPredicate, Scenario, Stage } from '../../src/core/scenario.js'
 import type { Capability } from '../../src/core/seams.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { ClientContext } from '../builders/kelpie-system.js';
+import type { Strictness } from '../programs/strictness.js';
 import type { Cluster, Roster } from './cluster.js';
 
 export interface Sizes {
@@ -14,6 +15,7 @@ export interface Sizes {
   readonly rounds: number;
   /** Of all chaos phases together. */
   readonly workMicros: Micros;
+  readonly strictness: Strictness;
 }
 
 export interface User extends ClientContext {

@@ -2,6 +2,7 @@
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Operation, Workload } from '../../src/core/run.js';
 import { drawProvider } from '../generated-agents.js';
+import { drawStrictness, type Strictness } from '../programs/strictness.js';
 import { firstRoster, type Roster } from './cluster.js';
 import type { TroublePart, WorkloadPart } from './parts.js';
 import { TROUBLES } from './troubles/index.js';
@@ -11,7 +12,7 @@ import { WORKLOADS } from './workloads/index.js';
 export type Plan = Workload & {
   /** The nodes and clients have the settings of an unconfigured `kelpie-node`. */
   readonly isShipped: boolean;
-  readonly strictCalls: boolean;
+  readonly strictness: Strictness;
   /** The names of those that were picked. Only generating reads them: a run has the faults and acts that its case lists. */
   readonly troubles: readonly string[];
 };
@@ -36,7 +37,8 @@ function drawActs(random: Random, trouble: TroublePart, nodes: number, chaosMicr
 export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan {
   const nodes = random.fork('nodes').pick(NODES);
   const isShipped = random.fork('shipped').chance(1, 3);
-  const sizes = { nodes, clients: CLIENTS, rounds, workMicros: rounds * chaosMicros };
+  const strictness = drawStrictness(random.fork('strictness'), isShipped);
+  const sizes = { nodes, clients: CLIENTS, rounds, workMicros: rounds * chaosMicros, strictness };
   // Each part has a stream of its own, so that a new one leaves the others as they are.
   const rankOf = ({ name }: WorkloadPart): number => random.fork(`rank of ${name}`).int(2 ** 30);
   const workloads = WORKLOADS.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, random.fork('workloads').pick(WORKLOADS_OF_SEED));
@@ -49,7 +51,7 @@ export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan 
     nodes,
     clients: CLIENTS + 1,
     isShipped,
-    strictCalls: !isShipped && random.fork('strictCalls').chance(1, 2),
+    strictness,
     troubles: troubles.map(({ name }) => name),
     applications: APPLICATIONS,
     ...drawProvider(random.fork('provider')),

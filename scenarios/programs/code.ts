@@ -1,5 +1,6 @@
 /** Generated programs as the JavaScript that a user would write. */
-import type { Call, Program, Step, Value } from '../../invariants/programs/program.js';
+import { inPass, withValue } from '../../invariants/programs/flow.js';
+import type { Call, Program, Source, Step, Value } from '../../invariants/programs/program.js';
 import { isObject } from '../../src/core/values.js';
 import type { ProgramOperation } from './operations.js';
 
@@ -34,6 +35,31 @@ const OLD_CONTEXT = {
   reminders: "previousCtx.reminders.cancel('old')",
   call: "previousCtx.call(previousCtx.self, 'echo', null)",
 } as const;
+
+const SOURCES: Readonly<Record<Source, string>> = {
+  time: 'ctx.wallMicros()',
+  int: 'ctx.random.int(1000)',
+  between: 'ctx.random.between(10, 99)',
+  chance: 'ctx.random.chance(1, 2)',
+  pick: "ctx.random.pick(['a', 'b', 'c'])",
+  shuffle: "ctx.random.shuffle(['a', 'b', 'c']).join('')",
+  bytes: '[...ctx.random.bytes(2)]',
+  fork: "ctx.random.fork('own').int(1000)",
+  state: 'ctx.state?.items.length',
+  failures: 'reminder?.failures',
+  runs: 'earlierRuns',
+};
+
+const CONDITIONS = { failed: 'isError(held.at(-1))', succeeded: '!isError(held.at(-1))', odd: 'hasOddChecksum(held.at(-1))' } as const;
+
+const throwCode = (what: string): string =>
+  `throw ${{ string: "'a string'", error: 'new TypeError()' }[what] ?? `new KelpieError('${what}')`}`;
+
+function recordCode({ name, value, micros, throws, runs }: Extract<Step, { readonly do: 'record' }>): string {
+  const sleeps = micros === undefined ? '' : `await sleep(${micros / 1_000}); `;
+  const fails = throws === undefined ? '' : `${runs === undefined ? '' : `if (earlierRuns < ${runs}) `}${throwCode(throws)}; `;
+  return `ctx.record('${name}', async () => { ${sleeps}${fails}return [newName(), ${valueCode(value)}]; })`;
+}
 
 /** The expression of a step, without the steps inside it. */
 export function stepCode(step: Step): string {
@@ -70,12 +96,18 @@ export function stepCode(step: Step): string {
       return `ctx.reminders.cancel(${valueCode(step.name)})`;
     case 'call':
       return callCode('ctx', step);
+    case 'join':
+      return 'outcomesInOrderOfEnd(awaitedAtTheEnd.splice(0))';
+    case 'record':
+      return recordCode(step);
+    case 'take':
+      return SOURCES[step.from];
     case 'sleep':
       return `sleep(${step.micros / 1_000}${step.heedsSignal === true ? ', { signal: ctx.signal }' : ''})`;
     case 'hang':
       return 'new Promise(() => {})';
     case 'throw':
-      return `throw ${{ string: "'a string'", error: 'new TypeError()' }[step.what] ?? `new KelpieError('${step.what}')`}`;
+      return throwCode(step.what);
     case 'return':
       return `return ${valueCode(step.value)}`;
     case 'scribble':
@@ -89,7 +121,7 @@ export function stepCode(step: Step): string {
   }
 }
 
-const IS_ASYNC = /^(?:kv\.|reminders\.|call$|sleep$|hang$|flood$)/;
+const IS_ASYNC = /^(?:kv\.|reminders\.|call$|join$|record$|sleep$|hang$|flood$)/;
 const SCRIBBLES = ' // then changes the objects that it has passed or got';
 
 const block = (title: string, steps: Program): readonly string[] =>
@@ -97,8 +129,24 @@ const block = (title: string, steps: Program): readonly string[] =>
 
 const calledBlock = ({ actor, operation, steps }: Call): readonly string[] => (operation === 'run' ? block(`${actor} runs`, steps) : []);
 
+/** The loop and the conditions around a statement. */
+function headOf(step: Step): string {
+  const loop = step.times === undefined ? '' : `for (let pass = 0; pass < ${step.times}; pass++) `;
+  const runs = step.do === 'throw' && step.runs !== undefined ? `if (earlierRuns < ${step.runs}) ` : '';
+  return `${loop}${step.when === undefined ? '' : `if (${CONDITIONS[step.when]}) `}${runs}`;
+}
+
+/** Keys and names end with the pass of their loop, and `held` has what calls, records, joins and sources have given. */
+function withVariables(step: Step): string {
+  const pass = step.times === undefined ? step : inPass(step, '${pass}');
+  const used = step.uses === undefined ? pass : withValue(pass, '$held');
+  return stepCode(used)
+    .replace('"$held"', `held.slice(-${step.uses})`)
+    .replace(/"([^"]*\$\{pass\})"/, '`$1`');
+}
+
 function statement(step: Step): readonly string[] {
-  const code = stepCode(step);
+  const code = withVariables(step);
   const awaited = {
     never: `void ${code};`,
     'at-end': `awaitedAtTheEnd.push(${code});`,
@@ -106,7 +154,7 @@ function statement(step: Step): readonly string[] {
   };
   const line = step.catches === true && step.awaits === undefined ? `try { ${awaited.now} } catch {}` : awaited[step.awaits ?? 'now'];
   const inner = step.do === 'call' ? calledBlock(step) : step.do === 'reminders.set' ? block('onReminder runs', step.steps) : [];
-  return [`${line}${step.scribbles === true ? SCRIBBLES : ''}`, ...inner];
+  return [`${headOf(step)}${line}${step.scribbles === true ? SCRIBBLES : ''}`, ...inner];
 }
 
 /** What the client does, with what the actors run indented below it. */

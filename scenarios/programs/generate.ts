@@ -14,8 +14,11 @@ import {
   STATE_BYTES_MAX,
 } from '../../src/kelpie/settings/limits.js';
 import { drawBurstMoments, numbered, pickHot } from '../workloads/draw-operations.js';
+import { drawBulkOperations } from './bulk-operations.js';
 import type { CallOperation, ProgramOperation } from './operations.js';
 import { FAR_REMINDER } from './program-client.js';
+import type { Strictness } from './strictness.js';
+import { drawWorkflow, type WorkflowParts } from './workflows.js';
 
 /** Each feature, and in how many of ten seeds it is on. */
 const FEATURES = {
@@ -28,6 +31,12 @@ const FEATURES = {
   hooks: 7,
   deletions: 4,
   concurrency: 6,
+  /** Operations that act on the outcomes of their calls and then run again. Four times as many seeds have them with `strictCalls`. */
+  workflows: 2,
+  /** Workflows whose runs differ, because they read something that changes. */
+  differences: 6,
+  /** See `bulk-operations.ts`. */
+  bulk: 10,
   /** What real code does, often by mistake. */
   throws: 6,
   slow: 5,
@@ -64,6 +73,8 @@ interface GeneratorOptions {
   readonly chaosMicros: Micros;
   readonly operations: number;
   readonly features?: FeatureChoice;
+  /** Only changes how often workflows occur. Every program is valid with every setting. */
+  readonly strictness?: Strictness;
 }
 
 /** Some share a prefix, and the last two sort differently in UTF-16 and UTF-8. */
@@ -86,7 +97,7 @@ const IN_REMINDERS: MishapRates = { throws: 3, slow: 4, hangs: 12, scribbles: 2 
 
 type Weighted<T> = readonly [weight: number, needs: Feature | undefined, make: () => T];
 
-class ProgramGenerator {
+class ProgramGenerator implements WorkflowParts {
   readonly #random: Random;
   readonly #features: ReadonlySet<Feature>;
   readonly #actors: readonly string[];
@@ -115,10 +126,18 @@ class ProgramGenerator {
     return pickHot(this.#random, this.#actors);
   }
 
-  /** Ordinary steps, with mishaps between them. */
+  /** A hook that gives way finds its earlier calls by their targets, which the model does not follow through branches. */
+  hook(): Program {
+    return this.program(0, IN_HOOKS).filter(({ when }) => when === undefined);
+  }
+
+  /** Ordinary steps or a workflow, with mishaps between them. */
   program(depth: number, mishaps: MishapRates): Program {
     const random = this.#random;
-    const steps = Array.from({ length: random.between(1, STEPS_MAX - depth) }, () => this.#step(depth));
+    const isWorkflow = depth < DEPTH_MAX - 1 && this.sometimes('workflows', mishaps === IN_OPERATIONS ? 3 + 3 * depth : 2);
+    const steps = isWorkflow
+      ? drawWorkflow(random, this, depth)
+      : Array.from({ length: random.between(1, STEPS_MAX - depth) }, () => this.#step(depth));
     const add = (feature: keyof MishapRates, make: () => Step): void => {
       if (this.sometimes(feature, mishaps[feature])) steps.splice(random.int(steps.length + 1), 0, make());
     };
@@ -126,7 +145,11 @@ class ProgramGenerator {
     add('slow', () => ({ do: 'sleep', micros: random.pick(SLEEPS_MICROS), ...(random.chance(1, 2) ? { heedsSignal: true } : {}) }));
     add('hangs', () => ({ do: 'hang' }));
     add('scribbles', () => ({ do: 'scribble' }));
-    return steps.map((step) => this.#withHabits(step));
+    return isWorkflow ? steps : steps.map((step) => this.#withHabits(step));
+  }
+
+  anyActor(): string {
+    return this.#random.pick(this.#actors);
   }
 
   call(actor: string, depth: number): Call {
@@ -271,8 +294,9 @@ class ProgramGenerator {
   }
 }
 
-function drawFeatures(random: Random, choice: FeatureChoice): ReadonlySet<Feature> {
-  const shareOf = (feature: Feature): number => (choice[feature] === undefined ? FEATURES[feature] : SHARES[choice[feature]]);
+function drawFeatures(random: Random, { features: choice = {}, strictness = {} }: GeneratorOptions): ReadonlySet<Feature> {
+  const shares = Object.values(strictness).includes(true) ? { ...FEATURES, workflows: 4 * FEATURES.workflows } : FEATURES;
+  const shareOf = (feature: Feature): number => (choice[feature] === undefined ? shares[feature] : SHARES[choice[feature]]);
   return new Set(ALL_FEATURES.filter((feature) => random.fork(feature).chance(shareOf(feature), 10)));
 }
 
@@ -282,7 +306,7 @@ const INVALID_IDS = ['a b', 'i'.repeat(201)];
 
 /** Any other program may be retried until its deadline, and the default one is longer than a run. */
 const endsByItself = (steps: Program): boolean =>
-  steps.every((step) => !['hang', 'sleep', 'call'].includes(step.do) && !(step.do === 'throw' && isRetriable(step.what)));
+  steps.every((step) => !['hang', 'sleep', 'call', 'record'].includes(step.do) && !(step.do === 'throw' && isRetriable(step.what)));
 
 type Slot = Pick<CallOperation, 'op' | 'client' | 'atMicros'>;
 
@@ -315,7 +339,7 @@ function drawCall(
 /** The operations of one seed, in the order of their times. */
 export function drawProgramOperations(random: Random, options: GeneratorOptions): readonly ProgramOperation[] {
   const { nodes, clients, chaosMicros } = options;
-  const features = drawFeatures(random.fork('features'), options.features ?? {});
+  const features = drawFeatures(random.fork('features'), options);
   const choice = random.fork('actors');
   const actors = choice.shuffle(ACTORS).slice(0, choice.between(2, 4));
   const operations: ProgramOperation[] = [];
@@ -328,11 +352,7 @@ export function drawProgramOperations(random: Random, options: GeneratorOptions)
     operations.push(
       generator.oneOf<ProgramOperation>([
         [16, undefined, () => drawCall(own, generator, slot, nodes, calls)],
-        [
-          5,
-          'hooks',
-          () => ({ ...slot, kind: 'hook', actor: generator.actor(), hook: pickHook(own), steps: generator.program(0, IN_HOOKS) }),
-        ],
+        [5, 'hooks', () => ({ ...slot, kind: 'hook', actor: generator.actor(), hook: pickHook(own), steps: generator.hook() })],
         [3, 'migrations', () => ({ ...slot, kind: 'relocate', actor: generator.actor(), to: own.pick(numbered('n', nodes)) })],
         [1, 'deployments', () => ({ ...slot, kind: 'deploy', version: own.between(1, 3) })],
       ]),
@@ -341,7 +361,9 @@ export function drawProgramOperations(random: Random, options: GeneratorOptions)
     // The same request is sent twice at once, as after a double click.
     if (last?.kind === 'call' && last.requestId !== undefined && own.chance(1, 2)) operations.push({ ...last, op: `${last.op}b` });
   }
-  return operations;
+  if (!features.has('bulk')) return operations;
+  const bulk = drawBulkOperations(random.fork('bulk'), { ...options, actors });
+  return [...operations, ...bulk].sort((a, b) => a.atMicros - b.atMicros);
 }
 
 const pickHook = (random: Random): (typeof HOOKS)[number] => random.pick(random.chance(1, 4) ? HOOKS : HOOKS.slice(0, 2));

@@ -1,16 +1,18 @@
 /** Runs a generated program as the code of an actor, through the public API, and reports what each step observes. */
-import { initialState, listed, type ModelReminder, type State } from '../../invariants/programs/model.js';
+import { firstIdOf, isHeld, resolved, unrolled } from '../../invariants/programs/flow.js';
+import { CORRUPTED, initialState, listed, type ModelReminder, type State } from '../../invariants/programs/model.js';
 import type { Action, Program, Step } from '../../invariants/programs/program.js';
 import type { Entry } from '../../invariants/programs/program-events.js';
-import { asJson, build, shown, STARTED, thrown } from '../../invariants/programs/values.js';
+import { asJson, build, digestOf, shown, SKIPPED, STARTED, thrown } from '../../invariants/programs/values.js';
 import type { Micros, Platform } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { Reminder } from '../../src/kelpie/actor/actor.js';
 import type { Context } from '../../src/kelpie/actor/define-actor.js';
-import { KelpieError, type KelpieErrorCode } from '../../src/kelpie/values/errors.js';
+import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { Json } from '../../src/kelpie/values/json.js';
 import { TRANSACTION_KEYS_MAX } from '../../src/kelpie/settings/limits.js';
 import { stepCode } from './code.js';
+import { errorOf, record, take } from './outside-steps.js';
 import type { OutsideWorld } from './outside-world.js';
 import { type Api, report, scribble, sendCall } from './send.js';
 
@@ -21,8 +23,18 @@ export interface Instance {
   readonly platform: Pick<Platform, 'clock' | 'tracer'>;
   readonly world: OutsideWorld;
   readonly version: number;
+  readonly isStrict: boolean;
   previousContext?: ProgramContext;
   previousResult?: unknown;
+}
+
+interface Occasion {
+  /** The argument, or the reminder. */
+  readonly given?: unknown;
+  /** Of the reminder. */
+  readonly failures?: number;
+  /** Names a hook of one activation, which has no `ctx.request`. */
+  readonly hook?: string;
 }
 
 /** `reminders.set` may wait for three polls, of at most a second each. */
@@ -40,30 +52,42 @@ export class ProgramRun {
   readonly #actor: string;
   readonly #name: string;
   readonly #oldContext: ProgramContext | undefined;
-  /** The argument, or the reminder. */
-  readonly #given: unknown;
+  readonly #occasion: Occasion;
+  /** Equal in all runs for one request, due time or hook. */
+  readonly #purpose: string;
+  readonly #repeats: number;
+  readonly #held: string[] = [];
+  /** The calls that are awaited at the end or by a join, and their outcomes in the order in which they have ended. */
+  readonly #open: Promise<unknown>[] = [];
+  readonly #ended: string[] = [];
+  #calls = 0;
+  /** The error `corrupted` of a step that is not awaited. It fails the run, since the model cannot see that such a step has failed. */
+  #damage: KelpieError | undefined;
   /** The state, as the run has last taken it from `ctx`. */
   #reference: State | undefined;
   /** Changes of reminders must be awaited before the next one. */
   #reminderChange: Promise<unknown> | undefined;
 
-  constructor(instance: Instance, ctx: ProgramContext, given?: unknown) {
+  constructor(instance: Instance, ctx: ProgramContext, occasion: Occasion) {
     this.#instance = instance;
     this.#ctx = ctx;
     this.#actor = ctx.self.key;
     this.#name = instance.world.nextName('r');
-    this.#given = given;
+    this.#occasion = occasion;
+    this.#purpose = `${this.#actor} ${occasion.hook ?? firstIdOf(ctx.request ?? '')}`;
+    this.#repeats = instance.world.countRun(this.#purpose);
     this.#oldContext = instance.previousContext;
     instance.previousContext = ctx;
   }
 
   async run(entry: Entry, steps: Program): Promise<unknown> {
-    const { platform, version } = this.#instance;
+    const { platform, version, isStrict } = this.#instance;
+    const repeated = { ...(isStrict ? { isStrict } : {}), ...(this.#repeats > 0 ? { repeats: this.#repeats } : {}) };
     const about = { actor: this.#actor, run: this.#name };
-    report(platform.tracer, { type: 'program.begin', ...about, request: this.#ctx.request, version, entry });
+    report(platform.tracer, { type: 'program.begin', ...about, request: this.#ctx.request, version, entry, ...repeated });
     let threw = true;
     try {
-      const result = await this.#runSteps(steps);
+      const result = await this.#runSteps(unrolled(steps));
       threw = false;
       return result;
     } finally {
@@ -72,30 +96,55 @@ export class ProgramRun {
   }
 
   async #runSteps(steps: Program): Promise<unknown> {
-    const awaitedAtEnd: Promise<unknown>[] = [];
     const readAtEnd: Promise<unknown>[] = [];
     let result: unknown = [this.#name, null];
-    for (const step of steps) {
+    for (const written of steps) {
+      const step = resolved(written, this.#held, this.#repeats);
+      if (step === undefined) {
+        this.#reportStep(written, SKIPPED);
+        continue;
+      }
       if (this.#reminderChange !== undefined && /^(?:reminders\.|flood)/.test(step.do)) await this.#reminderChange;
       if (step.awaits === undefined) {
         const value = await this.#awaitStep(step);
-        result = step.do === 'return' ? value : [this.#name, step.do === 'call' ? null : value];
+        result = step.do === 'return' ? value : [this.#name, isHeld(step) ? null : value];
         if (step.do === 'return') break;
         continue;
       }
-      const pending = this.#perform(step).catch(ignore);
+      const pending =
+        step.do === 'call' && step.awaits === 'at-end'
+          ? this.#callInParallel(step)
+          : this.#perform(step).catch((error: unknown) => this.#noteDamage(step, error));
       if (step.do.startsWith('reminders.')) this.#reminderChange = pending;
-      if (step.awaits === 'at-end') (step.do.startsWith('kv.') ? readAtEnd : awaitedAtEnd).push(pending);
+      if (step.awaits === 'at-end') (step.do.startsWith('kv.') ? readAtEnd : this.#open).push(pending);
       this.#reportStep(step, STARTED);
     }
-    if (awaitedAtEnd.length > 0) {
-      this.#waits(null);
-      await Promise.all(awaitedAtEnd);
-    }
+    if (this.#open.length > 0) await this.#join();
     if (readAtEnd.length > 0) result = [result, ...(await Promise.all(readAtEnd))];
+    if (this.#damage !== undefined) throw this.#damage;
     // The state itself may be changed later, but only through `ctx`.
     if (steps.every((step) => step.do !== 'state.read')) this.#instance.previousResult = result;
     return result;
+  }
+
+  #noteDamage(step: Step, error: unknown): undefined {
+    if (step.do !== 'call' && error instanceof KelpieError && error.code === CORRUPTED) this.#damage = error;
+    return undefined;
+  }
+
+  #callInParallel(step: Step): Promise<unknown> {
+    const number = this.#calls;
+    const ends = (seen: string): unknown => this.#ended.push(`${number}: ${seen}`);
+    return this.#perform(step).then(
+      (result) => ends(shown(result)),
+      (error: unknown) => ends(thrown(KelpieError.from(error).code)),
+    );
+  }
+
+  async #join(): Promise<readonly string[]> {
+    this.#waits(null);
+    await Promise.all(this.#open.splice(0));
+    return this.#ended.splice(0);
   }
 
   async #awaitStep(step: Step): Promise<unknown> {
@@ -114,6 +163,7 @@ export class ProgramRun {
   }
 
   #reportStep(step: Step, seen: string): void {
+    if (isHeld(step) && seen !== SKIPPED) this.#held.push(seen);
     report(this.#instance.platform.tracer, { type: 'program.step', actor: this.#actor, run: this.#name, code: stepCode(step), seen });
   }
 
@@ -174,14 +224,25 @@ export class ProgramRun {
 
   async #performOther(step: Step): Promise<unknown> {
     const ctx = this.#ctx;
-    const { platform, world } = this.#instance;
+    const { platform, world, isStrict } = this.#instance;
     switch (step.do) {
       case 'call': {
         const call: Api['call'] = (target, operation, payload, { deadlineMicros } = {}) =>
           ctx.call(target, operation, payload, deadlineMicros === undefined ? undefined : { timeoutMicros: deadlineMicros });
         if (step.awaits === undefined) this.#waits(null);
-        return sendCall({ api: { actor: ctx.actor, call }, tracer: platform.tracer, send: world.nextName('s'), by: this.#name }, step);
+        const number = this.#calls++;
+        const named = isStrict ? { name: digestOf([this.#purpose, number, step.actor, step.operation, step.steps, step.argument]) } : {};
+        const sender = { api: { actor: ctx.actor, call }, tracer: platform.tracer, send: world.nextName('s'), by: this.#name };
+        return sendCall({ ...sender, ...named }, step);
       }
+      case 'join':
+        return this.#join();
+      case 'record':
+        this.#calls++;
+        this.#waits(null);
+        return record(step, ctx, { platform, world, run: this.#name, repeats: this.#repeats });
+      case 'take':
+        return take(step.from, ctx, { failures: this.#occasion.failures ?? 0, repeats: this.#repeats });
       case 'sleep':
         this.#waits(step.micros);
         await (step.heedsSignal === true ? this.#sleepUnlessAborted(step.micros) : platform.clock.sleep(step.micros));
@@ -194,7 +255,7 @@ export class ProgramRun {
       case 'return':
         return build(step.value);
       case 'scribble':
-        return scribble([this.#given, this.#instance.previousResult]);
+        return scribble([this.#occasion.given, this.#instance.previousResult]);
       case 'old-context':
         return this.#useOldContext(step.use);
       case 'ambient':
@@ -259,8 +320,3 @@ const listOptionsOf = ({ limit, reverse }: { readonly limit?: number; readonly r
   ...(limit === undefined ? {} : { limit }),
   ...(reverse === undefined ? {} : { reverse }),
 });
-
-function errorOf(what: string): unknown {
-  if (what === 'string') return 'a string';
-  return what === 'error' ? new TypeError('a bug in the actor') : new KelpieError(what as KelpieErrorCode, 'rejected by the actor');
-}

@@ -7,7 +7,10 @@ import { wrongInOperation } from './operation-schema.js';
 import { PROGRAM_KINDS, type ProgramOperation } from './operations.js';
 
 /** Fields that may be left out. Those of time stay, since a call without a deadline takes longer. */
-const OPTIONAL = ['awaits', 'catches', 'scribbles', 'typed', 'heedsSignal', 'limit', 'reverse', 'everyMicros', 'requestId', 'from'];
+const OPTIONAL = [
+  ...['awaits', 'catches', 'scribbles', 'typed', 'heedsSignal', 'limit', 'reverse', 'everyMicros', 'requestId'],
+  ...['times', 'when', 'uses', 'throws'],
+];
 
 function* simplerProgram(steps: Program): Iterable<Program> {
   if (steps.length > 1) yield [];
@@ -21,7 +24,8 @@ function* simplerProgram(steps: Program): Iterable<Program> {
 
 function* simplerPart<Part extends Step | ProgramOperation>(part: Part): Iterable<Part> {
   if ('steps' in part) for (const steps of simplerProgram(part.steps)) yield { ...part, steps };
-  for (const field of OPTIONAL) {
+  if ('times' in part && typeof part.times === 'number' && part.times > 2) yield { ...part, times: Math.ceil(part.times / 2) };
+  for (const field of 'kind' in part ? [...OPTIONAL, 'from'] : OPTIONAL) {
     if (field in part) yield Object.fromEntries(Object.entries(part).filter(([name]) => name !== field)) as Part;
   }
   for (const [field, value] of Object.entries(part)) {

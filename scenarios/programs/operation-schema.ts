@@ -1,7 +1,7 @@
 /** Checks an operation of generated actors in a saved case. It uses JSON schemas, because loading zod would slow down every run of Kelpie. */
 import { type Schema, Validator } from '@cfworker/json-schema';
-import { HOOKS } from '../../invariants/programs/program.js';
-import { STATE_BYTES_MAX } from '../../src/kelpie/settings/limits.js';
+import { CHANGING_SOURCES, HOOKS, REPEATED_SOURCES } from '../../invariants/programs/program.js';
+import { STATE_BYTES_MAX, TRANSACTION_KEYS_MAX } from '../../src/kelpie/settings/limits.js';
 
 type Fields = Readonly<Record<string, Schema>>;
 
@@ -17,6 +17,7 @@ const flag: Schema = { const: true };
 const text: Schema = { type: 'string' };
 const integer: Schema = { type: 'integer', minimum: Number.MIN_SAFE_INTEGER, maximum: Number.MAX_SAFE_INTEGER };
 const micros: Schema = { ...integer, minimum: 0 };
+const count: Schema = { ...integer, minimum: 1, maximum: TRANSACTION_KEYS_MAX };
 const actor: Schema = { ...text, pattern: String.raw`^(?:plain|checked|bare):[\w.-]{1,256}$` };
 const node: Schema = { ...text, pattern: String.raw`^n\d+$` };
 /** Any JSON. Two kinds of object describe a value that is too long for a case, or is no JSON. */
@@ -32,8 +33,10 @@ const LIST: Fields = { limit: integer, reverse: flag };
 const CALL: Fields = { actor, operation: oneOf('run', 'echo', 'missing'), steps, argument: value };
 const CALL_OPTIONS: Fields = { typed: flag, deadlineMicros: micros, scribbles: flag };
 
+const FLOW: Fields = { times: count, when: oneOf('failed', 'succeeded', 'odd'), uses: count };
+
 const step = (required: Fields = {}, optional: Fields = {}): Schema =>
-  object({ do: text, ...required }, { catches: flag, scribbles: flag, awaits: oneOf('at-end', 'never'), ...optional });
+  object({ do: text, ...required }, { catches: flag, scribbles: flag, awaits: oneOf('at-end', 'never'), ...FLOW, ...optional });
 
 const STEPS: Fields = {
   'state.read': step(),
@@ -56,7 +59,10 @@ const STEPS: Fields = {
   hang: step(),
   scribble: step(),
   ambient: step(),
-  throw: step({ what: text }),
+  join: step(),
+  record: step({ name: { ...text, pattern: String.raw`^\w{1,64}$` }, value }, { micros, throws: text, runs: count }),
+  take: step({ from: oneOf(...REPEATED_SOURCES, ...CHANGING_SOURCES) }),
+  throw: step({ what: text }, { runs: count }),
   return: step({ value }),
   'old-context': step({ use: oneOf('state', 'kv', 'reminders', 'call') }),
   flood: step({ of: oneOf('kv', 'reminders') }),

@@ -13,12 +13,21 @@ export class OutsideWorld {
   readonly nodes = new Map<NodeId, NodeAccess>();
   /** By actor and hook. */
   readonly #hooks = new Map<string, Program[]>();
+  /** By actor, and request or hook. */
+  readonly #runs = new Map<string, number>();
   #names = 0;
 
   /** Unique in the run. */
   nextName(letter: string): string {
     this.#names += 1;
     return `${letter}${this.#names}`;
+  }
+
+  /** Counts a run, and returns how many have served the same purpose before. */
+  countRun(purpose: string): number {
+    const before = this.#runs.get(purpose) ?? 0;
+    this.#runs.set(purpose, before + 1);
+    return before;
   }
 
   deploy(version: number): void {

@@ -12,6 +12,7 @@ import type { Schema } from '../../src/kelpie/actor/schema.js';
 import { type Instance, listedReminder, type ProgramContext, ProgramRun } from './interpreter.js';
 import { outsideWorldOf } from './outside-world.js';
 import { report } from './send.js';
+import { isStrict, type Strictness } from './strictness.js';
 
 type Stored = State | undefined;
 type RunArgument = { readonly send: string; readonly steps: Program; readonly value?: unknown };
@@ -43,9 +44,11 @@ function hooksOf(instance: Instance, actor: string): object {
   const hook = (is: 'onActivate' | 'onDeactivate'): ((ctx: ProgramContext) => Promise<void>) => {
     // After a conflict, the hook runs the same steps again.
     let steps: Program | undefined;
+    let name: string | undefined;
     return async (ctx) => {
       steps ??= world.takeHook(actor, is);
-      await new ProgramRun(instance, ctx).run({ is, steps }, steps);
+      name ??= world.nextName('h');
+      await new ProgramRun(instance, ctx, { hook: name }).run({ is, steps }, steps);
     };
   };
   return {
@@ -54,7 +57,7 @@ function hooksOf(instance: Instance, actor: string): object {
     async onReminder(ctx: ProgramContext, reminder: Reminder) {
       const { name, dueMicros, failures, payload } = reminder;
       const steps = failures >= REMINDER_FAILURES_MAX ? [] : ((payload as Partial<RunArgument> | null)?.steps ?? []);
-      await new ProgramRun(instance, ctx, reminder).run(
+      await new ProgramRun(instance, ctx, { given: reminder, failures }).run(
         { is: 'onReminder', name, dueMicros, reminder: shown(listedReminder(reminder)) },
         steps,
       );
@@ -70,7 +73,7 @@ function hooksOf(instance: Instance, actor: string): object {
 function create(name: ActorTypeName, instance: Instance, state: State, actor: ActorRef): Actor<Stored> {
   const run = (ctx: ProgramContext, argument: RunArgument): Promise<unknown> => {
     const entry = { is: 'call', send: argument.send, argument: shown({ ...argument, steps: undefined }) } as const;
-    return new ProgramRun(instance, ctx, argument).run(entry, argument.steps);
+    return new ProgramRun(instance, ctx, { given: argument }).run(entry, argument.steps);
   };
   return defineActor<string, Stored, Record<'run' | 'echo', (ctx: ProgramContext, argument: never) => unknown>>({
     name,
@@ -81,16 +84,22 @@ function create(name: ActorTypeName, instance: Instance, state: State, actor: Ac
   }).create(actor);
 }
 
-/** @param nodeVersion of this process, in a run with a rollout. Otherwise operations deploy a version to all nodes at once. */
-export function programActors(platform: Platform, hosts: Hosts, nodeVersion?: number): readonly ActorType[] {
+/**
+ * @param nodeVersion of this process, in a run with a rollout. Otherwise operations deploy a version to all nodes at once.
+ * @param strictness is the same for all nodes of a run. The caller gives its `node` to the nodes, as their `strictCalls`.
+ */
+export function programActors(platform: Platform, hosts: Hosts, nodeVersion?: number, strictness: Strictness = {}): readonly ActorType[] {
   const world = outsideWorldOf(hosts);
   /** All actors of a node share their initial state, as with `state: () => DEFAULTS`. */
   const defaults: State[] = [];
   class ProgramType implements ActorType<Stored> {
     readonly idleMicros?: Micros;
+    readonly strictCalls?: boolean;
 
     constructor(readonly namespace: ActorTypeName) {
       if (namespace === 'checked') this.idleMicros = OWN_IDLE_MICROS;
+      const own = strictness[namespace];
+      if (own !== undefined) this.strictCalls = own;
     }
 
     get version(): number {
@@ -102,7 +111,7 @@ export function programActors(platform: Platform, hosts: Hosts, nodeVersion?: nu
     create(actor: ActorRef): Actor<Stored> {
       const { version } = this;
       defaults[version] ??= initialState(version);
-      return create(this.namespace, { platform, world, version }, defaults[version], actor);
+      return create(this.namespace, { platform, world, version, isStrict: isStrict(strictness, this.namespace) }, defaults[version], actor);
     }
   }
   return ACTOR_TYPES.map((name) => new ProgramType(name));

@@ -16,6 +16,7 @@ import { ownProgram, programActors } from './program-actors.js';
 import { ProgramClient } from './program-client.js';
 import { measureAfterRollout, measureBeforeRollout, versionedMeter } from '../fitness/upgrade-probe.js';
 import { drawProgramRollout, nodeVersion } from './rollouts.js';
+import { drawStrictness, type Strictness } from './strictness.js';
 
 export interface Preset extends Required<Pick<Scenario, 'id' | 'summary' | 'sometimes'>>, Pick<Scenario, 'mainFaults' | 'network'> {
   readonly features?: FeatureChoice;
@@ -23,6 +24,9 @@ export interface Preset extends Required<Pick<Scenario, 'id' | 'summary' | 'some
   /** The kind of the operations in cases that earlier versions have saved, and the program that does the same. */
   readonly former?: { readonly kinds: readonly string[]; convert(operation: Operation): ProgramOperation };
 }
+
+/** Cases of earlier releases have no `strictness`. */
+type ProgramWorkload = Workload & { readonly strictness?: Strictness };
 
 type StagedClient = ProgramClient & { readonly context: ClientContext; readonly stage: Stage<KelpieParts> };
 
@@ -41,7 +45,7 @@ const KNOBS = {
 export function programScenario({ features = {}, knobs, former, mainFaults = {}, network = {}, ...preset }: Preset): Scenario<KelpieParts> {
   const current = (operations: readonly Operation[]): readonly ProgramOperation[] =>
     operations.flatMap((operation) => (isProgramOperation(operation) ? [operation] : (former?.convert(operation) ?? [])));
-  const scenario = kelpieScenario<Workload, ProgramOperation, StagedClient>({
+  const scenario = kelpieScenario<ProgramWorkload, ProgramOperation, StagedClient>({
     ...preset,
     invariants: allInvariantsExcept('conservation'),
     // Time is judged only without faults. A preset about faults names them in `mainFaults`.
@@ -51,16 +55,19 @@ export function programScenario({ features = {}, knobs, former, mainFaults = {},
     program(platform, stage) {
       const version = nodeVersion(stage);
       const meters = version === undefined ? [] : [versionedMeter(platform.clock, version)];
+      const { strictness } = stage.workload;
       return {
-        actors: [...programActors(platform, stage.hosts, version), ...meters],
+        strictCalls: strictness?.node,
+        actors: [...programActors(platform, stage.hosts, version, strictness), ...meters],
         services: [new Migrations(), new Reminders(), ownProgram(stage.hosts)],
       };
     },
     openClient: (context, stage) => Object.assign(new ProgramClient(context, stage.hosts), { context, stage }),
     draw(random, chaosMicros) {
       const operations = random.fork('sizes').between(OPERATIONS.min, OPERATIONS.max);
-      const options = { nodes: NODES, clients: CLIENTS, chaosMicros, operations, features };
-      return { nodes: NODES, clients: CLIENTS.length, operations: drawProgramOperations(random, options) };
+      const strictness = drawStrictness(random.fork('strictness'));
+      const options = { nodes: NODES, clients: CLIENTS, chaosMicros, operations, features, strictness };
+      return { nodes: NODES, clients: CLIENTS.length, strictness, operations: drawProgramOperations(random, options) };
     },
     async setUp(client) {
       await client.awaitCluster();

@@ -29,16 +29,18 @@ export interface Sender {
   readonly send: string;
   /** The run that calls, `client` or `node`. */
   readonly by: string;
+  /** Replaces `send` in the argument. */
+  readonly name?: string;
 }
 
 /** Resolves with the result, or rejects with the call's error. With `scribbles`, it changes its argument and the result that it got. */
-export async function sendCall({ api, tracer, send, by }: Sender, given: Call & { readonly scribbles?: true }): Promise<unknown> {
+export async function sendCall({ api, tracer, send, by, name }: Sender, given: Call & { readonly scribbles?: true }): Promise<unknown> {
   const { actor, operation, steps, argument, typed, deadlineMicros, requestId, scribbles } = given;
   const options = { ...(deadlineMicros === undefined ? {} : { deadlineMicros }), ...(requestId === undefined ? {} : { requestId }) };
   const call: Call = { actor, operation, steps, argument, ...(typed === undefined ? {} : { typed }), ...options };
   const target = parseActorKey(actor);
-  const payload = argumentOf(call, send) as Json;
-  report(tracer, { type: 'program.send', actor, send, by, call });
+  const payload = argumentOf(call, name ?? send) as Json;
+  report(tracer, { type: 'program.send', actor, send, by, call, ...(name === undefined ? {} : { name }) });
   try {
     type Untyped = Readonly<Record<string, (argument: Json, options: object) => Promise<unknown>>>;
     const proxy = api.actor(target.namespace as never, target.id) as Untyped;

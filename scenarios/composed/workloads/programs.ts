@@ -10,13 +10,14 @@ const clientOf = (user: User): ProgramClient => new ProgramClient(user, user.sta
 export const programs: WorkloadPart<ProgramOperation> = {
   name: 'generated actors',
   kinds: PROGRAM_KINDS,
-  draw: (random, { nodes, clients, rounds, workMicros }) =>
+  draw: (random, { nodes, clients, rounds, workMicros, strictness }) =>
     drawProgramOperations(random, {
       nodes,
       clients: Array.from({ length: clients }, (_, before) => before + 1),
       chaosMicros: workMicros,
       operations: 12 * rounds,
       features: { limits: 'never' },
+      strictness,
     }),
   // A client does not wait for a response before its next call, or one actor that hangs would end the workload.
   async perform(user, operations) {
