@@ -20,7 +20,7 @@ class RemindersAreNotLateChecker implements Checker {
   /** The delay with which each reminder was last set. */
   readonly #delays = new Map<string, Micros>();
   /** By reminder and the commit that has planned it. */
-  readonly #waiting = new Map<string, { readonly event: number; dueMicros: Micros }>();
+  readonly #waiting = new Map<string, { readonly event: number; dueMicros: Micros; movedMicros?: Micros }>();
   /** The last event of the node that keeps the clock of reminders. */
   #keeper: TraceEvent | undefined;
 
@@ -45,8 +45,10 @@ class RemindersAreNotLateChecker implements Checker {
         const key = `${body.actor} ${body.name} ${body.plannedBy}`;
         const set = this.#waiting.get(key);
         this.#waiting.delete(key);
-        if (set !== undefined) this.comparisons++;
-        if (set === undefined || at - set.dueMicros <= LATE_MICROS_MAX) return undefined;
+        if (set === undefined) return undefined;
+        this.comparisons++;
+        this.#queueBehind(set.dueMicros, at);
+        if (at - Math.max(set.dueMicros, set.movedMicros ?? 0) <= LATE_MICROS_MAX) return undefined;
         const expected = `reminder ${body.name} of ${body.actor} is picked up within ${LATE_MICROS_MAX} us of its due time`;
         const seen = `it is ${at - set.dueMicros} us late, without a fault since it was set`;
         return violationAt(event, expected, seen, undefined, [set.event]);
@@ -57,6 +59,11 @@ class RemindersAreNotLateChecker implements Checker {
       default:
         return this.#learn(event, at);
     }
+  }
+
+  /** A node delivers only so many reminders at once, the earliest first. The others are not late while that queue moves. */
+  #queueBehind(foundDueMicros: Micros, at: Micros): void {
+    for (const set of this.#waiting.values()) if (set.dueMicros >= foundDueMicros && set.dueMicros <= at) set.movedMicros = at;
   }
 
   #learn(event: TraceEvent, at: Micros): undefined {
