@@ -15,7 +15,7 @@ const remind = (name: string) => ({ do: 'reminders.set', name, afterMicros: 0, s
 
 describe('the reference model', () => {
   it('imports nothing of the runtime', () => {
-    for (const file of ['model', 'program', 'values']) {
+    for (const file of ['flow', 'model', 'program', 'repeats', 'values']) {
       expect(readFileSync(new URL(`${file}.ts`, import.meta.url), 'utf8')).not.toMatch(/from '.*kelpie\//);
     }
   });

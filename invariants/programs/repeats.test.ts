@@ -1,0 +1,166 @@
+import { describe, expect, it } from 'vitest';
+import { MISMATCH, STRICT_CALLS_MAX } from './model.js';
+import { Repeats } from './repeats.js';
+import { thrown } from './values.js';
+
+let events = 0;
+const next = () => ({ index: ++events, at: events, node: 'n1', incarnation: 1, body: { type: 'program.step' } });
+const certain = (seen) => ({ seen, unsure: false });
+const REJECTED = thrown('not-found');
+
+/** Begins runs of one request. */
+function request(isForReminder = false) {
+  const repeats = new Repeats();
+  return () => {
+    const attempt = repeats.begin(next(), 'the request', isForReminder, []);
+    const begins = (content, awaits?) => attempt.begins(next(), content, awaits);
+    const gets = (act, seen) => attempt.received(next(), act, certain(seen));
+    return {
+      attempt,
+      begins,
+      gets,
+      call: (content, seen) => gets(begins(content), seen),
+      effect(content) {
+        const act = begins(content);
+        const violation = attempt.tookEffect(next(), act, true);
+        gets(act, '1');
+        return violation?.seen;
+      },
+      take: (from, seen) => attempt.stepEnded(next(), { do: 'take', from }, seen),
+      join: (seen) => attempt.stepEnded(next(), { do: 'join' }, seen),
+      works: (seen) => attempt.works(next(), certain(seen))?.expected,
+      recorded: (seen, mayMeetDamage = false) => attempt.recorded(next(), certain(seen), mayMeetDamage)?.expected,
+      ends: (outcome = 'ok') => attempt.judge(next(), outcome)?.expected,
+    };
+  };
+}
+
+/** A first run does this, and a second one begins. */
+function after(first, isForReminder = false) {
+  const begin = request(isForReminder);
+  first(begin());
+  return begin();
+}
+
+describe('a repeat with strictCalls', () => {
+  it.each(['1', REJECTED])('gets %s again if an earlier run has made another call after it', (outcome) => {
+    const judged = (seen) => {
+      const run = after((first) => [first.call('a', outcome), first.call('b', '1')]);
+      run.call('a', seen);
+      run.call('b', '1');
+      return run.ends();
+    };
+    expect(judged(outcome)).toBeUndefined();
+    expect(judged('2')).toMatch(/^call 1 .* again, since an earlier run has acted on that/);
+  });
+
+  it('may get another outcome for a failed call that was the last', () => {
+    const run = after((first) => first.call('a', REJECTED));
+    run.call('a', '1');
+    expect(run.ends()).toBeUndefined();
+  });
+
+  it('must fail if it calls something else', () => {
+    const judged = (seen, outcome) => {
+      const run = after((first) => [first.take('state', '0'), first.call('a', '1')]);
+      run.take('state', '1');
+      run.call('b', seen);
+      return run.ends(outcome);
+    };
+    expect(judged(thrown(MISMATCH), MISMATCH)).toBeUndefined();
+    expect(judged('1', 'ok')).toMatch(/since it is b and was a/);
+    expect(judged(thrown(MISMATCH), 'ok')).toMatch(/as does its run/);
+  });
+
+  it('has no other effect in the place of an earlier one', () => {
+    expect(after((first) => first.effect('a')).effect('a')).toBeUndefined();
+    expect(after((first) => first.effect('a')).effect('b')).toBe('b takes effect');
+  });
+
+  it('must fail if it omits an effect', () => {
+    const judged = (calls) => {
+      const run = after((first) => [first.effect('a'), first.effect('b')]);
+      for (const content of calls) run.call(content, '1');
+      return run.ends();
+    };
+    expect(judged(['a', 'b'])).toBeUndefined();
+    expect(judged(['a'])).toMatch(/omits b/);
+  });
+
+  it.each([
+    ['state', true],
+    ['time', false],
+    ['int', false],
+  ])('may be rejected for another value of %s: %s', (source, mayFail) => {
+    const run = after((first) => [first.take(source, '0'), first.call('a', '1')]);
+    run.take(source, '1');
+    expect(run.attempt.rejects(run.begins('b'), MISMATCH)).toBe(mayFail);
+  });
+
+  it('may be rejected for another order of parallel calls only if it does other work beside them', () => {
+    const mayFail = (doesOtherWork) => {
+      const steps = (run, order) => {
+        run.begins('a', 'at-end');
+        run.begins('b', 'at-end');
+        if (doesOtherWork) run.attempt.stepEnded(next(), { do: 'sleep', micros: 1 }, '"not aborted"');
+        run.join(order);
+        return run.attempt.rejects(run.begins(`c with ${order}`), MISMATCH);
+      };
+      return steps(
+        after((first) => steps(first, 'ab')),
+        'ba',
+      );
+    };
+    expect([true, false].map(mayFail)).toEqual([true, false]);
+  });
+
+  it('of a reminder may read something new, but not before an effect', () => {
+    const judged = (last) => {
+      const run = after((first) => [first.call('read', '1'), last(first)], true);
+      run.call('read', '2');
+      run.call('b', '1');
+      return run.ends();
+    };
+    expect(judged((first) => first.call('b', '1'))).toBeUndefined();
+    expect(judged((first) => first.effect('b'))).toMatch(/gets 1 again/);
+  });
+
+  it('of a hook that has given way may make other calls', () => {
+    const run = after((first) => [first.effect('a'), first.attempt.givesWay()]);
+    run.call('b', '1');
+    expect(run.ends()).toBeUndefined();
+  });
+});
+
+it('a run with strictCalls fails with too-large exactly if it exceeds the limit of calls', () => {
+  const withCalls = (count) => {
+    const run = request()();
+    for (let made = 0; made < count; made++) run.gets(run.begins('a', 'at-end'), thrown('overloaded'));
+    return [run.attempt.mayFailWith('too-large'), run.ends()];
+  };
+  expect(withCalls(STRICT_CALLS_MAX)).toEqual([false, undefined]);
+  expect(withCalls(STRICT_CALLS_MAX + 1)).toEqual([true, expect.stringMatching(/fails with too-large/)]);
+});
+
+describe('a record', () => {
+  const again = (outcome) => {
+    const run = after((first) => [first.begins('pay'), first.works(outcome), first.recorded(outcome)]);
+    run.begins('pay');
+    return run;
+  };
+
+  it('runs its function again only after an error', () => {
+    expect(again(REJECTED).works('2')).toBeUndefined();
+    expect(again('1').works('2')).toMatch(/does not run its function again/);
+  });
+
+  it('gives only what its function has returned', () => {
+    expect(again('1').recorded('1')).toBeUndefined();
+    expect(again('1').recorded('2')).toMatch(/gets what its function has returned or thrown: 1/);
+  });
+
+  it('fails with corrupted only while stored data is damaged', () => {
+    expect(again('1').recorded(thrown('corrupted'), true)).toBeUndefined();
+    expect(again('1').recorded(thrown('corrupted'))).toMatch(/gets what its function/);
+  });
+});
