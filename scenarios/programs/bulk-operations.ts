@@ -1,12 +1,14 @@
 /** Generates the operations by which a seed has many keys, reminders, calls or actors. Its other programs then meet those. */
 import type { Program, Step } from '../../invariants/programs/program.js';
 import type { Micros, Random } from '../../src/core/ports.js';
+import type { Workload } from '../../src/core/run.js';
+import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import { REAL_CAPACITIES } from '../../src/kelpie/settings/capacities.js';
 import { ACTORS_PER_TRANSACTION_MAX, REMINDER_MICROS_MAX } from '../../src/kelpie/settings/limits.js';
 import { numbered, pickHot } from '../workloads/draw-operations.js';
 import { drawSize, type Scale } from '../workloads/scale.js';
-import type { CallOperation } from './operations.js';
+import { type CallOperation, CROWD, isProgramOperation } from './operations.js';
 import { FAR_REMINDER } from './program-client.js';
 
 interface BulkOptions {
@@ -72,14 +74,14 @@ function manyCalls(random: Random, size: number, { actors }: BulkOptions): reado
 /** One node makes all calls, so that it claims, renews and releases most of the actors together. */
 function manyActors(random: Random, size: number, { nodes }: BulkOptions): readonly Burst[] {
   const from = random.pick(numbered('n', nodes));
-  return [numbered('bare:many', size).map((actor) => ({ actor, steps: [APPEND], from }))];
+  return [numbered(CROWD, size).map((actor) => ({ actor, steps: [APPEND], from }))];
 }
 
 const KINDS: Readonly<Record<string, Kind>> = {
   keys: { large: REAL_CAPACITIES.keysPerPage + 10, oneIn: 20, draw: manyKeys },
   reminders: { large: REAL_CAPACITIES.remindersPerActor + 1, oneIn: 40, draw: manyReminders },
-  calls: { large: REAL_CAPACITIES.journaledCalls + 1, oneIn: 60, draw: manyCalls },
-  actors: { large: ACTORS_PER_TRANSACTION_MAX + 10, oneIn: 100, draw: manyActors },
+  calls: { large: REAL_CAPACITIES.journaledCalls + 1, oneIn: 150, draw: manyCalls },
+  actors: { large: ACTORS_PER_TRANSACTION_MAX + 10, oneIn: 80, draw: manyActors },
 };
 
 export function drawBulkOperations(random: Random, options: BulkOptions): readonly CallOperation[] {
@@ -94,4 +96,15 @@ export function drawBulkOperations(random: Random, options: BulkOptions): readon
       burst.map((call, index) => ({ op: `c${client}-${name}${nth}.${index}`, atMicros: moments[nth] ?? 0, ...common, ...call })),
     );
   });
+}
+
+/** A call reads the clock about 20 times, and checks of timeouts allow for 30 ms. */
+const TIMED_CALLS_MAX = 40;
+
+/** Reads of a clock take up to 20 us each. Many calls at one moment would put a node's clock far ahead of the times of its events. */
+export function optionsForBulk({ operations }: Workload): Pick<Scenario, 'timeInCallbacks'> {
+  const calls = operations.filter(isProgramOperation).filter((operation) => operation.kind === 'call');
+  const crowd = calls.filter(({ actor }) => actor.startsWith(CROWD));
+  const loops = calls.flatMap(({ steps }) => steps.map((step) => (step.do === 'call' ? (step.times ?? 1) : 0)));
+  return Math.max(crowd.length, ...loops) > TIMED_CALLS_MAX ? { timeInCallbacks: false } : {};
 }

@@ -342,8 +342,10 @@ export function drawProgramOperations(random: Random, options: GeneratorOptions)
   const features = drawFeatures(random.fork('features'), options);
   const choice = random.fork('actors');
   const actors = choice.shuffle(ACTORS).slice(0, choice.between(2, 4));
+  // Workflows make more calls and run several times, so fewer of them take the same CPU time.
+  const count = features.has('workflows') ? Math.ceil((options.operations * 3) / 4) : options.operations;
   const operations: ProgramOperation[] = [];
-  for (const [index, atMicros] of drawBurstMoments(random.fork('moments'), options.operations, chaosMicros).entries()) {
+  for (const [index, atMicros] of drawBurstMoments(random.fork('moments'), count, chaosMicros).entries()) {
     const own = random.fork(`operation ${index}`);
     const client = own.pick(clients);
     const slot = { op: `c${client}-p${index}`, client, atMicros };

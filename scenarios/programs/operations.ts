@@ -29,8 +29,15 @@ export const isProgramOperation = (operation: { readonly kind: string }): operat
 const calledBy = (steps: Program): readonly string[] =>
   steps.flatMap((step) => [...(step.do === 'call' ? [step.actor] : []), ...('steps' in step ? calledBy(step.steps) : [])]);
 
-/** Every actor that may run, sorted. */
+/** The actors of a crowd have this name and a number. */
+export const CROWD = 'bare:many';
+/** Reading back a whole crowd would cost ten times as much as its calls. */
+const CROWD_READ_ONE_IN = 50;
+
+const isReadBack = (actor: string): boolean => !actor.startsWith(CROWD) || Number(actor.slice(CROWD.length)) % CROWD_READ_ONE_IN === 1;
+
+/** Every actor that may run, sorted. Of a crowd, only a sample. */
 export function actorsOf(operations: readonly ProgramOperation[]): readonly string[] {
   const named = operations.flatMap((operation) => ('steps' in operation ? [operation.actor, ...calledBy(operation.steps)] : []));
-  return [...new Set(named)].sort();
+  return [...new Set(named)].filter(isReadBack).sort();
 }

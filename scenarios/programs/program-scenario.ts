@@ -9,6 +9,7 @@ import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import { kelpieScenario } from '../builders/kelpie-scenario.js';
 import { allInvariantsExcept, type ClientContext, clientContext, type KelpieKnobs, performOnSchedule } from '../builders/kelpie-system.js';
+import { optionsForBulk } from './bulk-operations.js';
 import { drawProgramOperations, type FeatureChoice } from './generate.js';
 import { PROGRAM_OPERATION_KINDS, programKind } from './operation-kinds.js';
 import { isProgramOperation, type ProgramOperation } from './operations.js';
@@ -67,7 +68,9 @@ export function programScenario({ features = {}, knobs, former, mainFaults = {},
       const operations = random.fork('sizes').between(OPERATIONS.min, OPERATIONS.max);
       const strictness = drawStrictness(random.fork('strictness'));
       const options = { nodes: NODES, clients: CLIENTS, chaosMicros, operations, features, strictness };
-      return { nodes: NODES, clients: CLIENTS.length, strictness, operations: drawProgramOperations(random, options) };
+      // A saved case may only lack a field that some seeds lack.
+      const settings = Object.keys(strictness).length === 0 ? {} : { strictness };
+      return { nodes: NODES, clients: CLIENTS.length, ...settings, operations: drawProgramOperations(random, options) };
     },
     async setUp(client) {
       await client.awaitCluster();
@@ -84,6 +87,7 @@ export function programScenario({ features = {}, knobs, former, mainFaults = {},
     convergenceMicros: scenario.convergenceMicros + (features?.hangs === 'never' ? 0 : HANGING_MICROS),
     mainFaults,
     network,
+    optionsFor: optionsForBulk,
     drawRollout: drawProgramRollout,
     operationKinds: {
       ...PROGRAM_OPERATION_KINDS,

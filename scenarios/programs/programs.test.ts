@@ -41,8 +41,8 @@ describe('generated programs', () => {
 
   it('use every step within 40 seeds, and no seed uses all', () => {
     const stepsOf = (value: unknown) => new Set(JSON.stringify(value).match(/"do":"[^"]+"/g));
-    expect(stepsOf(operations).size).toBe(24);
-    expect(operations.filter((ofSeed) => stepsOf(ofSeed).size === 24)).toEqual([]);
+    expect(stepsOf(operations).size).toBe(27);
+    expect(operations.filter((ofSeed) => stepsOf(ofSeed).size === 27)).toEqual([]);
   });
 
   it('are valid in a saved case, as are their simpler forms', () => {
@@ -52,6 +52,39 @@ describe('generated programs', () => {
     expect(
       [...operations.flat(), ...simpler].flatMap((operation) => PROGRAM_OPERATION_KINDS[operation.kind].check(operation) ?? []),
     ).toEqual([]);
+  });
+
+  it('exceed a page of keys, the limits of reminders and calls, and a batch of actors in a few seeds', { tags: 'slow' }, () => {
+    const workloads = Array.from({ length: 300 }, (_, seed) => drawn(seed).workload);
+    const longest = (kind) =>
+      Math.max(...workloads.flatMap((one) => one.operations.map(({ steps }) => (steps?.[0]?.do === kind && steps[0].times) || 0)));
+    expect(longest('kv.set')).toBeGreaterThan(1_000);
+    expect(longest('reminders.set')).toBeGreaterThan(100);
+    expect(longest('call')).toBeGreaterThan(1_000);
+    const crowded = workloads.filter((one) => one.operations.length > 250);
+    expect(crowded.length).toBeGreaterThan(0);
+    expect(crowded.length).toBeLessThan(10);
+    expect(crowded.map(generatedActors.optionsFor)).toEqual(crowded.map(() => ({ timeInCallbacks: false })));
+  });
+
+  it('get a recorded result again with strictCalls, and cannot record in a case of an earlier release', async () => {
+    const run = caseOf([
+      call([
+        { do: 'record', name: 'pay', value: 1 },
+        { do: 'throw', what: 'overloaded', runs: 1 },
+      ]),
+    ]);
+    const recordedWith = async (more) => {
+      const result = await simulate(
+        { ...run, workload: { ...run.workload, ...more } },
+        { scenario: generatedActors, faults, record: true },
+      );
+      expect(result.run.violations).toEqual([]);
+      return result.trace.flatMap(({ body }) => (body.type === 'program.recorded' ? body.seen : []));
+    };
+    const [first, ...later] = await recordedWith({ strictness: { node: false, plain: true } });
+    expect(later).toEqual([first]);
+    expect(await recordedWith({})).toEqual(['throws invalid-argument']);
   });
 
   it('pass with a deadline of 0, to which shrinking takes them', async () => {
