@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type Micros, transact } from '../../core/ports.js';
 import type { Call } from '../calls/call.js';
 import { decodeCall, encodeCall } from '../calls/call-messages.js';
+import { KelpieError } from '../values/errors.js';
 import { requestId } from '../values/ids.js';
 import type { Json } from '../values/json.js';
 import { eventsOf, lab, labActor, type LabContext, type LabOperation, type LabOptions } from '../fixtures/lab.js';
@@ -464,3 +465,17 @@ describe('reminders', () => {
 });
 
 let sleeping: ((micros: Micros) => Promise<void>) | undefined;
+
+test('a node that stops before it knows the time commits no call without its reminder, even if the code catches the error', async () => {
+  const reminderTime = () => Promise.reject(new KelpieError('shutting-down', 'a test'));
+  const plan = async (ctx: LabContext) => {
+    await ctx.reminders.set('tick', { afterMicros: SECOND }).catch(() => {});
+    return ctx.state.list.push('planned');
+  };
+  const { result } = await remindedLab({
+    parts: { reminderTime },
+    operations: { plan },
+    script: async ({ call }) => [await call('a', 'plan', null, { deadlineMicros: SECOND }), await call('a', 'notes')],
+  });
+  expect(result).toEqual([expect.objectContaining({ error: expect.objectContaining({ code: 'shutting-down' }) }), ok([])]);
+});
