@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+import { RealClock } from '../../real/clock.js';
+import { CallOrder } from './call-order.js';
+
+test('code sees the outcomes of a repeat in their stored order, however many microtasks each takes to reach it', async () => {
+  const order = new CallOrder(new RealClock());
+  order.follow([{ after: [] }, { after: [] }, { after: [0, 1] }]);
+  const seen = [];
+  const call = async (number, microtasks) => {
+    await order.end(number);
+    for (let left = microtasks; left > 0; left--) await Promise.resolve();
+    seen.push(number);
+  };
+  order.begin();
+  order.begin();
+  await Promise.all([call(1, 0), call(0, 20)]);
+  expect(seen).toEqual([0, 1]);
+});
