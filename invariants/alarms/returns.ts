@@ -36,6 +36,7 @@ export const stopsReturnAll: Row = {
         // Its hook may hang. A claim is released only after the code of its actor.
         'deactivate.start': gives,
         'deactivate.done': takes,
+        rollback: (undone, event) => (undone.request === null && undone.reason === 'ended' ? gives(undone, event) : undefined),
         'activate.drop': (drop, event) => (drop.codeRuns === true || drop.reason === 'lease-lost' ? gives(drop, event) : undefined),
         'peer.call': ({ actor }, event) => begins(actor, event),
         'wal.append': ({ key, operation }, event) => (operation === 'step' ? begins(`agents:${key.split('/')[0]}`, event) : undefined),

@@ -109,6 +109,16 @@ export class ApplicationClient {
     restore?.();
   }
 
+  /** Ends after this time at the latest, so that the audit can say what is missing. */
+  async awaitRest(microsMax: Micros): Promise<void> {
+    const { clock } = this.#context.platform;
+    const untilMicros = clock.monotonicMicros() + microsMax;
+    for (const [{ name }, owner] of this.#owners) {
+      const user = this.#user(`${name}-rest`);
+      while ((await owner.isAtRest?.(user)) === false && clock.monotonicMicros() < untilMicros) await clock.sleep(REST_MICROS);
+    }
+  }
+
   async #all(step: 'setUp' | 'settle' | 'useDuringStops'): Promise<void> {
     await Promise.all([...this.#owners].map(async ([{ name }, owner]) => owner[step]?.(this.#user(`${name}-${step}`))));
   }

@@ -54,6 +54,10 @@ export const metering: Application = {
       await sleep(random.between(SECOND / 2, 2 * SECOND));
       await meter.use(random.between(1, 9));
     },
+    async isAtRest({ actor }) {
+      const meters = await Promise.all(METERS.map((id) => actor(UsageMeter, id).read()));
+      return meters.every(({ isFlushing, hasAlarm }) => !isFlushing || hasAlarm);
+    },
     async audit({ actor }) {
       for (const id of METERS) {
         const { used, hasAlarm } = await actor(UsageMeter, id).read();

@@ -21,7 +21,7 @@ import { planOf } from './plan.js';
 import { agentServices } from './workloads/agents.js';
 
 /** The default of `kelpie-node`. */
-export const STOP_MICROS_MAX: Micros = 60_000_000;
+const STOP_MICROS_MAX: Micros = 60_000_000;
 
 function tapped(transport: Transport, { messageWatchers }: Cluster): Transport {
   return overriding(transport, {

@@ -10,7 +10,7 @@ import { troubleOf } from './plan.js';
 
 async function perform(platform: Platform, cluster: Cluster, part: TroublePart, act: Operation): Promise<void> {
   const { clock, tracer, transport } = platform;
-  const about = { trouble: part.name, label: String(act['op']) };
+  const about = { trouble: part.name, label: act['op'] as string };
   const { nodes } = cluster.roster;
   let hasBegun = false;
   const begin: Operator['begin'] = (words, causes = []) => {

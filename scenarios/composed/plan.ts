@@ -44,7 +44,7 @@ export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan 
   const workloads = WORKLOADS.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, random.fork('workloads').pick(WORKLOADS_OF_SEED));
   const troubles = TROUBLES.filter(({ name, share }) => random.fork(`has ${name}`).chance(share, 10));
   const work = workloads.flatMap((part) =>
-    part.draw(random.fork(part.name), sizes).map((one) => ('op' in one ? { ...one, op: `${part.name}-${String(one['op'])}` } : one)),
+    part.draw(random.fork(part.name), sizes).map((one) => ('op' in one ? { ...one, op: `${part.name}-${one['op'] as string}` } : one)),
   );
   const acts = troubles.flatMap((part) => drawActs(random.fork(part.name), part, nodes, chaosMicros, rounds));
   return {

@@ -7,7 +7,7 @@ import type { TroublePart } from '../parts.js';
 /** From less than a heartbeat to more than the shipped lease. */
 export const DOWN_MICROS: readonly Micros[] = [0, SECOND / 2, 3 * SECOND, 8 * SECOND, 8 * SECOND, 20 * SECOND, 40 * SECOND];
 /** How long an operator waits for a node to join. Faults may keep it out for longer. */
-export const JOIN_MICROS: Micros = 10 * SECOND;
+const JOIN_MICROS: Micros = 10 * SECOND;
 /** Faults need two nodes to part. */
 const NODES_MIN = 2;
 

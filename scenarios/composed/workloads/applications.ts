@@ -7,8 +7,8 @@ import type { User, WorkloadPart } from '../parts.js';
 
 /** The others need days, or a rollout without faults. */
 export const APPLICATIONS: readonly string[] = ['transfers', 'metering', 'addresses'];
-/** For the pauses after the failures of a meter's reminder. */
-const SETTLE_MICROS: Micros = 20 * SECOND;
+/** A meter's reminder pauses after each failure, and is rejected for a while if nodes have died during its delivery. */
+const REST_MICROS_MAX: Micros = 600 * SECOND;
 
 const clientOf = (user: User): ApplicationClient => new ApplicationClient(user, user.stage);
 
@@ -17,7 +17,7 @@ export const applications: WorkloadPart<Visit> = {
   kinds: ['visit'],
   draw: (random, { clients, workMicros }) => drawVisits(random, clients, workMicros),
   perform: (user, visits) => performOnSchedule(user.platform, visits, (visit) => clientOf(user).perform(visit)),
-  finish: (user) => clientOf(user).verify({ sleep: () => user.platform.clock.sleep(SETTLE_MICROS) }),
+  finish: (user) => clientOf(user).verify({ sleep: () => clientOf(user).awaitRest(REST_MICROS_MAX) }),
   async readBack(user) {
     const slot = { kind: 'visit', client: 0, atMicros: 0, deadlineMicros: 60 * SECOND } as const;
     await clientOf(user).perform({ ...slot, op: user.history.nextName(), application: 'transfers' });
