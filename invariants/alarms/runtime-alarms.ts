@@ -1,5 +1,5 @@
 /** The alarms of leases, calls, migrations, agents, the disk and sandboxes. Each is safe, so no other invariant asks why it was raised. */
-import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { violationAt } from '../../src/core/invariant.js';
 import { databaseErrorCode, type Micros, type NodeId } from '../../src/core/ports.js';
@@ -82,6 +82,8 @@ const storeFailures = alarm(
   'A transaction fails or stays without a result only if the database or the way to it is in trouble, or others conflict with it.',
   (facts) => {
     const conflicts = new Map<NodeId, Micros>();
+    /** Activations with a commit that had no result. The cause of that explains their failure too. */
+    const undecided = new Set<string>();
     // Its attempts share one timeout, which conflicts can use up.
     const unlessContended = (event: TraceEvent, does: string): Causes | undefined =>
       event.at - (conflicts.get(event.node) ?? -Infinity) <= facts.settings.of(event, 'storeMicros')
@@ -89,13 +91,19 @@ const storeFailures = alarm(
         : ofStore(facts, event, does);
     return {
       database: ({ code }, { node, at }) => void (code === databaseErrorCode.notCommitted && conflicts.set(node, at)),
-      'commit.unknown': ({ actor }, event) => ({
-        // `commit/late` waits for two periods of renewal, in which the transaction may time out.
-        ...ofStore(facts, event, `has no result for a commit of ${actor}`, 2 * facts.settings.of(event, 'leaseRenewMicros')),
-        chosen: ['commit/doubt', 'commit/late', 'full-store'],
-      }),
+      'commit.unknown'({ actor }, event) {
+        undecided.add(localKey(event, actor));
+        return {
+          // `commit/late` waits for two periods of renewal, in which the transaction may time out.
+          ...ofStore(facts, event, `has no result for a commit of ${actor}`, 2 * facts.settings.of(event, 'leaseRenewMicros')),
+          chosen: ['commit/doubt', 'commit/late', 'full-store'],
+        };
+      },
+      'activate.start': ({ actor }, event) => void undecided.delete(localKey(event, actor)),
       'activate.fail': ({ actor, code }, event) =>
-        code === 'store-unavailable' ? unlessContended(event, `cannot start ${actor}`) : undefined,
+        code === 'store-unavailable' && !undecided.has(localKey(event, actor))
+          ? unlessContended(event, `cannot start ${actor}`)
+          : undefined,
       'node.register-fail': (_, event) => unlessContended(event, 'cannot register'),
     };
   },

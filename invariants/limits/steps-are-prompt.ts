@@ -32,6 +32,8 @@ type Step = keyof typeof MESSAGES;
 
 /** These may conflict, or wait for a transaction that did. */
 const OF_REGISTRY: ReadonlySet<Step> = new Set(['the activation', 'the release', 'the move']);
+/** After an earlier round has cost a node, a call may be on trial. These then change its lease, after any renewal that is under way. */
+const OF_TRIAL: ReadonlySet<Step> = new Set(['the start of the next call', 'the response']);
 /** The longest pause of a transaction after a conflict. */
 const BACK_OFF_MICROS: Micros = 1_000_000;
 /** With more actors, one transaction may not have room for all. */
@@ -174,8 +176,10 @@ class StepsArePromptChecker implements Checker {
   #end(step: Step, what: string, event: TraceEvent): ViolationDetails | undefined {
     const begun = this.#begun.get(what);
     this.#begun.delete(what);
-    const transactions = Math.max(1, MESSAGES[step] / TRANSACTION_MESSAGES);
-    const boundMicros = MESSAGES[step] * this.#messageMicros + transactions * SLACK_MICROS;
+    const mayBeOnTrial = OF_TRIAL.has(step) && this.truth.had(['kill', 'crash', 'pause', 'network']);
+    const messages = MESSAGES[step] + (mayBeOnTrial ? 2 * TRANSACTION_MESSAGES : 0);
+    const transactions = Math.max(1, messages / TRANSACTION_MESSAGES);
+    const boundMicros = messages * this.#messageMicros + transactions * SLACK_MICROS;
     if (begun !== undefined) this.comparisons++;
     if (begun === undefined || event.at - begun.at <= boundMicros) return undefined;
     const handshakeMicros = HANDSHAKE_MESSAGES * this.#messageMicros;
@@ -186,7 +190,7 @@ class StepsArePromptChecker implements Checker {
     if (OF_REGISTRY.has(step) && (hasConflicted || this.#actors.size > CROWD)) return undefined;
     return violationAt(
       event,
-      `${what} takes at most ${boundMicros} us, since it needs ${counted(MESSAGES[step], 'message')} in a row`,
+      `${what} takes at most ${boundMicros} us, since it needs ${counted(messages, 'message')} in a row`,
       `${step} takes ${event.at - begun.at} us without any fault`,
       undefined,
       [begun.index],
