@@ -42,6 +42,7 @@ interface Missing {
   readonly expected: string;
   readonly seen: string;
   readonly nodes: readonly NodeId[];
+  readonly witness?: TraceEvent;
 }
 
 const calmMicrosOf = ({ truth, members }: Pick<Facts, 'truth' | 'members'>, now: TraceEvent): Micros =>
@@ -70,13 +71,10 @@ function judge({ micros, missing }: Reaction, cluster: Cluster): Verdict {
   const wrong = missing(cluster);
   if (wrong === undefined) return undefined;
   const witnesses = wrong.nodes.flatMap((node) => [facts.truth.lastChangeOf(node)?.index, facts.members.all.get(node)?.event.index]);
-  return violationAt(
-    now,
-    `${wrong.expected} within ${allowed} us`,
-    `${wrong.seen} after ${calmMicros} us without a fault`,
-    wrong.nodes,
-    witnesses,
-  );
+  return violationAt(now, `${wrong.expected} within ${allowed} us`, `${wrong.seen} after ${calmMicros} us without a fault`, wrong.nodes, [
+    ...witnesses,
+    wrong.witness?.index,
+  ]);
 }
 
 function primaryOf({ facts, running }: Cluster): Member | undefined {
@@ -200,6 +198,47 @@ const failovers: Row = {
   },
 };
 
+/** A node may be declared failed without any event that says so. It learns of that later, so a refusal is judged after a calm time. */
+const refusals: Row = {
+  statement: 'A member refuses to admit a node only if one of the two is not in good standing.',
+  start(facts) {
+    const { truth, members, settings } = facts;
+    /** By the node that a refusal has called no member, or out of date. */
+    const claims = new Map<NodeId, { readonly life: number; readonly refusal: TraceEvent; readonly joiner: NodeId }>();
+    const reaction: Reaction = {
+      statement: this.statement,
+      micros: () => 0,
+      missing({ running }) {
+        for (const { node, life } of running) {
+          const claim = claims.get(node);
+          if (claim?.life !== life) continue;
+          const { refusal, joiner } = claim;
+          const expected = `${node} learns that it is no member, which is why ${refusal.node} has refused to admit ${joiner},`;
+          return { expected, seen: 'it is still a member', nodes: [refusal.node, joiner], witness: refusal };
+        }
+        return undefined;
+      },
+    };
+    const on: On<undefined> = {
+      'member.refuse'({ member: joiner, nodeLife, why }, refusal) {
+        if (why === 'stale-life') {
+          if (members.lives(joiner, nodeLife)) claims.set(joiner, { life: nodeLife, refusal, joiner });
+          return;
+        }
+        const { node } = refusal;
+        // The transaction may have begun before the node was a member.
+        const beganMicros = refusal.at - settings.of(refusal, 'storeMicros');
+        const joined = members.takesPartSince(node);
+        const life = members.all.get(node)?.life;
+        if (joined?.incarnation !== refusal.incarnation || life === undefined) return;
+        if (Math.max(joined.at, truth.untilMicros(['late-timers', 'pause'], node)) < beganMicros)
+          claims.set(node, { life, refusal, joiner });
+      },
+    };
+    return rowOf(reaction, on).start(facts);
+  },
+};
+
 /** `admissions` judges a node that has been declared failed. */
 const restarts: Row = {
   statement: 'A node that restarts while it is still a member takes part again, even if other nodes are down.',
@@ -257,4 +296,4 @@ const admissions: Row = {
   },
 };
 
-export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), failovers, restarts, admissions];
+export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), failovers, refusals, restarts, admissions];

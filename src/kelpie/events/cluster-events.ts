@@ -74,6 +74,8 @@ export type MembershipEvent =
     }
   /** No member accepted the node within its limit of attempts. The node stops. */
   | { readonly type: 'member.join-fail'; readonly nodeLife: number; readonly tries: number }
+  /** This node does not admit another: it is no active member itself, or that registration is out of date. */
+  | { readonly type: 'member.refuse'; readonly member: NodeId; readonly nodeLife: number; readonly why: 'not-member' | 'stale-life' }
   /** A damaged record keeps this node from changing the view. */
   | { readonly type: 'member.blocked'; readonly code: string; readonly reason: string }
   /** A committed change of a member. `version` is -1 when the answer was lost. */
@@ -237,6 +239,7 @@ export const MEMBERSHIP_SENTENCES: Sentences<MembershipEvent> = {
   'member.join': ({ how, seed }) =>
     `joins the cluster${{ accepted: `, accepted by ${seed}`, founded: ' as its first member', resumed: ' again', 'took-over': ', whose members are gone' }[how]}`,
   'member.join-fail': ({ tries }) => `gives up joining after ${tries} attempts`,
+  'member.refuse': ({ member, why }) => `refuses to admit ${member}: ${why}`,
   'member.blocked': ({ reason }) => `cannot change the list of members: ${reason}`,
   'member.state': ({ member, from, to }) => `changes member ${member} from ${from} to ${to}`,
   'member.deposed': ({ actors }) => `learns that the others have removed it, and gives up ${actors} actors`,
