@@ -37,13 +37,13 @@ export const shares: ReadonlyMap<string, number> = new Map([
   // `wal-endless-cleanup`
   ['wal-model', 4],
   // `racy-register`
-  ['registry-capacity', 17],
+  ['registry-capacity', 15],
   // `default-state-on-read-error`
   ['agent-durability', 4],
   // `checkpoint-split`
   ['torn-checkpoints', 25],
   // `late-after-outage`, `blamed-for-outage`
-  ['database-outages', 8],
+  ['database-outages', 16],
   // `racy-heartbeat`
   ['false-suspicions', 10],
   // `reminder-after-end`
@@ -51,7 +51,9 @@ export const shares: ReadonlyMap<string, number> = new Map([
   // `revived-after-cancel`
   ['reminders', 5],
   // `unknown-commit-as-failure`
-  ['failing-commits', 2],
+  ['failing-commits', 4],
+  // `list-beside-write`
+  ['phantom-list', 5],
   // `migration-no-abort`
   ['failing-links', 4],
   ['migration', 5],
@@ -68,10 +70,10 @@ export const shares: ReadonlyMap<string, number> = new Map([
   // `silent-departure`
   ['ordinary-days', 2],
   // Short runs, each with a known bug or a rare coverage goal of its own.
-  ['checkpoint-restore', 15],
+  ['checkpoint-restore', 10],
   ['snapshot-disks', 5],
-  ['kv-state-atomicity', 15],
-  ['slow-calls', 8],
+  ['kv-state-atomicity', 11],
+  ['slow-calls', 6],
   ['backpressure', 4],
   ['forwarding', 5],
   ['placement', 3],
@@ -80,7 +82,6 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['aimed-crashes', 2],
   ['agent-calls', 3],
   ['replaced-nodes', 3],
-  ['phantom-list', 2],
   ['teleport', 3],
   ['wrong-clocks', 3],
   ['agent-idempotency', 2],
