@@ -27,7 +27,7 @@ interface Excess {
   /** The node has reported only once, so its work may have been about to end. */
   readonly isFirst: boolean;
   /** Collections that were above their base line in every report of the node. */
-  readonly collections: readonly CollectionSize[];
+  collections: readonly CollectionSize[];
 }
 
 export const memoryReturns: CountingInvariant<EventBody> = {
@@ -55,7 +55,10 @@ export const memoryReturns: CountingInvariant<EventBody> = {
           const collections = body.collections.filter((one) => one.entries > baseLine(one) && before.some(({ name }) => name === one.name));
           const isCutOff = event.at - (answeredAt.get(event.node) ?? event.at) > SILENCE_MICROS;
           excesses.set(incarnationOf(event), { event, isCutOff, isFirst: !excesses.has(incarnationOf(event)), collections });
-        } else if (excesses.get(incarnationOf(event))?.isFirst === true) excesses.delete(incarnationOf(event));
+        } else {
+          const excess = excesses.get(incarnationOf(event));
+          if (excess?.isFirst === true) excess.collections = excess.collections.filter(({ per }) => per !== 'work');
+        }
       },
       finish() {
         for (const { event, isCutOff, collections } of excesses.values()) {

@@ -1,8 +1,9 @@
 /** A sandbox that nobody uses takes memory for ever. Hosts lose orders to end one, and processes die before they give one. */
 import type { Micros } from '../../src/core/ports.js';
 import { TimeSinceHeal, TIME_SINCE_HEAL_TYPES, endsIncarnation } from '../bookkeeping/time-since-heal.js';
+import { beginsLaterRound } from '../bookkeeping/truth.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
+import { violationAt, type CountingInvariant, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 
 /** The latest timer of a fault (5 s), and a margin. */
@@ -20,12 +21,24 @@ export const noSandboxIsLeft: CountingInvariant<EventBody> = {
     /** The running nodes, with the time by which each has had a start that hangs and its next sweep. One that is down removes nothing. */
     const pools = new Map<string, { readonly sinceMicros: Micros; readonly cleanUpMicros: Micros }>();
     let last: TraceEvent | undefined;
+    const judge = (now: TraceEvent, calmSince: (micros: Micros) => Micros): ViolationDetails | undefined => {
+      for (const [id, { node, since }] of sandboxes) {
+        const pool = pools.get(node);
+        if (since === undefined || pool === undefined) continue;
+        if (calmSince(Math.max(since.at, pool.sinceMicros)) < pool.cleanUpMicros) continue;
+        return violationAt(now, `${node} has ended sandbox ${id}, which nobody holds`, 'it is still there', [node], [since.index]);
+      }
+      return undefined;
+    };
     return {
       comparisons: 0,
       observe(event) {
+        const body = bodyOf(event);
+        // A restart, or the faults of the next round, would excuse what is overdue already.
+        const overdue = endsIncarnation(body) || beginsLaterRound(event) ? judge(event, (at) => sinceHeal.until(event.at, at)) : undefined;
+        if (overdue !== undefined) return overdue;
         sinceHeal.observe(event);
         last = event;
-        const body = bodyOf(event);
         if (body.type === 'node.settings') {
           const { 'sandboxPool.stepMicros': step, 'sandboxPool.sweepMicros': sweep = 0 } = body.settings;
           if (step !== undefined) pools.set(event.node, { sinceMicros: event.at, cleanUpMicros: step + sweep + LATE_MICROS });
@@ -43,13 +56,7 @@ export const noSandboxIsLeft: CountingInvariant<EventBody> = {
       finish() {
         if (last === undefined || !sinceHeal.ended) return 'unknown';
         this.comparisons += sandboxes.size;
-        for (const [id, { node, since }] of sandboxes) {
-          const pool = pools.get(node);
-          if (since === undefined || pool === undefined) continue;
-          if (sinceHeal.untilEnd(Math.max(since.at, pool.sinceMicros)) < pool.cleanUpMicros) continue;
-          return violationAt(last, `${node} has ended sandbox ${id}, which nobody holds`, 'it is still there', [node], [since.index]);
-        }
-        return undefined;
+        return judge(last, (at) => sinceHeal.untilEnd(at));
       },
     };
   },
