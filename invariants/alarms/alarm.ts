@@ -10,7 +10,7 @@ export interface Causes {
   /** What the node does, after its name. */
   readonly does: string;
   /** The whole run when absent. */
-  readonly withinMicros?: Micros;
+  readonly withinMicros?: Micros | undefined;
   readonly troubles?: readonly Trouble[];
   /** Nodes that were down, paused or stopping. */
   readonly absent?: readonly NodeId[];

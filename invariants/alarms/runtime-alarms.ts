@@ -20,6 +20,12 @@ const ofStore = ({ settings }: Facts, event: TraceEvent, does: string, moreMicro
   isNormalIfSlow: true,
 });
 
+/** For what a node finds in a message or a response. That may have waited for the node, but not for the time of a whole recovery. */
+const ofRecent = ({ knobs, truth }: Facts, { at, node }: TraceEvent, does: string): Causes => ({
+  does,
+  withinMicros: truth.untilMicros(['pause'], node) >= at - recoveryMicros(knobs) ? undefined : recoveryMicros(knobs),
+});
+
 /** An actor whose lease is lost ends without `onDeactivate`, and starts again at its next call. */
 const losses: Row = {
   id: LOSSES,
@@ -109,21 +115,25 @@ const storeFailures = alarm(
   },
 );
 
-const ofDamage = (does: string): Causes => ({ does, chosen: ['damaged-record'] });
+const ofDamage = (facts: Facts, event: TraceEvent, does: string): Causes => ({
+  ...ofRecent(facts, event, does),
+  chosen: ['damaged-record'],
+});
 
-const damagedRecords = alarm('A node finds a record of the database damaged only if it is.', () => ({
-  'member.blocked': ({ reason }) => ofDamage(`cannot change the list of members: ${reason}`),
-  'claim.release-fail': ({ actor, code }) => ofDamage(`cannot release ${actor}: ${code}`),
-  'lease.damaged': ({ actor }) => ofDamage(`cannot read its lease of ${actor}`),
+const damagedRecords = alarm('A node finds a record of the database damaged only if it is.', (facts) => ({
+  'member.blocked': ({ reason }, event) => ofDamage(facts, event, `cannot change the list of members: ${reason}`),
+  'claim.release-fail': ({ actor, code }, event) => ofDamage(facts, event, `cannot release ${actor}: ${code}`),
+  'lease.damaged': ({ actor }, event) => ofDamage(facts, event, `cannot read its lease of ${actor}`),
 }));
 
 const LASTING_ERRORS: ReadonlySet<string> = new Set(['corrupted', 'invalid-argument', 'too-large']);
 
-const hopelessWork = alarm('The background work of the runtime fails only with errors that pass.', () => ({
-  'work.fail'({ work, code }) {
+const hopelessWork = alarm('The background work of the runtime fails only with errors that pass.', (facts) => ({
+  'work.fail'({ work, code }, event) {
     // The code of an actor may reject a reminder with any error.
     if (work === 'reminder-delivery' || !LASTING_ERRORS.has(code)) return undefined;
-    return { does: `fails in its ${work}: ${code}`, chosen: code === 'corrupted' ? ['damaged-record'] : [] };
+    const does = `fails in its ${work}: ${code}`;
+    return code === 'corrupted' ? ofDamage(facts, event, does) : { does };
   },
 }));
 
@@ -161,10 +171,10 @@ const abortedMoves = alarm('A migration is given up for a silent target only if 
   };
 });
 
-const droppedMessages = alarm('A node drops a message as damaged or misdelivered only if the network has done that.', () => ({
-  'rpc.drop': ({ why, from }) =>
+const droppedMessages = alarm('A node drops a message as damaged or misdelivered only if the network has done that.', (facts) => ({
+  'rpc.drop': ({ why, from }, event) =>
     why === 'malformed' || why === 'misdelivered'
-      ? { does: `drops a ${why} message of ${from}`, troubles: DELAYS, chosen: ['malformed-message'] }
+      ? { ...ofRecent(facts, event, `drops a ${why} message of ${from}`), troubles: DELAYS, chosen: ['malformed-message'] }
       : undefined,
 }));
 
@@ -188,15 +198,15 @@ const malformedCalls: Row = {
   },
 };
 
-const fullStores = alarm('A full store refuses a commit that adds nothing only if half of its reserve is taken.', () => {
+const fullStores = alarm('A full store refuses a commit that adds nothing only if half of its reserve is taken.', (facts) => {
   /** By actor and commit. */
   const small = new Set<string>();
   return {
     'commit.start': ({ actor, commit, writes, state }) => void (writes.length === 0 && state === null && small.add(`${actor} ${commit}`)),
     'reminder.write': ({ actor, commit, why }) => void (why === 'set' && small.delete(`${actor} ${commit}`)),
-    'commit.unknown': ({ actor, commit, code }) =>
+    'commit.unknown': ({ actor, commit, code }, event) =>
       code === databaseErrorCode.ioError && small.has(`${actor} ${commit}`)
-        ? { does: `is refused a commit of ${actor} that adds nothing`, chosen: ['full-reserve'] }
+        ? { ...ofRecent(facts, event, `is refused a commit of ${actor} that adds nothing`), chosen: ['full-reserve'] }
         : undefined,
   };
 });
