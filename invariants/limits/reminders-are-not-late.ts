@@ -1,6 +1,6 @@
 /**
  * A fault delays only the reminders that it meets. One that is set after the last fault has healed is on time again, however long that fault
- * lasted. `periods-are-kept` has the closer bound for the time before the first fault.
+ * lasted. `periods-are-kept` has the closer bound for an undisturbed cluster.
  */
 import { CALENDAR_TYPES, CalendarTime } from '../bookkeeping/calendar-time.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
@@ -8,10 +8,13 @@ import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { PLACE_MICROS } from '../../src/kelpie/reminders/reminders.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
 /** Another node may have to continue the clock first, which takes three polls and up to two timeouts of the store. */
 const LATE_MICROS_MAX: Micros = 15 * SECOND;
+/** A node delivers only so many reminders at once. Each keeps its place for a limited time, and then the node searches for the next. */
+const TURN_MICROS_MAX: Micros = PLACE_MICROS + SECOND;
 
 class RemindersAreNotLateChecker implements Checker {
   comparisons = 0;
@@ -20,7 +23,7 @@ class RemindersAreNotLateChecker implements Checker {
   /** The delay with which each reminder was last set. */
   readonly #delays = new Map<string, Micros>();
   /** By reminder and the commit that has planned it. */
-  readonly #waiting = new Map<string, { readonly event: number; dueMicros: Micros; movedMicros?: Micros }>();
+  readonly #waiting = new Map<string, { readonly event: number; dueMicros: Micros; queuedMicros: Micros }>();
   /** The last event of the node that keeps the clock of reminders. */
   #keeper: TraceEvent | undefined;
 
@@ -38,18 +41,18 @@ class RemindersAreNotLateChecker implements Checker {
         const key = `${body.actor} ${body.name} ${body.after?.plannedBy}`;
         const delay = body.why === 'set' ? this.#delays.get(`${body.actor} ${body.name}`) : undefined;
         if (delay === undefined) this.#waiting.delete(key);
-        else this.#waiting.set(key, { event: event.index, dueMicros: at + delay });
+        else this.#waiting.set(key, { event: event.index, dueMicros: at + delay, queuedMicros: 0 });
         return undefined;
       }
       case 'reminder.find': {
         const key = `${body.actor} ${body.name} ${body.plannedBy}`;
         const set = this.#waiting.get(key);
         this.#waiting.delete(key);
+        for (const other of this.#waiting.values()) if (other.dueMicros <= at) other.queuedMicros += TURN_MICROS_MAX;
         if (set === undefined) return undefined;
         this.comparisons++;
-        this.#queueBehind(set.dueMicros, at);
-        if (at - Math.max(set.dueMicros, set.movedMicros ?? 0) <= LATE_MICROS_MAX) return undefined;
-        const expected = `reminder ${body.name} of ${body.actor} is picked up within ${LATE_MICROS_MAX} us of its due time`;
+        if (at - set.dueMicros <= LATE_MICROS_MAX + set.queuedMicros) return undefined;
+        const expected = `reminder ${body.name} of ${body.actor} is picked up within ${LATE_MICROS_MAX + set.queuedMicros} us of its due time`;
         const seen = `it is ${at - set.dueMicros} us late, without a fault since it was set`;
         return violationAt(event, expected, seen, undefined, [set.event]);
       }
@@ -59,11 +62,6 @@ class RemindersAreNotLateChecker implements Checker {
       default:
         return this.#learn(event, at);
     }
-  }
-
-  /** A node delivers only so many reminders at once, the earliest first. The others are not late while that queue moves. */
-  #queueBehind(foundDueMicros: Micros, at: Micros): void {
-    for (const set of this.#waiting.values()) if (set.dueMicros >= foundDueMicros && set.dueMicros <= at) set.movedMicros = at;
   }
 
   #learn(event: TraceEvent, at: Micros): undefined {
@@ -83,7 +81,8 @@ class RemindersAreNotLateChecker implements Checker {
 
 export const remindersAreNotLate: Invariant<EventBody> = {
   id: 'reminders-are-not-late',
-  statement: 'Unless a fault delays it, a node picks up a reminder within 15 s of its due time, even right after a long outage.',
+  statement:
+    'Unless a fault or a queue of other reminders delays it, a node picks up a reminder within 15 s of its due time, even right after a long outage.',
   kind: 'always',
   eventTypes: [...CALENDAR_TYPES, ...TRUTH_TYPES, 'reminder.clock', 'reminder.set', 'reminder.write', 'reminder.find'],
   start: () => new RemindersAreNotLateChecker(),
