@@ -101,10 +101,21 @@ export class ApplicationClient {
 
   async verify(days: Pick<Days, 'sleep'>): Promise<void> {
     if (this.#owners.size === 0) return;
+    await this.settle(() => days.sleep(2 * DAY_MICROS));
+    await this.audit();
+  }
+
+  /** Ends what the owners have left open, and lets the applications come to rest. */
+  async settle(rest: () => Promise<void>): Promise<void> {
     // Slow messages would make the days cost more than the rest of the run.
     const restore = this.#stage.evenOutNetwork?.();
     await this.#all('settle');
-    await days.sleep(2 * DAY_MICROS);
+    await rest();
+    restore?.();
+  }
+
+  async audit(): Promise<void> {
+    const restore = this.#stage.evenOutNetwork?.();
     await Promise.all([...this.#owners].map(([application, owner]) => this.#audit(application, owner)));
     restore?.();
   }

@@ -35,7 +35,7 @@ export interface WorkloadPart<Op extends Operation = Operation> {
   perform(user: User, operations: readonly Op[]): Promise<void>;
   /** Ends all that is still under way, after the last healing. */
   finish?(user: User, all: readonly Op[]): Promise<void>;
-  /** Writes something and reads everything, after the restart that ends each round. */
+  /** Uses the cluster and reads its data, after the restart that ends each round. */
   readBack(user: User, all: readonly Op[]): Promise<void>;
 }
 

@@ -17,9 +17,11 @@ export const applications: WorkloadPart<Visit> = {
   kinds: ['visit'],
   draw: (random, { clients, workMicros }) => drawVisits(random, clients, workMicros),
   perform: (user, visits) => performOnSchedule(user.platform, visits, (visit) => clientOf(user).perform(visit)),
-  finish: (user) => clientOf(user).verify({ sleep: () => clientOf(user).awaitRest(REST_MICROS_MAX) }),
+  finish: (user) => clientOf(user).settle(() => clientOf(user).awaitRest(REST_MICROS_MAX)),
   async readBack(user) {
     const slot = { kind: 'visit', client: 0, atMicros: 0, deadlineMicros: 60 * SECOND } as const;
     await clientOf(user).perform({ ...slot, op: user.history.nextName(), application: 'transfers' });
+    // Only applications at rest can be audited.
+    if (user.stage.round?.().isLast !== false) await clientOf(user).audit();
   },
 };
