@@ -17,6 +17,20 @@ export const roundAt = ({ rounds = 1, chaosMicros }: Timing, micros: Micros): nu
 /** A time of the case, counted from the start of its round. */
 export const withinRound = (run: Timing, micros: Micros): Micros => micros - (roundAt(run, micros) - 1) * run.chaosMicros;
 
+/** The case with longer chaos phases, in which all keeps its round and its time from the start of that. */
+export function withLongerChaos(run: Case, addedMicros: Micros): Case {
+  const { rounds = 1, rollout, limits, workload } = run;
+  const moved = (micros: Micros): Micros => micros + (roundAt(run, micros) - 1) * addedMicros;
+  return {
+    ...run,
+    chaosMicros: run.chaosMicros + addedMicros,
+    limits: { ...limits, simMicros: limits.simMicros + rounds * addedMicros },
+    ...(rollout !== undefined && { rollout: { ...rollout, atMicros: moved(rollout.atMicros) } }),
+    workload: { ...workload, operations: workload.operations.map((operation) => ({ ...operation, atMicros: moved(operation.atMicros) })) },
+    faults: run.faults.map((fault) => ({ ...fault, params: { ...fault.params, startMicros: moved(fault.params.startMicros) } })),
+  };
+}
+
 /** The case without one of its rounds, and without all that happens in that. */
 export function withoutRound(run: Case, round: number): Case {
   const { rounds = 1, rollout, ...others } = run;

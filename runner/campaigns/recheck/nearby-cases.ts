@@ -1,6 +1,7 @@
 /** Cases that differ from a saved one only in timing: the same workload, settings and kinds of fault. */
 import { distance } from 'fastest-levenshtein';
 import type { Micros, Random } from '../../../src/core/ports.js';
+import { withinRound, withLongerChaos } from '../../../src/core/rounds.js';
 import type { Case, FaultDraw, Strategy } from '../../../src/core/run.js';
 import type { StepAddress } from '../../../src/core/steps.js';
 import { randomOf } from '../../../src/sim/random.js';
@@ -23,13 +24,6 @@ export function nearestSteps(aim: StepAddress, steps: readonly StepAddress[]): r
     .map(({ step }) => step);
 }
 
-const withFaults = (run: Case, faults: readonly FaultDraw[], addedMicros: Micros): Case => ({
-  ...run,
-  faults,
-  chaosMicros: run.chaosMicros + addedMicros,
-  limits: { ...run.limits, simMicros: run.limits.simMicros + addedMicros },
-});
-
 const timedOf = ({ faults }: Case): readonly FaultDraw[] => faults.filter(({ before }) => before === undefined);
 
 /** All timed faults move together, so that no two overlap that the fault budget has kept apart. */
@@ -37,11 +31,11 @@ function shifted(run: Case, random: Random): Case {
   const timed = timedOf(run);
   if (timed.length === 0) return run;
   const later = random.pick(SHIFTS_MICROS);
-  const earlier = Math.min(later, ...timed.map(({ params }) => params.startMicros));
+  const earlier = Math.min(later, ...timed.map(({ params }) => withinRound(run, params.startMicros)));
   const shift = random.int(earlier + later + 1) - earlier;
   const moved = (fault: FaultDraw): FaultDraw => ({ ...fault, params: { ...fault.params, startMicros: fault.params.startMicros + shift } });
-  const faults = run.faults.map((fault) => (timed.includes(fault) ? moved(fault) : fault));
-  return withFaults(run, faults, Math.max(0, shift));
+  const longer = withLongerChaos(run, Math.max(0, shift));
+  return { ...longer, faults: longer.faults.map((fault) => (fault.before === undefined ? moved(fault) : fault)) };
 }
 
 /** Shrinking leaves each fault just long enough. Those after which no other one begins get more time. */
@@ -55,7 +49,7 @@ function lengthened(run: Case, random: Random): Case {
     params: { ...fault.params, durationMicros: fault.params.durationMicros + added },
   });
   const faults = run.faults.map((fault) => (isLast(fault) ? longer(fault) : fault));
-  return withFaults(run, faults, added);
+  return withLongerChaos({ ...run, faults }, added);
 }
 
 const aimed = (run: Case, label: string, before: StepAddress): Case => ({

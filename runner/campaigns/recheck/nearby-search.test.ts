@@ -3,6 +3,8 @@ import { faults } from '../../../faults/index.js';
 import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { find } from '../../cases/catalogue.js';
 import { draw } from '../../cases/draw.js';
+import { roundAt } from '../../../src/core/rounds.js';
+import { nearbyCases } from './nearby-cases.js';
 import { searchNearby } from './nearby-search.js';
 
 const scenario = find('scenario', catalogue.scenarios, 'wal-recovery');
@@ -32,4 +34,16 @@ test('another failure of a new seed says nothing about the case', async () => {
   const { found, fresh } = await search(violated('monotonicity'), { ...shrunk, faults: [] });
   expect(found).toEqual({ tried: expect.stringContaining('30 new seeds'), runs: 200, otherFailures: [] });
   expect(fresh.flatMap((run) => run.faults)).toEqual([]);
+});
+
+test('nearby cases keep each operation and fault in its round', () => {
+  const saved = draw(3, find('scenario', catalogue.scenarios, 'composed'), { faults, profile: 'all' });
+  const roundsOf = (run) => [
+    run.workload.operations.map(({ atMicros }) => roundAt(run, atMicros)),
+    run.faults.map(({ params }) => roundAt(run, params.startMicros)),
+  ];
+  const nearby = nearbyCases(saved, new Map());
+  const cases = Array.from({ length: 30 }, () => nearby.next().value);
+  expect(cases.some(({ chaosMicros }) => chaosMicros > saved.chaosMicros)).toBe(true);
+  for (const run of cases) expect(roundsOf(run)).toEqual(roundsOf(saved));
 });
