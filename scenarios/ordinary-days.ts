@@ -1,5 +1,5 @@
 /**
- * The cluster of `kelpie-cluster` has no fault, only an operator who restarts and replaces its nodes. So the bounds that end at the first fault
+ * The cluster of `kelpie-cluster` has no fault, only an operator who restarts and replaces its nodes. So the bounds of an undisturbed cluster
  * apply to the whole run.
  */
 import type { NodeId, Platform, Tracer } from '../src/core/ports.js';

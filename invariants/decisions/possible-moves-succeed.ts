@@ -94,7 +94,8 @@ class PossibleMovesSucceedChecker implements Checker {
 
 export const possibleMovesSucceed: Invariant<EventBody> = {
   id: 'possible-moves-succeed',
-  statement: 'Before the first fault, the only migration of an active actor is not rejected if its target has the type and the capacity.',
+  statement:
+    'In an undisturbed cluster, the only migration of an active actor is not rejected if its target has the type and the capacity.',
   kind: 'always',
   eventTypes: [
     ...TRUTH_TYPES,

@@ -1,6 +1,6 @@
 /**
  * Nodes share no clock, so each message carries the time that is left. A deadline thus moves by the time that the messages of a call
- * travel, and by no more. Before the first fault the network bounds that time; under faults it is measured.
+ * travel, and by no more. In an undisturbed cluster the network bounds that time; under faults it is measured.
  */
 import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros } from '../../src/core/ports.js';
@@ -91,7 +91,7 @@ function withinMeasuredTravel(): CountingChecker {
 export const deadlinesArePassedOn: Invariant<AnyBody> = withoutIdsOfNodes({
   id: 'deadlines-are-passed-on',
   statement:
-    'No node starts a call after its deadline plus the travel time of its messages. Before the first fault, none commits it either.',
+    'No node starts a call after its deadline plus the travel time of its messages. In an undisturbed cluster, none commits it either.',
   kind: 'always',
   eventTypes: [
     ...TRUTH_TYPES,

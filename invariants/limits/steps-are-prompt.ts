@@ -201,7 +201,7 @@ class StepsArePromptChecker implements Checker {
 export const stepsArePrompt: Invariant<AnyBody> = {
   id: 'steps-are-prompt',
   statement:
-    'Before the first fault, each step of a call, an activation, a release and a migration takes no longer than the network latency of its messages.',
+    'In an undisturbed cluster, each step of a call, an activation, a release and a migration takes no longer than the network latency of its messages.',
   kind: 'always',
   eventTypes: [
     ...TRUTH_TYPES,

@@ -1,5 +1,5 @@
 /**
- * `steps-are-prompt` ends with the first fault, and the checks of liveness begin after healing. In between, a pause of a minute before a retry
+ * `steps-are-prompt` holds only without faults, and the checks of liveness begin after healing. In between, a pause of a minute before a retry
  * would break nothing else. But whatever the network and the database do, each of these waits ends with a timer of the process that waits.
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';

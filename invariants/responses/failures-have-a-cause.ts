@@ -104,7 +104,7 @@ function unknownCommits(): CountingChecker {
 export const failuresHaveACause: Invariant<EventBody> = {
   id: 'failures-have-a-cause',
   statement:
-    'Only the database, a timeout or buggify makes a commit indeterminate. Before the first fault, rejections are certain, and migrations fail only for a cause.',
+    'Only the database, a timeout or buggify makes a commit indeterminate. In an undisturbed cluster, rejections are certain, and migrations fail only for a cause.',
   kind: 'always',
   eventTypes: [
     ...TRUTH_TYPES,

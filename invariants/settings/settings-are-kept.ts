@@ -54,9 +54,9 @@ export const settingsAreKept: Invariant<EventBody> = table({
     [COUNTS]: 'A node accepts exactly as many calls as its settings allow, and tries as often as they say.',
     [QUEUES]:
       'Calls stay within their limits: those that wait for an actor, those that an actor makes at once, the depth of a call chain, and the hops between nodes.',
-    [PERIODS]: 'Before the first fault, a node does not renew leases too often, use an outdated list of nodes, or find reminders late.',
+    [PERIODS]: 'In an undisturbed cluster, a node does not renew leases too often, use an outdated list of nodes, or find reminders late.',
     [COOL_DOWN]: 'A node does not move an actor on before the cool-down after its arrival is over.',
     [PLACEMENT]:
-      'Before the first fault, a node with affinity keeps new actors, and one with round-robin takes turns with the other nodes.',
+      'In an undisturbed cluster, a node with affinity keeps new actors, and one with round-robin takes turns with the other nodes.',
   },
 });
