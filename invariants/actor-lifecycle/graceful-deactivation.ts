@@ -47,10 +47,13 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
     'request.answer',
     'forward',
     'forward.fail',
+    'reminder.fail',
   ],
   start() {
     const deactivations = new Map<string, Deactivation>();
     const running = new Map<string, { readonly request: string; readonly event: number }>();
+    /** Such a call keeps its turn until the failure is stored, even if a node that stops has answered it meanwhile. */
+    const failedReminders = new Map<string, string>();
     const returned = new Map<string, ReturnedCalls>();
     return {
       comparisons: 0,
@@ -86,6 +89,10 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
           case 'request.answer':
             deactivation?.settled.add(body.request);
             if (calls.open.delete(body.request) && body.outcome === 'ok') calls.answered.add(body.request);
+            if (failedReminders.get(key) === body.request && body.outcome === 'shutting-down') calls.answered.add(body.request);
+            return undefined;
+          case 'reminder.fail':
+            failedReminders.set(key, body.request);
             return undefined;
           case 'forward':
             leaveQueue(calls, body.request);

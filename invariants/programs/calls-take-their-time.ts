@@ -4,7 +4,7 @@
  * number of messages, and a pause after a rejection.
  */
 import { type Checker, type Invariant, type Knobs, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
-import type { Micros } from '../../src/core/ports.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
@@ -23,7 +23,7 @@ const PAUSE_MICROS: Micros = SECOND;
 /** A node that has just started runs no reminder before it has read their clock three times, at most a second apart. */
 const KNOWING_THE_TIME_MICROS: Micros = 4 * SECOND;
 /** Kelpie's defaults, for scenarios that do not draw these settings. */
-const DEFAULTS = { invocationMicros: 120 * SECOND, drainMicros: 10 * SECOND } as const;
+const DEFAULTS = { invocationMicros: 120 * SECOND, drainMicros: 10 * SECOND, forwardMicros: 5 * SECOND } as const;
 /** A call is not started again for these without a fault, so they explain no pause. */
 const STORE_FAILURES: ReadonlySet<string> = new Set(['transaction-conflict', 'store-unavailable', 'commit-unknown']);
 
@@ -47,6 +47,8 @@ class CallsTakeTheirTimeChecker implements Checker {
   readonly #recoveryMicros: Micros;
   readonly #actors = new Map<string, ActorTime>();
   readonly #truth = new Truth();
+  /** Nodes that have registered and not joined since. Nobody declares such a node failed, so each process finds out itself that it is dead. */
+  readonly #outsiders = new Set<NodeId>();
   /** Nothing is judged before then. Nodes start during the setup. */
   #quietSince: Micros = Number.POSITIVE_INFINITY;
   #conflictUntil: Micros = 0;
@@ -73,6 +75,8 @@ class CallsTakeTheirTimeChecker implements Checker {
     if (body.type === 'database') {
       if (body.outcome !== 'committed') this.#conflictUntil = event.at + PAUSE_MICROS + this.#stepMicros;
     }
+    if (body.type === 'node.register') this.#outsiders.add(event.node);
+    if (body.type === 'member.join') this.#outsiders.delete(event.node);
     if (!this.#truth.observe(event)) return;
     const { chaos = Number.POSITIVE_INFINITY } = this.#truth.phases;
     const heal = this.#truth.healedMicros(ALLOWED) ?? Number.POSITIVE_INFINITY;
@@ -113,6 +117,8 @@ class CallsTakeTheirTimeChecker implements Checker {
       }
       case 'invoke.end':
         return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
+      case 'forward':
+        return this.#outsiders.has(body.to) && this.#truth.stateOf(body.to) === 'down' ? progress(this.#settings.forwardMicros) : undefined;
       case 'request.refuse':
       case 'activate.fail':
         return progress(PAUSE_MICROS);
@@ -145,6 +151,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
   eventTypes: [
     ...TRUTH_TYPES,
     ...(['database', 'request.refuse', 'activate.load', 'activate.fail', 'deactivate.done', 'invoke.start', 'invoke.end'] as const),
+    ...(['member.join', 'forward'] as const),
     ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.step', 'program.end'] as const),
   ],
   start: (knobs = {}, messageMicros = Number.POSITIVE_INFINITY) =>

@@ -3,7 +3,7 @@
  * others have seen. A node whose log is reported unusable works without it.
  */
 import { WAL_TYPES, WalTracker } from '../bookkeeping/wal-log.js';
-import { incarnationOf } from '../bookkeeping/event-keys.js';
+import { incarnationOf, localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -18,6 +18,8 @@ export const atomicVisibility: CountingInvariant<EventBody> = {
     const logs = new WalTracker();
     /** Incarnations with an open, usable log. */
     const journaled = new Set<string>();
+    /** By incarnation and key. A step whose entry has ended is tried again without the log, which may remove that entry meanwhile. */
+    const removed = new Set<string>();
     return {
       comparisons: 0,
       observe(event) {
@@ -26,7 +28,8 @@ export const atomicVisibility: CountingInvariant<EventBody> = {
         const body = bodyOf(event);
         if (body.type === 'wal.recover') journaled.add(incarnationOf(event));
         if (body.type === 'journal.unusable' && body.what === 'journal') journaled.delete(incarnationOf(event));
-        if (body.type !== 'peer.call' || !journaled.has(incarnationOf(event))) return undefined;
+        if (body.type === 'wal.cleanup') for (const key of body.keys) removed.add(localKey(event, key));
+        if (body.type !== 'peer.call' || !journaled.has(incarnationOf(event)) || removed.has(localKey(event, body.key))) return undefined;
         const { entries, hasUnknownEntries } = logs.of(event.node);
         if (!hasUnknownEntries) this.comparisons++;
         if (hasUnknownEntries || [...entries.values()].some(({ key }) => key === body.key)) return undefined;

@@ -34,7 +34,9 @@ export async function auditMemory(clock: Clock, hosts: Hosts, waitMicrosMax = WA
         if (names.length > 0) busy.set(runtime, names);
       });
     }
-    await clock.sleep(pause);
-    if (busy.size === 0 || clock.monotonicMicros() >= untilMicros) return;
+    // The last report is made at the limit, so that all work has had that time.
+    const leftMicros = untilMicros - clock.monotonicMicros();
+    await clock.sleep(Math.max(FIRST_PAUSE_MICROS, Math.min(pause, leftMicros)));
+    if (busy.size === 0 || leftMicros <= 0) return;
   }
 }

@@ -50,6 +50,8 @@ interface Slot {
 }
 
 interface Log {
+  /** The keys of removed entries. The step of one may still be tried again, without the log. */
+  readonly removed: Set<string>;
   readonly node: NodeId;
   readonly pairs: Pair[];
   readonly slots: Map<string, Slot>;
@@ -141,6 +143,7 @@ class Logs implements Projection<Type> {
       node,
       pairs: [],
       slots: new Map(),
+      removed: new Set(),
       crashes: 0,
       down: false,
       complete: false,
@@ -189,7 +192,7 @@ class Logs implements Projection<Type> {
   /** A key that is not in the log may be of an entry from before a crash whose event is missing. */
   #called(log: Log, key: string): void {
     const known = log.slots.get(key);
-    if (known === undefined && !log.complete) return;
+    if (known === undefined && (!log.complete || log.removed.has(key))) return;
     const slot = known ?? this.#slot(log, key, 'new');
     if (known !== undefined && !known.awaited) return;
     slot.awaited = false;
@@ -216,6 +219,7 @@ class Logs implements Projection<Type> {
 
   #cleanedUp(log: Log, keys: readonly string[]): void {
     for (const key of keys) {
+      log.removed.add(key);
       const slot = log.slots.get(key);
       if (slot === undefined) continue;
       this.#instances.see(slot.pair.instance, step('Cleanup', slot.place));

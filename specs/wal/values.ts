@@ -68,6 +68,8 @@ class Logs implements Projection<Type> {
   readonly #steps: ValueSteps;
   readonly #disks = new DiskTrust();
   readonly #numbers = new Map<NodeId, Numbers>();
+  /** By node and key. A step whose entry has ended is tried again without the log, which may remove that entry meanwhile. */
+  readonly #removed = new Set<string>();
 
   constructor(steps: ValueSteps) {
     this.#steps = steps;
@@ -77,6 +79,8 @@ class Logs implements Projection<Type> {
     if (body.type === 'disk') return this.#disks.observe(event);
     const instance = instanceOf(event.node);
     if (!this.#disks.trusts(event.node)) return this.#steps.leave(instance, LOST_DATA);
+    if (body.type === 'wal.cleanup') for (const key of body.keys) this.#removed.add(`${event.node} ${key}`);
+    if (body.type === 'peer.call' && this.#removed.has(`${event.node} ${body.key}`)) return;
     const numbers = getOrInsert(this.#numbers, event.node, () => new Numbers());
     const nameOf: NameOf = (key) => this.#steps.key(instance, key);
     for (const alternatives of (logChangesOf(event) ?? []).flatMap((change) => diskSteps(change, numbers, nameOf)))
