@@ -5,6 +5,7 @@ import { failOverNode } from '../fixtures/dead-node.js';
 import { ACTOR, amongServers, eventsOf, holderOf, play } from '../fixtures/member-cluster.js';
 import { ObservingLeaseJudge } from '../ownership/lease-judge.js';
 import { correctParts, type KelpieParts } from '../parts.js';
+import { actorRef } from '../values/ids.js';
 import { SECOND } from '../../core/time.js';
 
 vi.setConfig({ testTimeout: 30_000 });
@@ -38,4 +39,22 @@ test('a silent member that still renews keeps its actors for a whole lease after
   const lastOf = (type: string): Micros => eventLog.findLast(({ body }) => body.type === type)?.at ?? Number.NaN;
   expect(eventsOf(eventLog, 'failover.actor')).toHaveLength(1);
   expect(lastOf('failover.free') - lastOf('lease.renew')).toBeGreaterThan(config.leaseMicros);
+});
+
+test('a node that has died between its registration and its join gets no actors from nodes that start later', async () => {
+  const { eventLog } = await play(async ({ client, judges, sleep, world }) => {
+    await sleep(3);
+    world.kill('n3', 'a test');
+    await sleep(8);
+    judges.packet = (event) => (amongServers(event) && event.from === 'n3' ? { kind: 'drop' } : undefined);
+    world.restart('n3');
+    await sleep(0.5);
+    for (const node of ['n3', 'n1']) world.kill(node, 'a test');
+    world.restart('n1');
+    await sleep(1);
+    for (let nth = 0; nth < 9; nth++) await client.invoke(actorRef('counter', `c${nth}`), 'add', null);
+  });
+  expect(eventsOf(eventLog, 'node.register').filter(({ node }) => node === 'n3')).toHaveLength(2);
+  expect(new Set(eventsOf(eventLog, 'claim.commit').map(({ node }) => node))).toEqual(new Set(['n1', 'n2']));
+  expect(eventsOf(eventLog, 'forward').filter(({ to }) => to === 'n3')).toEqual([]);
 });
