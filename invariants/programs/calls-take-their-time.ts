@@ -23,7 +23,7 @@ const PAUSE_MICROS: Micros = SECOND;
 /** A node that has just started runs no reminder before it has read their clock three times, at most a second apart. */
 const KNOWING_THE_TIME_MICROS: Micros = 4 * SECOND;
 /** Kelpie's defaults, for scenarios that do not draw these settings. */
-const DEFAULTS = { invocationMicros: 120 * SECOND, drainMicros: 10 * SECOND, forwardMicros: 5 * SECOND } as const;
+const DEFAULTS = { invocationMicros: 120 * SECOND, drainMicros: 10 * SECOND } as const;
 /** A call is not started again for these without a fault, so they explain no pause. */
 const STORE_FAILURES: ReadonlySet<string> = new Set(['transaction-conflict', 'store-unavailable', 'commit-unknown']);
 
@@ -43,18 +43,20 @@ interface ActorTime {
 class CallsTakeTheirTimeChecker implements Checker {
   comparisons = 0;
   readonly #settings: Readonly<Record<keyof typeof DEFAULTS, Micros>>;
+  readonly #messageMicros: Micros;
   readonly #stepMicros: Micros;
   readonly #recoveryMicros: Micros;
   readonly #actors = new Map<string, ActorTime>();
   readonly #truth = new Truth();
-  /** Nodes that have registered and not joined since. Nobody declares such a node failed, so each process finds out itself that it is dead. */
-  readonly #outsiders = new Set<NodeId>();
   /** Nothing is judged before then. Nodes start during the setup. */
   #quietSince: Micros = Number.POSITIVE_INFINITY;
   #conflictUntil: Micros = 0;
+  /** By client and node. */
+  readonly #lastAttempts = new Map<string, TraceEvent>();
 
   constructor(knobs: Knobs, messageMicros: Micros) {
     this.#settings = { ...DEFAULTS, ...knobs };
+    this.#messageMicros = messageMicros;
     this.#stepMicros = MESSAGES * messageMicros + SLACK_MICROS;
     this.#recoveryMicros = recoveryMicros(knobs);
   }
@@ -75,8 +77,14 @@ class CallsTakeTheirTimeChecker implements Checker {
     if (body.type === 'database') {
       if (body.outcome !== 'committed') this.#conflictUntil = event.at + PAUSE_MICROS + this.#stepMicros;
     }
-    if (body.type === 'node.register') this.#outsiders.add(event.node);
-    if (body.type === 'member.join') this.#outsiders.delete(event.node);
+    if (body.type === 'client.attempt') {
+      this.#lastAttempts.set(`${event.node} ${body.to}`, event);
+      if (this.#truth.stateOf(body.to) === 'down') this.#forgetCallsOf(event.node);
+    }
+    if (body.type === 'exit') {
+      for (const [key, { node, at }] of this.#lastAttempts)
+        if (key === `${node} ${event.node}` && event.at - at <= this.#messageMicros) this.#forgetCallsOf(node);
+    }
     if (!this.#truth.observe(event)) return;
     const { chaos = Number.POSITIVE_INFINITY } = this.#truth.phases;
     const heal = this.#truth.healedMicros(ALLOWED) ?? Number.POSITIVE_INFINITY;
@@ -85,6 +93,11 @@ class CallsTakeTheirTimeChecker implements Checker {
     for (const { calls } of this.#actors.values())
       for (const [name, call] of calls)
         if (body.type === 'kill' || (body.type === 'boot' && call.event.node === event.node)) calls.delete(name);
+  }
+
+  /** A client that tries a node that has stopped gets no response, and waits for the time of the attempt. */
+  #forgetCallsOf(client: NodeId): void {
+    for (const { calls } of this.#actors.values()) for (const [name, { event }] of calls) if (event.node === client) calls.delete(name);
   }
 
   #note(event: TraceEvent, body: AnyBody, time: ActorTime): void {
@@ -117,8 +130,6 @@ class CallsTakeTheirTimeChecker implements Checker {
       }
       case 'invoke.end':
         return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
-      case 'forward':
-        return this.#outsiders.has(body.to) && this.#truth.stateOf(body.to) === 'down' ? progress(this.#settings.forwardMicros) : undefined;
       case 'request.refuse':
       case 'activate.fail':
         return progress(PAUSE_MICROS);
@@ -150,8 +161,16 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
   kind: 'always',
   eventTypes: [
     ...TRUTH_TYPES,
-    ...(['database', 'request.refuse', 'activate.load', 'activate.fail', 'deactivate.done', 'invoke.start', 'invoke.end'] as const),
-    ...(['member.join', 'forward'] as const),
+    ...([
+      'client.attempt',
+      'database',
+      'request.refuse',
+      'activate.load',
+      'activate.fail',
+      'deactivate.done',
+      'invoke.start',
+      'invoke.end',
+    ] as const),
     ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.step', 'program.end'] as const),
   ],
   start: (knobs = {}, messageMicros = Number.POSITIVE_INFINITY) =>

@@ -28,6 +28,8 @@ export interface WorkloadPart<Op extends Operation = Operation> {
   readonly kinds: readonly string[];
   /** Faults under which its checks cannot say what is right. */
   readonly withoutOffers?: readonly Capability[];
+  /** The options that a seed with these operations needs. */
+  optionsFor?(all: readonly Op[]): Pick<Scenario, 'timeInCallbacks'>;
   draw(random: Random, sizes: Sizes): readonly Op[];
   /** These methods get all its operations of the case. */
   setUp?(user: User, all: readonly Op[]): Promise<void>;

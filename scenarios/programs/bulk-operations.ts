@@ -99,10 +99,10 @@ export function drawBulkOperations(random: Random, options: BulkOptions): readon
 }
 
 /** A call reads the clock about 20 times, and checks of timeouts allow for 30 ms. */
-const TIMED_CALLS_MAX = 40;
+export const TIMED_CALLS_MAX = 40;
 
 /** Reads of a clock take up to 20 us each. Many calls at one moment would put a node's clock far ahead of the times of its events. */
-export function optionsForBulk({ operations }: Workload): Pick<Scenario, 'timeInCallbacks'> {
+export function optionsForBulk({ operations }: Pick<Workload, 'operations'>): Pick<Scenario, 'timeInCallbacks'> {
   const calls = operations.filter(isProgramOperation).filter((operation) => operation.kind === 'call');
   const crowd = calls.filter(({ actor }) => actor.startsWith(CROWD));
   const loops = calls.flatMap(({ steps }) => steps.map((step) => (step.do === 'call' ? (step.times ?? 1) : 0)));

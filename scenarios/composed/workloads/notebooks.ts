@@ -4,6 +4,7 @@ import { SECOND } from '../../../src/core/time.js';
 import { performOnSchedule } from '../../builders/kelpie-system.js';
 import { numbered, type OperationSlot, pickHot } from '../../workloads/draw-operations.js';
 import { drawNoteOrRead, NotebookClient, type NotebookOperation } from '../../workloads/notebook-client.js';
+import { TIMED_CALLS_MAX } from '../../programs/bulk-operations.js';
 import type { User, WorkloadPart } from '../parts.js';
 import { drawInRounds } from './moments.js';
 
@@ -40,6 +41,7 @@ const clientOf = (user: User): NotebookClient => new NotebookClient(user, user.s
 export const notebooks: WorkloadPart<NoteOperation> = {
   name: 'notebooks',
   kinds: ['note'],
+  optionsFor: (all) => (all.some(({ books = [] }) => books.length > TIMED_CALLS_MAX) ? { timeInCallbacks: false } : {}),
   draw(random, sizes) {
     const own = random.fork('crowd');
     const slot = { op: 'crowd', client: 1, atMicros: own.int(sizes.workMicros), deadlineMicros: 10 * SECOND };

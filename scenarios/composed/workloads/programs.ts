@@ -3,6 +3,7 @@ import { performOnSchedule } from '../../builders/kelpie-system.js';
 import { drawProgramOperations } from '../../programs/generate.js';
 import { PROGRAM_KINDS, type ProgramOperation } from '../../programs/operations.js';
 import { ProgramClient } from '../../programs/program-client.js';
+import { optionsForBulk } from '../../programs/bulk-operations.js';
 import type { User, WorkloadPart } from '../parts.js';
 
 const clientOf = (user: User): ProgramClient => new ProgramClient(user, user.stage.hosts);
@@ -10,6 +11,7 @@ const clientOf = (user: User): ProgramClient => new ProgramClient(user, user.sta
 export const programs: WorkloadPart<ProgramOperation> = {
   name: 'generated actors',
   kinds: PROGRAM_KINDS,
+  optionsFor: (operations) => optionsForBulk({ operations }),
   draw: (random, { nodes, clients, rounds, workMicros, strictness }) =>
     drawProgramOperations(random, {
       nodes,
