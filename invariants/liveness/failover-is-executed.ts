@@ -42,6 +42,10 @@ class FailoverIsExecutedChecker implements Checker {
         // From now on another node may hold it.
         if (body.owner !== null && body.owner !== event.node && body.decision !== 'existing') this.#claims.delete(body.actor);
         return undefined;
+      case 'trouble.begin':
+        // A failover leaves a damaged record to the next call of its actor.
+        if (body.causes.includes('damaged-record')) this.#claims.clear();
+        return undefined;
       case 'failover.free':
       case 'failover.actor':
         this.#freed.set(body.actor, body.token);
@@ -97,6 +101,7 @@ export const failoverIsExecuted: Invariant<EventBody> = {
     'claim.release',
     'node.sweep',
     'failover.done',
+    'trouble.begin',
   ],
   start: () => new FailoverIsExecutedChecker(),
 };

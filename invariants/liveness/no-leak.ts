@@ -47,6 +47,9 @@ export const noLeak: CountingInvariant<EventBody> = {
     'wal.append',
     'wal.replay',
     'wal.end',
+    'boot',
+    'primary.view',
+    'primary.stepdown',
     ...TIME_SINCE_HEAL_TYPES,
   ],
   start() {
@@ -58,6 +61,10 @@ export const noLeak: CountingInvariant<EventBody> = {
     const sinceHeal = new TimeSinceHeal();
     /** Actors that are stopped for a migration. Either the source or the target holds their claim then. */
     const moving = new Set<string>();
+    const down = new Set<string>();
+    /** The process of the primary. A cluster that has lost its majority for good has none, so the claims of its dead nodes stay. */
+    let primary: string | undefined;
+    let hasMembers = false;
     const end = (event: TraceEvent, actor: string, why: string, mustRelease: boolean): undefined => {
       const claim = claims.get(actor);
       if (claim !== undefined && claim.event.node === event.node && claim.event.incarnation === event.incarnation)
@@ -92,7 +99,11 @@ export const noLeak: CountingInvariant<EventBody> = {
           }
         }
         if (change?.removal !== undefined && claims.get(change.actor)?.token === change.removal.token) claims.delete(change.actor);
+        if (body.type === 'boot') down.delete(event.node);
+        if (body.type === 'primary.view') [primary, hasMembers] = [incarnationOf(event), true];
+        if ((body.type === 'primary.stepdown' || endsIncarnation(body)) && primary === incarnationOf(event)) primary = undefined;
         if (endsIncarnation(body)) {
+          down.add(event.node);
           for (const claim of claims.values()) {
             if (incarnationOf(claim.event) === incarnationOf(event))
               claim.ended ??= { at: event.at, event: event.index, why: 'died with its node', mustRelease: false };
@@ -152,7 +163,7 @@ export const noLeak: CountingInvariant<EventBody> = {
         if (!sinceHeal.ended) return 'unknown';
         this.comparisons += claims.size + steps.size;
         for (const { actor, token, event, ended } of claims.values()) {
-          if (ended === undefined || !isOverdue(ended.at)) continue;
+          if (ended === undefined || !isOverdue(ended.at) || (hasMembers && primary === undefined && down.has(event.node))) continue;
           return violationAt(
             event,
             `the claim of ${actor} (token ${token}), which ${ended.why} at ${ended.at} us, is released or swept`,

@@ -12,6 +12,8 @@ interface Request {
   /** `unknown`: a second copy was sent before the first one started. */
   first: 'sent' | 'started' | 'unknown';
   committed: TraceEvent | undefined;
+  /** A node that accepts it twice has got a second copy, which the network may have made. */
+  readonly acceptedBy: Set<string>;
 }
 
 class ServedCallsDoNotRunAgainChecker implements Checker {
@@ -34,13 +36,17 @@ class ServedCallsDoNotRunAgainChecker implements Checker {
       case 'client.invoke': {
         this.#repeated(body.request);
         const actors = getOrInsert(this.#requests, body.request, () => new Map<string, Request>());
-        if (!actors.has(body.actor)) actors.set(body.actor, { first: 'sent', committed: undefined });
+        if (!actors.has(body.actor)) actors.set(body.actor, { first: 'sent', committed: undefined, acceptedBy: new Set() });
         return undefined;
       }
       case 'client.attempt':
         return body.attempt > 1 ? this.#repeated(body.request) : undefined;
       case 'forward.fail':
         return this.#repeated(body.request);
+      case 'request.accept': {
+        const nodes = this.#requests.get(body.request)?.get(body.actor)?.acceptedBy;
+        return nodes?.has(event.node) === true ? this.#repeated(body.request) : void nodes?.add(event.node);
+      }
       case 'invoke.end': {
         const request = this.#requests.get(body.request)?.get(body.actor);
         if (request !== undefined && body.commit !== null) request.committed ??= event;
@@ -74,6 +80,6 @@ export const servedCallsDoNotRunAgain: Invariant<EventBody> = {
   id: 'served-calls-do-not-run-again',
   statement: 'A committed request does not run again while its outcome is kept, unless its first copy was late.',
   kind: 'always',
-  eventTypes: ['node.settings', 'skip', 'client.invoke', 'client.attempt', 'forward.fail', 'invoke.start', 'invoke.end'],
+  eventTypes: ['node.settings', 'skip', 'client.invoke', 'client.attempt', 'forward.fail', 'request.accept', 'invoke.start', 'invoke.end'],
   start: () => new ServedCallsDoNotRunAgainChecker(),
 };
