@@ -466,10 +466,13 @@ describe('reminders', () => {
 
 let sleeping: ((micros: Micros) => Promise<void>) | undefined;
 
-test('a node that stops before it knows the time commits no call without its reminder, even if the code catches the error', async () => {
+test.each([
+  ['ignores the error', () => {}],
+  ['throws an error of its own', () => Promise.reject(new KelpieError('not-found', 'no plan'))],
+])('a node that stops before it knows the time leaves a call with a reminder to another, even if the code %s', async (_, caught) => {
   const reminderTime = () => Promise.reject(new KelpieError('shutting-down', 'a test'));
   const plan = async (ctx: LabContext) => {
-    await ctx.reminders.set('tick', { afterMicros: SECOND }).catch(() => {});
+    await ctx.reminders.set('tick', { afterMicros: SECOND }).catch(caught);
     return ctx.state.list.push('planned');
   };
   const { result } = await remindedLab({
