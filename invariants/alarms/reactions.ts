@@ -120,7 +120,9 @@ const REACTIONS: readonly Reaction[] = [
     statement: 'A majority of running members has a primary.',
     micros: untilFailed,
     missing(cluster) {
-      if (!cluster.hasMajority || primaryOf(cluster) !== undefined || mayLackResponses(cluster)) return undefined;
+      // A member that has died while joining may have become a voter without an event.
+      const votersMax = cluster.running.length + cluster.silent.length;
+      if (2 * cluster.running.length <= votersMax || primaryOf(cluster) !== undefined || mayLackResponses(cluster)) return undefined;
       const nodes = cluster.running.map(({ node }) => node);
       return { expected: `${nodes.join(', ')} elect a primary`, seen: 'none of them is primary', nodes };
     },

@@ -274,7 +274,7 @@ const damagedFiles = alarm(
 );
 
 /** What may keep a driver from returning the outcome of its step. */
-const LOST_OUTCOMES = ['lease/give-up', 'rpc/lose-answer', 'commit/late'] as const;
+const LOST_OUTCOMES = ['lease/give-up', 'rpc/lose-answer', 'commit/late', 'full-store'] as const;
 
 const takenSteps = alarm(
   'A node takes a step of an agent from its driver only if that is in trouble, and not if it has stopped gracefully.',

@@ -29,6 +29,8 @@ interface Call {
   /** An actor's call begins again, with a new deadline, in each run of its caller. */
   latestStartMicros?: Micros;
   isAnswered?: true;
+  /** Its latest attempt was meant for a process that has ended. */
+  isUnmet?: boolean;
   /** The nodes to which it was sent. */
   readonly targets: Set<NodeId>;
 }
@@ -37,7 +39,7 @@ const namespaceOf = ({ actor }: Pick<About, 'actor'>): string => actor.slice(0, 
 
 export const troubledCalls = alarm(
   'A call is rejected, times out or is sent again only if a fault, an absent node or its own actor has caused that.',
-  ({ knobs, settings, truth, members }) => {
+  ({ knobs, settings, truth, members, messageMicros }) => {
     /** Until when each node was starting. */
     const starting = new Map<NodeId, Micros>();
     /** Until when the code or a transaction of each actor was at work on each node. What fails there has its own rules. */
@@ -47,6 +49,8 @@ export const troubledCalls = alarm(
     /** The types of actors that some node has. */
     const namespaces = new Set<string>();
     const calls = new Map<string, Call>();
+    /** By client and node: its last attempt, and the time at which it has last found a new process there. */
+    const contacts = new Map<string, { readonly index: number; readonly newMicros: Micros }>();
     const worksUntil = (actor: string, node: NodeId, micros: Micros): undefined =>
       void getOrInsert(working, actor, () => new Map()).set(node, micros);
     const work = ({ actor }: Pick<About, 'actor'>, { node }: TraceEvent): undefined => worksUntil(actor, node, LASTS);
@@ -75,6 +79,14 @@ export const troubledCalls = alarm(
         isNormalIfSlow: true,
       };
     }
+    /** A client learns of a restart only from the next response of that node, however late that is. */
+    function meetsNewProcess({ node, index, at }: TraceEvent, to: NodeId): boolean {
+      const last = contacts.get(`${node} ${to}`) ?? { index, newMicros: Number.NEGATIVE_INFINITY };
+      const newMicros = last.index < (truth.lastChangeOf(to)?.index ?? 0) ? at : last.newMicros;
+      contacts.set(`${node} ${to}`, { index, newMicros });
+      return at - newMicros <= 2 * (messageMicros ?? 0);
+    }
+
     function answered(about: About, event: TraceEvent, code: string): Causes | undefined {
       callOf(about, event).isAnswered = true;
       return code === 'node-unavailable' && !namespaces.has(namespaceOf(about)) ? undefined : causesOf(about, event, code);
@@ -105,7 +117,11 @@ export const troubledCalls = alarm(
       'client.invoke': (body, event) => void callOf(body, event),
       'client.attempt'({ request, attempt, to, allowedMicros = LASTS }, event) {
         if (!starting.has(to)) starting.set(to, LASTS);
-        calls.get(request)?.targets.add(to);
+        const call = calls.get(request);
+        const wasUnmet = call?.isUnmet === true;
+        call?.targets.add(to);
+        if (call !== undefined) call.isUnmet = meetsNewProcess(event, to);
+        if (wasUnmet) return undefined;
         // A client divides the time of a call among the nodes, which may leave each less than a healthy response needs.
         if (allowedMicros < settings.of({ ...event, node: to }, 'forwardMicros')) return undefined;
         const { actor = '', isAnswered = false } = calls.get(request) ?? {};

@@ -34,19 +34,26 @@ export const memoryReturns: CountingInvariant<EventBody> = {
   id: 'memory-returns',
   statement: 'After healing, the collections in the memory of a node return to their baseline: none grows with the number of calls.',
   kind: 'eventually',
-  eventTypes: ['boot', 'request.accept', 'message.step', 'database', 'node.sizes', 'kill', 'exit'],
+  eventTypes: ['boot', 'node.settings', 'request.accept', 'message.step', 'database', 'node.sizes', 'kill', 'exit'],
   start() {
     const actors = new Set<string>();
     let processes = 0;
     let workUntil: Micros = 0;
     const excesses = new Map<string, Excess>();
     const answeredAt = new Map<NodeId, Micros>();
-    const baseLine = ({ per }: CollectionSize): number => ({ work: 0, actor: actors.size, peer: processes })[per];
+    const nodes = new Set<NodeId>();
+    const gone = new Set<NodeId>();
+    // A node keeps asking each of its peers which store it uses, until that responds.
+    const baseLine = ({ name, per }: CollectionSize): number =>
+      name === 'open requests' ? gone.size : { work: 0, actor: actors.size, peer: processes }[per];
     return {
       comparisons: 0,
       observe(event): undefined {
         const body = bodyOf(event);
+        if ((body.type === 'kill' || body.type === 'exit') && nodes.has(event.node)) gone.add(event.node);
+        if (body.type === 'boot') gone.delete(event.node);
         if (body.type === 'boot') processes += 1;
+        else if (body.type === 'node.settings') nodes.add(event.node);
         else if (body.type === 'database') answeredAt.set(event.node, event.at);
         else if (body.type === 'request.accept') actors.add(body.actor);
         else if (body.type === 'message.step') workUntil = body.how === 'new' ? event.at + STEP_MICROS : workUntil;

@@ -47,6 +47,7 @@ export const noLeak: CountingInvariant<EventBody> = {
     'wal.append',
     'wal.replay',
     'wal.end',
+    'audit.actor',
     'boot',
     'primary.view',
     'primary.stepdown',
@@ -126,6 +127,10 @@ export const noLeak: CountingInvariant<EventBody> = {
                   undefined,
                   [skipped.event.index, skipped.ended?.event],
                 );
+          case 'audit.actor':
+            // A sweep whose response was lost has no event.
+            if (body.placement === null && claims.get(body.actor)?.ended !== undefined) claims.delete(body.actor);
+            return undefined;
           case 'deactivate.start':
             if (body.reason === 'migration') moving.add(localKey(event, body.actor));
             else moving.delete(localKey(event, body.actor));

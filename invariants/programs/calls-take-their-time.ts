@@ -92,7 +92,7 @@ class CallsTakeTheirTimeChecker implements Checker {
     // Any caller may have died with a killed process, and nobody gets the responses to a node's last process.
     for (const { calls } of this.#actors.values())
       for (const [name, call] of calls)
-        if (body.type === 'kill' || (body.type === 'boot' && call.event.node === event.node)) calls.delete(name);
+        if (body.type === 'kill' || ((body.type === 'boot' || body.type === 'exit') && call.event.node === event.node)) calls.delete(name);
   }
 
   /** A client that tries a node that has stopped gets no response, and waits for the time of the attempt. */

@@ -175,8 +175,9 @@ export const AGENT_PROMISES = {
         what: 'works on steps after a request to stop',
         from: { stop: () => 'stop' },
         to: { 'node.stop': () => 'stop' },
-        // It then tries for 5 s to give them back.
-        bound: () => ({ plus: 5_000_000 }),
+        // It then tries for 5 s to give them back. A member also says that it leaves, which waits for the database.
+        bound: ({ members, truth }, { node, at }) =>
+          members.all.has(node) && truth.untilMicros(STORE_DELAYS) >= at ? undefined : { plus: 5_000_000 },
       }),
     ],
     atLeast: [openStepsFinish],
