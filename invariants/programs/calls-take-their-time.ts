@@ -23,7 +23,7 @@ const PAUSE_MICROS: Micros = SECOND;
 /** A node that has just started runs no reminder before it has read their clock three times, at most a second apart. */
 const KNOWING_THE_TIME_MICROS: Micros = 4 * SECOND;
 /** Kelpie's defaults, for scenarios that do not draw these settings. */
-const DEFAULTS = { invocationMicros: 120 * SECOND, drainMicros: 10 * SECOND } as const;
+const DEFAULTS = { invocationMicros: 120 * SECOND, drainMicros: 10 * SECOND, migrationStepMicros: 5 * SECOND } as const;
 /** A call is not started again for these without a fault, so they explain no pause. */
 const STORE_FAILURES: ReadonlySet<string> = new Set(['transaction-conflict', 'store-unavailable', 'commit-unknown']);
 
@@ -38,6 +38,8 @@ interface ActorTime {
   /** Until when its last progress does. */
   until: Micros;
   progress: number;
+  /** The process to which it is moving. */
+  target?: { readonly node: NodeId; hasExited: boolean } | undefined;
 }
 
 class CallsTakeTheirTimeChecker implements Checker {
@@ -82,6 +84,11 @@ class CallsTakeTheirTimeChecker implements Checker {
       if (this.#truth.stateOf(body.to) === 'down') this.#forgetCallsOf(event.node);
     }
     if (body.type === 'exit') {
+      for (const time of this.#actors.values()) {
+        if (time.target?.node !== event.node) continue;
+        time.target.hasExited = true;
+        time.until = Math.max(time.until, event.at + this.#settings.migrationStepMicros + this.#stepMicros);
+      }
       for (const [key, { node, at }] of this.#lastAttempts)
         if (key === `${node} ${event.node}` && event.at - at <= this.#messageMicros) this.#forgetCallsOf(node);
     }
@@ -130,6 +137,15 @@ class CallsTakeTheirTimeChecker implements Checker {
       }
       case 'invoke.end':
         return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
+      case 'migrate.prepare':
+        time.target = { node: body.to, hasExited: false };
+        return undefined;
+      case 'deactivate.done':
+        // The source waits in vain for a target that has stopped.
+        return progress(time.target?.hasExited === true ? this.#settings.migrationStepMicros : 0);
+      case 'activate.load':
+        time.target = undefined;
+        return progress();
       case 'request.refuse':
       case 'activate.fail':
         return progress(PAUSE_MICROS);
@@ -171,6 +187,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
       'invoke.start',
       'invoke.end',
     ] as const),
+    'migrate.prepare',
     ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.step', 'program.end'] as const),
   ],
   start: (knobs = {}, messageMicros = Number.POSITIVE_INFINITY) =>
