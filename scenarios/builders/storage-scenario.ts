@@ -246,10 +246,9 @@ export function storageScenario(
       const client = new StorageClient(platform, order, `verify${stage.round?.().number}-`);
       for (const node of serverIds(stage.workload)) {
         await client.probe(node);
-        // A recovery that went wrong may show only in the next one, after a write.
+        // A recovery that went wrong may show only in the next one, after a write. Crashes are left to faults, so that reports can name them.
         const server = stage.servers?.get(node);
-        if (platform.random.chance(1, 2)) server?.crash();
-        else await server?.stop();
+        await server?.stop();
         server?.restart();
         await client.readUntilAnswered(node);
       }

@@ -38,6 +38,6 @@ export const SHRINK_HELP: Help<keyof typeof SHRINK_FLAGS> = {
   common: ['scenario', 'bug', 'budget', 'out', 'html', 'json'],
   examples: [
     ['shrink found/failures/01-total.json', 'writes 01-total.min.json beside it'],
-    ['shrink 392 --bug racy-claim', 'a seed with a known bug'],
+    ['shrink 1 --scenario single-activation-race --bug racy-claim', 'a seed with a known bug'],
   ],
 };
