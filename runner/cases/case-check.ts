@@ -59,8 +59,11 @@ function checkParts(run: Case, scenario: Scenario, faults: readonly Fault[]): vo
   if (wrong !== undefined) throw new UsageError(wrong);
 }
 
-/** The number of an episode. For a companion fault: the label of the fault that it belongs to, a dot and a number. */
-const EPISODE = /^(?:[a-z0-9/-]{1,100}#[1-9]\d{0,8}\.)?[1-9]\d{0,8}$/;
+/**
+ * The number of an episode. For a companion fault: the label of the fault that it belongs to, a dot and a number. From the second round on,
+ * the round and a dash come before the episode.
+ */
+const EPISODE = /^(?:[a-z0-9/-]{1,100}#(?:[1-9]\d{0,2}-)?[1-9]\d{0,8}\.|[1-9]\d{0,2}-)?[1-9]\d{0,8}$/;
 
 function whyNotInCase({ id, label, params }: FaultDraw, fault: Fault, run: Case, scenario: Scenario): string | undefined {
   if (!label.startsWith(`${id}#`) || !EPISODE.test(label.slice(id.length + 1))) {
