@@ -227,6 +227,15 @@ const silenceIsForgiven: Rule = {
     const complete = new Set<string>();
     /** By process and namespace: the other nodes that it has considered, and which therefore have the type. */
     const considered = new Map<string, Set<NodeId>>();
+    /** By process and other node: the index of the last such event. */
+    const lastConsidered = new Map<string, number>();
+    /** Only members get actors. A process that has considered a node since both have joined knows that it is one. */
+    const isKnownMember = (event: TraceEvent, node: NodeId): boolean =>
+      members.all.size === 0 ||
+      (members.all.get(node)?.state === 'active' &&
+        [node, event.node].every(
+          (one) => (members.takesPartSince(one)?.index ?? event.index) < (lastConsidered.get(localKey(event, node)) ?? 0),
+        ));
     /** By process and other node. A suspicion renews the silence in every round. */
     const silences = new Map<string, TraceEvent>();
     const suspicions = new Map<string, TraceEvent>();
@@ -235,7 +244,8 @@ const silenceIsForgiven: Rule = {
       const what = `places no actors on ${node}`;
       const violation = settings.atMost(silences.get(localKey(event, node)), event, what, { setting });
       const suspicion = suspicions.get(localKey(event, node));
-      if (violation === undefined || suspicion === undefined) return violation;
+      if (violation === undefined) return undefined;
+      if (suspicion === undefined) return isKnownMember(event, node) ? violation : undefined;
       // The suspicion of a member that has come back ends without an event.
       const joined = members.takesPartSince(node);
       const troubledMicros = Math.max(truth.untilMicros(STORE_DELAYS), truth.absentMicros(event.node));
@@ -260,6 +270,7 @@ const silenceIsForgiven: Rule = {
         'probe.placed'({ actor, candidates }, event) {
           const known = getOrInsert(considered, localKey(event, actor.slice(0, actor.indexOf(':'))), () => new Set<NodeId>());
           for (const { node } of candidates) if (node !== event.node) known.add(node);
+          for (const { node } of candidates) lastConsidered.set(localKey(event, node), event.index);
           const leftOut = complete.has(localKey(event)) ? [...known].filter((node) => !candidates.some((one) => one.node === node)) : [];
           return leftOut.flatMap((node) => judge(event, node) ?? [])[0];
         },
