@@ -47,13 +47,12 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
     'request.answer',
     'forward',
     'forward.fail',
-    'reminder.fail',
   ],
   start() {
     const deactivations = new Map<string, Deactivation>();
     const running = new Map<string, { readonly request: string; readonly event: number }>();
-    /** Such a call keeps its turn until the failure is stored, even if a node that stops has answered it meanwhile. */
-    const failedReminders = new Map<string, string>();
+    /** The latest delivery. One that fails keeps its turn until that is stored, even if a node that stops has answered it meanwhile. */
+    const reminders = new Map<string, string>();
     const returned = new Map<string, ReturnedCalls>();
     return {
       comparisons: 0,
@@ -71,6 +70,7 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
         switch (body.type) {
           case 'invoke.start':
             running.set(key, { request: body.request, event: event.index });
+            if (body.operation === 'onReminder') reminders.set(key, body.request);
             return undefined;
           case 'invoke.end':
             if (running.get(key)?.request === body.request) running.delete(key);
@@ -89,10 +89,7 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
           case 'request.answer':
             deactivation?.settled.add(body.request);
             if (calls.open.delete(body.request) && body.outcome === 'ok') calls.answered.add(body.request);
-            if (failedReminders.get(key) === body.request && body.outcome === 'shutting-down') calls.answered.add(body.request);
-            return undefined;
-          case 'reminder.fail':
-            failedReminders.set(key, body.request);
+            if (reminders.get(key) === body.request && body.outcome === 'shutting-down') calls.answered.add(body.request);
             return undefined;
           case 'forward':
             leaveQueue(calls, body.request);

@@ -8,13 +8,12 @@ import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { PLACE_MICROS } from '../../src/kelpie/reminders/reminders.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
 /** Another node may have to continue the clock first, which takes three polls and up to two timeouts of the store. */
 const LATE_MICROS_MAX: Micros = 15 * SECOND;
-/** A node delivers only so many reminders at once. Each keeps its place for a limited time, and then the node searches for the next. */
-const TURN_MICROS_MAX: Micros = PLACE_MICROS + SECOND;
+/** A node delivers only so many reminders at once. Each keeps its place for up to a second, and then the node searches for the next. */
+const TURN_MICROS_MAX: Micros = 2 * SECOND;
 
 class RemindersAreNotLateChecker implements Checker {
   comparisons = 0;
