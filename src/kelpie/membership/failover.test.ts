@@ -56,5 +56,7 @@ test('a node that has died between its registration and its join gets no actors 
   });
   expect(eventsOf(eventLog, 'node.register').filter(({ node }) => node === 'n3')).toHaveLength(2);
   expect(new Set(eventsOf(eventLog, 'claim.commit').map(({ node }) => node))).toEqual(new Set(['n1', 'n2']));
-  expect(eventsOf(eventLog, 'forward').filter(({ to }) => to === 'n3')).toEqual([]);
+  const targets = eventsOf(eventLog, 'forward').map(({ to }) => to);
+  expect(targets).not.toContain('n3');
+  expect(targets).not.toEqual([]);
 });
