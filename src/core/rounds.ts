@@ -17,17 +17,24 @@ export const roundAt = ({ rounds = 1, chaosMicros }: Timing, micros: Micros): nu
 /** A time of the case, counted from the start of its round. */
 export const withinRound = (run: Timing, micros: Micros): Micros => micros - (roundAt(run, micros) - 1) * run.chaosMicros;
 
-/** The case with longer chaos phases, in which all keeps its round and its time from the start of that. */
-export function withLongerChaos(run: Case, addedMicros: Micros): Case {
-  const { rounds = 1, rollout, limits, workload } = run;
-  const moved = (micros: Micros): Micros => micros + (roundAt(run, micros) - 1) * addedMicros;
+/** The case with other times for its operations, faults and rollout. */
+function retimed(run: Case, moved: (micros: Micros) => Micros): Case {
+  const { rollout, workload } = run;
   return {
     ...run,
-    chaosMicros: run.chaosMicros + addedMicros,
-    limits: { ...limits, simMicros: limits.simMicros + rounds * addedMicros },
     ...(rollout !== undefined && { rollout: { ...rollout, atMicros: moved(rollout.atMicros) } }),
     workload: { ...workload, operations: workload.operations.map((operation) => ({ ...operation, atMicros: moved(operation.atMicros) })) },
     faults: run.faults.map((fault) => ({ ...fault, params: { ...fault.params, startMicros: moved(fault.params.startMicros) } })),
+  };
+}
+
+/** The case with longer chaos phases, in which all keeps its round and its time from the start of that. */
+export function withLongerChaos(run: Case, addedMicros: Micros): Case {
+  const { rounds = 1, limits } = run;
+  return {
+    ...retimed(run, (micros) => micros + (roundAt(run, micros) - 1) * addedMicros),
+    chaosMicros: run.chaosMicros + addedMicros,
+    limits: { ...limits, simMicros: limits.simMicros + rounds * addedMicros },
   };
 }
 
@@ -35,14 +42,12 @@ export function withLongerChaos(run: Case, addedMicros: Micros): Case {
 export function withoutRound(run: Case, round: number): Case {
   const { rounds = 1, rollout, ...others } = run;
   const isKept = (micros: Micros): boolean => roundAt(run, micros) !== round;
-  const moved = (micros: Micros): Micros => (roundAt(run, micros) > round ? micros - run.chaosMicros : micros);
-  const operations = run.workload.operations.filter(({ atMicros }) => isKept(atMicros));
-  const faults = run.faults.filter(({ params, before }) => before !== undefined || isKept(params.startMicros));
-  return {
+  const kept: Case = {
     ...others,
     ...(rounds > 2 && { rounds: rounds - 1 }),
-    ...(rollout !== undefined && isKept(rollout.atMicros) && { rollout: { ...rollout, atMicros: moved(rollout.atMicros) } }),
-    workload: { ...run.workload, operations: operations.map((operation) => ({ ...operation, atMicros: moved(operation.atMicros) })) },
-    faults: faults.map((fault) => ({ ...fault, params: { ...fault.params, startMicros: moved(fault.params.startMicros) } })),
+    ...(rollout !== undefined && isKept(rollout.atMicros) && { rollout }),
+    workload: { ...run.workload, operations: run.workload.operations.filter(({ atMicros }) => isKept(atMicros)) },
+    faults: run.faults.filter(({ params, before }) => before !== undefined || isKept(params.startMicros)),
   };
+  return retimed(kept, (micros) => (roundAt(run, micros) > round ? micros - run.chaosMicros : micros));
 }
