@@ -190,8 +190,9 @@ const malformedCalls: Row = {
         },
         'request.accept'({ request, actor }, event) {
           const wrong = sent.get(request);
-          const expected = `${event.node} rejects a call to ${actor} whose field ${wrong?.field} is wrong`;
-          return wrong && violationAt(event, expected, 'it accepts the call', undefined, [wrong.event]);
+          if (wrong === undefined) return undefined;
+          const expected = `${event.node} rejects a call to ${actor} whose field ${wrong.field} is wrong`;
+          return violationAt(event, expected, 'it accepts the call', undefined, [wrong.event]);
         },
       },
     };

@@ -51,9 +51,10 @@ export const memoryReturns: CountingInvariant<EventBody> = {
       observe(event): undefined {
         const body = bodyOf(event);
         if ((body.type === 'kill' || body.type === 'exit') && nodes.has(event.node)) gone.add(event.node);
-        if (body.type === 'boot') gone.delete(event.node);
-        if (body.type === 'boot') processes += 1;
-        else if (body.type === 'node.settings') nodes.add(event.node);
+        if (body.type === 'boot') {
+          gone.delete(event.node);
+          processes += 1;
+        } else if (body.type === 'node.settings') nodes.add(event.node);
         else if (body.type === 'database') answeredAt.set(event.node, event.at);
         else if (body.type === 'request.accept') actors.add(body.actor);
         else if (body.type === 'message.step') workUntil = body.how === 'new' ? event.at + STEP_MICROS : workUntil;

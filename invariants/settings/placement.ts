@@ -269,8 +269,10 @@ const silenceIsForgiven: Rule = {
         },
         'probe.placed'({ actor, candidates }, event) {
           const known = getOrInsert(considered, localKey(event, actor.slice(0, actor.indexOf(':'))), () => new Set<NodeId>());
-          for (const { node } of candidates) if (node !== event.node) known.add(node);
-          for (const { node } of candidates) lastConsidered.set(localKey(event, node), event.index);
+          for (const { node } of candidates) {
+            if (node !== event.node) known.add(node);
+            lastConsidered.set(localKey(event, node), event.index);
+          }
           const leftOut = complete.has(localKey(event)) ? [...known].filter((node) => !candidates.some((one) => one.node === node)) : [];
           return leftOut.flatMap((node) => judge(event, node) ?? [])[0];
         },
