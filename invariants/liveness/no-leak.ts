@@ -63,7 +63,7 @@ export const noLeak: CountingInvariant<EventBody> = {
     /** Actors that are stopped for a migration. Either the source or the target holds their claim then. */
     const moving = new Set<string>();
     const down = new Set<string>();
-    /** The process of the primary. A cluster that has lost its majority for good has none, so the claims of its dead nodes stay. */
+    /** The process of the primary. A cluster that has permanently lost its majority has none, so the claims of its dead nodes stay. */
     let primary: string | undefined;
     let hasMembers = false;
     const end = (event: TraceEvent, actor: string, why: string, mustRelease: boolean): undefined => {
