@@ -4,8 +4,8 @@
  */
 import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FAST_FAILOVER } from '../scenarios/builders/fast-failover.js';
-import { ATTEMPT_MICROS } from '../scenarios/builders/kelpie-system.js';
+import { FAST_FAILOVER } from '../scenarios/shared/builders/fast-failover.js';
+import { ATTEMPT_MICROS } from '../scenarios/shared/builders/kelpie-system.js';
 import { NodeCluster } from '../src/fixtures/node-cluster.js';
 import { connectFromHere } from '../src/kelpie/hosting/connect.js';
 import { actorRef } from '../src/kelpie/values/ids.js';

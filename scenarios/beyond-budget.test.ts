@@ -8,8 +8,8 @@ import type { Scenario } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { simulate } from '../src/sim/simulate.js';
-import { tornCheckpoints } from './torn-checkpoints.js';
-import { walModel } from './wal-model.js';
+import { tornCheckpoints } from './wal/torn-checkpoints.js';
+import { walModel } from './wal/wal-model.js';
 
 async function runsOf(scenario: Scenario<KelpieParts>, only: readonly string[], seeds: number): Promise<readonly Run[]> {
   const runs: Run[] = [];

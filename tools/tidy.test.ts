@@ -81,10 +81,19 @@ const registeredInvariants: readonly Registered[] = catalogue.invariants.map(({ 
   return { kind: 'invariant', id, path: paths.find((path) => project.some((file) => file.path === path)) ?? paths.join(' or ') };
 });
 
+const SUBJECTS = ['actors', 'agents', 'cluster', 'composed', 'drills', 'membership', 'ownership', 'sandboxes', 'wal'].map(
+  (subject) => `scenarios/${subject}`,
+);
+
+function pathOfScenario(id: string): string {
+  const paths = SUBJECTS.map((directory) => `${directory}/${id}.ts`);
+  return paths.find((path) => project.some((file) => file.path === path)) ?? `scenarios/SUBJECT/${id}.ts`;
+}
+
 /** Each catalogue: what is registered, and which files are parts of it. */
 const catalogues: readonly (readonly [readonly Registered[], (file: SourceFile) => boolean])[] = [
   [entries('fault', catalogue.faults, (id) => `faults/${id}.ts`), ({ path }) => /^faults\/[^/]+\/[^/]+\.ts$/.test(path)],
-  [entries('scenario', catalogue.scenarios, (id) => `scenarios/${id}.ts`), exportsA('Scenario', 'scenarios')],
+  [entries('scenario', catalogue.scenarios, pathOfScenario), exportsA('Scenario', ...SUBJECTS)],
   [registeredInvariants, exportsA('Invariant', 'invariants', ...invariantFolders)],
   [registeredMappings, ({ path }) => /^specs\/[^/]+\/mapping\.ts$/.test(path)],
   [entries('bug', catalogue.bugs, (id) => `scenarios/bugs/${id}.ts`), exportsA('KnownBug', 'scenarios/bugs')],

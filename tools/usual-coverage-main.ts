@@ -12,7 +12,7 @@ const FIRST_SEED_MAX = 2 ** 32;
 const REPORT_BYTES_MAX = 2 ** 26;
 
 const root = packageRoot();
-const path = join(root, 'scenarios/builders/usual-coverage.ts');
+const path = join(root, 'scenarios/shared/builders/usual-coverage.ts');
 
 function storm(): string {
   const words = ['storm', '--seeds', String(SEEDS), '--from', String(randomInt(FIRST_SEED_MAX)), '--json'];

@@ -1,4 +1,4 @@
-/** Judges what the probes of `scenarios/fitness/` measure. Workloads of users have the same check. */
+/** Judges what the probes of `scenarios/shared/fitness/` measure. Workloads of users have the same check. */
 import { fitnessInvariant } from '../../src/checkers/fitness/comparison.js';
 import type { Checker, Invariant } from '../../src/core/invariant.js';
 import { JoinedChecker } from '../bookkeeping/joined-checker.js';

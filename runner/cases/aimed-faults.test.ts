@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { faults } from '../../faults/index.js';
-import { snapshotDisks as scenario } from '../../scenarios/snapshot-disks.js';
+import { snapshotDisks as scenario } from '../../scenarios/sandboxes/snapshot-disks.js';
 import { simulate } from '../../src/sim/simulate.js';
 import { CASE_SCHEMA } from './case-file.js';
 import { draw } from './draw.js';

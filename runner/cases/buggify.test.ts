@@ -1,6 +1,6 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
-import { kelpieCluster } from '../../scenarios/kelpie-cluster.js';
+import { kelpieCluster } from '../../scenarios/cluster/kelpie-cluster.js';
 import { fullUnless } from '../../src/fixtures/effort.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
 import type { Case, Run } from '../../src/core/run.js';

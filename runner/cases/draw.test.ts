@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { databaseOutages } from '../../scenarios/database-outages.js';
+import { databaseOutages } from '../../scenarios/cluster/database-outages.js';
 import { type Fault, striking } from '../../src/core/fault.js';
 import { faults as registry } from '../../faults/index.js';
 import type { Case } from '../../src/core/run.js';

@@ -1,7 +1,7 @@
 /** Makes generated requests through the HTTP API of the nodes, mostly at the same node as the last one, so that they meet there. */
 import { UNSEEN_FAILURE } from '../../invariants/requests/conversation.js';
 import { type Answer, type Fields, isFields, type Request } from '../../invariants/requests/request.js';
-import type { Attempt } from '../../scenarios/requests/request-client.js';
+import type { Attempt } from '../../scenarios/shared/requests/request-client.js';
 import type { Random, TraceValue } from '../../src/core/ports.js';
 import { canonical } from '../../src/core/trace.js';
 import { blockPath, type Call, callOf, get, mistakeOf, STREAM } from './http-calls.js';

@@ -5,12 +5,12 @@
 import { faults } from '../../faults/index.js';
 import { requestEvents } from '../../invariants/requests/request-events.js';
 import { requestChecker, requestsFollowTheModel } from '../../invariants/requests/requests-follow-the-model.js';
-import { KELPIE_CONVERGENCE_MICROS, KELPIE_KNOBS } from '../../scenarios/builders/kelpie-scenario.js';
-import { allInvariantsExcept, KELPIE_TIMING, kelpieBudget } from '../../scenarios/builders/kelpie-system.js';
-import { drawMaintenance, isMaintenance, maintain } from '../../scenarios/operators/maintenance.js';
-import { CLIENTS, drawRequests, pausingMessage, type RequestOperation, type Surface } from '../../scenarios/requests/generate.js';
-import { performRequests, prepareRequests, type RequestContext, verifyRequests } from '../../scenarios/requests/request-client.js';
-import { AGENT_KNOBS } from '../../scenarios/workloads/agent-program.js';
+import { KELPIE_CONVERGENCE_MICROS, KELPIE_KNOBS } from '../../scenarios/shared/builders/kelpie-scenario.js';
+import { allInvariantsExcept, KELPIE_TIMING, kelpieBudget } from '../../scenarios/shared/builders/kelpie-system.js';
+import { drawMaintenance, isMaintenance, maintain } from '../../scenarios/shared/operators/maintenance.js';
+import { CLIENTS, drawRequests, pausingMessage, type RequestOperation, type Surface } from '../../scenarios/shared/requests/generate.js';
+import { performRequests, prepareRequests, type RequestContext, verifyRequests } from '../../scenarios/shared/requests/request-client.js';
+import { AGENT_KNOBS } from '../../scenarios/shared/workloads/agent-program.js';
 import type { Micros, Platform, Random } from '../../src/core/ports.js';
 import type { Caveat, Workload } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';

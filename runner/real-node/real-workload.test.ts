@@ -18,11 +18,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import type { AgentOperation } from '../../scenarios/workloads/agent-client.js';
-import type { BankOperation } from '../../scenarios/workloads/bank-client.js';
-import type { LedgerAudit } from '../../scenarios/workloads/bank.js';
-import type { ClusterOperation, ClusterWorkload } from '../../scenarios/workloads/cluster-workload.js';
-import { kelpieCluster } from '../../scenarios/kelpie-cluster.js';
+import type { AgentOperation } from '../../scenarios/shared/workloads/agent-client.js';
+import type { BankOperation } from '../../scenarios/shared/workloads/bank-client.js';
+import type { LedgerAudit } from '../../scenarios/shared/workloads/bank.js';
+import type { ClusterOperation, ClusterWorkload } from '../../scenarios/shared/workloads/cluster-workload.js';
+import { kelpieCluster } from '../../scenarios/cluster/kelpie-cluster.js';
 import { serverIds, type Stage } from '../../src/core/scenario.js';
 import { type Compiled, compile } from '../../src/fixtures/compiled.js';
 import { NodeCluster } from '../../src/fixtures/node-cluster.js';
@@ -94,7 +94,7 @@ let compiled: Compiled;
 const open: { close(): Promise<void> }[] = [];
 
 beforeAll(async () => {
-  compiled = await compile(['runner/kelpie-node.ts', 'scenarios/workloads/bank.ts']);
+  compiled = await compile(['runner/kelpie-node.ts', 'scenarios/shared/workloads/bank.ts']);
 });
 
 afterEach(() => Promise.all(open.splice(0).map((one) => one.close())));
@@ -192,7 +192,7 @@ async function onRealNodes(run: Case): Promise<History> {
   const peers: HttpPeers = await openHttpPeers();
   open.push(peers);
   const actors = join(cluster.folder, 'actors.mjs');
-  await writeFile(actors, `export { bankActors as actors } from ${JSON.stringify(compiled.url('scenarios/workloads/bank.ts'))};\n`);
+  await writeFile(actors, `export { bankActors as actors } from ${JSON.stringify(compiled.url('scenarios/shared/workloads/bank.ts'))};\n`);
   const { placement = 0, ...knobs } = Object.fromEntries(
     Object.entries(run.knobs).filter(([name]) => !/^(agents|capacities)\./.test(name)),
   );

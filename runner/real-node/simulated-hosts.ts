@@ -1,9 +1,9 @@
 /** Starts `kelpie-node` processes on simulated machines with a simulated FoundationDB. */
 import { fileURLToPath } from 'node:url';
-import { configOf } from '../../scenarios/builders/kelpie-system.js';
-import type { CounterCall } from '../../scenarios/fitness/inspection.js';
-import { type FleetHost, fleets } from '../../scenarios/operators/fleet.js';
-import { agentSettingsOf } from '../../scenarios/workloads/agent-program.js';
+import { configOf } from '../../scenarios/shared/builders/kelpie-system.js';
+import type { CounterCall } from '../../scenarios/shared/fitness/inspection.js';
+import { type FleetHost, fleets } from '../../scenarios/shared/operators/fleet.js';
+import { agentSettingsOf } from '../../scenarios/shared/workloads/agent-program.js';
 import { Attached } from '../../src/core/attached.js';
 import type { Environment } from '../../src/core/environment.js';
 import type { HostHandle } from '../../src/core/hosts.js';

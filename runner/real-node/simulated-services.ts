@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { buffer } from 'node:stream/consumers';
 import { plainRequest } from '../../invariants/requests/conversation.js';
 import type { RequestEventBody } from '../../invariants/requests/request-events.js';
-import { jsonIn } from '../../scenarios/requests/watched-services.js';
+import { jsonIn } from '../../scenarios/shared/requests/watched-services.js';
 import type { Platform } from '../../src/core/ports.js';
 import { defaultPeers } from '../../src/sim/services/peers.js';
 

@@ -13,7 +13,7 @@ import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import { idsOf } from '../../src/core/invariant.js';
 import { type Run, VERDICTS } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
-import { kelpieCluster } from '../kelpie-cluster.js';
+import { kelpieCluster } from '../cluster/kelpie-cluster.js';
 import { scenarios } from '../index.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { bugs } from './index.js';

@@ -4,7 +4,7 @@ import { draw } from '../../runner/cases/draw.js';
 import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
 import { DEFAULT_CONFIG } from '../../src/kelpie/settings/config.js';
 import { simulate } from '../../src/sim/simulate.js';
-import { composed } from '../composed.js';
+import { composed } from './composed.js';
 import { pairGoals } from './pairs.js';
 import { workIn } from './plan.js';
 import { TROUBLES } from './troubles/index.js';

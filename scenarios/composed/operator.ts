@@ -3,7 +3,7 @@ import type { Platform } from '../../src/core/ports.js';
 import type { Operation } from '../../src/core/run.js';
 import type { Stage } from '../../src/core/scenario.js';
 import type { ProbeEvent } from '../../src/kelpie/events/probe-events.js';
-import { performOnSchedule } from '../builders/kelpie-system.js';
+import { performOnSchedule } from '../shared/builders/kelpie-system.js';
 import { type Cluster, clusterOf } from './cluster.js';
 import type { Operator, TroublePart } from './parts.js';
 import { troubleOf } from './plan.js';

@@ -2,7 +2,7 @@
 import type { CoverageGoal, GoalPredicate } from '../../src/core/scenario.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
-import { seen } from '../builders/coverage-goals.js';
+import { seen } from '../shared/builders/coverage-goals.js';
 import type { TroublePart, WorkloadPart } from './parts.js';
 
 function meeting(workload: WorkloadPart, trouble: TroublePart): GoalPredicate {

@@ -5,8 +5,8 @@ import type { Operation } from '../../src/core/run.js';
 import type { GoalPredicate, Scenario, Stage } from '../../src/core/scenario.js';
 import type { Capability } from '../../src/core/seams.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
-import type { ClientContext } from '../builders/kelpie-system.js';
-import type { Strictness } from '../programs/strictness.js';
+import type { ClientContext } from '../shared/builders/kelpie-system.js';
+import type { Strictness } from '../shared/programs/strictness.js';
 import type { Cluster, Roster } from './cluster.js';
 
 export interface Sizes {

@@ -1,8 +1,8 @@
 /** What a seed of `composed` picks. */
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Operation, Workload } from '../../src/core/run.js';
-import { drawProvider } from '../generated-agents.js';
-import { drawStrictness, type Strictness } from '../programs/strictness.js';
+import { drawProvider } from '../agents/generated-agents.js';
+import { drawStrictness, type Strictness } from '../shared/programs/strictness.js';
 import { firstRoster, type Roster } from './cluster.js';
 import type { TroublePart, WorkloadPart } from './parts.js';
 import { TROUBLES } from './troubles/index.js';

@@ -3,7 +3,7 @@ import type { KnobRange } from '../../src/core/scenario.js';
 import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
 import { DEFAULT_CONFIG, PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
 import { REAL_CAPACITIES } from '../../src/kelpie/settings/capacities.js';
-import { CLUSTER } from '../builders/cluster-scenario.js';
+import { CLUSTER } from '../shared/builders/cluster-scenario.js';
 
 type Ranges = Readonly<Record<string, KnobRange>>;
 

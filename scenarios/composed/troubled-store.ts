@@ -10,7 +10,7 @@ import {
   type ReadTransaction,
   type Transaction,
 } from '../../src/core/ports.js';
-import { overriding } from '../drills/store.js';
+import { overriding } from '../drills/rig/store.js';
 
 /** Gives the value that a read returns for a stored one. */
 export type Damage = (key: Bytes, stored: Bytes) => Bytes;

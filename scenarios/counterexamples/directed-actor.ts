@@ -4,8 +4,8 @@
  * its name in both, so that a wrong commit shows.
  */
 import type { Sequences } from '../../invariants/actor-state/state-consistency.js';
-import { hasFormOf, isExactly } from '../workloads/answer-checks.js';
-import { History, type Outcome } from '../workloads/history.js';
+import { hasFormOf, isExactly } from '../shared/workloads/answer-checks.js';
+import { History, type Outcome } from '../shared/workloads/history.js';
 import type { ActorType } from '../../src/kelpie/actor/actor.js';
 import { KelpieClient } from '../../src/kelpie/calls/client.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';

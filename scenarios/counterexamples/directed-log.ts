@@ -2,8 +2,8 @@
  * The node and the client for counterexamples of the write-ahead log. The node logs each operation and applies it to the database, which
  * accepts each log entry once.
  */
-import { hasFormOf, isExactly } from '../workloads/answer-checks.js';
-import { History, type Outcome } from '../workloads/history.js';
+import { hasFormOf, isExactly } from '../shared/workloads/answer-checks.js';
+import { History, type Outcome } from '../shared/workloads/history.js';
 import { Deadlines } from '../../src/kelpie/primitives/deadlines.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { fromUtf8, type Json, utf8 } from '../../src/kelpie/values/json.js';

@@ -11,7 +11,7 @@ import { defineActor } from '../../src/kelpie/actor/define-actor.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { type ActorSimulation, type ActorSimulationOptions, actorModel, kelpieSimulation } from '../../runner/entries/kelpie-simulation.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
-import { KELPIE_KNOBS } from '../builders/kelpie-scenario.js';
+import { KELPIE_KNOBS } from '../shared/builders/kelpie-scenario.js';
 
 /** The first run that does not pass, of the seeds from 0. */
 async function firstFailure(scenario: ActorSimulation, seeds: number): Promise<Simulated | undefined> {

@@ -1,7 +1,7 @@
 /** `kelpieSimulation()`: a scenario in which a Kelpie cluster runs the actors of a user, under all faults that it must survive. */
 import { Attached } from '../../src/core/attached.js';
-import { ClusterConvergence } from '../builders/cluster-convergence.js';
-import { KELPIE_CHAOS_MICROS, KELPIE_CONVERGENCE_MICROS, KELPIE_KNOBS, KELPIE_OFFERS } from '../builders/kelpie-scenario.js';
+import { ClusterConvergence } from '../shared/builders/cluster-convergence.js';
+import { KELPIE_CHAOS_MICROS, KELPIE_CONVERGENCE_MICROS, KELPIE_KNOBS, KELPIE_OFFERS } from '../shared/builders/kelpie-scenario.js';
 import {
   allInvariantsExcept,
   clientContext,
@@ -12,10 +12,10 @@ import {
   performOnSchedule,
   serveKelpie,
   VERIFY_SERIES,
-} from '../builders/kelpie-system.js';
+} from '../shared/builders/kelpie-system.js';
 import type { Environment } from '../../src/core/environment.js';
 import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
-import { auditDatabase } from '../audit/audit.js';
+import { auditDatabase } from '../shared/audit/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
 import { type Calls, callsThrough } from '../../src/kelpie/calls/calls.js';
 import { clusterServices } from '../../src/kelpie/cluster-services.js';
@@ -36,7 +36,7 @@ import type { ActorSimulationOptions, ClientOperation } from './options.js';
 import { judgingMismatches } from './call-mismatches.js';
 import { recordedClient, type SharedRequest } from './recorded-client.js';
 import { UnfiredReminders } from './unfired-reminders.js';
-import { Days } from '../days/days.js';
+import { Days } from '../shared/days/days.js';
 import { unseenErrors, watchedDelivery, watchedTracer } from './unseen-errors.js';
 import { checkServed, watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
@@ -48,7 +48,7 @@ import { ignoredIn, keepIgnored } from '../../src/core/ignored-input.js';
 import { Probe, Tally, USER_PROBE } from '../../src/checkers/fitness/probe.js';
 import type { Figures } from '../../src/core/measurement.js';
 import { SECOND } from '../../src/core/time.js';
-import { numbered } from '../workloads/draw-operations.js';
+import { numbered } from '../shared/workloads/draw-operations.js';
 import { ignoredDefaults, switchesIn } from '../../src/core/defaults.js';
 import { nothingToRollOut, rolloutKindsIn } from '../../src/simulation-api/host-versions.js';
 import { drawActorRollout, migrationsIn } from './upgrades.js';

@@ -1,5 +1,5 @@
 /** What the clients of an actor simulation do: which operation, who and when. All else is up to the functions of the user. */
-import { type BaseOperation, drawBurstMoments, drawOperations } from '../workloads/draw-operations.js';
+import { type BaseOperation, drawBurstMoments, drawOperations } from '../shared/workloads/draw-operations.js';
 import type { SmallCase } from '../../src/core/scenario.js';
 import type { Micros, NodeId, Random } from '../../src/core/ports.js';
 import type { Workload } from '../../src/core/run.js';

@@ -3,7 +3,7 @@
  * answered. The answers to single calls that no operation reports as they are, and to repeated requests, are falsified where the client gets
  * them.
  */
-import { History } from '../../scenarios/workloads/history.js';
+import { History } from '../../scenarios/shared/workloads/history.js';
 import { KelpieClient } from '../../src/kelpie/calls/client.js';
 import type { TraceValue } from '../../src/core/ports.js';
 import type { Answer } from './lie.js';

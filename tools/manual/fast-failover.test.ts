@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { FAST_FAILOVER } from '../../scenarios/builders/fast-failover.js';
-import { ATTEMPT_MICROS } from '../../scenarios/builders/kelpie-system.js';
+import { FAST_FAILOVER } from '../../scenarios/shared/builders/fast-failover.js';
+import { ATTEMPT_MICROS } from '../../scenarios/shared/builders/kelpie-system.js';
 
 test('the manual recommends the settings that storms and the benchmark use', () => {
   const [, section = ''] = readFileSync(new URL('../../docs/reference/kelpie-runtime.md', import.meta.url), 'utf8').split(

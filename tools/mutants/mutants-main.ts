@@ -8,7 +8,7 @@ import { catalogue } from '../../runner/real-node/built-in-catalogue.js';
 import { tuneEngine } from '../../runner/runs/engine-flags.js';
 import { cpuMs } from '../../runner/runs/stall.js';
 import { packageRoot } from '../../runner/spec-checking/model-checkers/package-root.js';
-import { isDrill } from '../../scenarios/drills/drill.js';
+import { isDrill } from '../../scenarios/drills/rig/drill.js';
 import { changedLines } from './changed-lines.js';
 import { compiling } from './compile-check.js';
 import { hunt } from './hunt.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { walRecovery } from '../../../scenarios/wal-recovery.js';
+import { walRecovery } from '../../../scenarios/wal/wal-recovery.js';
 import { smallCase } from './small-case.js';
 
 test('a scenario without a small case is refused, also where no other one has any', () => {

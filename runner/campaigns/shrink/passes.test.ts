@@ -1,7 +1,7 @@
 /** Operations of a smaller world must not name removed parts. */
 import { describe, expect, test } from 'vitest';
 import type { Scenario } from '../../../src/core/scenario.js';
-import { walRecovery } from '../../../scenarios/wal-recovery.js';
+import { walRecovery } from '../../../scenarios/wal/wal-recovery.js';
 import type { TraceValue } from '../../../src/core/ports.js';
 import type { Case, Workload } from '../../../src/core/run.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';

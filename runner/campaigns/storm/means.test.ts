@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { FAMILIES } from '../../../src/core/fault.js';
-import { KELPIE_MEANS } from '../../../scenarios/builders/kelpie-means.js';
+import { KELPIE_MEANS } from '../../../scenarios/shared/builders/kelpie-means.js';
 import type { Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { catalogue } from '../../../scenarios/kelpie-catalogue.js';

@@ -4,7 +4,7 @@ import { drawRollout } from '../../../src/core/rollout.js';
 import { serverIds } from '../../../src/core/scenario.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { bodyOf } from '../../../src/kelpie/events/kelpie-events.js';
-import { seen } from '../../builders/coverage-goals.js';
+import { seen } from '../../shared/builders/coverage-goals.js';
 import type { TroublePart } from '../parts.js';
 
 export const randomFaults: TroublePart = { name: 'random faults', share: 6, faultFactor: 1, watch: () => seen('fault') };

@@ -4,7 +4,7 @@ import { isObject } from '../../../src/core/values.js';
 import { INVOKE } from '../../../src/kelpie/calls/call-messages.js';
 import type { ProbeEvent } from '../../../src/kelpie/events/probe-events.js';
 import { fromUtf8, utf8 } from '../../../src/kelpie/values/json.js';
-import { kelpieTopicOf } from '../../builders/kelpie-system.js';
+import { kelpieTopicOf } from '../../shared/builders/kelpie-system.js';
 import type { TroublePart } from '../parts.js';
 
 type Fields = Record<string, unknown>;

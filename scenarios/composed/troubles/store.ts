@@ -2,7 +2,7 @@
 import type { Cause } from '../../../invariants/bookkeeping/causes.js';
 import type { Bytes, Micros } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
-import { keyText } from '../../audit/key-patterns.js';
+import { keyText } from '../../shared/audit/key-patterns.js';
 import type { TroublePart } from '../parts.js';
 import type { Damage } from '../troubled-store.js';
 

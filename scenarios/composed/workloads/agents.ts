@@ -3,21 +3,21 @@ import { Attached } from '../../../src/core/attached.js';
 import type { Hosts } from '../../../src/core/hosts.js';
 import type { Platform, Services } from '../../../src/core/ports.js';
 import type { Workload } from '../../../src/core/run.js';
-import { servicesOf } from '../../generated-agents.js';
-import { aboutStep } from '../../requests/watched-services.js';
-import { performOnSchedule } from '../../builders/kelpie-system.js';
-import { clientAttempt } from '../../requests/client-attempt.js';
-import { drawRequests, type RequestOperation } from '../../requests/generate.js';
+import { servicesOf } from '../../agents/generated-agents.js';
+import { aboutStep } from '../../shared/requests/watched-services.js';
+import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
+import { clientAttempt } from '../../shared/requests/client-attempt.js';
+import { drawRequests, type RequestOperation } from '../../shared/requests/generate.js';
 import {
   performRequests,
   prepareRequests,
   readBackRequests,
   type RequestContext,
   type TargetMemory,
-} from '../../requests/request-client.js';
-import { AgentClient, type AgentOperation } from '../../workloads/agent-client.js';
-import { drawAgentOperation } from '../../workloads/cluster-workload.js';
-import { numbered } from '../../workloads/draw-operations.js';
+} from '../../shared/requests/request-client.js';
+import { AgentClient, type AgentOperation } from '../../shared/workloads/agent-client.js';
+import { drawAgentOperation } from '../../shared/workloads/cluster-workload.js';
+import { numbered } from '../../shared/workloads/draw-operations.js';
 import type { User, WorkloadPart } from '../parts.js';
 import { drawInRounds } from './moments.js';
 

@@ -1,7 +1,7 @@
 /** Clients set, replace and cancel reminders. Those that are still set at the end of a round meet its restart and the next round. */
-import { performOnSchedule } from '../../builders/kelpie-system.js';
-import { AlarmClient, type AlarmOperation, drawAlarmOperation } from '../../workloads/alarm-client.js';
-import { numbered } from '../../workloads/draw-operations.js';
+import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
+import { AlarmClient, type AlarmOperation, drawAlarmOperation } from '../../shared/workloads/alarm-client.js';
+import { numbered } from '../../shared/workloads/draw-operations.js';
 import type { WorkloadPart } from '../parts.js';
 import { drawInRounds } from './moments.js';
 

@@ -2,7 +2,7 @@
 import type { Micros } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import { ApplicationClient, drawVisits, type Visit } from '../../applications/application-client.js';
-import { performOnSchedule } from '../../builders/kelpie-system.js';
+import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
 import type { User, WorkloadPart } from '../parts.js';
 
 /** The others need days, or a rollout without faults. */

@@ -1,8 +1,8 @@
 /** Customers move money within and between ledgers, and an operator migrates those. */
-import { performOnSchedule } from '../../builders/kelpie-system.js';
-import { BankClient, type BankOperation } from '../../workloads/bank-client.js';
-import { drawBankOperation, migrateLedger, type MigrateOperation } from '../../workloads/cluster-workload.js';
-import { numbered } from '../../workloads/draw-operations.js';
+import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
+import { BankClient, type BankOperation } from '../../shared/workloads/bank-client.js';
+import { drawBankOperation, migrateLedger, type MigrateOperation } from '../../shared/workloads/cluster-workload.js';
+import { numbered } from '../../shared/workloads/draw-operations.js';
 import type { User, WorkloadPart } from '../parts.js';
 import { drawInRounds } from './moments.js';
 

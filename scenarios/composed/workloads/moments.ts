@@ -1,6 +1,6 @@
 import type { Random } from '../../../src/core/ports.js';
 import type { Operation } from '../../../src/core/run.js';
-import { drawBurstMoments, drawOperations, type OperationSlot } from '../../workloads/draw-operations.js';
+import { drawBurstMoments, drawOperations, type OperationSlot } from '../../shared/workloads/draw-operations.js';
 import type { Sizes } from '../parts.js';
 
 /** About `perRound` operations in each round, in bursts. */

@@ -1,10 +1,10 @@
 /** Clients append notes in every way, through chains of calls too. In some seeds there are more notebooks than one transaction claims. */
 import type { Random } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
-import { performOnSchedule } from '../../builders/kelpie-system.js';
-import { numbered, type OperationSlot, pickHot } from '../../workloads/draw-operations.js';
-import { drawNoteOrRead, NotebookClient, type NotebookOperation } from '../../workloads/notebook-client.js';
-import { TIMED_CALLS_MAX } from '../../programs/bulk-operations.js';
+import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
+import { numbered, type OperationSlot, pickHot } from '../../shared/workloads/draw-operations.js';
+import { drawNoteOrRead, NotebookClient, type NotebookOperation } from '../../shared/workloads/notebook-client.js';
+import { TIMED_CALLS_MAX } from '../../shared/programs/bulk-operations.js';
 import type { User, WorkloadPart } from '../parts.js';
 import { drawInRounds } from './moments.js';
 

@@ -1,9 +1,9 @@
 /** Generated actors, which the reference model judges. */
-import { performOnSchedule } from '../../builders/kelpie-system.js';
-import { drawProgramOperations } from '../../programs/generate.js';
-import { PROGRAM_KINDS, type ProgramOperation } from '../../programs/operations.js';
-import { ProgramClient } from '../../programs/program-client.js';
-import { optionsForBulk } from '../../programs/bulk-operations.js';
+import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
+import { drawProgramOperations } from '../../shared/programs/generate.js';
+import { PROGRAM_KINDS, type ProgramOperation } from '../../shared/programs/operations.js';
+import { ProgramClient } from '../../shared/programs/program-client.js';
+import { optionsForBulk } from '../../shared/programs/bulk-operations.js';
 import type { User, WorkloadPart } from '../parts.js';
 
 const clientOf = (user: User): ProgramClient => new ProgramClient(user, user.stage.hosts);

@@ -1,8 +1,8 @@
 /** Clients append to files in sandboxes, and an operator teleports those. */
-import { performOnSchedule } from '../../builders/kelpie-system.js';
-import type { BoxOperation } from '../../workloads/cluster-workload.js';
-import { numbered } from '../../workloads/draw-operations.js';
-import { SandboxClient } from '../../workloads/sandbox-client.js';
+import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
+import type { BoxOperation } from '../../shared/workloads/cluster-workload.js';
+import { numbered } from '../../shared/workloads/draw-operations.js';
+import { SandboxClient } from '../../shared/workloads/sandbox-client.js';
 import type { WorkloadPart } from '../parts.js';
 import { drawInRounds } from './moments.js';
 

@@ -1,5 +1,5 @@
 /**
- * Events of a database audit (`scenarios/audit/audit.ts`): the stored records at one version. `kelpie-events.ts` explains `token` and
+ * Events of a database audit (`scenarios/shared/audit/audit.ts`): the stored records at one version. `kelpie-events.ts` explains `token` and
  * `nodeLife`.
  */
 import type { NodeId } from '../../core/ports.js';

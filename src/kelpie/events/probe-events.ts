@@ -1,4 +1,4 @@
-/** Events that only some scenarios emit (`scenarios/builders/probes.ts`). `kelpie-events.ts` explains `token` and `nodeLife`. */
+/** Events that only some scenarios emit (`scenarios/shared/builders/probes.ts`). `kelpie-events.ts` explains `token` and `nodeLife`. */
 import { type MeasurementEvent, measurementText } from '../../core/measurement.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import type { Sentences } from '../../core/trace.js';

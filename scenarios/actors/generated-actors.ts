@@ -1,0 +1,21 @@
+/**
+ * The seed writes the actors: their operations, hooks and reminders, over the whole API and with the mistakes of real code. The reference model
+ * in `invariants/programs/` judges all that they observe.
+ */
+import type { Scenario } from '../../src/core/scenario.js';
+import type { KelpieParts } from '../../src/kelpie/parts.js';
+import { commitGoals, seen } from '../shared/builders/coverage-goals.js';
+import { programScenario } from '../shared/programs/program-scenario.js';
+
+export const generatedActors: Scenario<KelpieParts> = programScenario({
+  id: 'generated-actors',
+  summary: 'Generated actors use the whole API, throw, hang and forget to await, and must behave as the reference model says',
+  sometimes: {
+    'writes rolled back': commitGoals['writes rolled back'],
+    'invocation tried again': commitGoals['invocation tried again'],
+    'code that hangs given up': seen('invoke.overrun'),
+    'activation failed in its hook': seen('activate.fail', ({ code }) => code === 'actor-error'),
+    'field stripped by a schema': seen('state.stripped', ({ isLost }) => isLost),
+    'reminder failed twice': seen('reminder.fail', ({ failures }) => failures > 1),
+  },
+});

@@ -1,0 +1,43 @@
+/**
+ * Several users create, update, read, list and delete agents, again and again under the same names. An acknowledged change must be visible
+ * at once and after every crash. A deleted agent must stay deleted, even if its last activation ends late.
+ */
+import type { KelpieParts } from '../../src/kelpie/parts.js';
+import type { AgentOperation } from '../shared/workloads/agent-client.js';
+import { agentScenario } from '../shared/builders/agent-scenario.js';
+import { activationGoals, agentGoals, agentLifecycleGoals, goalsOf } from '../shared/builders/coverage-goals.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, pickHot } from '../shared/workloads/draw-operations.js';
+import { restartNodes, withOwnNodes } from '../shared/operators/own-nodes.js';
+
+const PERMANENT = ['g1', 'g2'] as const;
+const TEMPORARY = ['v1', 'v2'];
+
+const scenario = agentScenario({
+  id: 'agent-crud',
+  summary: 'Agents are created, updated, listed and deleted again and again under the same names',
+  sometimes: {
+    ...goalsOf(agentLifecycleGoals, 'agent deleted'),
+    'agent made again after it was deleted': agentGoals['agent made again after it was deleted'],
+    'agent looked for in vain': agentGoals['agent looked for in vain'],
+    'idempotency key found': agentGoals['idempotency key found'],
+    'actor deactivated for idleness': activationGoals['actor deactivated for idleness'],
+  },
+  offers: ['network', 'process', 'clock', 'schedule', 'database', 'cluster'],
+  knobs: { idleMicros: { min: 20_000, max: 3_000_000, normal: 150_000 } },
+  permanent: PERMANENT,
+  draw(random, chaosMicros) {
+    const moments = drawBurstMoments(random.fork('moments'), random.fork('sizes').between(12, 30), chaosMicros);
+    const operations = drawOperations(random, 3, moments, (own, slot): AgentOperation => {
+      const permanent = own.chance(1, 3);
+      const action = permanent
+        ? own.pick(['remember', 'remember', 'look', 'list'] as const)
+        : own.pick(['create', 'create', 'create', 'delete', 'delete', 'touch', 'visit'] as const);
+      return { ...slot, kind: 'agent', action, agent: pickHot(own, permanent ? PERMANENT : TEMPORARY), text: '' };
+    });
+    return { nodes: 3, clients: 3, operations };
+  },
+  betweenRounds: restartNodes,
+});
+
+export const agentCrud: Scenario<KelpieParts> = withOwnNodes(scenario);

@@ -1,0 +1,58 @@
+/** What the steps of one run share: its hosts, which each step uses for other programs, and its history. */
+import type { HostHandle, Hosts } from '../../../src/core/hosts.js';
+import type { Micros, NodeId, Platform, TraceValue } from '../../../src/core/ports.js';
+import type { Stage } from '../../../src/core/scenario.js';
+import type { KelpieParts } from '../../../src/kelpie/parts.js';
+import { History } from '../../shared/workloads/history.js';
+import { Store } from './store.js';
+import { reusable } from './wires.js';
+
+/** Until the last commits and messages of killed processes have arrived. */
+const SETTLE_MICROS: Micros = 50_000;
+const SHOWN_LENGTH_MAX = 200;
+
+export class Site {
+  readonly platform: Platform;
+  readonly parts: KelpieParts;
+  readonly #hosts: Hosts;
+  readonly #history: History;
+  readonly #handles = new Map<NodeId, HostHandle<void>>();
+  readonly #programs = new Map<NodeId, (platform: Platform) => Promise<void>>();
+
+  constructor(platform: Platform, { hosts, parts }: Stage<KelpieParts>) {
+    this.platform = { ...platform, transport: reusable(platform.transport) };
+    this.parts = parts;
+    this.#hosts = hosts;
+    this.#history = new History(platform);
+  }
+
+  launch(name: NodeId, program: (platform: Platform) => Promise<void>): void {
+    this.#programs.set(name, program);
+    const handle = this.#handles.get(name);
+    if (handle !== undefined) return handle.restart();
+    this.#handles.set(
+      name,
+      this.#hosts.start(name, async (platform) => this.#programs.get(name)?.(platform)),
+    );
+  }
+
+  host(name: NodeId): HostHandle<void> {
+    const handle = this.#handles.get(name);
+    if (handle === undefined) throw new Error(`the drill has not started ${name}`);
+    return handle;
+  }
+
+  /** `answers-fit-requests` fails the run if there is an `expected`, which says what should have been seen. */
+  record(what: string, seen: TraceValue, expected: string | undefined): void {
+    const shown = JSON.stringify(seen).slice(0, SHOWN_LENGTH_MAX);
+    const answer = (): string | undefined => expected && `${what}: ${shown} instead of ${expected.slice(0, SHOWN_LENGTH_MAX)}`;
+    void this.#history.record({ op: this.#history.nextName(), kind: what, args: {}, answer }, async () => ({ kind: 'ok', result: shown }));
+  }
+
+  /** Leaves no process and no stored key, so that each step stands alone. */
+  async clear(): Promise<void> {
+    for (const handle of this.#handles.values()) handle.crash();
+    await this.platform.clock.sleep(SETTLE_MICROS);
+    await new Store(this.platform.database).clear();
+  }
+}

@@ -1,0 +1,84 @@
+/** The steps by which a generated program gets values from outside its actor: records, the time and randomness. */
+import { ERROR_CODES } from '../../../invariants/programs/model.js';
+import type { Source, Step } from '../../../invariants/programs/program.js';
+import { build, shown, thrown } from '../../../invariants/programs/values.js';
+import type { Platform } from '../../../src/core/ports.js';
+import type { Context } from '../../../src/kelpie/actor/define-actor.js';
+import { KelpieError, type KelpieErrorCode } from '../../../src/kelpie/values/errors.js';
+import type { OutsideWorld } from './outside-world.js';
+import { report } from './send.js';
+
+type AnyContext = Context<{ readonly items: readonly unknown[] } | undefined>;
+
+interface Recorder {
+  readonly platform: Pick<Platform, 'clock' | 'tracer'>;
+  readonly world: OutsideWorld;
+  readonly run: string;
+  readonly repeats: number;
+}
+
+const LETTERS = ['a', 'b', 'c'];
+
+export function errorOf(what: string): unknown {
+  if (what === 'string') return 'a string';
+  return what === 'error' ? new TypeError('a bug in the actor') : new KelpieError(what as KelpieErrorCode, 'rejected by the actor');
+}
+
+export function take(source: Source, ctx: AnyContext, { failures, repeats }: Readonly<Record<'failures' | 'repeats', number>>): unknown {
+  switch (source) {
+    case 'time':
+      return ctx.wallMicros();
+    case 'int':
+      return ctx.random.int(1_000);
+    case 'between':
+      return ctx.random.between(10, 99);
+    case 'chance':
+      return ctx.random.chance(1, 2);
+    case 'pick':
+      return ctx.random.pick(LETTERS);
+    case 'shuffle':
+      return ctx.random.shuffle(LETTERS).join('');
+    case 'bytes':
+      return [...ctx.random.bytes(2)];
+    case 'fork':
+      return ctx.random.fork('own').int(1_000);
+    case 'state':
+      return ctx.state?.items.length ?? null;
+    case 'failures':
+      return failures;
+    case 'runs':
+      return repeats;
+  }
+}
+
+/** Each execution of the function has a result of its own, so a second one shows. */
+export async function record(step: Extract<Step, { readonly do: 'record' }>, ctx: AnyContext, recorder: Recorder): Promise<unknown> {
+  const { platform, world, run, repeats } = recorder;
+  const about = { actor: ctx.self.key, run };
+  const throws = repeats < (step.runs ?? Number.POSITIVE_INFINITY) ? step.throws : undefined;
+  const work = async (): Promise<unknown> => {
+    const result = [world.nextName('w'), build(step.value)];
+    // Only a `KelpieError` says how far the function has come.
+    const unsure = throws !== undefined && !ERROR_CODES.includes(throws);
+    const seen = throws === undefined ? shown(result) : thrown(unsure ? 'actor-error' : throws);
+    report(platform.tracer, { type: 'program.work', ...about, seen, unsure });
+    // A repeat does not run the function, so this value must not take the place of one that the program takes.
+    ctx.random.int(1_000);
+    if (step.micros !== undefined) await platform.clock.sleep(step.micros);
+    if (throws !== undefined) throw errorOf(throws);
+    return result;
+  };
+  const ends = (seen: string, unsure: boolean): void => {
+    if (!ctx.signal.aborted) report(platform.tracer, { type: 'program.recorded', ...about, seen, unsure });
+  };
+  report(platform.tracer, { type: 'program.record', ...about, name: step.name });
+  try {
+    const result = await ctx.record(step.name, work);
+    ends(shown(result), false);
+    return result;
+  } catch (error) {
+    const { code, unsure } = KelpieError.from(error);
+    ends(thrown(code), unsure);
+    throw error;
+  }
+}

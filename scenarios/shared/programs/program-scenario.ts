@@ -1,0 +1,104 @@
+/** Makes a scenario of generated actors. A preset says which features its seeds always or never have. */
+import type { Micros } from '../../../src/core/ports.js';
+import type { Operation, Workload } from '../../../src/core/run.js';
+import type { Scenario, Stage } from '../../../src/core/scenario.js';
+import { SECOND } from '../../../src/core/time.js';
+import { PLACEMENT_STRATEGIES } from '../../../src/kelpie/settings/config.js';
+import { Migrations } from '../../../src/kelpie/migration/migrations.js';
+import type { KelpieParts } from '../../../src/kelpie/parts.js';
+import { Reminders } from '../../../src/kelpie/reminders/reminders.js';
+import { kelpieScenario } from '../builders/kelpie-scenario.js';
+import { allInvariantsExcept, type ClientContext, clientContext, type KelpieKnobs, performOnSchedule } from '../builders/kelpie-system.js';
+import { optionsForBulk } from './bulk-operations.js';
+import { drawProgramOperations, type FeatureChoice } from './generate.js';
+import { PROGRAM_OPERATION_KINDS, programKind } from './operation-kinds.js';
+import { isProgramOperation, type ProgramOperation } from './operations.js';
+import { ownProgram, programActors } from './program-actors.js';
+import { ProgramClient } from './program-client.js';
+import { measureAfterRollout, measureBeforeRollout, versionedMeter } from '../fitness/upgrade-probe.js';
+import { drawProgramRollout, nodeVersion } from './rollouts.js';
+import { drawStrictness, type Strictness } from './strictness.js';
+
+export interface Preset extends Required<Pick<Scenario, 'id' | 'summary' | 'sometimes'>>, Pick<Scenario, 'mainFaults' | 'network'> {
+  readonly features?: FeatureChoice;
+  readonly knobs?: KelpieKnobs;
+  /** The kind of the operations in cases that earlier versions have saved, and the program that does the same. */
+  readonly former?: { readonly kinds: readonly string[]; convert(operation: Operation): ProgramOperation };
+}
+
+/** Cases of earlier releases have no `strictness`. */
+type ProgramWorkload = Workload & { readonly strictness?: Strictness };
+
+type StagedClient = ProgramClient & { readonly context: ClientContext; readonly stage: Stage<KelpieParts> };
+
+const NODES = 3;
+const CLIENTS = [1, 2, 3];
+const HANGING_MICROS = 150 * SECOND;
+const OPERATIONS = { min: 20, max: 50 };
+const IDLE_MICROS_MAX: Micros = 2 * SECOND;
+const KNOBS = {
+  idleMicros: { min: 20_000, max: IDLE_MICROS_MAX, normal: 300_000 },
+  reminderPollMicros: { min: 100_000, max: SECOND, normal: 300_000 },
+  callDepth: { min: 1, max: 5, normal: 5 },
+  placement: { min: 0, max: PLACEMENT_STRATEGIES.length - 1, normal: 0 },
+} satisfies KelpieKnobs;
+
+export function programScenario({ features = {}, knobs, former, mainFaults = {}, network = {}, ...preset }: Preset): Scenario<KelpieParts> {
+  const current = (operations: readonly Operation[]): readonly ProgramOperation[] =>
+    operations.flatMap((operation) => (isProgramOperation(operation) ? [operation] : (former?.convert(operation) ?? [])));
+  const scenario = kelpieScenario<ProgramWorkload, ProgramOperation, StagedClient>({
+    ...preset,
+    invariants: allInvariantsExcept('conservation'),
+    // Time is judged only without faults. A preset about faults names them in `mainFaults`.
+    faultFactor: 0.3,
+    chaosMicros: [4 * SECOND, 8 * SECOND],
+    knobs: { ...KNOBS, ...knobs },
+    program(platform, stage) {
+      const version = nodeVersion(stage);
+      const meters = version === undefined ? [] : [versionedMeter(platform.clock, version)];
+      const { strictness } = stage.workload;
+      return {
+        strictCalls: strictness?.node,
+        actors: [...programActors(platform, stage.hosts, version, strictness), ...meters],
+        services: [new Migrations(), new Reminders(), ownProgram(stage.hosts)],
+      };
+    },
+    openClient: (context, stage) => Object.assign(new ProgramClient(context, stage.hosts), { context, stage }),
+    draw(random, chaosMicros) {
+      const operations = random.fork('sizes').between(OPERATIONS.min, OPERATIONS.max);
+      const strictness = drawStrictness(random.fork('strictness'));
+      const options = { nodes: NODES, clients: CLIENTS, chaosMicros, operations, features, strictness };
+      // A saved case may only lack a field that some seeds lack.
+      const settings = Object.keys(strictness).length === 0 ? {} : { strictness };
+      return { nodes: NODES, clients: CLIENTS.length, ...settings, operations: drawProgramOperations(random, options) };
+    },
+    async setUp(client) {
+      await client.awaitCluster();
+      if (client.stage.rollout !== undefined) await measureBeforeRollout(client.context, client.stage);
+    },
+    async verify(client, workload) {
+      await client.finish(current(workload.operations), IDLE_MICROS_MAX);
+      if (client.stage.rollout !== undefined) await measureAfterRollout(client.context, client.stage);
+    },
+  });
+  return {
+    ...scenario,
+    // The final reads wait for reminders. One whose code hangs fails three times, and occupies its actor for up to 25 s each time.
+    convergenceMicros: scenario.convergenceMicros + (features?.hangs === 'never' ? 0 : HANGING_MICROS),
+    mainFaults,
+    network,
+    optionsFor: optionsForBulk,
+    drawRollout: drawProgramRollout,
+    operationKinds: {
+      ...PROGRAM_OPERATION_KINDS,
+      ...Object.fromEntries((former?.kinds ?? []).map((kind) => [kind, programKind(former?.convert)])),
+    },
+    // A client does not wait for a response before its next call, or one actor that hangs would end the workload.
+    async client(platform, stage, operations) {
+      const client = new ProgramClient(clientContext(platform, stage.workload), stage.hosts);
+      const open: Promise<void>[] = [];
+      await performOnSchedule(platform, current(operations), async (operation) => void open.push(client.perform(operation)));
+      await Promise.all(open);
+    },
+  };
+}
