@@ -115,7 +115,7 @@ function traceOf(lines: readonly Line[]): TraceEvent[] {
     }
     const [node, incarnation, body] = !Array.isArray(line) ? ['n1', 1, line] : line.length === 2 ? [line[0], 1, line[1]] : line;
     const index = trace.length;
-    trace.push({ index, at, node, incarnation, life: incarnation, cause: index - 1, body });
+    trace.push({ index, at, node, incarnation, life: incarnation, cause: index - 1, body, details: body.details });
     at += 10;
   }
   return trace;

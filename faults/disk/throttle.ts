@@ -13,8 +13,11 @@ export const throttle = judging('disk', {
   effects: ['delay'],
   core: true,
   ...parameters({ nodes: servers(), bytesPerSecond: setting(1_000, 1_000_000) }, LONG_EPISODE),
-  judge(event, params) {
+  judge(event, params, _random, elapsedMicros) {
     if (event.length === 0 || !params.nodes.includes(event.node)) return undefined;
-    return { kind: 'delay', micros: Math.ceil((event.length * MILLION) / params.bytesPerSecond) };
+    const neededMicros = Math.ceil((event.length * MILLION) / params.bytesPerSecond);
+    // The rest of the data has the usual speed.
+    const micros = Math.min(neededMicros, params.durationMicros - elapsedMicros);
+    return micros > 0 ? { kind: 'delay', micros } : undefined;
   },
 });

@@ -54,11 +54,8 @@ const TROUBLES_OF_FAULTS: readonly (readonly [fault: RegExp, troubles: readonly 
   [/^sandbox\//, ['sandbox']],
 ];
 
-/** A fault may have delayed an operation by 6 s just before it ended, and a stream retransmits for as long. */
+/** A stream retransmits for 6 s after a loss, and what has waited for it takes its time too. */
 const AFTERMATH_MICROS: Micros = 8 * SECOND;
-/** These hold a message back for up to 20 s, and with it all later ones of its stream. */
-const HOLDS_BACK = /^network\/(?:tail-latency|throttle)/;
-const HELD_MICROS: Micros = 20 * SECOND;
 
 const LATE_TIMERS_MICROS: Readonly<Record<string, Micros>> = {
   'clock/timer-late': 5 * SECOND,
@@ -72,8 +69,7 @@ const HARMLESS_POINT = /^(?:kv\/short-page|wal\/)/;
 
 export function causesOfFault(fault: string): Aftermaths {
   const [, troubles = ALL] = TROUBLES_OF_FAULTS.find(([pattern]) => pattern.test(fault)) ?? [];
-  const aftermathMicros = AFTERMATH_MICROS + (HOLDS_BACK.test(fault) ? HELD_MICROS : 0);
-  const causes = new Map<Cause, Micros>(troubles.map((trouble) => [trouble, aftermathMicros])).set('fault', 0);
+  const causes = new Map<Cause, Micros>(troubles.map((trouble) => [trouble, AFTERMATH_MICROS])).set('fault', 0);
   if (!HARMLESS_FAULT.test(fault)) causes.set('slowing-fault', 0);
   const lateMicros = LATE_TIMERS_MICROS[fault];
   return lateMicros === undefined ? causes : causes.set('late-timers', lateMicros);

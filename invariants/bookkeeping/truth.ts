@@ -203,10 +203,12 @@ export class Truth {
     for (const cause of causes.keys()) this.#ofRound.add(cause);
   }
 
+  /** A fault counts until the last of its delays is over. */
   #heal(label: string, event: TraceEvent): void {
+    const endMicros = event.at + Number(event.details?.['delayedMicros'] ?? 0);
     for (const [cause, aftermathMicros] of this.#active.get(label) ?? []) {
       const before = this.#causes.get(cause)?.get(ANYWHERE)?.untilMicros ?? NEVER;
-      this.#note(cause, event, Math.max(before, event.at + aftermathMicros), ANYWHERE);
+      this.#note(cause, event, Math.max(before, endMicros + aftermathMicros), ANYWHERE);
     }
     this.#active.delete(label);
   }

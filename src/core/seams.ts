@@ -46,8 +46,11 @@ export type PacketVerdict =
   /** Cuts the frame to `keepNumerator / keepDenominator` of its length. Datagrams only. */
   | { readonly kind: 'truncate'; readonly keepNumerator: number; readonly keepDenominator: number }
   | { readonly kind: 'misdeliver'; readonly to: NodeId }
-  /** Limits the bandwidth of the link, so the message waits for earlier ones. Phase `send`. */
-  | { readonly kind: 'throttle'; readonly bytesPerSecond: number }
+  /**
+   * Limits the bandwidth of the link, so the message waits for earlier ones. Phase `send`. The limit ends after `forMicros`, by default with
+   * the episode.
+   */
+  | { readonly kind: 'throttle'; readonly bytesPerSecond: number; readonly forMicros?: Micros }
   /** The message arrives when the fault heals. */
   | { readonly kind: 'hold' };
 

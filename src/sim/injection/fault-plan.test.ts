@@ -8,7 +8,7 @@ import { Kernel } from '../kernel/kernel.js';
 import { randomOf } from '../random.js';
 import type { Held, PacketEvent } from '../../core/seams.js';
 
-const newKernel = (log: string[] = [], onEvent: (body: ProgramEvent) => void = () => {}): Kernel =>
+const newKernel = (log: string[] = [], onEvent: (body: ProgramEvent, event: unknown) => void = () => {}): Kernel =>
   new Kernel({
     random: randomOf(1),
     strategy: { kind: 'fifo' },
@@ -16,7 +16,7 @@ const newKernel = (log: string[] = [], onEvent: (body: ProgramEvent) => void = (
     limits: { events: 10_000, simMicros: 1_000_000_000, queueLength: 10_000 },
     listeners: [
       (event) => void log.push(`${event.at} ${event.body.type} ${(event.body as { action?: string }).action ?? ''}`),
-      ({ body }) => onEvent(body),
+      (event) => onEvent(event.body, event),
     ],
     onCrash: (_, error) => {
       throw error;
@@ -71,6 +71,21 @@ const dropAll: RunnableFault = { id: 'test/drop-all', seam: 'packet', judge: () 
 const holdAll: RunnableFault = { id: 'test/hold-all', seam: 'packet', judge: () => ({ kind: 'hold' }) };
 
 describe('fault plan', () => {
+  it.each([
+    [{ kind: 'delay', micros: 20 }, {}, undefined],
+    [{ kind: 'delay', micros: 1_000 }, {}, { delayedMicros: 970 }],
+    [{ kind: 'throttle', bytesPerSecond: 1 }, { forMicros: 30 }, undefined],
+  ])('ends a throttle with its episode, and reports a delay that outlasts it: %o', async (verdict, added, details) => {
+    const events = [];
+    const kernel = newKernel([], (_, event) => events.push(event));
+    const plan = new FaultPlan(kernel, [draw('test/slow', 100, 50)], [{ id: 'test/slow', seam: 'packet', judge: () => verdict }]);
+    let given;
+    kernel.after(120, undefined, 'ask', () => void (given = plan.ask(packet(1))));
+    plan.begin(WORLD);
+    await kernel.run();
+    expect([given, events.at(-1).details]).toEqual([{ ...verdict, ...added }, details]);
+  });
+
   it('lets a fault judge only during its episode, and counts its verdicts', async () => {
     const kernel = newKernel();
     const plan = new FaultPlan(kernel, [draw('test/drop-all', 100, 50)], [dropAll, dropHalf]);

@@ -42,6 +42,10 @@ interface Instance {
   isAwake: boolean;
   active: boolean;
   startedAt: Micros;
+  /** Unless healing comes first. */
+  endsAt: Micros;
+  /** When the last of its delays is over. */
+  delaysUntil: Micros;
   fired: number;
 }
 
@@ -120,6 +124,8 @@ export class FaultPlan implements Judge {
       isAwake: draw.dormant === undefined,
       active: false,
       startedAt: 0,
+      endsAt: 0,
+      delaysUntil: 0,
       fired: 0,
     };
   }
@@ -321,10 +327,19 @@ export class FaultPlan implements Judge {
           if (this.#filter?.mayLoseUnsynced(event.node) === false) this.#world?.keepUnsynced(event.node);
           this.#superviseRestart(instance, event.node);
         }
-        return verdict; // the fault answers at the seam it names
+        return this.#timed(verdict, instance); // the fault answers at the seam it names
       }
     }
     return undefined;
+  }
+
+  /** A limit on bandwidth ends with the episode. A delay runs its course, so the end of the episode reports what is left of it. */
+  #timed(verdict: SeamVerdict, instance: Instance): SeamVerdict {
+    if (verdict.kind !== 'delay' && verdict.kind !== 'throttle') return verdict;
+    const now = this.#kernel.now();
+    const micros = verdict.kind === 'delay' ? verdict.micros : (verdict.forMicros ?? Math.max(0, instance.endsAt - now));
+    instance.delaysUntil = Math.max(instance.delaysUntil, now + micros);
+    return verdict.kind === 'delay' ? verdict : { ...verdict, forMicros: micros };
   }
 
   /** Traffic goes between machines, and faults name servers. */
@@ -397,6 +412,7 @@ export class FaultPlan implements Judge {
       if (this.#relayed !== undefined) this.#heal(this.#relayed);
       this.#relayed = instance;
     }
+    instance.endsAt = this.#kernel.now() + durationMicros;
     this.#start(instance, world, at);
     this.#kernel.after(durationMicros, undefined, 'fault heals', () => {
       this.#heal(instance);
@@ -432,7 +448,9 @@ export class FaultPlan implements Judge {
     instance.active = false;
     this.#healedAt = this.#kernel.now();
     const { fault, draw } = instance;
-    this.#kernel.emit(undefined, { type: 'fault', fault: fault.id, label: draw.label, action: 'heals' });
+    const delayedMicros = instance.delaysUntil - this.#kernel.now();
+    const event = { type: 'fault', fault: fault.id, label: draw.label, action: 'heals' } as const;
+    this.#kernel.trace(undefined, event, undefined, delayedMicros > 0 ? { delayedMicros } : undefined);
     if (fault.seam !== undefined) {
       const rest = (this.#active.get(fault.seam) ?? []).filter((other) => other !== instance);
       if (rest.length === 0) this.#active.delete(fault.seam);

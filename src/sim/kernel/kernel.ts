@@ -156,8 +156,8 @@ export class Kernel implements Host {
     this.trace(owner, event, undefined, details);
   }
 
-  /** Adds an event to the trace. It becomes the cause of the later events of this step. */
-  trace(owner: Incarnation | undefined, body: ProgramEvent, text?: string, details?: EventDetails): void {
+  /** Adds an event to the trace. It becomes the cause of the later events of this step. Listeners always get `details` that are no function. */
+  trace(owner: Incarnation | undefined, body: ProgramEvent, text?: string, details?: EventDetails | TraceEvent['details']): void {
     if (owner !== undefined && !owner.alive) return;
     const index = this.#traceEvents++;
     const hash = this.#hash;
@@ -170,7 +170,7 @@ export class Kernel implements Host {
     if (this.#listeners.length === 0 && this.#recorder === undefined) return;
     const own = this.#eventOf(index, owner, cause, body);
     const isDetailed = text !== undefined || this.#recorder !== undefined || this.#testify !== undefined;
-    const more = isDetailed ? (this.#testify?.(own) ?? details?.()) : undefined;
+    const more = typeof details === 'object' ? details : isDetailed ? (this.#testify?.(own) ?? details?.()) : undefined;
     const event =
       text === undefined && more === undefined ? own : { ...own, ...(text === undefined ? {} : { text }), ...(more && { details: more }) };
     if (text !== undefined && this.#recorder !== undefined) this.#lastPrinted.set(event.node, event);

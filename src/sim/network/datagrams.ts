@@ -88,11 +88,7 @@ export class Datagrams {
         this.#paths.count('misdelivered');
         return this.#travel(this.#paths.pair(from, verdict.to), datagram, latency);
       case 'throttle':
-        return this.#travelInOrder(
-          pair,
-          datagram,
-          latency + this.#paths.queueing(pair, bytes.length + FRAME_OVERHEAD_BYTES, verdict.bytesPerSecond),
-        );
+        return this.#travelInOrder(pair, datagram, latency + this.#paths.queueing(pair, bytes.length + FRAME_OVERHEAD_BYTES, verdict));
       case 'hold':
         return this.#kernel.judge.hold({ release: () => this.#travel(pair, datagram, latency) });
     }

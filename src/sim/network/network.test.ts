@@ -293,6 +293,16 @@ describe('packet verdicts on datagrams', () => {
     expect(third).toBeGreaterThan(75_000);
   });
 
+  it('the rest of a throttled message goes at once when the throttle ends', async () => {
+    const arrivals = async (verdict) => {
+      const { kernel, got } = await deliver((event) => (event.phase === 'send' ? verdict : undefined), 3);
+      await kernel.run();
+      return got.map(({ at }) => at);
+    };
+    const expected = (await arrivals(undefined)).map((at) => at + 600);
+    expect(await arrivals({ kind: 'throttle', bytesPerSecond: 1, forMicros: 600 })).toEqual(expected);
+  });
+
   it('a stray message is empty and reaches a node that listens', async () => {
     const { kernel, network, boot } = worldOf();
     const got: string[] = [];

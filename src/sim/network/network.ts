@@ -85,7 +85,7 @@ export class Network implements StreamLink, PacketLink {
     const verdict = this.#paths.ask('send', pair, 'stream', bytes, number, latency);
     if (verdict?.kind === 'drop') drop(verdict);
     else if (verdict?.kind === 'hold') kernel.judge.hold({ release: () => travel(0) });
-    else if (verdict?.kind === 'throttle') travel(this.#paths.queueing(pair, bytes + FRAME_OVERHEAD_BYTES, verdict.bytesPerSecond));
+    else if (verdict?.kind === 'throttle') travel(this.#paths.queueing(pair, bytes + FRAME_OVERHEAD_BYTES, verdict));
     else travel(verdict?.kind === 'delay' ? verdict.micros : 0);
   }
 }

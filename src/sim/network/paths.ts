@@ -56,6 +56,8 @@ export interface Datagram {
   readonly arrived: UdpArrival | undefined;
 }
 
+type Bandwidth = Omit<Extract<PacketVerdict, { readonly kind: 'throttle' }>, 'kind'>;
+
 /** Returns the kind of a message, for faults that target kinds. */
 export type TopicOf = (bytes: Uint8Array) => string | undefined;
 
@@ -111,14 +113,15 @@ export class Paths {
     let latency = pair.baseMicros;
     if (jitterMicros > 0) latency += pair.random.int(jitterMicros + 1);
     if (tailOneIn > 0 && pair.random.chance(1, tailOneIn)) latency += tailMicros;
-    if (bytesPerSecond > 0) latency += this.queueing(pair, bytes, bytesPerSecond);
+    if (bytesPerSecond > 0) latency += this.queueing(pair, bytes, this.shape);
     return latency;
   }
 
-  /** How long the message waits for earlier ones and is sent itself, on a link of this bandwidth. */
-  queueing(pair: Pair, bytes: number, bytesPerSecond: number): Micros {
+  /** How long the message waits for earlier ones and is sent itself, on a link with this limit. What is left at its end goes at once. */
+  queueing(pair: Pair, bytes: number, { bytesPerSecond, forMicros = Number.POSITIVE_INFINITY }: Bandwidth): Micros {
     const now = this.#kernel.now();
-    pair.busyUntil = Math.max(now, pair.busyUntil) + Math.ceil((bytes * 1_000_000) / bytesPerSecond);
+    const sentAt = Math.max(now, pair.busyUntil) + Math.ceil((bytes * 1_000_000) / bytesPerSecond);
+    pair.busyUntil = Math.max(pair.busyUntil, Math.min(sentAt, now + forMicros));
     return pair.busyUntil - now;
   }
 

@@ -35,7 +35,7 @@ export class Streams {
     const verdict = this.#paths.ask('send', pair, 'stream', bytes, entry.number, latency);
     let extra = 0;
     if (verdict?.kind === 'delay') extra = verdict.micros;
-    if (verdict?.kind === 'throttle') extra = this.#paths.queueing(pair, bytes + FRAME_OVERHEAD_BYTES, verdict.bytesPerSecond);
+    if (verdict?.kind === 'throttle') extra = this.#paths.queueing(pair, bytes + FRAME_OVERHEAD_BYTES, verdict);
     if (verdict?.kind === 'hold') {
       return this.#kernel.judge.hold({ release: () => this.#transmit(pair, entry, attempts) });
     }
