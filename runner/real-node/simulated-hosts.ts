@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { configOf } from '../../scenarios/shared/builders/kelpie-system.js';
 import type { CounterCall } from '../../scenarios/shared/fitness/inspection.js';
-import { type FleetHost, fleets } from '../../scenarios/shared/operators/fleet.js';
+import { Fleet, type FleetHost } from '../../scenarios/shared/operators/fleet.js';
 import { agentSettingsOf } from '../../scenarios/shared/workloads/agent-program.js';
 import { Attached } from '../../src/core/attached.js';
 import type { Environment } from '../../src/core/environment.js';
@@ -71,9 +71,9 @@ export async function startHosts(platform: Platform, stage: Stage<unknown>, serv
   const host = hostStarter(stage.hosts, stage.withinBudget === false ? redeploying : environment);
   host(servicesHost, serveServices, { outside: true });
   const all: HostHandle<number>[] = [];
-  const start = (place: number): HostHandle<number> => {
+  const launch = (name: NodeId, place: number): HostHandle<number> => {
     const node = NODES[place] ?? '';
-    const handle = host(`n${all.length + 1}`, PROGRAM, {
+    const handle = host(name, PROGRAM, {
       args: ['--config', 'node.json'],
       files: {
         'node.json': JSON.stringify(configurationOf(node, stage, servicesHost)),
@@ -86,10 +86,10 @@ export async function startHosts(platform: Platform, stage: Stage<unknown>, serv
     return handle;
   };
   const takeOver = (place: number, { name }: FleetHost): void => stage.pointName?.(dnsName(NODES[place] ?? ''), name);
-  const places = NODES.map((_, place) => start(place));
+  const { places, inService } = new Fleet(stage, NODES.length, { launch, takeOver, isReady });
   for (const [place, first] of places.entries()) takeOver(place, first);
   started.set(stage, all);
-  fleets.set(stage.hosts, { places, inService: new Set(NODES), startReplacement: start, takeOver, isReady });
+  for (const node of NODES) inService.add(node);
   await checkNodes(platform, stage);
 }
 

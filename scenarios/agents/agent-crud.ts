@@ -8,7 +8,7 @@ import { agentScenario } from '../shared/builders/agent-scenario.js';
 import { activationGoals, agentGoals, agentLifecycleGoals, goalsOf } from '../shared/builders/coverage-goals.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { drawBurstMoments, drawOperations, pickHot } from '../shared/workloads/draw-operations.js';
-import { restartNodes, withOwnNodes } from '../shared/operators/own-nodes.js';
+import { fleetOf, withFleet } from '../shared/operators/fleet.js';
 
 const PERMANENT = ['g1', 'g2'] as const;
 const TEMPORARY = ['v1', 'v2'];
@@ -37,7 +37,7 @@ const scenario = agentScenario({
     });
     return { nodes: 3, clients: 3, operations };
   },
-  betweenRounds: restartNodes,
+  betweenRounds: (platform, stage) => fleetOf(stage).restartAll(platform),
 });
 
-export const agentCrud: Scenario<KelpieParts> = withOwnNodes(scenario);
+export const agentCrud: Scenario<KelpieParts> = withFleet(scenario);

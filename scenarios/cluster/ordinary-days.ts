@@ -3,7 +3,7 @@
  * apply to the whole run.
  */
 import type { NodeId, Platform, Tracer } from '../../src/core/ports.js';
-import { type Scenario, serverIds, type Stage } from '../../src/core/scenario.js';
+import { type Scenario, type Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { actorRef } from '../../src/kelpie/values/ids.js';
@@ -12,7 +12,7 @@ import { goalsOf, memberGoals } from '../shared/builders/coverage-goals.js';
 import { clientContext, NEAR_NETWORK } from '../shared/builders/kelpie-system.js';
 import type { CounterCall } from '../shared/fitness/inspection.js';
 import { METER } from '../shared/fitness/meter.js';
-import { type Fleet, type FleetHost, fleets, nodesInService } from '../shared/operators/fleet.js';
+import { Fleet, nodesInService } from '../shared/operators/fleet.js';
 import { admit, drawMaintenance, isMaintenance, maintain } from '../shared/operators/maintenance.js';
 import { drawClusterWorkload } from '../shared/workloads/cluster-workload.js';
 
@@ -27,14 +27,10 @@ function startFleet(stage: Stage<KelpieParts>): Fleet {
       tracer.emit(event, error);
     },
   });
-  let started = 0;
-  const start = (): FleetHost => stage.hosts.start(`n${++started}`, (own) => CLUSTER.serve({ ...own, tracer: noteMembership(own) }, stage));
-  return {
-    places: serverIds(stage.workload).map(start),
-    inService: new Set(),
-    startReplacement: start,
+  return new Fleet(stage, stage.workload.nodes, {
+    launch: (name) => stage.hosts.start(name, (own) => CLUSTER.serve({ ...own, tracer: noteMembership(own) }, stage)),
     isReady: ({ name }) => Promise.resolve(members.has(name)),
-  };
+  });
 }
 
 function counterCalls(platform: Platform, stage: Stage<KelpieParts>): CounterCall {
@@ -66,7 +62,6 @@ export const ordinaryDays: Scenario<KelpieParts> = {
   },
   async setUp(platform, stage) {
     const fleet = startFleet(stage);
-    fleets.set(stage.hosts, fleet);
     await admit(platform.clock, fleet, fleet.places);
     await CLUSTER.setUp?.(platform, stage);
   },

@@ -8,7 +8,7 @@ import { Membership } from '../../src/kelpie/membership/membership.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { performOnSchedule } from '../shared/builders/kelpie-system.js';
 import { drawSteadyUse, notebookScenario } from '../shared/builders/notebook-scenario.js';
-import { loseNode, restartNodes, withOwnNodes } from '../shared/operators/own-nodes.js';
+import { fleetOf, withFleet } from '../shared/operators/fleet.js';
 import { type BaseOperation, numbered } from '../shared/workloads/draw-operations.js';
 import type { NotebookOperation } from '../shared/workloads/notebook-client.js';
 
@@ -38,14 +38,14 @@ const notebooks = notebookScenario({
     const operations = [...use.operations, ...(losses as unknown as readonly NotebookOperation[])];
     return { nodes: use.nodes, clients: OPERATOR, hasMembers: own.chance(2, 3), operations };
   },
-  betweenRounds: restartNodes,
+  betweenRounds: (platform, stage) => fleetOf(stage).restartAll(platform),
 });
 
-export const lostMinority: Scenario<KelpieParts> = withOwnNodes({
+export const lostMinority: Scenario<KelpieParts> = withFleet({
   ...notebooks,
   client(platform, stage, operations) {
     const losses = operations.filter(({ client }) => client === OPERATOR) as unknown as readonly Loss[]; // `draw` made them
     if (losses.length === 0) return notebooks.client(platform, stage, operations);
-    return performOnSchedule(platform, losses, async ({ node }) => loseNode(stage, node));
+    return performOnSchedule(platform, losses, async ({ node }) => fleetOf(stage).lose(node));
   },
 });

@@ -2,11 +2,10 @@
  * Nodes are permanently replaced by nodes with new names, as deployments with generated names do: one after the other in an upgrade, or all at
  * once after they were lost. The new nodes must become the cluster, and the actors of the old ones must answer again.
  */
-import { Attached } from '../../src/core/attached.js';
 import type { ActorType } from '../../src/kelpie/actor/actor.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
-import type { NodeId, Platform } from '../../src/core/ports.js';
+import type { Platform } from '../../src/core/ports.js';
 import { memberGoals, seen } from '../shared/builders/coverage-goals.js';
 import { type BaseOperation, drawBurstMoments, drawOperations, numbered, pickHot } from '../shared/workloads/draw-operations.js';
 import { notebookActors } from '../shared/workloads/notebook-actors.js';
@@ -15,7 +14,7 @@ import { notebookScenario } from '../shared/builders/notebook-scenario.js';
 import { performOnSchedule } from '../shared/builders/kelpie-system.js';
 import { type Scenario, serverIds, type Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { HostHandle, Hosts } from '../../src/core/hosts.js';
+import { type Fleet, fleetOf, nodesInService, withFleet } from '../shared/operators/fleet.js';
 
 const BOOKS = numbered('notebook:b', 3);
 /** Clients 1 and 2 use notebooks. */
@@ -24,40 +23,14 @@ const OPERATOR = 3;
 /** `lost`: all nodes die at once. `rolling`: each one stops in order after its successor was started. */
 type Replacement = BaseOperation & { readonly kind: 'replace'; readonly how: 'lost' | 'rolling' };
 
-/** The nodes that run now. */
-class Fleet {
-  readonly #start: (node: NodeId) => HostHandle<void>;
-  #nodes: readonly HostHandle<void>[];
-  #started = 0;
-
-  constructor(size: number, start: (node: NodeId) => HostHandle<void>) {
-    this.#start = start;
-    this.#nodes = this.#next(size);
-  }
-
-  #next(size: number): readonly HostHandle<void>[] {
-    return Array.from({ length: size }, () => {
-      this.#started += 1;
-      return this.#start(`n${this.#started}`);
-    });
-  }
-
-  get names(): readonly NodeId[] {
-    return this.#nodes.map(({ name }) => name);
-  }
-
-  async replace(how: Replacement['how']): Promise<void> {
-    const old = this.#nodes;
-    if (how === 'lost') {
-      for (const node of old) node.crash();
-      this.#nodes = this.#next(old.length);
-      return;
-    }
-    for (const node of old) {
-      this.#nodes = [...this.#nodes, ...this.#next(1)];
-      await node.stop();
-      this.#nodes = this.#nodes.filter((one) => one !== node);
-    }
+async function replace(fleet: Fleet, how: Replacement['how']): Promise<void> {
+  const old = fleet.names;
+  if (how === 'lost') for (const node of old) fleet.lose(node);
+  for (const node of old) {
+    fleet.add();
+    if (how === 'lost') continue;
+    await fleet.find(node)?.stop();
+    fleet.lose(node);
   }
 }
 
@@ -68,7 +41,6 @@ const NEXT_VERSION: Partial<ActorType> = {
   idleMicros: 3 * SECOND,
 };
 
-const fleets = new Attached<Hosts, Fleet>();
 const REPLACEMENTS_MAX = 2;
 
 const notebooks = notebookScenario({
@@ -92,7 +64,7 @@ const notebooks = notebookScenario({
     return { actors, services: [new Membership({ seeds })] };
   },
   // As by a registry of services.
-  nodesKnownTo: (_client, _workload, hosts) => () => fleets.get(hosts)?.names ?? [],
+  nodesKnownTo: (_client, workload, hosts) => () => nodesInService({ hosts, workload }),
   draw(random, chaosMicros) {
     const size = random.fork('sizes');
     const nodes = size.between(1, 3);
@@ -108,17 +80,11 @@ const notebooks = notebookScenario({
   },
 });
 
-export const replacedNodes: Scenario<KelpieParts> = {
+export const replacedNodes: Scenario<KelpieParts> = withFleet({
   ...notebooks,
-  startsHosts: true,
-  async setUp(platform, stage) {
-    const { nodes } = stage.workload;
-    fleets.set(stage.hosts, new Fleet(nodes, (node) => stage.hosts.start(node, (own) => notebooks.serve(own, stage))));
-    await notebooks.setUp?.(platform, stage);
-  },
   client(platform: Platform, stage: Stage<KelpieParts>, operations) {
     const replacements = operations.filter(({ client }) => client === OPERATOR) as unknown as readonly Replacement[]; // `draw` made them
     if (replacements.length === 0) return notebooks.client(platform, stage, operations);
-    return performOnSchedule(platform, replacements, async ({ how }) => fleets.get(stage.hosts)?.replace(how));
+    return performOnSchedule(platform, replacements, ({ how }) => replace(fleetOf(stage), how));
   },
-};
+});

@@ -116,7 +116,7 @@ export class Rig {
     return this.platform.clock.sleep(micros);
   }
 
-  host(name: NodeId): HostHandle<void> {
+  host(name: NodeId): HostHandle<unknown> {
     return this.#site.host(name);
   }
 

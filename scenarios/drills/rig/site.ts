@@ -1,8 +1,8 @@
 /** What the steps of one run share: its hosts, which each step uses for other programs, and its history. */
-import type { HostHandle, Hosts } from '../../../src/core/hosts.js';
 import type { Micros, NodeId, Platform, TraceValue } from '../../../src/core/ports.js';
 import type { Stage } from '../../../src/core/scenario.js';
 import type { KelpieParts } from '../../../src/kelpie/parts.js';
+import { Fleet, type FleetHost } from '../../shared/operators/fleet.js';
 import { History } from '../../shared/workloads/history.js';
 import { Store } from './store.js';
 import { reusable } from './wires.js';
@@ -14,30 +14,26 @@ const SHOWN_LENGTH_MAX = 200;
 export class Site {
   readonly platform: Platform;
   readonly parts: KelpieParts;
-  readonly #hosts: Hosts;
+  readonly #fleet: Fleet;
   readonly #history: History;
-  readonly #handles = new Map<NodeId, HostHandle<void>>();
   readonly #programs = new Map<NodeId, (platform: Platform) => Promise<void>>();
 
-  constructor(platform: Platform, { hosts, parts }: Stage<KelpieParts>) {
+  constructor(platform: Platform, stage: Stage<KelpieParts>) {
     this.platform = { ...platform, transport: reusable(platform.transport) };
-    this.parts = parts;
-    this.#hosts = hosts;
+    this.parts = stage.parts;
+    this.#fleet = new Fleet(stage, 0, { launch: (name) => stage.hosts.start(name, async (own) => this.#programs.get(name)?.(own)) });
     this.#history = new History(platform);
   }
 
   launch(name: NodeId, program: (platform: Platform) => Promise<void>): void {
     this.#programs.set(name, program);
-    const handle = this.#handles.get(name);
-    if (handle !== undefined) return handle.restart();
-    this.#handles.set(
-      name,
-      this.#hosts.start(name, async (platform) => this.#programs.get(name)?.(platform)),
-    );
+    const handle = this.#fleet.find(name);
+    if (handle === undefined) this.#fleet.add(name);
+    else handle.restart();
   }
 
-  host(name: NodeId): HostHandle<void> {
-    const handle = this.#handles.get(name);
+  host(name: NodeId): FleetHost {
+    const handle = this.#fleet.find(name);
     if (handle === undefined) throw new Error(`the drill has not started ${name}`);
     return handle;
   }
@@ -51,7 +47,7 @@ export class Site {
 
   /** Leaves no process and no stored key, so that each step stands alone. */
   async clear(): Promise<void> {
-    for (const handle of this.#handles.values()) handle.crash();
+    for (const handle of this.#fleet.places) handle.crash();
     await this.platform.clock.sleep(SETTLE_MICROS);
     await new Store(this.platform.database).clear();
   }

@@ -1,27 +1,89 @@
-/** The nodes of a run as their operator sees them. Clients know those that are in service, as through a load balancer. */
+/** The hosts that a scenario starts, loses and restarts itself. Clients know those that are in service, as through a load balancer. */
 import { Attached } from '../../../src/core/attached.js';
 import type { HostHandle, Hosts } from '../../../src/core/hosts.js';
-import type { NodeId } from '../../../src/core/ports.js';
-import { serverIds, type Stage } from '../../../src/core/scenario.js';
+import type { NodeId, Platform } from '../../../src/core/ports.js';
+import { type Scenario, serverIds, type Stage } from '../../../src/core/scenario.js';
 
 export type FleetHost = HostHandle<unknown>;
 
-export interface Fleet {
-  /** A replacement takes the place of its predecessor. */
-  readonly places: FleetHost[];
-  readonly inService: Set<NodeId>;
-  /** Starts the node for this place on a new machine. */
-  startReplacement(place: number): FleetHost;
-  /** Called when the predecessor has ended. */
+export interface FleetDesign {
+  /** Starts a program on a new machine. */
+  launch(name: NodeId, place: number): FleetHost;
+  /** Whether it may be put into service. By default, every host may. */
+  isReady?(host: FleetHost): Promise<boolean>;
+  /** Called when a replacement gets the place of a predecessor that has ended. */
   takeOver?(place: number, replacement: FleetHost): void;
-  isReady(host: FleetHost): Promise<boolean>;
 }
 
-export const fleets = new Attached<Hosts, Fleet>();
+const fleets = new Attached<Hosts, Fleet>();
+
+export class Fleet {
+  /** The hosts that are not lost. A replacement takes the place of its predecessor. */
+  readonly places: FleetHost[] = [];
+  readonly inService = new Set<NodeId>();
+  readonly design: FleetDesign;
+  #named = 0;
+
+  /** A run has one, which `fleetOf` finds. It starts `size` hosts at once. */
+  constructor({ hosts }: Stage<unknown>, size: number, design: FleetDesign) {
+    this.design = design;
+    fleets.set(hosts, this);
+    while (this.places.length < size) this.add();
+  }
+
+  get names(): readonly NodeId[] {
+    return this.places.map(({ name }) => name);
+  }
+
+  /** Undefined if it is lost, or was never started. */
+  find(name: NodeId): FleetHost | undefined {
+    return this.places.find((host) => host.name === name);
+  }
+
+  /** Starts a host at a further place. By default, it gets the next of the names n1, n2 and so on. */
+  add(name = `n${++this.#named}`): void {
+    this.places.push(this.design.launch(name, this.places.length));
+  }
+
+  /** Starts a host under the next name, beside the one that has this place. */
+  startReplacement(place: number): FleetHost {
+    return this.design.launch(`n${++this.#named}`, place);
+  }
+
+  /** The host dies, unless it has ended already, and never returns. */
+  lose(name: NodeId): void {
+    const place = this.names.indexOf(name);
+    if (place >= 0) this.places.splice(place, 1)[0]?.crash();
+  }
+
+  /** Stops or kills each host, so that nothing is left in memory, and starts them again. */
+  async restartAll({ random }: Platform): Promise<void> {
+    const all = [...this.places];
+    const choices = random.fork('restart');
+    await Promise.all(all.map(async (host) => (choices.chance(1, 2) ? host.stop() : host.crash())));
+    for (const host of all) host.restart();
+  }
+}
+
+export function fleetOf({ hosts }: Pick<Stage<unknown>, 'hosts'>): Fleet {
+  const fleet = fleets.get(hosts);
+  if (fleet === undefined) throw new Error('this scenario has no fleet; start one in its setup');
+  return fleet;
+}
 
 /** While none is, clients try them all. */
-export function nodesInService({ hosts, workload }: Stage<unknown>): readonly NodeId[] {
+export function nodesInService({ hosts, workload }: Pick<Stage<unknown>, 'hosts' | 'workload'>): readonly NodeId[] {
   const fleet = fleets.get(hosts);
   if (fleet === undefined) return serverIds(workload);
-  return fleet.inService.size > 0 ? [...fleet.inService] : fleet.places.map(({ name }) => name);
+  return fleet.inService.size > 0 ? [...fleet.inService] : fleet.names;
 }
+
+/** Lets a scenario end and restart its nodes itself, beside the generated faults. */
+export const withFleet = <Parts>(scenario: Scenario<Parts>): Scenario<Parts> => ({
+  ...scenario,
+  startsHosts: true,
+  async setUp(platform, stage) {
+    void new Fleet(stage, stage.workload.nodes, { launch: (name) => stage.hosts.start(name, (own) => scenario.serve(own, stage)) });
+    await scenario.setUp?.(platform, stage);
+  },
+});

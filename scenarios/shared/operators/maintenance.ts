@@ -5,7 +5,7 @@ import type { Stage } from '../../../src/core/scenario.js';
 import { SECOND } from '../../../src/core/time.js';
 import { performOnSchedule } from '../builders/kelpie-system.js';
 import { beginInspections, type CounterCall } from '../fitness/inspection.js';
-import { type Fleet, type FleetHost, fleets } from './fleet.js';
+import { type Fleet, type FleetHost, fleetOf } from './fleet.js';
 
 /**
  * - `restart`: so many `times`, a node stops gracefully and stays down for `micros`. With a `stride` of 0, it is always the same one.
@@ -57,18 +57,19 @@ export function drawMaintenance(random: Random, { client, nodes, chaosMicros, ki
     }));
 }
 
+const isReady = ({ design }: Fleet, host: FleetHost): Promise<boolean> => design.isReady?.(host) ?? Promise.resolve(true);
+
 /** Puts the hosts into service when they are ready. */
 export async function admit(clock: Clock, fleet: Fleet, hosts: readonly FleetHost[]): Promise<void> {
   for (const host of hosts) {
-    while (!(await fleet.isReady(host))) await clock.sleep(READY_LOOK_MICROS);
+    while (!(await isReady(fleet, host))) await clock.sleep(READY_LOOK_MICROS);
     fleet.inService.add(host.name);
   }
 }
 
 /** The program of the operator. */
 export async function maintain(platform: Platform, stage: Stage<unknown>, work: readonly Maintenance[], call: CounterCall): Promise<void> {
-  const fleet = fleets.get(stage.hosts) as Fleet; // the setup has started it
-  const operator = new Operator(platform.clock, fleet, await beginInspections(platform, stage, call));
+  const operator = new Operator(platform.clock, fleetOf(stage), await beginInspections(platform, stage, call));
   await performOnSchedule(platform, work, (maintenance) => operator.perform(maintenance));
 }
 
@@ -109,9 +110,9 @@ class Operator {
     const replacement = fleet.startReplacement(place);
     await this.#clock.sleep(overlapMicros);
     // One that has the name of its predecessor may wait for the end of that.
-    if (await fleet.isReady(replacement)) fleet.inService.add(replacement.name);
+    if (await isReady(fleet, replacement)) fleet.inService.add(replacement.name);
     await this.#inspect('beside a replacement');
-    await this.#stop([this.#at(place)], () => fleet.takeOver?.(place, replacement));
+    await this.#stop([this.#at(place)], () => fleet.design.takeOver?.(place, replacement));
     fleet.places[place] = replacement;
     await admit(this.#clock, fleet, [replacement]);
     await this.#inspect('after a replacement');
