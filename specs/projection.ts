@@ -11,14 +11,17 @@ export type BodyOf<Type extends EventBody['type']> = Extract<EventBody, { readon
 
 export const bodyOf = <Type extends EventBody['type']>({ body }: TraceEvent): BodyOf<Type> => body as BodyOf<Type>;
 
-/** Events with which a process ends. */
-export const ENDS = ['kill', 'exit', 'crash'] as const;
+/** Events with which the node of a spec goes down. A spec has one process for each node, so one that is replaced ends when it loses its name. */
+export const ENDS = ['kill', 'exit', 'crash', 'probe.replaced'] as const;
 
 type End = (typeof ENDS)[number];
 const END_TYPES: ReadonlySet<string> = new Set(ENDS);
 
 export const isEnd = <Body extends { readonly type: string }>(body: Body): body is Extract<Body, { readonly type: End }> =>
   END_TYPES.has(body.type);
+
+/** Whether this is the real end of a process that has lost its name before. */
+export const isOfReplaced = ({ body }: TraceEvent): boolean => 'isReplaced' in body;
 
 /** The state that a mapping derives from one run. */
 export interface Projection<Type extends EventBody['type']> {
@@ -36,8 +39,8 @@ export const projectEvents = <Type extends Exclude<EventBody['type'], End>, Rece
     const projection = start(instances);
     return {
       observe(event) {
-        if (isEnd(event.body)) projection.processEnded(event.node);
-        else projection.observe(bodyOf<Type>(event), event);
+        if (!isEnd(event.body)) projection.observe(bodyOf<Type>(event), event);
+        else if (!isOfReplaced(event)) projection.processEnded(event.node);
       },
     };
   },

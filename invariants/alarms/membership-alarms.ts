@@ -150,15 +150,12 @@ const lockOuts = alarm('A node gives up joining only if it cannot reach a member
 const stops: Row = {
   statement: 'A node stops only on request, or when no member admits it.',
   start({ truth }) {
-    /** By process, since one may run on after another has taken its name. */
-    const mayStop = new Set<string>();
-    const allow = (_: unknown, event: TraceEvent): undefined => void mayStop.add(localKey(event));
+    const refused = new Set<string>();
     return {
       on: {
-        stop: allow,
-        'member.join-fail': allow,
+        'member.join-fail': (_, event) => void refused.add(localKey(event)),
         'node.stop': (_, event) =>
-          truth.isStopping(event.node) || mayStop.has(localKey(event))
+          truth.stopOf(event) !== undefined || refused.has(localKey(event))
             ? undefined
             : violationAt(event, `${event.node} keeps running`, 'it stops, although nobody has asked it to'),
       },

@@ -5,7 +5,7 @@
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { localKey } from './event-keys.js';
+import { PerProcess } from './processes.js';
 import type { Truth } from './truth.js';
 
 export const MEMBER_TYPES = [
@@ -30,6 +30,15 @@ export interface Suspicion {
   untilMicros: Micros;
 }
 
+interface Participant {
+  /** Its registration. */
+  life?: number;
+  /** The event since which it takes part in the cluster. */
+  joined?: TraceEvent | undefined;
+  /** The latest of each member. */
+  readonly suspicions: Map<NodeId, Suspicion>;
+}
+
 /** A registration only moves forward through these, so a late event changes nothing. */
 const ORDER: readonly MemberState[] = ['joining', 'active', 'leaving', 'left', 'failed'];
 
@@ -44,16 +53,7 @@ export class Members {
   /** The last time at which a member, its state or the primary changed. */
   changedMicros: Micros = Number.NEGATIVE_INFINITY;
   readonly #truth: Truth;
-  /** The registration of each running process. */
-  readonly #lives = new Map<NodeId, number>();
-  /** The same by process, also for one whose name another has taken. */
-  readonly #ownLives = new Map<string, number>();
-  /** The running processes that take part in the cluster, with the event since which they do. */
-  readonly #joined = new Map<NodeId, TraceEvent>();
-  /** By the process that suspects, and by the member: the latest. A process may run on after another has taken its name. */
-  readonly #suspicions = new Map<string, Suspicion>();
-  /** An event of the latest process of each node. */
-  readonly #latest = new Map<NodeId, TraceEvent>();
+  readonly #processes = new PerProcess((): Participant => ({ suspicions: new Map() }));
 
   constructor(truth: Truth) {
     this.#truth = truth;
@@ -62,30 +62,21 @@ export class Members {
   observe(event: TraceEvent, body: EventBody): void {
     const { node } = event;
     switch (body.type) {
-      case 'boot':
-        this.#lives.delete(node);
-        this.#joined.delete(node);
-        this.#latest.set(node, event);
-        return;
       case 'node.register':
-        this.#lives.set(node, body.nodeLife);
-        this.#ownLives.set(localKey(event), body.nodeLife);
-        this.#joined.delete(node);
-        return;
+        return void Object.assign(this.#processes.of(event), { life: body.nodeLife, joined: undefined });
       case 'member.join':
-        this.#joined.set(node, event);
+        this.#processes.of(event).joined = event;
         return this.#note(event, node, body.nodeLife, 'active');
       case 'member.deposed':
-        this.#joined.delete(node);
+        this.#processes.of(event).joined = undefined;
         return this.#note(event, node, body.nodeLife, 'failed');
       case 'member.state':
         return this.#note(event, body.member, body.nodeLife, body.to);
       case 'heartbeat.suspect':
-        if (!this.#latest.has(node)) this.#latest.set(node, event);
-        this.#suspicions.set(localKey(event, body.member), { life: body.nodeLife, event, untilMicros: Number.POSITIVE_INFINITY });
+        this.#processes.of(event).suspicions.set(body.member, { life: body.nodeLife, event, untilMicros: Number.POSITIVE_INFINITY });
         return;
       case 'heartbeat.trust':
-        Object.assign(this.#suspicions.get(localKey(event, body.member)) ?? {}, { untilMicros: event.at });
+        Object.assign(this.#processes.of(event).suspicions.get(body.member) ?? {}, { untilMicros: event.at });
         return;
       case 'primary.view':
         for (const member of body.members) this.#note(event, member.node, member.nodeLife, member.state);
@@ -102,29 +93,35 @@ export class Members {
 
   /** Whether the process of this registration is alive, even if it is paused. */
   lives(node: NodeId, life: number): boolean {
-    return this.#truth.stateOf(node) !== 'down' && this.#lives.get(node) === life;
+    return this.#truth.stateOf(node) !== 'down' && this.#of(node)?.life === life;
   }
 
   /** Whether the latest process of the node has registered. */
   isRegistered(node: NodeId): boolean {
-    return this.#lives.has(node);
+    return this.#of(node)?.life !== undefined;
   }
 
   /** The event since which the node has taken part. Undefined if it does not, or cannot now. */
   takesPartSince(node: NodeId): TraceEvent | undefined {
-    return this.#truth.serves(node) ? this.#joined.get(node) : undefined;
+    return this.#truth.serves(node) ? this.#of(node)?.joined : undefined;
   }
 
   /** The latest suspicion of the node's current process against this registration. */
   suspicion(by: NodeId, member: NodeId, life: number): Suspicion | undefined {
-    const latest = this.#latest.get(by);
+    const latest = this.#truth.lastChangeOf(by);
     return latest && this.suspicionAt(latest, member, life);
   }
 
   /** The same for the process of this event. */
   suspicionAt(event: TraceEvent, member: NodeId, life: number): Suspicion | undefined {
-    const suspicion = this.#suspicions.get(localKey(event, member));
+    const suspicion = this.#processes.of(event).suspicions.get(member);
     return suspicion?.life === life ? suspicion : undefined;
+  }
+
+  /** The process that has the name now. */
+  #of(node: NodeId): Participant | undefined {
+    const event = this.#truth.lastChangeOf(node);
+    return event && this.#processes.of(event);
   }
 
   #note(event: TraceEvent, node: NodeId, life: number, state: MemberState): void {
@@ -137,7 +134,7 @@ export class Members {
 
   #leads(event: TraceEvent, term: number): void {
     if (term <= this.primary.term) return;
-    this.primary = { term, node: event.node, life: this.#ownLives.get(localKey(event)) ?? 0 };
+    this.primary = { term, node: event.node, life: this.#processes.of(event).life ?? 0 };
     this.changedMicros = event.at;
   }
 }

@@ -1,5 +1,5 @@
 /** The settings of a running node, and how long it takes between two of its events. Faults may restart a node with other settings than the drawn ones. */
-import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { type ViolationDetails, violationAt } from '../../src/core/invariant.js';
@@ -8,8 +8,6 @@ import { type ViolationDetails, violationAt } from '../../src/core/invariant.js'
 export const DRIFT_ONE_IN = 10;
 /** Deadlines are rounded up to 10 ms, and the events of the world to 5 ms. */
 const GRAIN_MICROS: Micros = 30_000;
-
-export const SETTINGS_TYPES = ['boot', 'node.settings'] as const satisfies readonly EventBody['type'][];
 
 /** A time that follows from a setting: `times` its value, and `plus`. */
 export interface Bound {
@@ -24,30 +22,15 @@ export class NodeSettings {
   /** How often a time was compared with a setting. */
   comparisons = 0;
   readonly #settings = new Map<NodeId, Readonly<Record<string, number>>>();
-  readonly #begun = new Map<NodeId, Map<string, TraceEvent>>();
 
   observe(event: TraceEvent): undefined {
     const body = bodyOf(event);
-    if (body.type === 'boot') this.#begun.set(event.node, new Map());
     if (body.type === 'node.settings') this.#settings.set(event.node, { ...this.#settings.get(event.node), ...body.settings });
   }
 
   /** NaN where the node has not reported it, so that no comparison is true. */
   of({ node }: TraceEvent, setting: string): number {
     return this.#settings.get(node)?.[setting] ?? Number.NaN;
-  }
-
-  /** Something begins on the node of the event, or begins anew. */
-  begin(event: TraceEvent, key: string): undefined {
-    this.#begun.get(event.node)?.set(key, event);
-  }
-
-  begun({ node }: TraceEvent, key: string): TraceEvent | undefined {
-    return this.#begun.get(node)?.get(key);
-  }
-
-  forget({ node }: TraceEvent, key: string): undefined {
-    this.#begun.get(node)?.delete(key);
   }
 
   /** @param what completes "n1 ... for at most". */

@@ -2,13 +2,9 @@
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { PROCESS_ENDS } from './processes.js';
 
-const INCARNATION_ENDS = ['kill', 'exit', 'crash'] as const satisfies readonly EventBody['type'][];
-
-export const TIME_SINCE_HEAL_TYPES = [...INCARNATION_ENDS, 'phase'] as const satisfies readonly EventBody['type'][];
-
-/** Whether the process that emits this event ends with it. */
-export const endsIncarnation = ({ type }: EventBody): boolean => INCARNATION_ENDS.some((end) => end === type);
+export const TIME_SINCE_HEAL_TYPES = [...PROCESS_ENDS, 'phase'] as const satisfies readonly EventBody['type'][];
 
 export class TimeSinceHeal {
   #healedAt: Micros | undefined;

@@ -7,9 +7,10 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
 import { type Aftermaths, type Cause, causesOfFault, causesOfPoint, causesOfTrouble } from './causes.js';
 import { getOrInsert } from './event-keys.js';
+import { PerProcess, PROCESS_ENDS } from './processes.js';
 
 export const TRUTH_TYPES = [
-  ...(['fault', 'phase', 'choice', 'boot', 'kill', 'exit', 'crash', 'stop', 'pause', 'resume'] as const),
+  ...(['fault', 'phase', 'choice', 'boot', ...PROCESS_ENDS, 'stop', 'pause', 'resume'] as const),
   ...(['node.register', 'node.stop', 'lease.expire-local', 'lease.lost', 'trouble.begin', 'trouble.end'] as const),
 ];
 
@@ -24,11 +25,12 @@ type ProcessState = 'running' | 'paused' | 'down';
 
 interface Process {
   state: ProcessState;
-  isStopping: boolean;
+  /** The request to stop. */
+  stop?: TraceEvent | undefined;
   /** The event that gave it this state. */
-  since: TraceEvent;
+  since?: TraceEvent;
   /** It has run since its first start, before which nobody knew of it. */
-  isUninterrupted: boolean;
+  isUninterrupted?: boolean;
 }
 
 /** Whether faults may begin again with this event, after a healing. */
@@ -49,8 +51,10 @@ export class Truth {
   /** By the label of a fault that has not ended. */
   readonly #active = new Map<string, Aftermaths>();
   readonly #causes = new Map<Cause, Map<NodeId, { readonly event: TraceEvent; readonly untilMicros: Micros }>>();
-  readonly #processes = new Map<NodeId, Process>();
-  readonly #registered = new Set<NodeId>();
+  readonly #processes = new PerProcess((): Process => ({ state: 'down' }));
+  /** The process that has the name of each node. */
+  readonly #nodes = new Map<NodeId, Process>();
+  readonly #registered = new Set<Process>();
   /** Those that have begun in the current round. The setup counts for the first. */
   readonly #ofRound = new Set<Cause>();
   /** When the round before healed. */
@@ -93,31 +97,32 @@ export class Truth {
         this.#hasVersions ||= body.version !== undefined;
         this.#note('start', event);
         if (event.incarnation > 1) this.#note('restart', event);
-        this.#change(event, 'running', false);
+        this.#unregister(event, this.#nodes.get(event.node));
+        this.#change(event, 'running');
         break;
       case 'kill':
       case 'exit':
       case 'crash':
         if (body.type !== 'exit') this.#note(body.type, event);
-        this.#change(event, 'down', false);
+        this.#change(event, 'down').stop = undefined;
         this.#unregister(event);
         break;
       case 'stop':
         this.#note('stop', event);
         if (this.#hasVersions) this.#note('rollout', event);
-        this.#change(event, this.stateOf(event.node), true);
+        this.#change(event, this.#processes.of(event).state).stop = event;
         this.#unregister(event);
         break;
       case 'pause':
       case 'resume':
-        this.#change(event, body.type === 'pause' ? 'paused' : 'running', this.isStopping(event.node));
+        this.#change(event, body.type === 'pause' ? 'paused' : 'running');
         break;
       case 'node.stop':
         this.#unregister(event);
         break;
       case 'node.register':
         if (this.untilMicros(['cluster-down']) === LASTS) this.#note('cluster-down', event);
-        this.#registered.add(event.node);
+        this.#registered.add(this.#processes.of(event));
         break;
       case 'lease.expire-local':
       case 'lease.lost':
@@ -164,11 +169,16 @@ export class Truth {
   }
 
   stateOf(node: NodeId): ProcessState {
-    return this.#processes.get(node)?.state ?? 'down';
+    return this.#nodes.get(node)?.state ?? 'down';
   }
 
   isStopping(node: NodeId): boolean {
-    return this.#processes.get(node)?.isStopping === true;
+    return this.#nodes.get(node)?.stop !== undefined;
+  }
+
+  /** The request to stop that the process of this event has had. */
+  stopOf(event: TraceEvent): TraceEvent | undefined {
+    return this.#processes.of(event).stop;
   }
 
   /** Whether its process runs and was not asked to stop. */
@@ -178,24 +188,27 @@ export class Truth {
 
   /** Until when the node was down, paused or stopping. Infinite while it is. */
   absentMicros(node: NodeId): Micros {
-    const process = this.#processes.get(node);
-    if (process === undefined || !this.serves(node)) return LASTS;
-    return process.isUninterrupted ? NEVER : process.since.at;
+    const process = this.#nodes.get(node);
+    if (process?.since === undefined || !this.serves(node)) return LASTS;
+    return process.isUninterrupted === true ? NEVER : process.since.at;
   }
 
   lastChangeOf(node: NodeId): TraceEvent | undefined {
-    return this.#processes.get(node)?.since;
+    return this.#nodes.get(node)?.since;
   }
 
-  #change(since: TraceEvent, state: ProcessState, isStopping: boolean): void {
-    if (state === 'paused' || this.stateOf(since.node) === 'paused') this.#note('pause', since, state === 'paused' ? LASTS : since.at);
-    this.#processes.set(since.node, { state, isStopping, since, isUninterrupted: !this.#processes.has(since.node) });
+  #change(since: TraceEvent, state: ProcessState): Process {
+    const process = this.#processes.of(since);
+    if (state === 'paused' || process.state === 'paused') this.#note('pause', since, state === 'paused' ? LASTS : since.at);
+    Object.assign(process, { state, since, isUninterrupted: !this.#nodes.has(since.node) });
+    if (since.incarnation >= (this.lastChangeOf(since.node)?.incarnation ?? 0)) this.#nodes.set(since.node, process);
     // Clients and the observer come and go without any effect on the cluster.
     if (since.node.startsWith('n')) this.changedMicros = since.at;
+    return process;
   }
 
-  #unregister(event: TraceEvent): void {
-    if (this.#registered.delete(event.node) && this.#registered.size === 0) this.#note('cluster-down', event, LASTS);
+  #unregister(event: TraceEvent, process = this.#processes.of(event)): void {
+    if (this.#registered.delete(process) && this.#registered.size === 0) this.#note('cluster-down', event, LASTS);
   }
 
   #begin(label: string, causes: Aftermaths): void {

@@ -6,6 +6,8 @@ import { bodyOf, type CollectionSize, type EventBody } from '../../src/kelpie/ev
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { incarnationOf } from '../bookkeeping/event-keys.js';
+import { endsProcess } from '../bookkeeping/processes.js';
+import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 
 const REASONS = {
@@ -34,7 +36,7 @@ export const memoryReturns: CountingInvariant<EventBody> = {
   id: 'memory-returns',
   statement: 'After healing, the collections in the memory of a node return to their baseline: none grows with the number of calls.',
   kind: 'eventually',
-  eventTypes: ['boot', 'node.settings', 'request.accept', 'message.step', 'database', 'node.sizes', 'kill', 'exit'],
+  eventTypes: [...TRUTH_TYPES, 'node.settings', 'request.accept', 'message.step', 'database', 'node.sizes'],
   start() {
     const actors = new Set<string>();
     let processes = 0;
@@ -42,19 +44,18 @@ export const memoryReturns: CountingInvariant<EventBody> = {
     const excesses = new Map<string, Excess>();
     const answeredAt = new Map<NodeId, Micros>();
     const nodes = new Set<NodeId>();
-    const gone = new Set<NodeId>();
+    const truth = new Truth();
+    const gone = (): number => [...nodes].filter((node) => truth.stateOf(node) === 'down').length;
     // A node keeps asking each of its peers which store it uses, until that responds.
     const baseLine = ({ name, per }: CollectionSize): number =>
-      name === 'open requests' ? gone.size : { work: 0, actor: actors.size, peer: processes }[per];
+      name === 'open requests' ? gone() : { work: 0, actor: actors.size, peer: processes }[per];
     return {
       comparisons: 0,
       observe(event): undefined {
         const body = bodyOf(event);
-        if ((body.type === 'kill' || body.type === 'exit') && nodes.has(event.node)) gone.add(event.node);
-        if (body.type === 'boot') {
-          gone.delete(event.node);
-          processes += 1;
-        } else if (body.type === 'node.settings') nodes.add(event.node);
+        truth.observe(event);
+        if (body.type === 'boot') processes += 1;
+        else if (body.type === 'node.settings') nodes.add(event.node);
         else if (body.type === 'database') answeredAt.set(event.node, event.at);
         else if (body.type === 'request.accept') actors.add(body.actor);
         else if (body.type === 'message.step') workUntil = body.how === 'new' ? event.at + STEP_MICROS : workUntil;
@@ -63,7 +64,7 @@ export const memoryReturns: CountingInvariant<EventBody> = {
           const collections = body.collections.filter((one) => one.entries > baseLine(one) && before.some(({ name }) => name === one.name));
           const isCutOff = event.at - (answeredAt.get(event.node) ?? event.at) > SILENCE_MICROS;
           excesses.set(incarnationOf(event), { event, isCutOff, isFirst: !excesses.has(incarnationOf(event)), collections });
-        } else {
+        } else if (endsProcess(event)) {
           const excess = excesses.get(incarnationOf(event));
           if (excess?.isFirst === true) excess.collections = excess.collections.filter(({ per }) => per !== 'work');
         }

@@ -5,7 +5,8 @@
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { type Bound, NodeSettings, SETTINGS_TYPES } from '../bookkeeping/node-settings.js';
+import { type Bound, NodeSettings } from '../bookkeeping/node-settings.js';
+import { PerProcess } from '../bookkeeping/processes.js';
 import type { Checker, Invariant, ViolationDetails } from '../../src/core/invariant.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
@@ -23,6 +24,7 @@ const TRANSACTION: Bound = { setting: 'storeMicros', plus: MOMENT_MICROS };
 
 class WaitsEndUnderFaultsChecker implements Checker {
   readonly #nodes = new NodeSettings();
+  readonly #begun = new PerProcess(() => new Map<string, TraceEvent>());
   readonly #truth = new Truth();
   /** The latest attempt of each client at each request. */
   readonly #attempts = new Map<string, { readonly event: TraceEvent; readonly to: string }>();
@@ -36,6 +38,7 @@ class WaitsEndUnderFaultsChecker implements Checker {
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
     const nodes = this.#nodes;
+    const begun = this.#begun.of(event);
     switch (body.type) {
       case 'client.attempt':
       case 'client.answer': {
@@ -49,44 +52,41 @@ class WaitsEndUnderFaultsChecker implements Checker {
       }
       case 'request.accept':
         this.#accepted.add(`${event.node} ${body.request}`);
-        return nodes.begin(event, `call ${body.request}`);
+        return void begun.set(`call ${body.request}`, event);
       case 'request.answer': {
-        const accepted = nodes.begun(event, `call ${body.request}`);
-        const excused = Math.max(
-          nodes.begun(event, `unknown ${body.actor}`)?.at ?? -1,
-          this.#truth.latest('commit/late', event.node)?.at ?? -1,
-        );
+        const accepted = begun.get(`call ${body.request}`);
+        const excused = Math.max(begun.get(`unknown ${body.actor}`)?.at ?? -1, this.#truth.latest('commit/late', event.node)?.at ?? -1);
         if (accepted === undefined || excused >= accepted.at) return undefined;
         const plus = TRANSACTIONS_AFTER_DEADLINE * nodes.of(event, 'storeMicros');
         return this.#atMost(event, `call ${body.request}`, 'leaves a call without a response', { setting: 'invocationMicros', plus });
       }
       case 'claim.commit':
-        return nodes.begin(event, `load ${body.actor} ${body.token}`);
+        return void begun.set(`load ${body.actor} ${body.token}`, event);
       case 'activate.load':
         return this.#atMost(event, `load ${body.actor} ${body.token}`, 'loads an actor', TRANSACTION);
       case 'commit.start':
-        return nodes.begin(event, `commit ${body.actor} ${body.commit}`);
+        return void begun.set(`commit ${body.actor} ${body.commit}`, event);
       case 'commit.unknown':
       case 'commit.done':
       case 'commit.conflict':
       case 'commit.fenced': {
         // Its resolution goes on for as long as the lease lasts.
-        if (body.type === 'commit.unknown') nodes.begin(event, `unknown ${body.actor}`);
+        if (body.type === 'commit.unknown') begun.set(`unknown ${body.actor}`, event);
         const key = `commit ${body.actor} ${body.commit}`;
-        const isLate = (this.#truth.latest('commit/late', event.node)?.index ?? -1) > (nodes.begun(event, key)?.index ?? -1);
+        const isLate = (this.#truth.latest('commit/late', event.node)?.index ?? -1) > (begun.get(key)?.index ?? -1);
         const violation = isLate ? undefined : this.#atMost(event, key, 'waits for a commit', TRANSACTION);
-        nodes.forget(event, key);
+        begun.delete(key);
         return violation;
       }
       case 'rollback':
-        return nodes.begin(event, `conflict ${body.actor} ${body.token}`);
+        return void begun.set(`conflict ${body.actor} ${body.token}`, event);
       case 'invoke.start': {
         const bound = { setting: 'the longest pause', value: BACK_OFF_MICROS };
         return body.tries > 1 ? this.#atMost(event, `conflict ${body.actor} ${body.token}`, 'pauses after a conflict', bound) : undefined;
       }
       case 'peer.answer':
       case 'peer.wait':
-        return nodes.begin(event, `peer ${body.key}`);
+        return void begun.set(`peer ${body.key}`, event);
       case 'peer.call':
         return body.attempt > 1 ? this.#judgePeerPause(event, `peer ${body.key}`, body.attempt) : undefined;
       default:
@@ -96,7 +96,7 @@ class WaitsEndUnderFaultsChecker implements Checker {
   }
 
   #judgePeerPause(event: TraceEvent, key: string, attempt: number): ViolationDetails | undefined {
-    const before = this.#nodes.begun(event, key);
+    const before = this.#begun.of(event).get(key);
     const answer = before === undefined ? undefined : bodyOf(before);
     const [min, max] = PEER_PAUSE_MICROS;
     // Up to 0.7.0, no event shows the header, and the longest pause limits it.
@@ -107,7 +107,7 @@ class WaitsEndUnderFaultsChecker implements Checker {
   }
 
   #atMost(event: TraceEvent, key: string, what: string, bound: Bound): ViolationDetails | undefined {
-    return this.#nodes.atMost(this.#truth.punctualSince(this.#nodes.begun(event, key)), event, what, bound);
+    return this.#nodes.atMost(this.#truth.punctualSince(this.#begun.of(event).get(key)), event, what, bound);
   }
 }
 
@@ -117,7 +117,8 @@ export const waitsEndUnderFaults: Invariant<EventBody> = {
     'Even while faults are active, responses, loads, commits and the pauses before retries take no longer than their timers allow.',
   kind: 'always',
   eventTypes: [
-    ...new Set([...SETTINGS_TYPES, ...TRUTH_TYPES]),
+    ...TRUTH_TYPES,
+    'node.settings',
     'client.attempt',
     'client.answer',
     'request.accept',

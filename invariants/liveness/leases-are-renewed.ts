@@ -7,9 +7,10 @@
  * node can renew it in time. So an expired lease counts only if its holder knew of it for two renewal periods: one until the renewal is
  * due, and one for the renewal. One slow message is added, because a healthy network may delay two renewals in a row.
  */
-import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
+import { PerProcess } from '../bookkeeping/processes.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type Checker, type Knobs, type Invariant } from '../../src/core/invariant.js';
 
@@ -38,12 +39,14 @@ interface Holder {
   readonly granted: Map<string, Grant>;
 }
 
+const newHolder = (): Holder => ({ lost: 0, lostBefore: new Map(), granted: new Map() });
+
 class LeasesAreRenewedChecker implements Checker {
   comparisons = 0;
   readonly #renewableMicros: Micros;
   #healed = false;
   #violation: ViolationDetails | undefined;
-  readonly #holders = new Map<NodeId, Holder>();
+  #holders = new PerProcess(newHolder);
 
   constructor({ leaseRenewMicros = KNOB_MAXIMA.leaseRenewMicros }: Knobs, messageMicros: Micros) {
     this.#renewableMicros = 2 * leaseRenewMicros + messageMicros;
@@ -53,29 +56,27 @@ class LeasesAreRenewedChecker implements Checker {
     const body = bodyOf(event);
     switch (body.type) {
       case 'phase':
-        if (body.phase === 'chaos') this.#holders.clear();
+        if (body.phase === 'chaos') this.#holders = new PerProcess(newHolder);
         this.#healed = body.phase !== 'setup' && body.phase !== 'chaos';
         return undefined;
-      case 'boot':
       case 'lease.renew':
-        if (this.#healed && body.type === 'lease.renew') this.comparisons++;
-        this.#holders.delete(event.node);
-        return undefined;
+        if (this.#healed) this.comparisons++;
+        return void Object.assign(this.#holders.of(event), newHolder());
       case 'activate.start': {
-        const { lost, lostBefore } = this.#holder(event.node);
+        const { lost, lostBefore } = this.#holders.of(event);
         lostBefore.set(body.actor, lost);
         return undefined;
       }
       case 'claim.commit': {
         if (!this.#healed) return undefined;
-        const { lost, lostBefore, granted } = this.#holder(event.node);
+        const { lost, lostBefore, granted } = this.#holders.of(event);
         granted.set(body.actor, { token: body.token, lostBefore: lostBefore.get(body.actor) ?? lost, at: event.at, event: event.index });
         return undefined;
       }
       case 'lease.expire-local': {
-        const holder = this.#holders.get(event.node);
-        const granted = holder?.granted.get(body.actor);
-        if (holder === undefined || granted?.token !== body.token) return undefined;
+        const holder = this.#holders.of(event);
+        const granted = holder.granted.get(body.actor);
+        if (granted?.token !== body.token) return undefined;
         if (event.at - granted.at < this.#renewableMicros) return undefined;
         this.comparisons++;
         holder.lost = Math.max(holder.lost, granted.lostBefore + 1);
@@ -98,18 +99,12 @@ class LeasesAreRenewedChecker implements Checker {
   finish(): ViolationDetails | undefined {
     return this.#violation;
   }
-
-  #holder(node: NodeId): Holder {
-    const holder = this.#holders.get(node) ?? { lost: 0, lostBefore: new Map(), granted: new Map() };
-    this.#holders.set(node, holder);
-    return holder;
-  }
 }
 
 export const leasesAreRenewed: Invariant<EventBody> = {
   id: 'leases-are-renewed',
   statement: 'After healing, a node does not let two leases in a row expire without renewing any.',
   kind: 'eventually',
-  eventTypes: ['phase', 'boot', 'activate.start', 'lease.renew', 'claim.commit', 'lease.expire-local'],
+  eventTypes: ['phase', 'activate.start', 'lease.renew', 'claim.commit', 'lease.expire-local'],
   start: (knobs = {}, messageMicros = SLOW_MESSAGE_MICROS) => new LeasesAreRenewedChecker(knobs, messageMicros),
 };

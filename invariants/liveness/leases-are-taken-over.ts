@@ -5,10 +5,11 @@
  * Nodes measure this time with their own clocks. Over the length of a lease these may differ by grace and skew, which the checker allows
  * for. If clocks differ by more, the run is outside its fault budget and the invariant is not required.
  */
-import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
+import { PerProcess } from '../bookkeeping/processes.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type Checker, type Knobs, type Invariant } from '../../src/core/invariant.js';
 
@@ -27,10 +28,10 @@ class LeasesAreTakenOverChecker implements Checker {
   comparisons = 0;
   /** How much clocks may differ over the length of a lease. */
   readonly #differenceMicros: Micros;
-  /** By node and actor. */
-  readonly #observed = new Map<NodeId, Map<string, Observed>>();
+  /** By actor. */
+  readonly #observed = new PerProcess(() => new Map<string, Observed>());
   /** The leases that each node may be watching. It has room for a limited number, and a further one must wait. */
-  readonly #watched = new Map<NodeId, Set<string>>();
+  readonly #watched = new PerProcess(() => new Set<string>());
   readonly #watchedMax: number;
   /** When each node began its latest claim of an actor. */
   readonly #wanted = new Map<string, Micros>();
@@ -45,21 +46,17 @@ class LeasesAreTakenOverChecker implements Checker {
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
     switch (body.type) {
-      case 'boot':
-        this.#observed.delete(event.node);
-        this.#watched.delete(event.node);
-        return undefined;
       case 'activate.start':
         return void this.#wanted.set(localKey(event, body.actor), event.at);
       case 'claim.read':
         if (body.decision === 'existing') this.#violation ??= this.#judge(event, body);
-        else this.#forget(event.node, body.actor);
+        else this.#observed.of(event).delete(body.actor);
         return undefined;
       // The lease has changed. A read that started before may still have its event later, so the time starts again.
       case 'failover.actor':
       case 'claim.commit':
-        this.#watched.get(event.node)?.delete(body.actor);
-        this.#forget(event.node, body.actor);
+        this.#watched.of(event).delete(body.actor);
+        this.#observed.of(event).delete(body.actor);
         return undefined;
       default:
         return undefined;
@@ -70,16 +67,11 @@ class LeasesAreTakenOverChecker implements Checker {
     return this.#violation;
   }
 
-  #forget(node: NodeId, actor: string): void {
-    this.#observed.get(node)?.delete(actor);
-  }
-
   #judge(event: TraceEvent, { actor, owner, token, leaseVersion, leaseMicros }: ClaimRead): ViolationDetails | undefined {
-    const observed = this.#observed.get(event.node) ?? new Map<string, Observed>();
-    this.#observed.set(event.node, observed);
+    const observed = this.#observed.of(event);
     const first = observed.get(actor);
     if (first === undefined || first.token !== token || first.leaseVersion !== leaseVersion) {
-      const watched = getOrInsert(this.#watched, event.node, () => new Set()).add(actor);
+      const watched = this.#watched.of(event).add(actor);
       if (watched.size > this.#watchedMax) observed.delete(actor);
       else observed.set(actor, { token, leaseVersion, at: event.at, event: event.index });
       return undefined;
@@ -103,6 +95,6 @@ export const leasesAreTakenOver: Invariant<EventBody> = {
   id: 'leases-are-taken-over',
   statement: 'If a lease is not renewed for its whole length, a node that wants the actor takes it over.',
   kind: 'eventually',
-  eventTypes: ['boot', 'activate.start', 'claim.read', 'claim.commit', 'failover.actor'],
+  eventTypes: ['activate.start', 'claim.read', 'claim.commit', 'failover.actor'],
   start: (knobs = {}) => new LeasesAreTakenOverChecker(knobs),
 };

@@ -6,7 +6,9 @@ import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { incarnationOf, localKey } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker } from '../bookkeeping/placements.js';
-import { endsIncarnation, TimeSinceHeal, TIME_SINCE_HEAL_TYPES } from '../bookkeeping/time-since-heal.js';
+import { endsProcess, isSameProcess } from '../bookkeeping/processes.js';
+import { TimeSinceHeal } from '../bookkeeping/time-since-heal.js';
+import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -48,10 +50,9 @@ export const noLeak: CountingInvariant<EventBody> = {
     'wal.replay',
     'wal.end',
     'audit.actor',
-    'boot',
     'primary.view',
     'primary.stepdown',
-    ...TIME_SINCE_HEAL_TYPES,
+    ...TRUTH_TYPES,
   ],
   start() {
     const placements = new PlacementTracker();
@@ -62,14 +63,13 @@ export const noLeak: CountingInvariant<EventBody> = {
     const sinceHeal = new TimeSinceHeal();
     /** Actors that are stopped for a migration. Either the source or the target holds their claim then. */
     const moving = new Set<string>();
-    const down = new Set<string>();
+    const truth = new Truth();
     /** The process of the primary. A cluster that has permanently lost its majority has none, so the claims of its dead nodes stay. */
     let primary: string | undefined;
     let hasMembers = false;
     const end = (event: TraceEvent, actor: string, why: string, mustRelease: boolean): undefined => {
       const claim = claims.get(actor);
-      if (claim !== undefined && claim.event.node === event.node && claim.event.incarnation === event.incarnation)
-        claim.ended ??= { at: event.at, event: event.index, why, mustRelease };
+      if (claim !== undefined && isSameProcess(claim.event, event)) claim.ended ??= { at: event.at, event: event.index, why, mustRelease };
     };
     /**
      * A claim that ended earlier and is not released. A node releases claims in the order in which they ended, so it has forgotten this
@@ -77,13 +77,14 @@ export const noLeak: CountingInvariant<EventBody> = {
      */
     const skippedBefore = (event: TraceEvent, at: Micros): Claim | undefined =>
       [...claims.values()].find(
-        ({ event: granted, ended }) => ended?.mustRelease === true && ended.at < at && incarnationOf(granted) === incarnationOf(event),
+        ({ event: granted, ended }) => ended?.mustRelease === true && ended.at < at && isSameProcess(granted, event),
       );
     const isOverdue = (at: Micros): boolean => sinceHeal.untilEnd(at) >= CLEAN_UP_MICROS_MAX;
     return {
       comparisons: 0,
       observe(event): ViolationDetails | undefined {
         sinceHeal.observe(event);
+        truth.observe(event);
         const body = bodyOf(event);
         // Only this event certainly belongs to the newest claim. A void release may be of an earlier one.
         const released = body.type === 'claim.release' ? claims.get(body.actor) : undefined;
@@ -100,16 +101,14 @@ export const noLeak: CountingInvariant<EventBody> = {
           }
         }
         if (change?.removal !== undefined && claims.get(change.actor)?.token === change.removal.token) claims.delete(change.actor);
-        if (body.type === 'boot') down.delete(event.node);
         if (body.type === 'primary.view') [primary, hasMembers] = [incarnationOf(event), true];
-        if ((body.type === 'primary.stepdown' || endsIncarnation(body)) && primary === incarnationOf(event)) primary = undefined;
-        if (endsIncarnation(body)) {
-          down.add(event.node);
+        if ((body.type === 'primary.stepdown' || endsProcess(event)) && primary === incarnationOf(event)) primary = undefined;
+        if (endsProcess(event)) {
           for (const claim of claims.values()) {
-            if (incarnationOf(claim.event) === incarnationOf(event))
+            if (isSameProcess(claim.event, event))
               claim.ended ??= { at: event.at, event: event.index, why: 'died with its node', mustRelease: false };
           }
-          for (const [key, step] of steps) if (incarnationOf(step.event) === incarnationOf(event)) steps.delete(key);
+          for (const [key, step] of steps) if (isSameProcess(step.event, event)) steps.delete(key);
           return undefined;
         }
         switch (body.type) {
@@ -168,7 +167,8 @@ export const noLeak: CountingInvariant<EventBody> = {
         if (!sinceHeal.ended) return 'unknown';
         this.comparisons += claims.size + steps.size;
         for (const { actor, token, event, ended } of claims.values()) {
-          if (ended === undefined || !isOverdue(ended.at) || (hasMembers && primary === undefined && down.has(event.node))) continue;
+          if (ended === undefined || !isOverdue(ended.at) || (hasMembers && primary === undefined && truth.stateOf(event.node) === 'down'))
+            continue;
           return violationAt(
             event,
             `the claim of ${actor} (token ${token}), which ${ended.why} at ${ended.at} us, is released or swept`,

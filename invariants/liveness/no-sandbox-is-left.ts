@@ -1,6 +1,7 @@
 /** A sandbox that nobody uses takes memory for ever. Hosts lose orders to end one, and processes die before they give one. */
 import type { Micros } from '../../src/core/ports.js';
-import { TimeSinceHeal, TIME_SINCE_HEAL_TYPES, endsIncarnation } from '../bookkeeping/time-since-heal.js';
+import { endsProcess, isSameProcess } from '../bookkeeping/processes.js';
+import { TimeSinceHeal, TIME_SINCE_HEAL_TYPES } from '../bookkeeping/time-since-heal.js';
 import { beginsLaterRound } from '../bookkeeping/truth.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant, type ViolationDetails } from '../../src/core/invariant.js';
@@ -19,13 +20,13 @@ export const noSandboxIsLeft: CountingInvariant<EventBody> = {
     const sandboxes = new Map<string, { readonly node: string; readonly since: TraceEvent | undefined }>();
     const sinceHeal = new TimeSinceHeal();
     /** The running nodes, with the time by which each has had a start that hangs and its next sweep. One that is down removes nothing. */
-    const pools = new Map<string, { readonly sinceMicros: Micros; readonly cleanUpMicros: Micros }>();
+    const pools = new Map<string, { readonly since: TraceEvent; readonly cleanUpMicros: Micros }>();
     let last: TraceEvent | undefined;
     const judge = (now: TraceEvent, calmSince: (micros: Micros) => Micros): ViolationDetails | undefined => {
       for (const [id, { node, since }] of sandboxes) {
         const pool = pools.get(node);
         if (since === undefined || pool === undefined) continue;
-        if (calmSince(Math.max(since.at, pool.sinceMicros)) < pool.cleanUpMicros) continue;
+        if (calmSince(Math.max(since.at, pool.since.at)) < pool.cleanUpMicros) continue;
         return violationAt(now, `${node} has ended sandbox ${id}, which nobody holds`, 'it is still there', [node], [since.index]);
       }
       return undefined;
@@ -35,14 +36,14 @@ export const noSandboxIsLeft: CountingInvariant<EventBody> = {
       observe(event) {
         const body = bodyOf(event);
         // A restart, or the faults of the next round, would excuse what is overdue already.
-        const overdue = endsIncarnation(body) || beginsLaterRound(event) ? judge(event, (at) => sinceHeal.until(event.at, at)) : undefined;
+        const overdue = endsProcess(event) || beginsLaterRound(event) ? judge(event, (at) => sinceHeal.until(event.at, at)) : undefined;
         if (overdue !== undefined) return overdue;
         sinceHeal.observe(event);
         last = event;
         if (body.type === 'node.settings') {
           const { 'sandboxPool.stepMicros': step, 'sandboxPool.sweepMicros': sweep = 0 } = body.settings;
-          if (step !== undefined) pools.set(event.node, { sinceMicros: event.at, cleanUpMicros: step + sweep + LATE_MICROS });
-        } else if (endsIncarnation(body)) {
+          if (step !== undefined) pools.set(event.node, { since: event, cleanUpMicros: step + sweep + LATE_MICROS });
+        } else if (endsProcess(event) && isSameProcess(event, pools.get(event.node)?.since ?? event)) {
           pools.delete(event.node);
           for (const [id, { node, since }] of sandboxes) if (node === event.node) sandboxes.set(id, { node, since: since ?? event });
         } else if (body.type === 'sandbox') {

@@ -2,35 +2,33 @@
  * A node stops by itself when it is asked to. Service managers wait for a bounded time and then kill the process. A process that was paused
  * in this time is excused.
  */
-import type { TraceEvent } from '../../src/core/trace.js';
+import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type ViolationDetails, violationAt, type Checker, type Invariant } from '../../src/core/invariant.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
 /** The reason with which the simulated machine kills a node that is still running at the bound. */
 const OVERDUE = 'did not stop within its bound';
 
-class StopsInTimeChecker implements Checker {
-  comparisons = 0;
-  readonly #truth = new Truth();
-
-  observe(event: TraceEvent): ViolationDetails | undefined {
-    const body = bodyOf(event);
-    const { node } = event;
-    const stop = this.#truth.isStopping(node) ? this.#truth.latest('stop', node) : undefined;
-    this.#truth.observe(event);
-    const isOverdue = body.type === 'kill' && body.reason === OVERDUE;
-    if ((body.type !== 'exit' && !isOverdue) || stop === undefined || this.#truth.untilMicros(['pause'], node) >= stop.at) return undefined;
-    this.comparisons++;
-    const expected = `${node} stops by itself, because it got a stop request and was not paused`;
-    return isOverdue ? violationAt(event, expected, `it ${OVERDUE} and was killed`, undefined, [stop.index]) : undefined;
-  }
-}
-
-export const stopsInTime: Invariant<EventBody> = {
+export const stopsInTime: CountingInvariant<EventBody> = {
   id: 'stops-in-time',
   statement: 'A node shuts down by itself after a stop request, whatever it is doing at that time.',
   kind: 'always',
   eventTypes: TRUTH_TYPES,
-  start: () => new StopsInTimeChecker(),
+  start() {
+    const truth = new Truth();
+    return {
+      comparisons: 0,
+      observe(event) {
+        const body = bodyOf(event);
+        const { node } = event;
+        const stop = truth.stopOf(event);
+        truth.observe(event);
+        const isOverdue = body.type === 'kill' && body.reason === OVERDUE;
+        if ((body.type !== 'exit' && !isOverdue) || stop === undefined || truth.untilMicros(['pause'], node) >= stop.at) return undefined;
+        this.comparisons++;
+        const expected = `${node} stops by itself, because it got a stop request and was not paused`;
+        return isOverdue ? violationAt(event, expected, `it ${OVERDUE} and was killed`, undefined, [stop.index]) : undefined;
+      },
+    };
+  },
 };

@@ -5,7 +5,8 @@
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { localKey } from '../bookkeeping/event-keys.js';
-import { endsIncarnation, TimeSinceHeal, TIME_SINCE_HEAL_TYPES } from '../bookkeeping/time-since-heal.js';
+import { endsProcess } from '../bookkeeping/processes.js';
+import { TimeSinceHeal, TIME_SINCE_HEAL_TYPES } from '../bookkeeping/time-since-heal.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -59,7 +60,7 @@ export const migrationRollback: CountingInvariant<EventBody> = {
       observe(event) {
         sinceHeal.observe(event);
         const body = bodyOf(event);
-        if (endsIncarnation(body)) {
+        if (endsProcess(event)) {
           for (const key of stopped.keys()) if (key.startsWith(localKey(event))) stopped.delete(key);
           return undefined;
         }

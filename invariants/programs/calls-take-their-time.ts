@@ -8,6 +8,7 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { endsProcess, isSameProcess } from '../bookkeeping/processes.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { DEADLINE_MICROS } from './model.js';
 import { type AnyBody, anyBodyOf } from './program-events.js';
@@ -96,10 +97,10 @@ class CallsTakeTheirTimeChecker implements Checker {
     const { chaos = Number.POSITIVE_INFINITY } = this.#truth.phases;
     const heal = this.#truth.healedMicros(ALLOWED) ?? Number.POSITIVE_INFINITY;
     this.#quietSince = this.#truth.had(ALLOWED) ? Math.max(heal, this.#truth.untilMicros(ALLOWED)) + this.#recoveryMicros : chaos;
-    // Any caller may have died with a killed process, and nobody gets the responses to a node's last process.
+    if (!endsProcess(event)) return;
+    // Any caller may have died with a killed process, and nobody gets the responses to one that has ended.
     for (const { calls } of this.#actors.values())
-      for (const [name, call] of calls)
-        if (body.type === 'kill' || ((body.type === 'boot' || body.type === 'exit') && call.event.node === event.node)) calls.delete(name);
+      for (const [name, call] of calls) if (body.type === 'kill' || isSameProcess(call.event, event)) calls.delete(name);
   }
 
   /** A client that tries a node that has stopped gets no response, and waits for the time of the attempt. */

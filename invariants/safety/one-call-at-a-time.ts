@@ -4,7 +4,7 @@
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { getOrInsert, incarnationOf } from '../bookkeeping/event-keys.js';
-import { endsIncarnation } from '../bookkeeping/time-since-heal.js';
+import { endsProcess, PROCESS_ENDS } from '../bookkeeping/processes.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 
@@ -24,7 +24,7 @@ class OneCallAtATimeChecker implements Checker {
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
     const process = incarnationOf(event);
-    if (endsIncarnation(body)) for (const codes of this.#running.values()) codes.delete(process);
+    if (endsProcess(event)) for (const codes of this.#running.values()) codes.delete(process);
     switch (body.type) {
       case 'invoke.end':
         if (body.codeRuns === true) getOrInsert(this.#running, body.actor, () => new Map()).set(process, { event, token: body.token });
@@ -75,7 +75,7 @@ export const oneCallAtATime: Invariant<EventBody> = {
   kind: 'always',
   eventTypes: [
     ...(['invoke.start', 'invoke.end', 'invoke.code-end', 'invoke.overrun', 'reminder.fire'] as const),
-    ...(['claim.read', 'failover.free', 'lease.lost', 'lease.expire-local', 'kill', 'exit', 'crash'] as const),
+    ...(['claim.read', 'failover.free', 'lease.lost', 'lease.expire-local', ...PROCESS_ENDS] as const),
   ],
   start: () => new OneCallAtATimeChecker(),
 };

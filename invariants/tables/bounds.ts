@@ -1,8 +1,8 @@
 /** The usual shapes of a rule about a setting: a time between two events, a count, and something that must happen in time. */
 import { violationAt } from '../../src/core/invariant.js';
-import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { PerProcess, PROCESS_ENDS } from '../bookkeeping/processes.js';
 import { type Bound, DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
 import type { Trouble } from '../bookkeeping/causes.js';
 import { applied, type Facts, forTypesOf, type On, type Row, type RowChecker, type Verdict } from './row.js';
@@ -38,19 +38,19 @@ interface Span extends Pick<Row, 'id'> {
 
 /** The beginnings of the spans of each process. */
 class Begun {
-  readonly byNode = new Map<NodeId, Map<string, TraceEvent>>();
+  readonly processes = new PerProcess(() => new Map<string, TraceEvent>());
   readonly #isShared: boolean;
 
   constructor(isShared: boolean) {
     this.#isShared = isShared;
   }
 
-  of({ node }: TraceEvent): Map<string, TraceEvent> {
-    return getOrInsert(this.byNode, this.#isShared ? '' : node, () => new Map());
+  of(event: TraceEvent): Map<string, TraceEvent> {
+    return this.processes.of(this.#isShared ? { node: '', incarnation: 0 } : event);
   }
 
   observe(event: TraceEvent, from: On<Key>, cancel: On<Key>): void {
-    if (event.body.type === 'boot') this.byNode.delete(event.node);
+    this.processes.observe(event);
     const cancelled = applied(cancel, event);
     if (cancelled !== undefined) this.of(event).delete(cancelled);
     const key = applied(from, event);
@@ -74,13 +74,13 @@ export function span({ id, what, from, to, cancel = {}, across, isOnlyUndisturbe
         const own = bound === undefined ? {} : bound(facts, begin, event);
         return own && facts.settings[direction](begin, event, what, { setting, ...own });
       };
-      const on = forTypesOf([from, to, cancel, { boot: true }], (event) => {
+      const on = forTypesOf([from, to, cancel], (event) => {
         const violation = judge(event);
         begun.observe(event, from, cancel);
         return violation;
       });
       const skip = ({ micros }: { readonly micros: Micros }): undefined => {
-        for (const open of begun.byNode.values()) for (const [key, begin] of open) open.set(key, { ...begin, at: begin.at - micros });
+        for (const open of begun.processes.values()) for (const [key, begin] of open) open.set(key, { ...begin, at: begin.at - micros });
       };
       return { on: countsSkips === true ? { ...on, skip } : on };
     },
@@ -109,6 +109,8 @@ export function count(id: string | undefined, what: string, at: (facts: Facts) =
   };
 }
 
+const AT_ENDS = Object.fromEntries(PROCESS_ENDS.map((type) => [type, true]));
+
 interface Deadline {
   readonly what: string;
   /** `what` is the action that ends the wait, and not the wait itself. */
@@ -130,13 +132,13 @@ export function deadline({ what, isAction = false, from, until = {}, unless, mes
     unit: 'time',
     start(facts, setting) {
       const begun = new Begun(false);
-      const on = forTypesOf([from, until, { boot: true }], (event): undefined => {
+      const on = forTypesOf([from, until, AT_ENDS], (event): undefined => {
         const key = applied(until, event);
-        if (key !== undefined) for (const open of begun.byNode.values()) open.delete(key);
+        if (key !== undefined) for (const open of begun.processes.values()) open.delete(key);
         begun.observe(event, from, {});
       });
       const tick = (now: TraceEvent): Verdict => {
-        for (const open of begun.byNode.values()) {
+        for (const open of begun.processes.values()) {
           for (const begin of open.values()) {
             const allowed = micros((name) => facts.settings.of(begin, name));
             const violation = overdue(facts, { begin, now, what, isAction, setting, unless, messages, micros: allowed });

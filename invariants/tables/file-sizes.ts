@@ -1,15 +1,14 @@
 /** The sizes of the files in one directory of each process, as the probe at its disk has seen them. */
-import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { PerProcess } from '../bookkeeping/processes.js';
 import { applied, type Facts, forTypesOf, type On } from './row.js';
 
-const FILE_TYPES = { boot: true, 'probe.file': true, 'probe.removed': true } as const satisfies Partial<Record<EventBody['type'], true>>;
+const FILE_TYPES = { 'probe.file': true, 'probe.removed': true } as const satisfies Partial<Record<EventBody['type'], true>>;
 
 class FileSizes {
   readonly #directory: string;
-  readonly #byNode = new Map<NodeId, Map<string, number>>();
+  readonly #sizes = new PerProcess(() => new Map<string, number>());
 
   constructor(directory: string) {
     this.#directory = `${directory}/`;
@@ -21,15 +20,13 @@ class FileSizes {
 
   observe(event: TraceEvent): undefined {
     const body = bodyOf(event);
-    if (body.type === 'boot') this.#byNode.delete(event.node);
-    if (body.type === 'probe.removed') this.#byNode.get(event.node)?.delete(body.path);
-    if (body.type === 'probe.file' && this.holds(body.path))
-      getOrInsert(this.#byNode, event.node, () => new Map()).set(body.path, body.bytes);
+    if (body.type === 'probe.removed') this.#sizes.of(event).delete(body.path);
+    if (body.type === 'probe.file' && this.holds(body.path)) this.#sizes.of(event).set(body.path, body.bytes);
   }
 
   /** In the order in which the process of the event has first used them. */
-  of({ node }: TraceEvent): readonly number[] {
-    return [...(this.#byNode.get(node)?.values() ?? [])];
+  of(event: TraceEvent): readonly number[] {
+    return [...this.#sizes.of(event).values()];
   }
 
   total(event: TraceEvent): number {

@@ -4,12 +4,12 @@ import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { MEMBER_TYPES, Members } from '../bookkeeping/members.js';
-import { NodeSettings, SETTINGS_TYPES } from '../bookkeeping/node-settings.js';
+import { NodeSettings } from '../bookkeeping/node-settings.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 import { applied, type EventType, type Facts, type Row, type RowChecker, type Verdict } from './row.js';
 import { isUndisturbedAfter } from '../bookkeeping/undisturbed.js';
 
-const FACT_TYPES: ReadonlySet<EventType> = new Set([...TRUTH_TYPES, ...MEMBER_TYPES, ...SETTINGS_TYPES]);
+const FACT_TYPES: ReadonlySet<EventType> = new Set([...TRUTH_TYPES, ...MEMBER_TYPES, 'node.settings' as const]);
 /** A cluster that does nothing else still renews its leases and reads its list of members. */
 const SIGNS_OF_TIME: readonly EventType[] = ['database', 'lease.renew'];
 const TICK_MICROS: Micros = 200_000;

@@ -15,13 +15,17 @@ function judged(...lines) {
 }
 
 const WAITING = ['n1 boot', 'n4 boot', 'n4 probe.replaces n1', 'n4 node.settings', 'n4 node.register-fail'];
-const REPLACED = ['n1.1 boot', 'n1.1 exit', 'n1.2 disk', 'n1.2 boot', 'n1.2 node.settings', 'n1.2 node.register'];
+const REPLACED = ['n1.1 boot', 'n1.1 probe.replaced', 'n1.2 disk', 'n1.2 boot', 'n1.2 node.settings', 'n1.2 node.register'];
 
 test('a replacement becomes the next process of its node when it registers, and stays that node when it restarts', () => {
   expect(judged(...WAITING)).toEqual(['n1.1 boot']);
-  expect(judged(...WAITING, 'n1 exit', 'n4 node.register', 'n4 exit', 'n4 boot')).toEqual([...REPLACED, 'n1.2 exit', 'n1.3 boot']);
+  expect(judged(...WAITING, 'n1 exit', 'n4 node.register', 'n4 exit', 'n4 boot')).toEqual([
+    ...REPLACED.with(1, 'n1.1 exit'),
+    'n1.2 exit',
+    'n1.3 boot',
+  ]);
 });
 
-test('what a predecessor does after that is still judged, except its end', () => {
-  expect(judged(...WAITING, 'n4 node.register', 'n1 commit.done', 'n1 exit')).toEqual([...REPLACED, 'n1.1 commit.done']);
+test('what a predecessor does after that is still judged, up to its real end', () => {
+  expect(judged(...WAITING, 'n4 node.register', 'n1 commit.done', 'n1 exit')).toEqual([...REPLACED, 'n1.1 commit.done', 'n1.1 exit']);
 });

@@ -2,6 +2,7 @@
  * A replacement runs on a new host under the name of its predecessor. Invariants and specs take the host of an event for its node, so they
  * see the replacement as that node: when it registers, the node starts again with an empty disk.
  */
+import { endsProcess } from '../../invariants/bookkeeping/processes.js';
 import { describing, type EventDescriptions } from '../../src/core/event-descriptions.js';
 import type { NodeId, ProgramEvent } from '../../src/core/ports.js';
 import type { TraceEvent, TraceListener, WorldEvent } from '../../src/core/trace.js';
@@ -15,11 +16,6 @@ export const replacementEvents: EventDescriptions = describing(
   { 'probe.replaces': ({ name }: ReplacesEvent) => `runs under the name ${name}` },
   () => IMPORTANCE,
 );
-
-/** The process runs on, and may still respond to its calls. */
-const END_OF_REPLACED = { type: 'exit', isReplaced: true } as const;
-
-const ENDS: ReadonlySet<string> = new Set(['exit', 'kill', 'crash']);
 
 interface Host {
   /** Of the node that its events count for. */
@@ -44,7 +40,7 @@ export function underNodeNames(judge: TraceListener): TraceListener {
 
   const takeOver = (event: TraceEvent, host: Host, { name, settings }: NonNullable<Host['waiting']>): void => {
     const predecessor = successors.get(name) ?? hosts.get(name);
-    if (predecessor?.isUp === true) pass(event, predecessor, END_OF_REPLACED);
+    if (predecessor?.isUp === true) pass(event, predecessor, { type: 'probe.replaced' });
     successors.set(name, host);
     host.name = name;
     host.incarnationsBefore = (predecessor?.incarnationsBefore ?? 0) + (predecessor?.incarnation ?? 0);
@@ -72,10 +68,10 @@ export function underNodeNames(judge: TraceListener): TraceListener {
       if (body.type !== 'node.register') return;
       takeOver(event, host, host.waiting);
     }
-    if (ENDS.has(body.type)) {
+    if (endsProcess(event)) {
       host.isUp = false;
-      // Its end was reported when its successor registered. All else that it still does counts against the node.
-      if ((successors.get(host.name) ?? host) !== host) return;
+      // For specs, its node went down when its successor registered.
+      if ((successors.get(host.name) ?? host) !== host) return pass(event, host, { ...body, isReplaced: true } as ProgramEvent);
     }
     if (host.name === node) judge(event);
     else pass(event, host, body);

@@ -10,7 +10,7 @@ import type { Micros } from '../../src/core/ports.js';
 import type { EventBody, KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Step, Instances } from '../../src/core/mapping.js';
-import { orderOfThree, valueAt, ENDS, isEnd, stateIs, step, bodyOf } from '../projection.js';
+import { orderOfThree, valueAt, ENDS, isEnd, isOfReplaced, stateIs, step, bodyOf } from '../projection.js';
 
 const EVENT_TYPES = [
   ...ENDS,
@@ -161,7 +161,7 @@ class Trio {
     const body = bodyOf<EventType>(event);
     const place = this.#places.get(event.node);
     if (isEnd(body)) {
-      if (place !== undefined) this.#see(crash(place));
+      if (place !== undefined && !isOfReplaced(event)) this.#see(crash(place));
       return;
     }
     switch (body.type) {

@@ -27,6 +27,8 @@ export type ProbeEvent =
   /** The node has stopped, and has had these files open for some time. */
   | { readonly type: 'probe.stopped'; readonly files: readonly string[]; readonly timers: number }
   | { readonly type: 'probe.swept'; readonly nodeLife: number }
+  /** Another process has taken the name of the node. This one runs on. */
+  | { readonly type: 'probe.replaced' }
   /** A client begins its operations of this workload in a round. */
   | { readonly type: 'workload.begin'; readonly workload: string }
   /** Trouble that a scenario makes itself. `label` is unique in the run, and `causes` are what invariants may excuse by it. */
@@ -55,5 +57,6 @@ export const PROBE_SENTENCES: Sentences<ProbeEvent> = {
   'probe.file': ({ path, bytes }) => `has ${bytes} bytes in ${path}`,
   'probe.removed': ({ path }) => `has removed ${path}`,
   'probe.stopped': ({ files, timers }) => `has stopped, with ${files.length} open files and ${timers} timers`,
+  'probe.replaced': () => 'has lost its name to another process',
   'probe.swept': () => 'has removed the placements of its earlier incarnations',
 };
