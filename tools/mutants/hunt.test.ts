@@ -63,3 +63,11 @@ test('a drill gets the credit only for a mutant that no other seed kills', async
     [undefined, false],
   ]);
 });
+
+test('a survivor gets a seed of every drill that reaches it, however costly that is', async () => {
+  const drills = storm.map((result) => ({ ...result, scenario: `drill ${result.seed}` }));
+  const run = async ({ seed, mutants }) => ({ ...drills[seed], ...(mutants.length > 0 && (seed === 39 ? FAILS : { traceHash: 'other' })) });
+  const given = { mutants: [mutant(1)], storm: drills, drills: drills.map(({ scenario }) => scenario), branches: [] };
+  const [{ killedBy, needsDrill }] = await hunt({ ...given, depth: 1, run, progress() {} });
+  expect([killedBy.seed, needsDrill]).toEqual([39, true]);
+});

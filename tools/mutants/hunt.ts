@@ -26,6 +26,8 @@ const START_EVENTS = 3_000;
 const SLOW_SCENARIOS: Readonly<Record<string, number>> = { 'kelpie-node': 10 };
 /** A mutant that loops would otherwise use the storm's limit, which takes minutes. */
 const eventsMaxFor = ({ events }: SeedResult): number => 10 * events + 200_000;
+/** So would one that makes each event slower than the one before. */
+const msMaxFor = ({ cpuMs }: SeedResult): number => 20 * cpuMs + 20_000;
 
 const costOf = ({ events, scenario }: SeedResult): number => (events + START_EVENTS) * (SLOW_SCENARIOS[scenario] ?? 1);
 const hitsOf = ({ hits }: SeedResult, counters: readonly number[]): number => counters.reduce((sum, at) => sum + (hits[at] ?? 0), 0);
@@ -60,6 +62,9 @@ class Hunted {
   /** The seeds that are left to try, in order. */
   readonly untried: Set<SeedResult>;
   readonly seeds: number;
+  /** The seeds that execute its code, whether or not it has another value there. */
+  readonly reachedBy: readonly SeedResult[];
+  readonly triedScenarios = new Set<string>();
   runs = 0;
   changedTraces = 0;
   killedBy: Outcome['killedBy'];
@@ -76,6 +81,7 @@ class Hunted {
     // A condition with the same value can still lose a side effect.
     const reaching = storm.filter((seed) => hits(seed) === 0 && hitsOf(seed, mutant.reached) > 0);
     this.seeds = changing.length;
+    this.reachedBy = [...changing, ...reaching];
     this.untried = new Set([
       ...cheap,
       ...byWorth(changing, (seed) => (rarities?.get(seed) ?? 1) / Math.sqrt(costOf(seed))),
@@ -90,7 +96,7 @@ class Hunted {
 
 /** An earlier mutant may have spoilt a cache of a module. So a failure counts only in a thread in which the seed runs as it did without mutants. */
 async function runWith(mutants: readonly number[], unchanged: SeedResult, run: RunSeed): Promise<SeedResult> {
-  const order = { seed: unchanged.seed, mutants, eventsMax: eventsMaxFor(unchanged) };
+  const order = { seed: unchanged.seed, mutants, eventsMax: eventsMaxFor(unchanged), msMax: msMaxFor(unchanged) };
   const result = await run(order);
   if (result.failed.length === 0 || mutants.length > 1) return result;
   const control = await run({ ...order, mutants: [] });
@@ -111,6 +117,7 @@ async function attempt(group: readonly Hunted[], unchanged: SeedResult, run: Run
   }
   for (const hunted of group) {
     hunted.untried.delete(unchanged);
+    hunted.triedScenarios.add(scenario);
     hunted.runs += 1;
     if (isChanged) hunted.changedTraces += 1;
     if (failed.length > 0) hunted.killedBy = { seed, scenario, failed, reason };
@@ -182,6 +189,21 @@ async function huntIn(
   return all;
 }
 
+/** Each drill states other expectations, so one seed of each is worth more than further seeds of a few. */
+async function tryEveryDrill(all: readonly Hunted[], { drills = [], run, progress }: Hunt): Promise<void> {
+  for (const [at, drill] of drills.entries()) {
+    const groups = new Map<SeedResult, Hunted[]>();
+    for (const hunted of all.filter(({ killedBy, triedScenarios }) => killedBy === undefined && !triedScenarios.has(drill))) {
+      const seed = hunted.reachedBy.find(({ scenario }) => scenario === drill);
+      if (seed === undefined) continue;
+      if (hunted.isSilent) groups.set(seed, [...(groups.get(seed) ?? []), hunted]);
+      else await attempt([hunted], seed, run);
+    }
+    for (const [seed, group] of groups) await attempt(group, seed, run);
+    progress('drills that survivors have not had', at + 1, drills.length);
+  }
+}
+
 /** Drills get only the mutants that survive all other seeds, so a kill by a drill is one that the storm would lack without them. */
 export async function hunt(given: Hunt): Promise<readonly Outcome[]> {
   const { mutants, storm, drills = [] } = given;
@@ -190,6 +212,7 @@ export async function hunt(given: Hunt): Promise<readonly Outcome[]> {
   const survivors = first.flatMap(({ nth, mutant, killedBy }) => (killedBy === undefined ? [[nth, mutant] as const] : []));
   const ofDrills = storm.filter(({ scenario }) => drills.includes(scenario));
   const second = await huntIn(ofDrills, survivors, given);
+  await tryEveryDrill(second, given);
   return first.map(({ nth, mutant, seeds, runs, changedTraces, killedBy }) => {
     const later = second.find((hunted) => hunted.nth === nth);
     return {

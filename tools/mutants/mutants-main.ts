@@ -16,6 +16,7 @@ import { instrument, type Instrumented } from './instrument.js';
 import { inDrawnOrder, type Mutant } from './mutant.js';
 import { killTables, report } from './report.js';
 import { type SeedResult, withBuild } from './seed-runner.js';
+import { tryUnitTests } from './unit-tests.js';
 
 const RUNTIME = 'src/kelpie';
 const CORE = /^src\/kelpie\/(calls|ownership|actor|storage|repeats|wal|migration|reminders|membership)\//;
@@ -37,6 +38,7 @@ const flags = yargs(process.argv.slice(2))
     count: { type: 'number', default: 300, describe: 'Draw this many mutants that compile; --only makes no draw' },
     seeds: { type: 'number', default: 1000, describe: 'The size of the storm' },
     depth: { type: 'number', default: 5, describe: 'Further runs for each mutant that survives its first five' },
+    'unit-tests': { type: 'boolean', default: true, describe: 'Try survivors on the unit tests of their directories' },
     tables: { type: 'boolean', describe: 'Also print the cost, reach and kills of each scenario, and the kills of each check' },
   })
   .version(false)
@@ -132,7 +134,12 @@ const outcomes = await withBuild(root, switched, 0, (run) =>
   hunt({ mutants, storm: passing, drills, branches: files.flatMap((file) => file.branches), depth: flags.depth, run, progress }),
 );
 
+const survivors = flags['unit-tests'] ? outcomes.flatMap(({ mutant, killedBy }) => (killedBy === undefined ? [mutant] : [])) : undefined;
+const unitTests = survivors && (await tryUnitTests(root, survivors, (done) => progress('unit tests of survivors', done, survivors.length)));
+
 if (flags.tables === true) console.log(killTables({ storm, branches, outcomes }));
-console.log(report({ storm, branches, outcomes }));
+console.log(report({ storm, branches, outcomes, unitTests }));
 const seconds = (ms: number): number => Math.round(ms / 1_000);
-console.log(`CPU time: ${seconds(stormMs)} s until the end of the storm, and ${seconds(cpuMs() - stormMs)} s for the mutants.`);
+console.log(
+  `CPU time: ${seconds(stormMs)} s until the end of the storm, and ${seconds(cpuMs() - stormMs)} s for the mutants, without unit tests.`,
+);

@@ -1,7 +1,9 @@
 /** The text that `npm run mutants` prints. */
 import type { Outcome } from './hunt.js';
 import type { Branch } from './instrument.js';
+import type { Mutant } from './mutant.js';
 import type { SeedResult } from './seed-runner.js';
+import type { UnitTestResults } from './unit-tests.js';
 import { wilson } from './wilson.js';
 
 export interface Measured {
@@ -9,6 +11,7 @@ export interface Measured {
   readonly storm: readonly SeedResult[];
   readonly branches: readonly Branch[];
   readonly outcomes: readonly Outcome[];
+  readonly unitTests?: UnitTestResults | undefined;
 }
 
 const SOURCE_LENGTH_MAX = 160;
@@ -28,8 +31,10 @@ function score(killed: number, all: number): string {
   return `${killed} of ${all} mutants: ${percent(killed / all)} (95 % interval: ${percent(low)} to ${percent(high)})`;
 }
 
+const placeLine = ({ file, line, key }: Mutant, remark: string): string => `  ${file}:${line} (${key}): ${remark}`;
+
 const mutantLines = ({ mutant }: Outcome, remark: string): readonly string[] => [
-  `  ${mutant.file}:${mutant.line} (${mutant.key}): ${remark}`,
+  placeLine(mutant, remark),
   `    - ${excerpt(mutant.original)}`,
   `    + ${excerpt(mutant.replacement)}`,
 ];
@@ -54,19 +59,23 @@ export function killTables({ storm, branches, outcomes }: Measured): string {
     const own = kills.filter(({ failed }) => failed.includes(id));
     return `  ${id}: ${own.length} kills, ${own.filter(({ failed }) => failed.length === 1).length} alone`;
   });
-  const byDrills = outcomes.filter(({ needsDrill }) => needsDrill).flatMap((one) => mutantLines(one, `${one.killedBy?.scenario}`));
-  return [...section('Scenarios', scenarios), ...section('Checks', checks), ...section('Killed only by drills', byDrills)].join('\n');
+  return [...section('Scenarios', scenarios), ...section('Checks', checks)].join('\n');
 }
 
-export function report({ storm, branches, outcomes }: Measured): string {
+export function report({ storm, branches, outcomes, unitTests }: Measured): string {
   const failing = storm.filter(({ failed }) => failed.length > 0);
   const unreached = branches.filter((branch) => reaching(storm, branch).length === 0);
   const survivors = outcomes
     .filter(({ killedBy }) => killedBy === undefined)
     .sort(({ mutant: a }, { mutant: b }) => a.file.localeCompare(b.file, 'en') || a.start - b.start);
   const killed = outcomes.length - survivors.length;
-  const withoutDrills = killed - outcomes.filter(({ needsDrill }) => needsDrill).length;
-  const scores = [`They kill ${score(killed, outcomes.length)}.`, `Without drills, they kill ${score(withoutDrills, outcomes.length)}.`];
+  const byDrills = outcomes.filter(({ needsDrill }) => needsDrill);
+  const byUnitTests = survivors.filter(({ mutant }) => unitTests?.killed.has(mutant));
+  const scores = [
+    `They kill ${score(killed, outcomes.length)}.`,
+    `Without drills, they kill ${score(killed - byDrills.length, outcomes.length)}.`,
+    ...(unitTests === undefined ? [] : [`Unit tests kill ${byUnitTests.length} of the ${survivors.length} others.`]),
+  ];
   return [
     ...section(
       'Seeds that fail without a mutant, and were not used',
@@ -79,7 +88,16 @@ export function report({ storm, branches, outcomes }: Measured): string {
           `  ${file}:${line} never ${kind === 'true' || kind === 'false' ? kind : 'entered'}: ${excerpt(source)}`,
       ),
     ),
-    ...section('Survivors', survivors.flatMap(survivorLines)),
+    ...section('Directories whose unit tests fail without a mutant, and were not used', unitTests?.failing.map((one) => `  ${one}`) ?? []),
+    ...section(
+      'Killed only by drills',
+      byDrills.map(({ mutant, killedBy }) => placeLine(mutant, `${killedBy?.scenario}`)),
+    ),
+    ...section(
+      'Killed only by unit tests',
+      byUnitTests.map(({ mutant }) => placeLine(mutant, excerpt(mutant.replacement))),
+    ),
+    ...section('Survivors', survivors.filter((one) => !byUnitTests.includes(one)).flatMap(survivorLines)),
     `${storm.length} seeds leave ${unreached.length} of ${branches.length} branches unreached: ${percent(unreached.length / Math.max(1, branches.length))}.`,
     ...(outcomes.length === 0 ? ['There is no mutant that compiles.'] : scores),
   ].join('\n');

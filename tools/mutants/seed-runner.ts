@@ -18,6 +18,8 @@ export interface SeedOrder {
   /** The numbers of those that are switched on. */
   readonly mutants: readonly number[];
   readonly eventsMax: number;
+  /** A run that takes longer has hung. */
+  readonly msMax?: number;
   /** Loads the modules again first. */
   readonly isFresh?: boolean;
 }
@@ -56,6 +58,7 @@ class SeedThread {
     const result = await new Promise<SeedResult>((resolve) => {
       const settle = (settled: SeedResult): void => {
         watchdog.end();
+        clearTimeout(limit);
         resolve(settled);
       };
       const fail = (verdict: string, reason: string): void => {
@@ -67,6 +70,7 @@ class SeedThread {
         isLoading: ({ events }) => events === 0,
         stuck: (_, bound) => fail('hang', `no event in ${bound}`),
       });
+      const limit = order.msMax === undefined ? undefined : setTimeout(() => fail('hang', `no end in ${order.msMax} ms`), order.msMax);
       this.#worker.removeAllListeners('message').removeAllListeners('error');
       this.#worker.on('message', settle).on('error', (error) => fail('crash', String(error)));
       this.#worker.postMessage(order);
