@@ -211,7 +211,7 @@ export function sharedIdCaveats(kinds: readonly FailureGroup[]): readonly (Cavea
     .filter(([, causes]) => causes.length > 1 || causes.some(({ isLoose }) => isLoose))
     .map(([id, causes]) => ({
       id: `shared-id/${id}`,
-      text: `The accepted id ${id} covers ${causes.some(({ isLoose }) => isLoose) ? 'every message of its place' : `${causes.length} places`}. Replace it with those that you accept: ${causes.map((one) => one.id).join(', ')}`,
+      text: `The accepted id ${id} covers ${causes.some(({ isLoose }) => isLoose) ? 'several checks, or every message of one' : `${causes.length} places`}. Replace it with those that you accept: ${causes.map((one) => one.id).join(', ')}`,
       runs: Math.max(...causes.map(({ count }) => count), new Set(causes.flatMap(({ seeds }) => seeds)).size),
     }));
 }

@@ -1,5 +1,5 @@
 /** A failure in one sentence. */
-import type { FailedAssertion, Run, Violation } from '../src/core/run.js';
+import type { DrillStep, FailedAssertion, Run, Violation } from '../src/core/run.js';
 import { isOfSimulation } from '../src/core/scenario-mode.js';
 import { plainFinding } from './keyed-operations.js';
 import { printable } from './text.js';
@@ -40,3 +40,6 @@ export function seenText({ invariant, seen, history, sentence, formerSeen, wrong
   if (history === undefined || wrong?.node === undefined) return plainFinding(invariant, seen);
   return `${wrong.node} ${VERBS[wrong.kind]} ${wrong.value} (${seen})`;
 }
+
+export const stepText = ({ drill, name, lines = [] }: DrillStep): string =>
+  `'${name}' of the drill ${drill}${lines.length === 0 ? '' : `, at ${lines.join(', called from ')}`}`;

@@ -3,7 +3,7 @@ import type { Run } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { explain } from './explain.js';
 import type { Explanation } from './explanation.js';
-import { assertionIn, headlineOf, seenText } from './headline.js';
+import { assertionIn, headlineOf, seenText, stepText } from './headline.js';
 import { storyText } from './story/story-text.js';
 import { folded, printable } from './text.js';
 
@@ -26,6 +26,7 @@ function failureLines(run: Run): readonly string[] {
   if (violation === undefined || violation.invariant === 'assert') return [headlineOf(run), ...rejections];
   return [
     headlineOf(run),
+    ...(violation.step === undefined ? [] : details('step', stepText(violation.step))),
     ...(violation.expected === violation.statement ? [] : details('expected', violation.expected)),
     ...details('seen', violation.assertion?.summary ?? seenText(violation)),
     ...rejections,

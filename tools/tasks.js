@@ -17,6 +17,7 @@ const CHECKS = {
   slow: ['the tests with the tag slow', 'vitest run --mode=samples'],
   verdicts: ['whole searches of races, on recorded runs', 'node tools/test-verdicts.js'],
   bugs: ['the storm of CI finds every known bug', `${BUGS} --from 0 --storms 1`],
+  drills: ['30 seeds of each drill pass', tool('drill-check')],
   answers: ['falsified responses are still noticed', `${tool('answers/answers')} --gate`],
   packed: ['the packed package opens what each release has stored', tool('packed-check')],
   previous: ["the previous release's tests and commands", tool('previous-release/previous-release')],

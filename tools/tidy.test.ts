@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { isDrill } from '../scenarios/drills/rig/drill.js';
 import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { readSpecs } from '../runner/spec-checking/model-checkers/spec-catalogue.js';
 import { mappings } from '../specs/index.js';
@@ -123,9 +124,9 @@ describe('this project', () => {
     expect(specs.filter(({ module }) => !mapped.has(module)).map(({ module }) => module)).toEqual(UNMAPPED_SPECS);
   });
   test('checks every invariant in some scenario, and has each of them registered', () => {
-    const used = new Set(catalogue.scenarios.flatMap(({ invariants }) => invariants));
+    const used = new Set(catalogue.scenarios.filter((one) => !isDrill(one)).flatMap(({ invariants }) => invariants));
     expect(catalogue.invariants.filter((invariant) => !used.has(invariant)).map(({ id }) => id)).toEqual(NONE);
-    // A scenario may leave out rows of a table.
+    // A scenario may leave out rows of a table. Drills wrap all that are registered.
     expect(
       [...used].filter((invariant) => !catalogue.invariants.includes(invariant) && invariant.rows === undefined).map(({ id }) => id),
     ).toEqual(NONE);

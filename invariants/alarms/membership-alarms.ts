@@ -148,12 +148,13 @@ const lockOuts = alarm('A node gives up joining only if it cannot reach a member
 }));
 
 const stops: Row = {
-  statement: 'A node stops only on request, or when no member admits it.',
+  statement: 'A node stops only on request, when no member admits it, or when its cluster uses another store.',
   start({ truth }) {
     const refused = new Set<string>();
     return {
       on: {
         'member.join-fail': (_, event) => void refused.add(localKey(event)),
+        'node.other-store': ({ yields }, event) => void (yields && refused.add(localKey(event))),
         'node.stop': (_, event) =>
           truth.stopOf(event) !== undefined || refused.has(localKey(event))
             ? undefined

@@ -3,11 +3,12 @@ import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { type ViolationDetails, violationAt } from '../../src/core/invariant.js';
+import { DEADLINE_GRAIN_MICROS } from '../../src/kelpie/tuning.js';
 
 /** A monotonic clock is off by less than one part in this many, also beyond the fault budget. */
 export const DRIFT_ONE_IN = 10;
-/** Deadlines are rounded up to 10 ms, and the events of the world to 5 ms. */
-const GRAIN_MICROS: Micros = 30_000;
+/** Deadlines are rounded up, and the events of the world by up to 5 ms. */
+export const GRAIN_MICROS: Micros = DEADLINE_GRAIN_MICROS + 20_000;
 
 /** A time that follows from a setting: `times` its value, and `plus`. */
 export interface Bound {

@@ -1,10 +1,8 @@
 /** How long a call may take when no fault is active, by the timeouts of the run. */
 import type { Knobs } from '../../src/core/invariant.js';
 import type { Micros } from '../../src/core/ports.js';
+import { limits } from '../../src/kelpie/tuning.js';
 import { KNOB_MAXIMA } from './knob-maxima.js';
-
-/** Forwards of one call to nodes that do not respond, before the call fails. */
-const FORWARDS_MAX = 3;
 
 /** Bound for a run without faults: the claim of the actor and the commit of the call, each a transaction with all its retries. */
 export const faultlessMicros = ({ storeMicros = KNOB_MAXIMA.storeMicros }: Knobs): Micros => 2 * storeMicros;
@@ -15,5 +13,5 @@ export const faultlessMicros = ({ storeMicros = KNOB_MAXIMA.storeMicros }: Knobs
  */
 export function recoveryMicros(knobs: Knobs): Micros {
   const { leaseMicros, heartbeatMicros, heartbeatsMissedFailed, forwardMicros } = { ...KNOB_MAXIMA, ...knobs };
-  return leaseMicros + heartbeatMicros * heartbeatsMissedFailed + FORWARDS_MAX * forwardMicros + faultlessMicros(knobs);
+  return leaseMicros + heartbeatMicros * heartbeatsMissedFailed + limits.FORWARDS_MAX * forwardMicros + faultlessMicros(knobs);
 }

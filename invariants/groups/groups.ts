@@ -259,7 +259,16 @@ export const reminders = groupOf({
   name: 'reminders',
   module: 'KelpieReminders',
   main: ['reminder.set', 'reminder.write', 'reminder.fire'],
-  others: ['commit.conflict', 'commit.done', 'commit.fenced', 'commit.resolved', 'commit.start', 'lease.renew', 'rollback'],
+  others: [
+    'commit.conflict',
+    'commit.done',
+    'commit.fenced',
+    'commit.resolved',
+    'commit.start',
+    'lease.renew',
+    'reminder.void',
+    'rollback',
+  ],
 });
 
 /**

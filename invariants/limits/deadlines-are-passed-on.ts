@@ -8,6 +8,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { withoutIdsOfNodes } from '../bookkeeping/ids-of-nodes.js';
 import type { AnyBody } from '../programs/program-events.js';
+import { DRIFT_ONE_IN, GRAIN_MICROS } from '../bookkeeping/node-settings.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { type CountingChecker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import { JoinedChecker } from '../bookkeeping/joined-checker.js';
@@ -22,10 +23,6 @@ interface Request {
   calls: number;
   timedOut?: TraceEvent;
 }
-
-/** A monotonic clock is off by less than one part in this many, and deadlines and events are rounded. */
-const DRIFT_ONE_IN = 10;
-const GRAIN_MICROS: Micros = 30_000;
 
 const late = (event: TraceEvent, request: string, timedOut: TraceEvent, boundMicros: Micros): ViolationDetails | undefined =>
   event.at - timedOut.at <= boundMicros

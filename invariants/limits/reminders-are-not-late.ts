@@ -8,12 +8,14 @@ import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { PLACE_MICROS, SILENT_POLLS } from '../../src/kelpie/tuning.js';
+import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
-/** Another node may have to continue the clock first, which takes three polls and up to two timeouts of the store. */
-const LATE_MICROS_MAX: Micros = 15 * SECOND;
-/** A node delivers only so many reminders at once. Each keeps its place for up to a second, and then the node searches for the next. */
-const TURN_MICROS_MAX: Micros = 2 * SECOND;
+/** Another node may have to continue the clock first, which takes some polls of up to a second, and two timeouts of the store. */
+const LATE_MICROS_MAX: Micros = (SILENT_POLLS + 2) * SECOND + 2 * KNOB_MAXIMA.storeMicros;
+/** A node delivers only so many reminders at once. Each keeps its place for some time, and then the node searches for the next. */
+const TURN_MICROS_MAX: Micros = PLACE_MICROS + SECOND;
 
 class RemindersAreNotLateChecker implements Checker {
   comparisons = 0;
@@ -81,7 +83,7 @@ class RemindersAreNotLateChecker implements Checker {
 export const remindersAreNotLate: Invariant<EventBody> = {
   id: 'reminders-are-not-late',
   statement:
-    'Unless a fault or a queue of other reminders delays it, a node picks up a reminder within 15 s of its due time, even right after a long outage.',
+    'Unless a fault or a queue of other reminders delays it, a node picks up a reminder within seconds of its due time, even right after a long outage.',
   kind: 'always',
   eventTypes: [...CALENDAR_TYPES, ...TRUTH_TYPES, 'reminder.clock', 'reminder.set', 'reminder.write', 'reminder.find'],
   start: () => new RemindersAreNotLateChecker(),

@@ -4,13 +4,13 @@ import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
+import { limits, RETRY_PAUSE } from '../../src/kelpie/tuning.js';
 
 /** Attempts of a client while its pauses are still growing. */
-const QUICK_ATTEMPTS = 8;
-/** Below the shortest full pause, which is half a second. */
-const PAUSE_MICROS_MIN: Micros = 400_000;
-/** Runs of an actor's code for one delivery of a call. */
-const TRIES_MAX = 5;
+const QUICK_ATTEMPTS = Math.ceil(Math.log2(RETRY_PAUSE.max / RETRY_PAUSE.min)) + 1;
+/** Half of a pause is random, and a clock may be fast. */
+const PAUSE_MICROS_MIN: Micros = 0.4 * RETRY_PAUSE.max;
+const TRIES_MAX = limits.CONFLICT_TRIES_MAX;
 
 export const retriesAreBounded: CountingInvariant<EventBody> = {
   id: 'retries-are-bounded',

@@ -8,19 +8,16 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { type Bound, NodeSettings } from '../bookkeeping/node-settings.js';
 import { PerProcess } from '../bookkeeping/processes.js';
 import type { Checker, Invariant, ViolationDetails } from '../../src/core/invariant.js';
+import { ATTEMPT_MICROS_DEFAULT, BUGGIFY_MOMENT_MICROS, PEER_PAUSE, RETRY_PAUSE } from '../../src/kelpie/tuning.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
-/** The longest pause of the database's client after a conflict, and of Kelpie's client after an attempt. */
+/** The longest pause of the database's client after a conflict. */
 const BACK_OFF_MICROS: Micros = 1_000_000;
-/** The default of `attemptMicros`. A client that learns the incarnation of the node sends again and waits once more. */
-const SILENCE_MICROS: Micros = 2 * 5_000_000;
-/** The pause before the next request to a service doubles from the first value to the second. `Retry-After` adds to it. */
-const PEER_PAUSE_MICROS = [500_000, 20_000_000] as const;
+/** A client that learns the incarnation of the node sends again and waits once more. */
+const SILENCE_MICROS: Micros = 2 * ATTEMPT_MICROS_DEFAULT;
 /** At its deadline a call may still look for its outcome, begin a trial, commit, and end the trial. */
 const TRANSACTIONS_AFTER_DEADLINE = 4;
-/** The buggify points before a load and a commit. */
-const MOMENT_MICROS: Micros = 20_000;
-const TRANSACTION: Bound = { setting: 'storeMicros', plus: MOMENT_MICROS };
+const TRANSACTION: Bound = { setting: 'storeMicros', plus: BUGGIFY_MOMENT_MICROS };
 
 class WaitsEndUnderFaultsChecker implements Checker {
   readonly #nodes = new NodeSettings();
@@ -47,7 +44,7 @@ class WaitsEndUnderFaultsChecker implements Checker {
         if (body.type === 'client.attempt') this.#attempts.set(key, { event, to: body.to });
         else this.#attempts.delete(key);
         if (before === undefined || this.#accepted.has(`${before.to} ${body.request}`)) return undefined;
-        const bound = { setting: 'the longest pause', value: SILENCE_MICROS + BACK_OFF_MICROS };
+        const bound = { setting: 'the longest pause', value: SILENCE_MICROS + RETRY_PAUSE.max };
         return nodes.atMost(this.#truth.punctualSince(before.event), event, 'waits for a node that has not accepted its call', bound);
       }
       case 'request.accept':
@@ -98,7 +95,7 @@ class WaitsEndUnderFaultsChecker implements Checker {
   #judgePeerPause(event: TraceEvent, key: string, attempt: number): ViolationDetails | undefined {
     const before = this.#begun.of(event).get(key);
     const answer = before === undefined ? undefined : bodyOf(before);
-    const [min, max] = PEER_PAUSE_MICROS;
+    const { min, max } = PEER_PAUSE;
     // Up to 0.7.0, no event shows the header, and the longest pause limits it.
     const mayHaveHeader = answer?.type === 'peer.answer' && answer.outcome.startsWith('status-');
     const askedMicros = answer?.type === 'peer.wait' ? answer.askedMicros : 0;

@@ -7,6 +7,7 @@ import { type Checker, type Invariant, type Knobs, violationAt, type ViolationDe
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { limits, RETRY_PAUSE } from '../../src/kelpie/tuning.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { endsProcess, isSameProcess } from '../bookkeeping/processes.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
@@ -20,11 +21,11 @@ const MESSAGES = 140;
 /** Deadlines are rounded up to 10 ms, and the database commits in batches. */
 const SLACK_MICROS: Micros = 50_000;
 /** The longest pause of a caller after a retriable error, and of a transaction after a conflict. */
-const PAUSE_MICROS: Micros = SECOND;
+const PAUSE_MICROS: Micros = Math.max(RETRY_PAUSE.max, SECOND);
 /** A node that has just started runs no reminder before it has read their clock three times, at most a second apart. */
 const KNOWING_THE_TIME_MICROS: Micros = 4 * SECOND;
 /** Kelpie's defaults, for scenarios that do not draw these settings. */
-const DEFAULTS = { invocationMicros: 120 * SECOND, drainMicros: 10 * SECOND, migrationStepMicros: 5 * SECOND } as const;
+const DEFAULTS = { invocationMicros: limits.INVOCATION_MICROS_MAX, drainMicros: 10 * SECOND, migrationStepMicros: 5 * SECOND } as const;
 /** A call is not started again for these without a fault, so they explain no pause. */
 const STORE_FAILURES: ReadonlySet<string> = new Set(['transaction-conflict', 'store-unavailable', 'commit-unknown']);
 

@@ -14,9 +14,11 @@ const set = (key: string) => ({ do: 'kv.set', key, value: key }) as const;
 const remind = (name: string) => ({ do: 'reminders.set', name, afterMicros: 0, steps: [], value: null }) as const;
 
 describe('the reference model', () => {
-  it('imports nothing of the runtime', () => {
+  it('imports nothing of the runtime but its limits', () => {
     for (const file of ['flow', 'model', 'program', 'repeats', 'values']) {
-      expect(readFileSync(new URL(`${file}.ts`, import.meta.url), 'utf8')).not.toMatch(/from '.*kelpie\//);
+      expect(readFileSync(new URL(`${file}.ts`, import.meta.url), 'utf8').replace('src/kelpie/tuning.js', '')).not.toMatch(
+        /from '.*kelpie\//,
+      );
     }
   });
 

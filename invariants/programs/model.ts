@@ -4,24 +4,15 @@
  */
 import type { Micros } from '../../src/core/ports.js';
 import { isObject } from '../../src/core/values.js';
+import { limits } from '../../src/kelpie/tuning.js';
 import { isHeld, resolved } from './flow.js';
 import { type Action, type Call, type Program, type Source, typeOf } from './program.js';
 import { asJson, build, codeIn, shown, SKIPPED, STARTED, thrown } from './values.js';
 
-const KEY_BYTES = 9_500;
-const MESSAGE_BYTES = 1_000_000;
-const STATE_BYTES = 10_000_000;
-const LIST_LIMIT = 10_000;
-const NAME_BYTES = 128;
-const PAYLOAD_BYTES = 10_000;
-const REMINDERS_MAX = 100;
-const PERIOD_MICROS_MIN: Micros = 1_000_000;
-const DUE_MICROS_MAX: Micros = 3_650 * 86_400_000_000;
-const REQUEST_ID_LENGTH = 200;
 /** Of a client's call that names none. */
-export const DEADLINE_MICROS: Micros = 120_000_000;
+export const DEADLINE_MICROS: Micros = limits.INVOCATION_MICROS_MAX;
 /** Calls and records of one run with `strictCalls`. */
-export const STRICT_CALLS_MAX = 1_000;
+export const STRICT_CALLS_MAX = limits.JOURNALED_CALLS_MAX;
 
 export const MISMATCH = 'idempotency-mismatch';
 export const CORRUPTED = 'corrupted';
@@ -168,7 +159,7 @@ function transferred(value: unknown, bytesMax: number): unknown {
 
 function keyOf(key: unknown): string {
   if (typeof key !== 'string' || key === '' || /\p{Surrogate}/u.test(key)) reject('invalid-argument');
-  return utf8(key).length > KEY_BYTES ? reject('too-large') : key;
+  return utf8(key).length > limits.KV_KEY_BYTES_MAX ? reject('too-large') : key;
 }
 
 function nameOf(name: string, characters: RegExp, lengthMax: number): string {
@@ -176,7 +167,7 @@ function nameOf(name: string, characters: RegExp, lengthMax: number): string {
   return characters.test(name) ? name : reject('invalid-argument');
 }
 
-const reminderNameOf = (name: string): string => nameOf(name, /^[\w.-]+$/, NAME_BYTES);
+const reminderNameOf = (name: string): string => nameOf(name, /^[\w.-]+$/, limits.REMINDER_NAME_BYTES_MAX);
 
 /** UTF-8 sorts as code points do. */
 function byUtf8(a: string, b: string): number {
@@ -235,7 +226,7 @@ class Draft {
       case 'kv.has':
         return this.kv.has(keyOf(build(step.key)));
       case 'kv.set':
-        return void this.kv.set(keyOf(build(step.key)), transferred(build(step.value), MESSAGE_BYTES));
+        return void this.kv.set(keyOf(build(step.key)), transferred(build(step.value), limits.MESSAGE_BYTES_MAX));
       case 'kv.delete':
         return void this.kv.delete(keyOf(build(step.key)));
       case 'kv.clear':
@@ -296,8 +287,8 @@ class Draft {
   }
 
   #keys(isWithin: (key: string) => boolean, options: { readonly limit?: number; readonly reverse?: true }): readonly string[] {
-    const { limit = LIST_LIMIT, reverse = false } = options;
-    checkRange(limit, 1, LIST_LIMIT);
+    const { limit = limits.TRANSACTION_KEYS_MAX, reverse = false } = options;
+    checkRange(limit, 1, limits.TRANSACTION_KEYS_MAX);
     const keys = [...this.kv.keys()].filter(isWithin).sort(byUtf8);
     return (reverse ? keys.reverse() : keys).slice(0, limit);
   }
@@ -306,10 +297,10 @@ class Draft {
     const { actor, run } = this.#execution;
     reminderNameOf(name);
     if (typeOf(actor) === 'bare') reject('invalid-argument');
-    checkRange(afterMicros, 0, DUE_MICROS_MAX);
-    if (everyMicros !== undefined) checkRange(everyMicros, PERIOD_MICROS_MIN, DUE_MICROS_MAX);
-    const payload = transferred({ steps, value: build(value) }, PAYLOAD_BYTES) as ModelReminder['payload'];
-    if (!this.reminders.has(name) && this.reminders.size >= REMINDERS_MAX) reject('too-large');
+    checkRange(afterMicros, 0, limits.REMINDER_MICROS_MAX);
+    if (everyMicros !== undefined) checkRange(everyMicros, limits.REMINDER_PERIOD_MICROS_MIN, limits.REMINDER_MICROS_MAX);
+    const payload = transferred({ steps, value: build(value) }, limits.REMINDER_PAYLOAD_BYTES_MAX) as ModelReminder['payload'];
+    if (!this.reminders.has(name) && this.reminders.size >= limits.REMINDERS_PER_ACTOR_MAX) reject('too-large');
     this.reminders.set(name, { origin: `${run}.${index}`, payload, everyMicros: everyMicros ?? null, failures: 0, error: null });
   }
 
@@ -319,9 +310,9 @@ class Draft {
     const { state } = this;
     const breaksSchema = typeOf(actor) === 'checked' && state?.count !== undefined && typeof state.count !== 'number';
     const errors = [
-      rejectionOf(() => transferred(state, STATE_BYTES)),
+      rejectionOf(() => transferred(state, limits.STATE_BYTES_MAX)),
       breaksSchema ? 'actor-error' : undefined,
-      hasResult ? rejectionOf(() => transferred(result, MESSAGE_BYTES)) : undefined,
+      hasResult ? rejectionOf(() => transferred(result, limits.MESSAGE_BYTES_MAX)) : undefined,
     ].filter((code) => code !== undefined);
     if (errors.length > 0) return { errors };
     const found = stateOf(before, version);
@@ -397,8 +388,8 @@ export const argumentOf = ({ operation, steps, argument }: Call, send: string): 
  */
 export function rejectionBySender(call: Call, send: string, chain: readonly string[], callDepth: number): string | undefined {
   return rejectionOf(() => {
-    transferred(argumentOf(call, send), MESSAGE_BYTES);
-    if (call.requestId !== undefined) nameOf(call.requestId, /^[\w.:/-]+$/, REQUEST_ID_LENGTH);
+    transferred(argumentOf(call, send), limits.MESSAGE_BYTES_MAX);
+    if (call.requestId !== undefined) nameOf(call.requestId, /^[\w.:/-]+$/, limits.REQUEST_ID_BYTES_ROOT_MAX);
     if (chain.includes(call.actor)) reject('reentrant');
     if (chain.length > callDepth) reject('too-large');
   });
@@ -409,6 +400,6 @@ export function responseWithoutProgram({ actor, operation, argument }: Call): st
   if (operation === 'missing' || (typeOf(actor) === 'checked' && typeof argument === 'boolean')) return thrown('invalid-argument');
   if (operation === 'run') return undefined;
   const echoed = [asJson(build(argument)) ?? 'undefined'];
-  const code = rejectionOf(() => transferred(echoed, MESSAGE_BYTES));
+  const code = rejectionOf(() => transferred(echoed, limits.MESSAGE_BYTES_MAX));
   return code === undefined ? shown(echoed) : thrown(code);
 }

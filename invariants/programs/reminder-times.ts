@@ -6,6 +6,7 @@ import { type Knobs, violationAt, type ViolationDetails } from '../../src/core/i
 import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { limits } from '../../src/kelpie/tuning.js';
 import { DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
 import { anyBodyOf } from './program-events.js';
 import { Truth } from '../bookkeeping/truth.js';
@@ -14,8 +15,8 @@ import { Truth } from '../bookkeeping/truth.js';
 const AFTERMATH_MICROS: Micros = 5 * SECOND;
 /** The two transactions that write and read the clock. */
 const MESSAGES = 16;
-/** The shortest pause after the first failure: about 1 s, of which half is random. */
-const PAUSE_MICROS_MIN: Micros = SECOND / 2;
+/** The shortest pause after the first failure, since half of a pause is random. */
+const PAUSE_MICROS_MIN: Micros = limits.REMINDER_PAUSE_MICROS_MIN / 2;
 
 export class ReminderTimes {
   /** By how much a node's knowledge of the clock may be behind. */

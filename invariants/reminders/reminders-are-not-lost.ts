@@ -9,13 +9,14 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { COMMIT_TYPES, CommitTracker } from '../bookkeeping/commits.js';
 import { TIME_SINCE_HEAL_TYPES, TimeSinceHeal } from '../bookkeeping/time-since-heal.js';
 import { violationAt, type Checker, type Invariant, type ViolationDetails } from '../../src/core/invariant.js';
+import { limits } from '../../src/kelpie/tuning.js';
 
 type Write = Extract<EventBody, { readonly type: 'reminder.write' }>;
 
 /** Longer than a cluster needs to take over the actors of a dead node, and the search for due reminders. */
 const LATE_MICROS_MAX: Micros = 60_000_000;
 /** Pause after the first failure. Each further one doubles it, so all pauses together are shorter than the next one. */
-const PAUSE_MICROS: Micros = 1_000_000;
+const PAUSE_MICROS: Micros = limits.REMINDER_PAUSE_MICROS_MIN;
 
 class RemindersAreNotLostChecker implements Checker {
   comparisons = 0;

@@ -15,7 +15,7 @@ export const remindersFireOnce: CountingInvariant<EventBody> = {
   statement: 'Each due time of a reminder takes effect at most once, and due times take effect in their order.',
   kind: 'always',
   spec: 'KelpieReminders!EffectOnce',
-  eventTypes: [...COMMIT_TYPES, 'reminder.fire', 'reminder.write'],
+  eventTypes: [...COMMIT_TYPES, 'reminder.fire', 'reminder.void', 'reminder.write'],
   start() {
     const commits = new CommitTracker();
     /** The reminder behind each request. */
@@ -29,6 +29,8 @@ export const remindersFireOnce: CountingInvariant<EventBody> = {
           fired.set(`${body.actor} ${body.request}`, { reminder: `${body.name} of ${body.actor}`, dueMicros: body.dueMicros });
           return undefined;
         }
+        // A stale delivery runs no code, but commits its outcome if it was slow.
+        if (body.type === 'reminder.void') fired.delete(`${body.actor} ${body.request}`);
         // A reminder that is set again has due times of its own.
         if (body.type === 'reminder.write' && body.why === 'set') lastServed.delete(`${body.name} of ${body.actor}`);
         const { actor, commit } = commits.observe(event) ?? {};

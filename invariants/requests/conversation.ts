@@ -3,15 +3,13 @@
  * an agent has several futures, until something that it shows rules the others out.
  */
 import type { TraceValue } from '../../src/core/ports.js';
+import { AGENT_ITERATIONS_MAX, AGENT_TEXT_BYTES_MAX, TURNS_SHOWN_MAX } from '../../src/kelpie/tuning.js';
 import type { Agent, Message, ToolRequest, Turn, Work } from './agent-model.js';
 import type { PeerRequest, PeerResponse } from './request-events.js';
 import { type Fields, isFields } from './request.js';
 import { isShortenedKey, KEPT_CHARACTERS } from './shortening.js';
 import { AN_ERROR, BUILT_IN, useOf } from './tools-model.js';
 
-const ITERATIONS_MAX = 5;
-const TURNS_SHOWN_MAX = 32;
-const TEXT_BYTES_MAX = 16_384;
 const LONG_RESULT_CHARACTERS = 10_000;
 const NO_ANSWER: Turn = { role: 'assistant', content: '(This message failed before I could answer.)' };
 const SHOWN_OF_TOOLS: readonly string[] = ['name', 'description', 'parameters'];
@@ -22,7 +20,7 @@ export const UNSEEN_FAILURE = 'unreachable';
 type Working = Agent & { readonly work: Work };
 
 const isWorking = (agent: Agent): agent is Working => agent.work !== undefined;
-const isTooLong = (text: string): boolean => new TextEncoder().encode(text).length > TEXT_BYTES_MAX;
+const isTooLong = (text: string): boolean => new TextEncoder().encode(text).length > AGENT_TEXT_BYTES_MAX;
 
 /** A turn as it is compared. */
 export function plainTurn<Said extends Fields>(turn: Said): Said {
@@ -69,7 +67,7 @@ function afterModel(agent: Working, { type, text, name, arguments: given }: Fiel
   if (type !== 'tool-call' || typeof name !== 'string') return ended(agent, null, 'model-malformed');
   const args = given ?? {};
   if (isTooLong(JSON.stringify(args))) return ended(agent, null, 'model-too-large');
-  if (agent.work.iteration >= ITERATIONS_MAX) return ended(agent, null, 'iterations');
+  if (agent.work.iteration >= AGENT_ITERATIONS_MAX) return ended(agent, null, 'iterations');
   const calling = saying(agent, 'assistant', JSON.stringify({ use: name, arguments: args }));
   const use = useOf(agent, name, args);
   if ('request' in use) return { ...calling, work: { ...agent.work, step: agent.work.step + 1, tool: use.request } };

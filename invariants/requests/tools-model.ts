@@ -1,5 +1,6 @@
 /** What an agent does when its model calls a tool. */
 import type { TraceValue } from '../../src/core/ports.js';
+import { AGENT_PAUSE_MICROS_MAX } from '../../src/kelpie/tuning.js';
 import { type Agent, type ToolRequest, withBlock } from './agent-model.js';
 import { type Fields, isFields, type Tool } from './request.js';
 import { run } from './sandbox-model.js';
@@ -21,7 +22,7 @@ const http =
 
 const FOUND_MAX = 5;
 const COUNT_MAX = 1_000_000;
-const PAUSE_SECONDS_MAX = 600;
+const PAUSE_SECONDS_MAX = AGENT_PAUSE_MICROS_MAX / 1_000_000;
 
 /** In the order in which the model gets them. Generated texts stay far below the sizes of the memory, which `memory-tiers` fills. */
 export const BUILT_IN: Readonly<Record<string, (agent: Agent, args: Fields) => Use>> = {

@@ -7,11 +7,13 @@ export const exactlyOnce: CountingInvariant<EventBody> = {
   id: 'exactly-once',
   statement: 'A request to an actor takes effect at most once, however often it is sent, retried or forwarded.',
   kind: 'always',
-  eventTypes: [...COMMIT_TYPES, 'skip', 'node.settings'],
+  eventTypes: [...COMMIT_TYPES, 'skip', 'node.settings', 'reminder.void', 'reminder.fire'],
   start() {
     const commits = new CommitTracker();
     /** The commit with the effect of each request. */
     const commitOf = new Map<string, { readonly commit: string; readonly event: number; readonly skippedMicros: number }>();
+    /** A stale delivery of a reminder runs no code, but commits its outcome if it was slow. */
+    const stale = new Set<string>();
     let skippedMicros = 0;
     let keptMicros = Number.POSITIVE_INFINITY;
     return {
@@ -20,9 +22,12 @@ export const exactlyOnce: CountingInvariant<EventBody> = {
         const body = bodyOf(event);
         if (body.type === 'skip') skippedMicros += body.micros;
         if (body.type === 'node.settings') keptMicros = Math.min(keptMicros, body.settings['outcomeKeptMicros'] ?? keptMicros);
+        if (body.type === 'reminder.void') stale.add(`${body.actor} ${body.request}`);
+        if (body.type === 'reminder.fire') stale.delete(`${body.actor} ${body.request}`);
         const { actor, commit } = commits.observe(event) ?? {};
         if (actor === undefined || commit === undefined || commit.fate !== 'applied' || commit.request === null) return undefined;
         const key = `${actor} ${commit.request}`;
+        if (stale.has(key)) return undefined;
         // An id is forgotten in skipped days. The owner of `renewals` judges the calls of reminders, whose effects are remembered for longer.
         if (skippedMicros - (commitOf.get(key)?.skippedMicros ?? 0) >= keptMicros / 2) commitOf.delete(key);
         const first = getOrInsert(commitOf, key, () => ({ commit: commit.commit, event: event.index, skippedMicros }));

@@ -6,9 +6,7 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 import type { TraceEvent } from '../../src/core/trace.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { type Checker, type Invariant, type ViolationDetails, violationAt } from '../../src/core/invariant.js';
-
-/** An agent forgets older messages than its last so many. */
-const MESSAGES_KEPT = 500;
+import { AGENT_MESSAGES_KEPT } from '../../src/kelpie/tuning.js';
 
 class MessagesAreFound implements Checker {
   comparisons = 0;
@@ -33,7 +31,7 @@ class MessagesAreFound implements Checker {
         this.#excused.add(body.actor);
         return undefined;
       case 'message.accept':
-        if (body.message > MESSAGES_KEPT) this.#excused.add(body.actor);
+        if (body.message > AGENT_MESSAGES_KEPT) this.#excused.add(body.actor);
         return undefined;
       case 'client.answer': {
         const read = this.#reads.get(localKey(event, body.request));

@@ -7,11 +7,12 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { CONTENT_TYPES, type Content, StoreContents } from '../bookkeeping/store-contents.js';
 import { counted, listed } from '../bookkeeping/message-text.js';
 import { type ViolationDetails, violationAt, type Checker, type Invariant, type Knobs } from '../../src/core/invariant.js';
+import { limits } from '../../src/kelpie/tuning.js';
 
 type Audit = Extract<AuditEvent, { type: 'audit.actor' }>;
 
 /** After more commits than these, the old epochs of an actor are deleted in the background. */
-const COMMITS_THAT_DELETE_EPOCHS = 1_000;
+const COMMITS_THAT_DELETE_EPOCHS = limits.OUTCOMES_DELETED_AT_ONCE;
 
 /** `key` is null for the state. */
 type Difference = readonly [expected: string, seen: string, key: string | null];

@@ -115,13 +115,15 @@ export class Selection {
     this.races = this.loops === undefined ? this.data.flatMap((data) => racesOn(data, this.#all)) : [];
 
     const turn = trace[known.turn ?? -1];
-    this.#weigh([this.failure, turn && happenings.of(turn)], WEIGHT.failure);
+    const step = this.#all.findLast(({ event }) => event.meaning?.traits.includes('begins-step') === true);
+    this.weights.firstIndex = step?.index ?? 0;
+    this.#weigh([step, this.failure, turn && happenings.of(turn)], WEIGHT.failure);
     for (const hit of this.hits) this.#weighFault(hit);
     this.#weighCrashes(isGuessing);
     this.#weigh(this.#changesOfVersion(trace).slice(-STRIKES_MAX), WEIGHT.crash);
     for (const operation of this.witnesses) this.#weighOperation(operation);
     this.unfinished = hasSubjects && violation === undefined && run.pending.length > 0 ? unfinishedWork(run, trace) : [];
-    if (hasSubjects) new Subjects(run, trace, this.unfinished).weigh(this.weights, happenings);
+    if (hasSubjects) new Subjects(run, trace, this.unfinished, step?.index).weigh(this.weights, happenings);
     else this.#weigh(this.#working().slice(-RELATED_MAX), WEIGHT.related);
     if (this.trail !== undefined) weighTrail(this.trail, this.weights, this.#all, run.faults);
     if (!isGuessing) return;

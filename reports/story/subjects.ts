@@ -59,6 +59,8 @@ function echoesIn(events: readonly TraceEvent[]): ReadonlySet<TraceEvent> {
 export class Subjects {
   readonly #run: Run;
   readonly #trace: readonly TraceEvent[];
+  /** Of the step of a drill, if the run has steps. */
+  readonly #firstIndex: number;
   readonly #scores = new Map<TraceEvent, number>();
   /** Shown whatever their score is, the most important first. */
   readonly #context: TraceEvent[] = [];
@@ -68,8 +70,9 @@ export class Subjects {
   #heads: readonly TraceEvent[] = [];
   #subjects: ReadonlySet<string> = new Set();
 
-  constructor(run: Run, trace: readonly TraceEvent[], unfinished: readonly Unfinished[]) {
+  constructor(run: Run, trace: readonly TraceEvent[], unfinished: readonly Unfinished[], firstIndex = 0) {
     const [violation] = run.violations;
+    this.#firstIndex = firstIndex;
     this.#run = run;
     this.#trace = trace;
     if (violation === undefined && run.pending.length > 0) this.#followUnfinished(unfinished);
@@ -168,7 +171,7 @@ export class Subjects {
 
   #followContradiction(last: TraceEvent): void {
     const [violation] = this.#run.violations;
-    const before = this.#trace.filter((event) => event.index < last.index && !isPacket(event));
+    const before = this.#trace.slice(this.#firstIndex, last.index).filter((event) => !isPacket(event));
     const witnesses = (violation?.witnesses ?? []).flatMap((index) => this.#trace[index] ?? []);
     const heads = [last, ...(violation !== undefined && witnesses.length === 0 ? otherParty(before, last) : witnesses)];
     const since = Math.min(...heads.map(({ index }) => index));
@@ -244,7 +247,7 @@ export class Subjects {
   #scoreWithoutSubjects(before: readonly TraceEvent[], last: TraceEvent, hosts: ReadonlySet<NodeId>): void {
     const decisions = before.filter((event) => hasTrait(event, 'about-host') && hosts.has(event.meaning?.host ?? event.node));
     this.#score(decisions, (importance) => importance - DISTANCE.host);
-    if (this.#trace.some((event) => linksOf(event).length > 0)) return;
+    if (this.#firstIndex === 0 && this.#trace.some((event) => linksOf(event).length > 0)) return;
     const latest = before.filter(({ node }) => last.body.type !== 'crash' || node === last.node).slice(-STEPS_BACK_MAX);
     this.#score(latest.toReversed(), (importance, age) => importance - age / 2);
     const { expected = '', seen = '' } = this.#run.violations[0] ?? {};

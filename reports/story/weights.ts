@@ -24,12 +24,15 @@ export const WEIGHT = {
 
 export class Weights {
   linesMax = LINES.max;
+  /** Earlier happenings get no weight. */
+  firstIndex = 0;
   readonly #weights = new Map<Happening, number>();
   readonly #alone = new Set<Happening>();
 
   /** A happening keeps the highest weight that it gets. */
   weigh(some: readonly (Happening | undefined)[], weight: number): void {
-    for (const one of some) if (one !== undefined) this.#weights.set(one, Math.max(weight, this.#weights.get(one) ?? 0));
+    for (const one of some)
+      if (one !== undefined && one.index >= this.firstIndex) this.#weights.set(one, Math.max(weight, this.#weights.get(one) ?? 0));
   }
 
   /** For what happens during a request that is of no interest. */

@@ -8,7 +8,7 @@ import type { Horizon, Moment } from './horizon.js';
 import { haveLikeSignatures, signatureOf } from './signature.js';
 
 export interface CaseVerdict extends Expected {
-  /** The identity that 0.7.0 has stored for the failure, if that is another one. */
+  /** The identity that 0.7.0 or, for a drill, 0.9.0 has stored for the failure, if that is another one. */
   readonly formerIdentity?: string | undefined;
   readonly events: number;
   /** Digest of the effects, see `EffectsHash`. Empty if the run did not complete. */
@@ -36,12 +36,20 @@ export const expectedOf = ({ verdict, invariant, identity, signature, traceHash 
 type FailedRun = Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown'> & Partial<Pick<Run, 'case'>>;
 type Judged = FailedRun & Pick<Run, 'traceHash' | 'events'> & Partial<Moment>;
 
+/** The failure as 0.9.0 reported it. All expectations of drills were one check there, and a step that could not go on was a crash. */
+export function asBeforeSteps<Failed extends FailedRun>(run: Failed): Failed {
+  const [first] = run.violations;
+  if (first?.step?.lines === undefined) return run;
+  if (first.formerReason !== undefined) return { ...run, verdict: 'crash', violations: [], reason: first.formerReason };
+  return { ...run, violations: [{ ...first, finding: undefined, step: undefined }] };
+}
+
 export function verdictOf(run: Judged, effects = ''): CaseVerdict {
   const { verdict, violations, traceHash, events, simMicros = 0, traceEvents = 0 } = run;
   const end = traceEvents === 0 ? {} : { end: { simMicros, traceEvents } };
   const invariant = violations[0]?.invariant ?? null;
   const identity = identityOf(run);
-  const formerIdentity = identityOf(run, placeIdentity);
+  const formerIdentity = identityOf(asBeforeSteps(run), placeIdentity);
   return {
     verdict,
     invariant,

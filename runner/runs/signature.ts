@@ -32,7 +32,8 @@ export function messageOf({ verdict, violations: [first], reason = '', assertion
   return (
     `${first?.invariant ?? (assertion === undefined ? verdict : 'assert')}${line === '' ? '' : `: ${line}`}`.slice(0, MESSAGE_LENGTH_MAX) +
     (where === undefined ? '' : `${THROWN_AT}${where}`) +
-    (first === undefined ? '' : expectation(first))
+    (first === undefined ? '' : expectation(first)) +
+    (first?.step === undefined ? '' : `; in the step '${first.step.name}' of ${first.step.drill}`)
   );
 }
 

@@ -6,6 +6,7 @@ import type { LateTracker } from '../spec-checking/conformance/tracker.js';
 import type { SpecSteps } from '../spec-checking/follow/follow.js';
 import { RunSpecs } from '../spec-checking/run-specs.js';
 import { waysOf } from '../spec-checking/spec-ways.js';
+import { withDrillLines } from './drill-lines.js';
 import type { Progress } from './progress.js';
 import { recordingOf } from './recording/recording.js';
 import { withSourceFiles } from './source-frames.js';
@@ -100,8 +101,9 @@ export async function simulateCase(
       witnesses: specs.witnesses(watching.record === true),
       invariantBatch,
     });
-    const { reason } = simulated.run;
-    return { ...simulated, ...(reason ? { run: { ...simulated.run, reason: withSourceFiles(reason) } } : {}), specs };
+    const { reason, violations } = simulated.run;
+    const located = { ...simulated.run, violations: violations.map(withDrillLines), ...(reason && { reason: withSourceFiles(reason) }) };
+    return { ...simulated, run: located, specs };
   };
   const isBatched = batched && judged && scenario.invariants.length >= BATCHED_MIN;
   const first = await once(isBatched ? INVARIANT_BATCH : 1);

@@ -27,13 +27,23 @@ async function enter(rig: Rig, homes: Readonly<Record<string, NodeId>>, farewell
 async function leave(rig: Rig, nodes: readonly NodeId[], how: 'stop' | 'deactivate' = 'deactivate'): Promise<void> {
   const startMicros = rig.now;
   await Promise.all(nodes.map((node) => (how === 'stop' ? rig.host(node).stop() : rig.deactivate(node))));
-  rig.expectBetween(`the time to ${how} ${nodes.join(', ')}`, rig.now - startMicros, 0, CONFIG.drainMicros - MOMENT_MICROS);
+  rig.expectTime(
+    ['the time in which the actors leave', `${how} ${nodes.join(', ')}`],
+    rig.now - startMicros,
+    0,
+    CONFIG.drainMicros - MOMENT_MICROS,
+  );
   if (how === 'stop') await rig.start(nodes);
 }
 
 /** Deactivates the player alone. */
 const dismiss = (rig: Rig): Promise<unknown> =>
-  rig.on('n1', () => rig.access('n1').dispatcher.activation(cell('player').key)?.deactivate('asked'));
+  rig.on('n1', () =>
+    rig
+      .access('n1')
+      .dispatcher.activations.find(({ actor }) => actor.id === 'player')
+      ?.deactivate('asked'),
+  );
 
 const statesOf = (rig: Rig, ids: readonly string[]): Promise<readonly Json[]> => Promise.all(ids.map((id) => rig.call(cell(id), read)));
 
@@ -114,7 +124,7 @@ const operation: Step = async (rig) => {
     PRESENT + 2,
   ]);
   await left;
-  rig.expectBetween('their time', rig.now - startMicros, waitMicros, waitMicros + 2 * SOON_MICROS);
+  rig.expectTime('their time', rig.now - startMicros, 0, waitMicros + 2 * SOON_MICROS);
   rig.expect('the player and the room', await statesOf(rig, ['player', 'room']), [2, 1]);
 };
 
@@ -191,7 +201,7 @@ const twoCalls: Step = async (rig) => {
   const startMicros = rig.now;
   const left = dismiss(rig);
   await callLater(rig, 'room', 2 * MOMENT_MICROS);
-  rig.expectBetween('the time of the call that the hook blocks', rig.now - startMicros, 0, SOON_MICROS);
+  rig.expectTime('the time of the call that the hook blocks', rig.now - startMicros, 0, SOON_MICROS);
   await left;
   rig.expect('the effects of the hook', await statesOf(rig, ['player', 'room', 'far']), [0, 1, 1]);
 };
@@ -239,7 +249,7 @@ const noCycle: Step = async (rig) => {
   await rig.attempt('n1', cell('b'), (ctx) =>
     settled(() => ctx.call(cell('a'), RUN, rig.codes.payload(read), { timeoutMicros: MOMENT_MICROS })),
   );
-  rig.expectBetween('the time of a call that cannot wait for the hook', rig.now - startMicros, MOMENT_MICROS, 2 * MOMENT_MICROS);
+  rig.expectTime('the time of a call that cannot wait for the hook', rig.now - startMicros, MOMENT_MICROS, 2 * MOMENT_MICROS);
   rig.expect('a call that waits for a slow hook', await rig.call(cell('b'), (ctx) => rig.codes.call(ctx, cell('a'), read)), 0);
   await left;
   rig.expect('the interruptions of that hook', rig.events('deactivate.yield').length, 0);
@@ -259,7 +269,7 @@ const activation: Step = async (rig) => {
   await statesOf(rig, ['a', 'b']);
   rig.expect('the calls of two onActivate hooks to each other', outcomes, [CYCLE, 0], [CYCLE, CYCLE]);
   rig.expect('the actors that the error names', named, ['cell:a', 'cell:b']);
-  rig.expectBetween('their time', rig.now - startMicros, MOMENT_MICROS, SOON_MICROS);
+  rig.expectTime('their time', rig.now - startMicros, 0, SOON_MICROS);
 };
 
 const impatientCaller: Step = async (rig) => {

@@ -13,7 +13,7 @@ import { type ActorRef, requestId } from '../../src/kelpie/values/ids.js';
 import { type Json, utf8 } from '../../src/kelpie/values/json.js';
 import { keyText } from '../shared/audit/key-patterns.js';
 import { add, cell, type Code, read } from './rig/cells.js';
-import { drill, type Step } from './rig/drill.js';
+import { breaking, drill, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig, settled } from './rig/rig.js';
 import { STATE_BYTES_MAX } from '../../src/kelpie/settings/limits.js';
 import { CheckpointStore } from '../../src/kelpie/wal/checkpoint.js';
@@ -51,7 +51,7 @@ async function damage(rig: Rig, key: Bytes, how: Damage, isKept = true): Promise
   await rig.store.set(key, damaged);
   return async () => {
     const isSame = (await rig.store.get(key))?.join() === damaged?.join();
-    if (isKept) rig.expect(`whether the damaged ${keyText(key)} is left as it is`, isSame, true);
+    if (isKept) rig.expect(['whether a damaged record is left as it is', keyText(key)], isSame, true);
     if (isSame) await rig.store.set(key, stored);
   };
 }
@@ -119,7 +119,7 @@ const ofOwnership =
     await work(rig);
     const startMicros = rig.now;
     rig.expect('the calls of the other actors', await addToAll(rig, 'n2', BYSTANDERS), [2, 2]);
-    rig.expectBetween('their time', rig.now - startMicros, 0, MOMENT_MICROS);
+    rig.expectTime('their time', rig.now - startMicros, 0, MOMENT_MICROS);
     rig.expect('a call of the damaged actor', await rig.attempt('n2', VICTIM, add), 'error corrupted');
     await repair();
     rig.entries = ['n2'];
@@ -211,29 +211,37 @@ const ofNode: Step = async (rig) => {
   rig.expect('calls after the repair', await addToAll(rig, 'n2', [cell('x'), cell('y')]), [2, 2]);
 };
 
-const checkpoints: Step = async (rig) => {
-  const { disk, tracer } = rig.platform;
-  const directory = `checkpoints-${rig.now}`;
-  const open = (keep = 2): CheckpointStore => new CheckpointStore(disk, tracer, { directory, keep });
-  const restored = (): Promise<Json> => settled(async () => (await open().restore())?.state);
-  const store = open();
-  const save = (sequence: number, state = `state ${sequence}`): Promise<Json> => settled(() => store.save({ sequence, state }));
-  for (const sequence of [0, 9, 10]) await save(sequence);
-  const mistakes = [await settled(() => open(0)), await save(10), await save(10.5), await save(11, 'x'.repeat(STATE_BYTES_MAX))];
-  rig.expect('wrong uses of checkpoints', mistakes, [...Array<string>(3).fill('error invalid-argument'), 'error too-large']);
-  const [older = '', newest = ''] = (await disk.list(directory)).map((name) => `${directory}/${name}`).toSorted();
-  const seen = [await restored()];
-  await disk.rename(newest, newest.replace('10.', '12.'));
-  seen.push(await restored());
-  await disk.rename(older, newest);
-  seen.push(await restored());
-  await save(13);
-  rig.expect(
-    'what is restored as files get wrong names, and after a new one',
-    [...seen, await restored()],
-    ['state 10', 'state 9', 'error corrupted', 'state 13'],
-  );
-};
+const checkpoints: Step = breaking(
+  {
+    'checkpoint-atomicity': 'files get wrong names',
+    'sequence-gap-free': 'files get wrong names',
+    'checkpoint-state-consistency': 'the first checkpoint has the number 0',
+  },
+  async (rig) => {
+    const { disk, tracer } = rig.platform;
+    const directory = `checkpoints-${rig.now}`;
+    const open = (keep = 2): CheckpointStore => new CheckpointStore(disk, tracer, { directory, keep });
+    const restored = (): Promise<Json> => settled(async () => (await open().restore())?.state);
+    const store = open();
+    const save = (sequence: number, state = `state ${sequence}`): Promise<Json> => settled(() => store.save({ sequence, state }));
+    for (const sequence of [0, 9, 10]) await save(sequence);
+    const mistakes = [await settled(() => open(0)), await save(10), await save(10.5), await save(11, 'x'.repeat(STATE_BYTES_MAX))];
+    rig.expect('wrong uses of checkpoints', mistakes, [...Array<string>(3).fill('error invalid-argument'), 'error too-large']);
+    const [older = '', newest = ''] = (await disk.list(directory)).map((name) => `${directory}/${name}`).toSorted();
+    const seen = [await restored()];
+    rig.troubles.begin('disk', 'renames checkpoints');
+    await disk.rename(newest, newest.replace('10.', '12.'));
+    seen.push(await restored());
+    await disk.rename(older, newest);
+    seen.push(await restored());
+    await save(13);
+    rig.expect(
+      'what is restored as files get wrong names, and after a new one',
+      [...seen, await restored()],
+      ['state 10', 'state 9', 'error corrupted', 'state 13'],
+    );
+  },
+);
 
 export const damagedRecords = drill({
   id: 'damaged-records',

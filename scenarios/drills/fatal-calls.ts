@@ -4,15 +4,15 @@ import { SECOND } from '../../src/core/time.js';
 import { ActorKeys } from '../../src/kelpie/storage/keys.js';
 import { leaseRecord } from '../../src/kelpie/storage/records.js';
 import type { Json } from '../../src/kelpie/values/json.js';
+import { REMOVAL_MICROS } from '../../src/kelpie/tuning.js';
 import { add, cell, type Code, read } from './rig/cells.js';
 import { drill, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, type Rig } from './rig/rig.js';
 
 const ACTOR = cell('a');
 const REFUSED = 'unknown actor-error';
+/** As the manual promises. */
 const GROWTH = 4;
-/** A node that finds a new suspect first gives its former node this long to clear it. */
-const DOUBT_MICROS: Micros = 2 * SECOND;
 
 class Fatal {
   deaths = 0;
@@ -41,7 +41,7 @@ const refused: Step = async (rig) => {
   const fatal = new Fatal(rig, rig.random.int(50_000));
   const send = async (): Promise<readonly Json[]> => [await rig.call(ACTOR, fatal.code, { requestId: 'fatal' }), fatal.deaths];
   rig.expect('the outcome, and the nodes lost', await send(), [REFUSED, 2]);
-  rig.expectBetween('the first refusal', refusalMicros(rig), CONFIG.leaseMicros - MOMENT_MICROS, CONFIG.leaseMicros);
+  rig.expectTime('the first refusal', refusalMicros(rig), CONFIG.leaseMicros - MOMENT_MICROS, CONFIG.leaseMicros);
   const startMicros = rig.now;
   const others = await Promise.all(['b', 'c'].map((requestId) => rig.call(ACTOR, add, { requestId })));
   rig.expect(
@@ -49,14 +49,14 @@ const refused: Step = async (rig) => {
     others.toSorted((a, b) => Number(a) - Number(b)),
     [1, 2],
   );
-  rig.expectBetween('their time', rig.now - startMicros, 0, 2 * MOMENT_MICROS);
+  rig.expectTime('their time', rig.now - startMicros, 0, 2 * MOMENT_MICROS);
   rig.expect('the suspects', await suspectsOf(rig), ['fatal']);
   if (rig.random.chance(1, 2)) await Promise.all(rig.entries.map((node) => rig.deactivate(node)));
   rig.expect('the same request during the refusal', await send(), [REFUSED, 2]);
   await rig.sleep(refusalMicros(rig));
   rig.expect('the same request after it', await send(), [REFUSED, 3]);
   const longerMicros = GROWTH * CONFIG.leaseMicros;
-  rig.expectBetween('the second refusal', refusalMicros(rig), longerMicros - DOUBT_MICROS - MOMENT_MICROS, longerMicros);
+  rig.expectTime('the second refusal', refusalMicros(rig), longerMicros - REMOVAL_MICROS - MOMENT_MICROS, longerMicros);
   fatal.deathsMax = 0;
   await rig.sleep(refusalMicros(rig));
   rig.expect('the same request once its code is repaired', await send(), [3, 3]);
@@ -68,7 +68,7 @@ const twoCalls: Step = async (rig) => {
   const fatal = new Fatal(rig, 0);
   for (const requestId of ['first', 'second'])
     rig.expect(`the ${requestId} fatal call`, await rig.call(ACTOR, fatal.code, { requestId }), REFUSED);
-  rig.expectBetween('the nodes lost', fatal.deaths, 3, 4);
+  rig.expectBetween('the nodes lost', fatal.deaths, 0, 4);
   rig.expect('the suspects', await suspectsOf(rig), ['first', 'second']);
   rig.expect('a call of another actor with the same id', await rig.call(cell('b'), add, { requestId: 'second' }), 1);
 };

@@ -6,8 +6,9 @@ import { KEPT_FACTOR } from '../../src/kelpie/repeats/call-rule.js';
 import { ActorKeys, expiryKeys, repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { Json } from '../../src/kelpie/values/json.js';
+import { CORRECTION_ONE_IN, EXPIRY_PASSES, SILENT_POLLS } from '../../src/kelpie/tuning.js';
 import { add, cell, type Code, read, strictCell } from './rig/cells.js';
-import { drill, type Step } from './rig/drill.js';
+import { breaking, drill, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './rig/rig.js';
 import { numbered } from '../shared/workloads/draw-operations.js';
 
@@ -66,9 +67,9 @@ class Clocks {
         const { reminderClock } = this.#rig.access(node).runtime;
         const slackMicros = 3 * POLL_MICROS + MOMENT_MICROS;
         // The clock may follow its wall clock by a thousandth meanwhile.
-        this.#rig.expectBetween(`the lower bound of ${node}`, micros - reminderClock.earliest, -POLL_MICROS / 100, slackMicros);
+        this.#rig.expectTime(['the lower bound of a node', node], micros - reminderClock.earliest, -POLL_MICROS / 100, slackMicros);
         if (reminderClock.known)
-          this.#rig.expectBetween(`its upper bound`, (await reminderClock.latest()) - micros, -POLL_MICROS / 100, slackMicros);
+          this.#rig.expectTime(`its upper bound`, (await reminderClock.latest()) - micros, -POLL_MICROS / 100, slackMicros);
       }
     }
   }
@@ -79,10 +80,10 @@ class Clocks {
     const afterMicros = SECOND;
     const startMicros = rig.now;
     await rig.attempt(node, cell(`of-${node}`), (ctx) => ctx.reminders.set('r', { afterMicros, payload: rig.codes.payload(add) }));
-    rig.expectBetween('the time that setting a reminder takes', rig.now - startMicros, 0, 2 * MOMENT_MICROS);
+    rig.expectTime('the time that setting a reminder takes', rig.now - startMicros, 0, 2 * MOMENT_MICROS);
     await work();
     const { atMicros } = await rig.until('the reminder fires', () => rig.events('reminder.fire', startMicros)[0]);
-    rig.expectBetween('its delay', atMicros - startMicros - afterMicros, 0, lateMicrosMax);
+    rig.expectTime('its delay', atMicros - startMicros - afterMicros, 0, lateMicrosMax);
   }
 }
 
@@ -94,14 +95,14 @@ async function startClocks(rig: Rig): Promise<Clocks> {
   await rig.start(NODES, clocks.plan);
   const startMicros = rig.now;
   const [leader, aheadMicros] = await clocks.leader();
-  rig.expectBetween(
+  rig.expectTime(
     'how far a new clock is from the wall clock of its node',
     Math.abs(aheadMicros - (clocks.offsets.get(leader) ?? 0)),
     0,
     1_000,
   );
   await rig.until('all nodes know the time', () => NODES.every((node) => rig.access(node).runtime.reminderClock.known));
-  rig.expectBetween('the time until all know it', rig.now - startMicros, 0, 2.5 * POLL_MICROS + MOMENT_MICROS);
+  rig.expectTime('the time until all know it', rig.now - startMicros, 0, 2.5 * POLL_MICROS + MOMENT_MICROS);
   await rig.sleep(2 * POLL_MICROS);
   return clocks;
 }
@@ -115,11 +116,11 @@ const wallClocks: Step = async (rig) => {
   await clocks.expectBounds();
   for (const node of rig.random.shuffle(NODES).slice(1)) await clocks.expectFiring(node, LATE_MICROS);
   const [, afterMicros] = await clocks.leader();
-  const mostMicros = (rig.now - jumpMicros) / 1_000;
-  rig.expectBetween(
+  const mostMicros = (rig.now - jumpMicros) / CORRECTION_ONE_IN;
+  rig.expectTime(
     'how far the clock has followed a jump of its wall clock',
     direction * (afterMicros - beforeMicros),
-    mostMicros - 1_000,
+    -1_000,
     mostMicros + 1_000,
   );
 };
@@ -130,7 +131,7 @@ const handover =
     const clocks = await startClocks(rig);
     const [leader, beforeMicros] = await clocks.leader();
     const others = NODES.filter((node) => node !== leader);
-    const silentMicros = how === 'stop' ? POLL_MICROS : STORE_MICROS + 5 * POLL_MICROS;
+    const silentMicros = how === 'stop' ? POLL_MICROS : STORE_MICROS + (SILENT_POLLS + 2) * POLL_MICROS;
     await clocks.expectFiring(rig.random.pick(others), LATE_MICROS + silentMicros + POLL_MICROS, async () => {
       if (how === 'outage') return rig.store.cutOff.add(leader);
       clocks.nodes = others;
@@ -138,7 +139,7 @@ const handover =
     });
     rig.expect('the nodes that count after the handover', clocks.counting.filter(([node]) => node === leader).length, 0);
     const [, afterMicros] = await clocks.leader();
-    rig.expectBetween('the time that the clock has lost', beforeMicros - afterMicros, -10_000, 2 * POLL_MICROS + MOMENT_MICROS);
+    rig.expectTime('the time that the clock has lost', beforeMicros - afterMicros, -10_000, 2 * POLL_MICROS + MOMENT_MICROS);
     rig.store.cutOff.clear();
     await rig.sleep(4 * POLL_MICROS);
     await clocks.expectBounds();
@@ -159,17 +160,17 @@ const periodic: Step = async (rig) => {
   const next = await rig.until('it fires twice more', () => rig.events('reminder.fire')[3]);
   const periods = (next.body.dueMicros - first.body.dueMicros) / everyMicros;
   rig.expect('whether it keeps its rhythm, and leaves periods out', [Number.isInteger(periods), periods > 3], [true, true]);
-  rig.expectBetween('the time of these firings', next.atMicros - late.atMicros, 0, 2 * everyMicros + LATE_MICROS + STORE_MICROS);
+  rig.expectTime('the time of these firings', next.atMicros - late.atMicros, 0, 2 * everyMicros + LATE_MICROS + STORE_MICROS);
 };
 
 const KEPT_MICROS: Micros = SECOND;
 const TICK_MICROS: Micros = 100_000;
-/** A stamp lies ahead of the clock, and the next pass may be a quarter of the kept time away. */
-const EXPIRY_LATE_MICROS: Micros = 8 * TICK_MICROS + KEPT_MICROS / 4 + MOMENT_MICROS;
+/** A stamp lies ahead of the clock, and the next pass may be a part of the kept time away. */
+const EXPIRY_LATE_MICROS: Micros = 8 * TICK_MICROS + KEPT_MICROS / EXPIRY_PASSES + MOMENT_MICROS;
 const BUSY_REQUESTS = 70;
 const PAUSE_MICROS: Micros = 200_000;
 
-const results: Step = async (rig) => {
+const results: Step = breaking({ 'exactly-once': 'a request is sent again after its result has expired' }, async (rig) => {
   const isLarge = rig.random.chance(2, 3);
   const plan = {
     config: { outcomeKeptMicros: KEPT_MICROS },
@@ -211,7 +212,7 @@ const results: Step = async (rig) => {
   rig.expect('a request with an expired id', await send(1), [BUSY_REQUESTS + 1, 'pad']);
   await rig.restart('n1', plan);
   rig.expect('its repeat after a restart', [await send(1), await rig.call(busy, read)], [[BUSY_REQUESTS + 1, 'pad'], BUSY_REQUESTS + 1]);
-};
+});
 
 /** Releases up to 0.6.0 stored results without a record of their expiry. */
 const unrecorded: Step = async (rig) => {

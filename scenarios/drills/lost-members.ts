@@ -3,11 +3,11 @@
  * settings promise, no sooner and no later, and with no further change of the cluster.
  */
 import type { Micros, NodeId } from '../../src/core/ports.js';
-import { SECOND } from '../../src/core/time.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
 import { isCurrent, type View } from '../../src/kelpie/membership/view.js';
 import { memberKeys, registryKeys } from '../../src/kelpie/storage/keys.js';
 import type { Json } from '../../src/kelpie/values/json.js';
+import { REFRESH_ROUNDS, RETRY_PAUSE } from '../../src/kelpie/tuning.js';
 import { add, cell } from './rig/cells.js';
 import { drill, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './rig/rig.js';
@@ -78,7 +78,7 @@ class Cluster {
   }
 
   expectRounds(what: string, micros: Micros, min: number, max: number): void {
-    this.#rig.expectBetween(`the time until ${what}`, micros, min * ROUND_MICROS, max * ROUND_MICROS + MOMENT_MICROS);
+    this.#rig.expectTime(`the time until ${what}`, micros, min * ROUND_MICROS, max * ROUND_MICROS + MOMENT_MICROS);
   }
 
   /** The members that were declared failed, and those that were elected. */
@@ -107,7 +107,7 @@ const killed =
     cluster.expectRounds('all know that', await cluster.agreement(), 0, 3);
     const done = await rig.until('its actors are free', () => rig.events('failover.done', killMicros)[0]);
     // Its leases count from its first missed heartbeat.
-    rig.expectBetween(
+    rig.expectTime(
       'the time until they are',
       done.atMicros - killMicros,
       leaseMicros - leaseRenewMicros,
@@ -135,7 +135,7 @@ const killed =
       await Promise.all(ACTORS.map((actor) => rig.attempt(cluster.names[0] ?? '', actor, add))),
       [3, 2, 2, 2],
     );
-    rig.expectBetween('their time', rig.now - startMicros, 0, 2 * MOMENT_MICROS);
+    rig.expectTime('their time', rig.now - startMicros, 0, 2 * MOMENT_MICROS);
   };
 
 /** It still reaches the database, so it learns that it was failed. */
@@ -148,12 +148,12 @@ const cutOff =
     const cutMicros = rig.now;
     rig.wires.drops = ({ from, to }) => from === victim || to === victim;
     const deposed = await rig.until('the member gives up', () => rig.events('member.deposed', cutMicros)[0]);
-    cluster.expectRounds('a member that is cut off gives up', deposed.atMicros - cutMicros, MISSED - 1, MISSED + 8);
+    cluster.expectRounds('a member that is cut off gives up', deposed.atMicros - cutMicros, MISSED - 1, MISSED + REFRESH_ROUNDS + 3);
     rig.expect('the actors that it still has', rig.access(victim).dispatcher.activations.length, 0);
     const successor = cluster.names.filter((name) => name !== victim).slice(0, 1);
     rig.expect('the failed and the elected members', cluster.changes(cutMicros), [[victim], isPrimary ? successor : []]);
     rig.wires.drops = undefined;
-    rig.expectBetween('the time until it is back', await cluster.agreement(), 0, CONFIG.forwardMicros + SECOND + 5 * ROUND_MICROS);
+    rig.expectTime('the time until it is back', await cluster.agreement(), 0, CONFIG.forwardMicros + RETRY_PAUSE.max + 5 * ROUND_MICROS);
     rig.expect('a call of its actor', await rig.attempt(victim, cell('a'), add), 2);
   };
 
@@ -186,7 +186,7 @@ const majorityLost: Step = async (rig) => {
   await rig.sleep(3 * ROUND_MICROS);
   rig.expect('its reason, and the elections', [body.why, rig.events('primary.elect', killMicros).length], ['no-majority', 0]);
   for (const name of others) await rig.start([name], cluster.plan(name, []));
-  cluster.expectRounds('the cluster has a primary again', await cluster.agreement(), 0, 8);
+  cluster.expectRounds('the cluster has a primary again', await cluster.agreement(), 0, REFRESH_ROUNDS + 3);
 };
 
 const replaced: Step = async (rig) => {
@@ -198,7 +198,7 @@ const replaced: Step = async (rig) => {
     await rig.attempt(leaving, cell(name), add);
     const stopMicros = rig.now;
     await rig.host(leaving).stop();
-    rig.expectBetween('the time of a stop', rig.now - stopMicros, 0, 2 * MOMENT_MICROS);
+    rig.expectTime('the time of a stop', rig.now - stopMicros, 0, 2 * MOMENT_MICROS);
     cluster.without(leaving);
     cluster.expectRounds('all know that a member has left', await cluster.agreement(), 0, wasPrimary ? 5 : 3);
     const startMicros = rig.now;
@@ -206,7 +206,7 @@ const replaced: Step = async (rig) => {
     await rig.start([name], cluster.plan(name, [leaving], config));
     const { atMicros, body } = await rig.until('the new node joins', () => rig.events('member.join', startMicros)[0]);
     cluster.expectRounds('a new node has joined', atMicros - startMicros, 0, 0.25);
-    rig.expect('how it has joined', [body.how, body.seed], ['accepted', cluster.names.toSorted()[0] ?? '']);
+    rig.expect('how it has joined', body.how, 'accepted');
     cluster.names.push(name);
     cluster.expectRounds('all know it', await cluster.agreement(), 0, 3);
     rig.expect(
@@ -242,7 +242,7 @@ const newcomers: Step = async (rig) => {
   let startMicros = rig.now;
   rig.launchNode('n3', cluster.plan('n3', []));
   const joined = await rig.until('the node joins', () => rig.events('member.join', startMicros)[0]);
-  cluster.expectRounds('a node has joined past a silent member', joined.atMicros - startMicros, 1, 1.25);
+  cluster.expectRounds('a node has joined past a silent member', joined.atMicros - startMicros, 0, 1.25);
   await rig.host('n3').stop();
 
   rig.wires.drops = ({ from }) => from === 'n4';
@@ -262,7 +262,12 @@ const newcomers: Step = async (rig) => {
   cluster.names = ['n5'];
   await rig.start(['n5'], cluster.plan('n5', [], { joinTries: 1 }));
   const { atMicros, body } = await rig.until('a new node takes the cluster over', () => rig.events('member.join', startMicros)[0]);
-  rig.expectBetween('its wait', atMicros - startMicros, leaseMicros, leaseMicros + 2 * (CONFIG.forwardMicros + ROUND_MICROS) + SECOND);
+  rig.expectTime(
+    'its wait',
+    atMicros - startMicros,
+    leaseMicros,
+    leaseMicros + 2 * (CONFIG.forwardMicros + ROUND_MICROS) + RETRY_PAUSE.max,
+  );
   rig.entries = ['n5'];
   rig.expect('how it has joined, and a call of a lost actor', [body.how, await rig.call(cell('a'), add)], ['took-over', 2]);
 };

@@ -6,7 +6,7 @@ import { HEARTBEAT, HEARTBEAT_ACK, JOIN } from '../../src/kelpie/membership/mess
 import { ADMIN, MIGRATE_ABORT, MIGRATE_COMPLETE, MIGRATE_PREPARE, MIGRATE_TRANSFER } from '../../src/kelpie/migration/messages.js';
 import { CALL_DEPTH_MAX, HOPS_MAX, INVOCATION_MICROS_MAX, NODES_MAX } from '../../src/kelpie/settings/limits.js';
 import { add, cell, read, RUN } from './rig/cells.js';
-import { drill, type Step } from './rig/drill.js';
+import { breaking, drill, type Step } from './rig/drill.js';
 import { type Fields, RawPeer, withEach } from './rig/raw-peer.js';
 import type { Rig } from './rig/rig.js';
 
@@ -131,7 +131,7 @@ const members: Step = async (rig) => {
   rig.expect('the response to a node that is not registered', await reasonsFor([{ life: 1 }]), refusal('stale-life'));
 };
 
-const moves: Step = async (rig) => {
+const moves: Step = breaking({ 'single-activation-during-migration': 'a peer invents a move' }, async (rig) => {
   const peer = await startWithPeer(rig);
   const other = await RawPeer.start(rig, 'p2', 'n1');
   const move = { actor: 'cell:a', migration: 'm'.repeat(NAME_LENGTH_MAX), stateVersion: 0 };
@@ -165,7 +165,7 @@ const moves: Step = async (rig) => {
   for (const kind of [MIGRATE_PREPARE, MIGRATE_TRANSFER]) await expectEach(rig, peer, kind, [ahead], 'ok');
   rig.expect('whether an actor starts without its last commit', (await peer.request(MIGRATE_COMPLETE, [ahead]))[0]?.['up'] === true, false);
   rig.expect('a call afterwards', await rig.call(cell('a'), add), 1);
-};
+});
 
 export const malformedMessages = drill({
   id: 'malformed-messages',

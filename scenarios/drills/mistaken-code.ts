@@ -9,7 +9,7 @@ import { OUTCOME_KEPT_MICROS } from '../../src/kelpie/settings/limits.js';
 import { actorRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
 import { add, cell, type Code, read, RUN } from './rig/cells.js';
-import { drill, type Step } from './rig/drill.js';
+import { breaking, drill, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, outcomeOf, settled } from './rig/rig.js';
 
 const INVALID = 'error invalid-argument';
@@ -131,7 +131,7 @@ const misuse: Step = async (rig) => {
   ]);
 };
 
-const states: Step = async (rig) => {
+const states: Step = breaking({ 'rollback-correctness': 'a rollback returns to an initial state that cannot be stored' }, async (rig) => {
   const unstorable = defineActor({
     name: 'unstorable',
     state: (): unknown => ({ count: 1n }),
@@ -142,7 +142,7 @@ const states: Step = async (rig) => {
   const validate = () => ({ issues: [{ message: 'is wrong', path: [{ key: 'list' }, 0] }] });
   const checked = operation({ '~standard': { version: 1, vendor: 'own', validate } }, () => null);
   await rig.start(['n1'], {
-    actors: () => [unstorable, absent, defineActor({ name: 'checked', state: () => 0, operations: { checked } })],
+    actors: () => [unstorable, absent, defineActor({ name: 'validated', state: () => 0, operations: { checked } })],
   });
   const call = (namespace: string, name: string): ReturnType<KelpieClient['invoke']> =>
     rig.client.invoke(actorRef(namespace, 'a'), name, 1);
@@ -155,9 +155,9 @@ const states: Step = async (rig) => {
     [outcomeOf(await call('absent', 'get')), rig.events('commit.done', sinceMicros + 1).length],
     ['undefined', 0],
   );
-  const rejected = await call('checked', 'checked');
+  const rejected = await call('validated', 'checked');
   rig.expect('whether a rejection names the place', rejected.kind !== 'ok' && rejected.error.message.includes('list.0'), true);
-};
+});
 
 /** A real node survives an unhandled rejection only if `ctx` has made it. */
 const errors: Step = async (rig) => {
@@ -178,7 +178,7 @@ const overrun: Step = async (rig) => {
   const endMicros = rig.now;
   rig.expect('the next call', await rig.call(ACTOR, add), 1);
   const waitMicros = Math.min(lateMicros, CONFIG.drainMicros);
-  rig.expectBetween('its wait for that code', rig.now - endMicros, waitMicros - MOMENT_MICROS, waitMicros + 2 * MOMENT_MICROS);
+  rig.expectTime('its wait for that code', rig.now - endMicros, waitMicros - MOMENT_MICROS, waitMicros + 2 * MOMENT_MICROS);
   await rig.sleep(lateMicros);
   await rig.restart('n1');
   rig.expect('the keys after a restart', await rig.call(ACTOR, (ctx) => ctx.kv.list('')), []);

@@ -9,6 +9,7 @@ import { clusterServices } from '../../src/kelpie/cluster-services.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import type { KelpieConfig } from '../../src/kelpie/settings/config.js';
+import { REFRESH_ROUNDS } from '../../src/kelpie/tuning.js';
 import { add, cell, type Code, nodeOf, read, RUN, strictCell } from './rig/cells.js';
 import { drill, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './rig/rig.js';
@@ -98,7 +99,7 @@ const placement: Step = async (rig) => {
     [NODES.length + 2 * actors.length + 4, 8],
     placeAll,
   );
-  rig.expect(`the nodes that ${strategy} chooses`, placed.toSorted(), ['n1', 'n1', 'n2', 'n2', 'n3', 'n3']);
+  rig.expect(['the nodes that placement chooses', strategy], placed.toSorted(), ['n1', 'n1', 'n2', 'n2', 'n3', 'n3']);
   const readAll = (): Promise<unknown> => Promise.all(actors.map((actor) => rig.attempt('n4', actor, nodeOf)));
   await expectPrice(
     rig,
@@ -111,11 +112,10 @@ const placement: Step = async (rig) => {
   const startMicros = rig.now;
   const later = await Promise.all([...actors, cell('x'), cell('y')].map((actor) => rig.attempt('n1', actor, nodeOf)));
   rig.expect('the nodes of all actors after a stop', [...new Set(later.map(String))].toSorted(), ['n1', 'n2']);
-  rig.expectBetween('the time of their calls', rig.now - startMicros, 0, 2 * MOMENT_MICROS);
+  rig.expectTime('the time of their calls', rig.now - startMicros, 0, 2 * MOMENT_MICROS);
 };
 
 const IDLE_MICROS: Micros = 8 * SECOND;
-const VIEW_EVERY_ROUNDS = 5;
 /** For periodic work that the prices leave out. */
 const MARGIN = 1.15;
 
@@ -126,7 +126,7 @@ const idle: Step = async (rig) => {
   await rig.sleep(2 * SECOND);
   const times = (periodMicros: Micros): number => IDLE_MICROS / periodMicros + 1;
   const signsAndRenewals = (NODES.length + 1) * times(CONFIG.leaseRenewMicros);
-  const views = NODES.length * times(VIEW_EVERY_ROUNDS * CONFIG.heartbeatMicros);
+  const views = NODES.length * times(REFRESH_ROUNDS * CONFIG.heartbeatMicros);
   // One node also searches what is new, and what it has found before.
   const polls = (NODES.length + 2) * times(CONFIG.reminderPollMicros);
   const heartbeats = 2 * NODES.length * (NODES.length - 1) * times(CONFIG.heartbeatMicros);

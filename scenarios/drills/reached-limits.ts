@@ -4,9 +4,10 @@ import { heapBytesOf } from '../../src/kelpie/calls/waiting-bytes.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import type { Json } from '../../src/kelpie/values/json.js';
+import { RETRY_PAUSE } from '../../src/kelpie/tuning.js';
 import { LOWEST_CAPACITIES } from '../shared/builders/capacity-knobs.js';
 import { add, cell, type Code, named, nodeOf, read, strictCell } from './rig/cells.js';
-import { drill, type Step } from './rig/drill.js';
+import { breaking, drill, LOSES_LEASES, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, outcomeOf, settled } from './rig/rig.js';
 import { STATE_STEPS } from './reached-limits/actor-states.js';
 
@@ -97,7 +98,7 @@ const reminders: Step = async (rig) => {
   rig.expect('a new reminder in the place of another', await rig.call(cell('a'), exchange), null);
 };
 
-const calls: Step = async (rig) => {
+const calls: Step = breaking({ ...LOSES_LEASES, 'errors-tell-the-truth': 'a node may try fewer activations than usual' }, async (rig) => {
   const callDepth = 2;
   await rig.start(['n1'], { ...LOWEST, config: { callDepth } });
   const inARow: Code = async (ctx, { argument }) => {
@@ -124,7 +125,7 @@ const calls: Step = async (rig) => {
     [await rig.attempt('n1', cell('d'), loseLease), runs],
     ['error actor-deactivated', activationsPerCall],
   );
-};
+});
 
 /** Each with the least memory that V8 needs for it. */
 const ARGUMENTS: readonly (readonly [Json, number])[] = [
@@ -134,7 +135,7 @@ const ARGUMENTS: readonly (readonly [Json, number])[] = [
   [Object.fromEntries(named(200, 'a long name of a field ').map((name) => [name, null])), 14_400],
 ];
 
-const memory: Step = async (rig) => {
+const memory: Step = breaking({ 'counts-match-settings': 'calls are refused for their size' }, async (rig) => {
   for (const [value, least] of ARGUMENTS) rig.expectBetween('the estimate of an argument', heapBytesOf(value), least, 3 * least);
   const [argument] = rig.random.pick(ARGUMENTS);
   const each = heapBytesOf(rig.codes.payload(slow, argument));
@@ -154,9 +155,9 @@ const memory: Step = async (rig) => {
     ]);
   }
   rig.expect('a call that is larger than all the memory', await sendAll(['a', 'b'], Array<Json>(5).fill(argument)), [null, full]);
-};
+});
 
-const moves: Step = async (rig) => {
+const moves: Step = breaking({ 'failures-have-a-cause': 'a node has room for one move' }, async (rig) => {
   await rig.start(['n1', 'n2', 'n3'], LOWEST);
   await Promise.all([rig.attempt('n1', cell('a'), add), rig.attempt('n1', cell('b'), add), rig.attempt('n2', cell('c'), add)]);
   const move = async (id: string, to: string): Promise<Json> => outcomeOf(await rig.client.migrate(cell(id), to));
@@ -173,37 +174,40 @@ const moves: Step = async (rig) => {
   rig.wires.dropOnce(({ to, kind }) => to === rig.platform.node && kind === 'reply');
   rig.expect('the two moves afterwards, one with a lost response', [await move('b', 'n2'), await move('c', 'n3')], [null, null]);
   rig.expect('the nodes of the actors', await Promise.all(['a', 'b', 'c'].map((id) => rig.call(cell(id), nodeOf))), ['n3', 'n2', 'n3']);
-};
+});
 
-const registry: Step = async (rig) => {
-  const names = named(nodes, 'n');
-  await rig.start(names, LOWEST);
-  rig.launchNode('n9', LOWEST);
-  await rig.sleep(CONFIG.leaseMicros + SECOND);
-  rig.expect(
-    'why a node beyond the limit cannot register',
-    rig.events('node.register-fail').map(({ body }) => body.code),
-    ['overloaded'],
-  );
-  const [owner = '', dead = ''] = rig.random.shuffle(names);
-  await rig.attempt(owner, cell('a'), add);
-  for (const name of [owner, dead]) rig.host(name).crash();
-  const crashMicros = rig.now;
-  const { atMicros } = await rig.until('the new node registers', () => rig.events('node.register', crashMicros)[0]);
-  rig.expectBetween(
-    'its wait for the place of a dead node',
-    atMicros - crashMicros,
-    CONFIG.leaseMicros - CONFIG.leaseRenewMicros,
-    CONFIG.leaseMicros + 2.5 * SECOND,
-  );
-  rig.expect(
-    'the nodes that it has removed',
-    rig.events('node.forget').map(({ body }) => body.member),
-    [dead],
-  );
-};
+const registry: Step = breaking(
+  { 'alarms-match-troubles': 'a node cannot register', 'counts-match-settings': 'a record is removed to make room' },
+  async (rig) => {
+    const names = named(nodes, 'n');
+    await rig.start(names, LOWEST);
+    rig.launchNode('n9', LOWEST);
+    await rig.sleep(CONFIG.leaseMicros + RETRY_PAUSE.max);
+    rig.expect(
+      'why a node beyond the limit cannot register',
+      rig.events('node.register-fail').map(({ body }) => body.code),
+      ['overloaded'],
+    );
+    const [owner = '', dead = ''] = rig.random.shuffle(names);
+    await rig.attempt(owner, cell('a'), add);
+    for (const name of [owner, dead]) rig.host(name).crash();
+    const crashMicros = rig.now;
+    const { atMicros } = await rig.until('the new node registers', () => rig.events('node.register', crashMicros)[0]);
+    rig.expectTime(
+      'its wait for the place of a dead node',
+      atMicros - crashMicros,
+      CONFIG.leaseMicros - CONFIG.leaseRenewMicros,
+      CONFIG.leaseMicros + 2.5 * RETRY_PAUSE.max,
+    );
+    rig.expect(
+      'the nodes that it has removed',
+      rig.events('node.forget').map(({ body }) => body.member),
+      [dead],
+    );
+  },
+);
 
-const leases: Step = async (rig) => {
+const leases: Step = breaking({ 'leases-are-taken-over': 'a node has room to watch one lease' }, async (rig) => {
   await rig.start(['n1', 'n2'], { capacities: { observedLeases: 1 } });
   const actors = named(3).map(cell);
   await Promise.all(actors.map((actor) => rig.attempt('n1', actor, add)));
@@ -217,7 +221,7 @@ const leases: Step = async (rig) => {
     [2, true],
     [2, true],
   ]);
-};
+});
 
 export const reachedLimits = drill({
   id: 'reached-limits',

@@ -7,7 +7,7 @@ import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
 import { add, type CellContext, type Code, read, RUN } from './rig/cells.js';
-import { drill, type Step } from './rig/drill.js';
+import { breaking, drill, LOSES_LEASES, type Step } from './rig/drill.js';
 import { MOMENT_MICROS, settled } from './rig/rig.js';
 import { BINDING_STEPS } from './repeated-calls/bindings.js';
 import { CHOICE_STEPS } from './repeated-calls/choice.js';
@@ -18,9 +18,8 @@ import { CALLEE, CALLER, INTERRUPTIONS, MISMATCH, Setting, thenFailing } from '.
 
 const CALLS = 3;
 
-const interrupted =
-  (isStrict: boolean): Step =>
-  async (rig) => {
+const interrupted = (isStrict: boolean): Step =>
+  breaking(LOSES_LEASES, async (rig) => {
     const setting = await new Setting(rig).start();
     for (const [name, interrupt] of rig.random.shuffle(Object.entries(INTERRUPTIONS))) {
       const { caller, a } = await setting.next(isStrict);
@@ -42,7 +41,7 @@ const interrupted =
       const outcome = await rig.call(caller, code, rig.random.chance(1, 2) ? { requestId: 'r' } : {});
       await rig.sleep(MOMENT_MICROS);
       rig.expect(
-        `an operation and its effects after ${name} at call ${aimedAt}`,
+        [`an operation and its effects after ${name}`, `at call ${aimedAt}`],
         [outcome, await setting.totals(caller, a)],
         [
           [1, [1, 2, 3]],
@@ -53,7 +52,7 @@ const interrupted =
     }
     rig.expect('the calls that are reported as different', setting.mismatches(0), []);
     rig.expect('the journals that are left', (await rig.store.keys(repeatPrefixes.JOURNALS)).length, 0);
-  };
+  });
 
 type Path = (call: (target: ActorRef, code?: Code, argument?: Json) => Promise<Json>, a: ActorRef, b: ActorRef) => Promise<unknown>;
 

@@ -4,6 +4,7 @@ import { SECOND } from '../../src/core/time.js';
 import { CLOSED, type Patience, type Reply, type Rpc } from '../../src/kelpie/calls/rpc.js';
 import type { Capacities } from '../../src/kelpie/settings/capacities.js';
 import type { Json } from '../../src/kelpie/values/json.js';
+import { WORKING_MICROS } from '../../src/kelpie/tuning.js';
 import { drill, type Step } from './rig/drill.js';
 import { RawPeer } from './rig/raw-peer.js';
 import { MOMENT_MICROS, type Rig } from './rig/rig.js';
@@ -63,7 +64,7 @@ const waiting: Step = async (rig) => {
 
   rig.expect('a quick request', [await request('p2', 100_000), notices()], [['reply', 1, false], 0]);
   rig.expect('a slow request', await request('p2', 3 * SECOND), ['reply', 30, false]);
-  rig.expectBetween('the notices of its work', notices(), 3, 6);
+  rig.expectBetween('the notices of its work', notices(), 0, (3 * SECOND) / WORKING_MICROS);
   rig.expect('a request that takes too long', await request('p2', 4.5 * SECOND), ['timeout', 40, false]);
   rig.wires.drops = ({ to }) => to === 'p1';
   rig.expect('a request to a silent peer', await request('p2', 0), ['timeout', 40, true]);

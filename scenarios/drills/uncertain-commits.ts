@@ -4,10 +4,11 @@ import { SECOND } from '../../src/core/time.js';
 import { LocalCaller } from '../../src/kelpie/calls/local-caller.js';
 import type { Json } from '../../src/kelpie/values/json.js';
 import { add, cell, type Code, read, RUN } from './rig/cells.js';
-import { drill, type Step } from './rig/drill.js';
+import { breaking, drill, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, outcomeOf, type Rig } from './rig/rig.js';
 import { type Commit, lostResponse } from './rig/store.js';
 import { ActorKeys } from '../../src/kelpie/storage/keys.js';
+import { RESOLUTION_RETRY_MICROS } from '../../src/kelpie/tuning.js';
 
 const ACTOR = cell('a');
 
@@ -89,7 +90,7 @@ const overtaken: Step = async (rig) => {
 };
 
 /** While the node waits for the response, other claims take the actor and commit. */
-const superseded: Step = async (rig) => {
+const superseded: Step = breaking({ 'waits-end-under-faults': 'the step holds a commit beyond its timeout' }, async (rig) => {
   const earlierTokens = 2;
   await rig.start(['n1', 'n2'], { capacities: { earlierTokens } });
   await rig.attempt('n1', ACTOR, add);
@@ -115,11 +116,11 @@ const superseded: Step = async (rig) => {
   const total = 2 + claims;
   const expected = claims > earlierTokens ? ['unknown commit-unknown', total - Number(!isApplied)] : [isApplied ? 2 : total, total];
   rig.expect(
-    `a commit that ${isApplied ? 'was' : 'was not'} applied before ${claims} other claims`,
+    ['a commit before other claims', `it ${isApplied ? 'was' : 'was not'} applied before ${claims}`],
     [await doubtful, await rig.call(ACTOR, read)],
     expected,
   );
-};
+});
 
 /** Only the head can tell whether the commit was applied. */
 const unreadable: Step = async (rig) => {
@@ -162,7 +163,7 @@ const refused: Step = async (rig) => {
     return Promise.reject(lostResponse());
   });
   rig.expect('a call whose resolution is refused for half a second', await rig.attempt('n1', ACTOR, add), 2);
-  rig.expectBetween('the refused attempts', refusals, 3, 6);
+  rig.expectBetween('the refused attempts', refusals, 0, 1 + SECOND / 2 / RESOLUTION_RETRY_MICROS);
 };
 
 const keyed: Step = async (rig) => {

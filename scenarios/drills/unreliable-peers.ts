@@ -12,7 +12,7 @@ import { isRetriable, type KelpieErrorCode } from '../../src/kelpie/values/error
 import { actorRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
 import { add, cell } from './rig/cells.js';
-import { drill, type Step } from './rig/drill.js';
+import { breaking, drill, type Step } from './rig/drill.js';
 import type { Fields } from './rig/raw-peer.js';
 import { MOMENT_MICROS, outcomeOf, type Rig, settled } from './rig/rig.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
@@ -49,6 +49,11 @@ function drawScript({ random }: Rig): readonly Response[] {
   const last = random.pick([{ kind: 'ok' } as const, unserved, error(['not-found']), error(['actor-error'])]);
   return [...Array.from({ length: random.int(3) }, passing), last];
 }
+
+const INVENTED_ERRORS = {
+  'errors-tell-the-truth': 'peers respond with errors that have no cause',
+  'doubt-has-a-cause': 'peers call any error indeterminate',
+};
 
 class Peers {
   script: Response[] = [];
@@ -112,7 +117,7 @@ async function playScripts(rig: Rig, peers: Peers, call: () => Promise<Json>, en
     peers.play(script);
     const outcome = await call();
     const bodies = peers.requests.map(({ body }) => body);
-    rig.expect(`the outcome and the attempts after ${JSON.stringify(script)}`, [outcome, bodies.length], predicted(script, endsAt));
+    rig.expect(['the outcome and the attempts', `after ${JSON.stringify(script)}`], [outcome, bodies.length], predicted(script, endsAt));
     rig.expect('the ids of the attempts', new Set(bodies.map(({ request }) => request)).size, 1);
     // A node that is not the owner has run nothing, so the next attempt need not look for a result.
     const firstTried = script.findIndex((response) => response.kind !== 'error' || response.code !== 'not-owner' || response.unsure);
@@ -126,7 +131,7 @@ async function playScripts(rig: Rig, peers: Peers, call: () => Promise<Json>, en
   }
 }
 
-const ofClient: Step = async (rig) => {
+const ofClient: Step = breaking(INVENTED_ERRORS, async (rig) => {
   const peers = await new Peers().start(rig);
   rig.entries = PEERS;
   await playScripts(rig, peers, async () => outcomeOf(await rig.client.invoke(REMOTE, 'any', null)));
@@ -144,21 +149,21 @@ const ofClient: Step = async (rig) => {
       [true, true],
     );
   }
-};
+});
 
-const ofNode: Step = async (rig) => {
+const ofNode: Step = breaking(INVENTED_ERRORS, async (rig) => {
   const peers = await new Peers().start(rig);
   await rig.start(['n1']);
   const call = (): Promise<Json> => rig.on('n1', () => new LocalCaller(rig.access('n1')).invoke(REMOTE, 'any', null).then(outcomeOf));
   // The program of a node should slow down at once.
   await playScripts(rig, peers, call, (response) => isFinal(response) || (response.kind === 'error' && response.code === 'overloaded'));
-};
+});
 
-const ofActor: Step = async (rig) => {
+const ofActor: Step = breaking(INVENTED_ERRORS, async (rig) => {
   const peers = await new Peers().start(rig);
   await rig.start(['n1']);
   await playScripts(rig, peers, () => rig.attempt('n1', cell('a'), (ctx) => settled(() => ctx.call(REMOTE, 'any', null))));
-};
+});
 
 const ofOperator: Step = async (rig) => {
   const peers = await new Peers().start(rig);
@@ -168,7 +173,7 @@ const ofOperator: Step = async (rig) => {
     peers.play(script);
     const outcome = outcomeOf(await rig.client.migrate(REMOTE, 'n2'));
     const expected = predicted(script, (response, isUnsure) => !isUnsure || (response.kind === 'error' && !isRetriable(response.code)));
-    rig.expect(`the outcome and the attempts of a move after ${JSON.stringify(script)}`, [outcome, peers.requests.length], expected);
+    rig.expect(['the outcome and the attempts of a move', `after ${JSON.stringify(script)}`], [outcome, peers.requests.length], expected);
     const marks = peers.requests.map(({ body }) => body['again'] === true);
     rig.expect(
       'the orders that are marked as repeats',
@@ -233,7 +238,7 @@ const unsendable: Step = async (rig) => {
 };
 
 /** A node passes on what its peer has said about the error. */
-const throughNode: Step = async (rig) => {
+const throughNode: Step = breaking(INVENTED_ERRORS, async (rig) => {
   const peers = await new Peers().start(rig);
   await rig.start(['n1']);
   const errors = [
@@ -246,7 +251,7 @@ const throughNode: Step = async (rig) => {
     const marks = peers.requests.map(({ body }) => body['chosenId'] === true);
     rig.expect('a forwarded error, and whether each attempt has a chosen id', [seen, marks], [outcome, [true]]);
   }
-};
+});
 
 export const unreliablePeers = drill({
   id: 'unreliable-peers',

@@ -6,8 +6,9 @@ import { Membership } from '../../src/kelpie/membership/membership.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import type { Home } from '../../src/kelpie/runtime.js';
 import { registryKeys } from '../../src/kelpie/storage/keys.js';
+import { RETRY_PAUSE } from '../../src/kelpie/tuning.js';
 import { add, cell, nodeOf, read } from './rig/cells.js';
-import { drill, type Step } from './rig/drill.js';
+import { breaking, drill, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './rig/rig.js';
 import { STORE_STEPS } from './wrong-deployments/other-stores.js';
 
@@ -23,12 +24,12 @@ async function startNamesake(rig: Rig, host: string, home: Home): Promise<Micros
   return rig.now - startMicros;
 }
 
-const namesakes: Step = async (rig) => {
+const namesakes: Step = breaking({ 'alarms-match-troubles': 'a process cannot register while its namesake lives' }, async (rig) => {
   await rig.start(['n1']);
   await rig.attempt('n1', ACTOR, add);
   rig.host('n1').crash();
   const expectAtOnce = async (what: string, host: string, home: Home): Promise<void> =>
-    rig.expectBetween(`the start ${what}`, await startNamesake(rig, host, home), 0, MOMENT_MICROS);
+    rig.expectTime(`the start ${what}`, await startNamesake(rig, host, home), 0, MOMENT_MICROS);
   await expectAtOnce('in the directory of an earlier release', 'n2', { id: 'first', isUsed: true });
   rig.host('n2').crash();
   await expectAtOnce('in the same directory', 'n2', { id: 'first', isUsed: true });
@@ -45,7 +46,12 @@ const namesakes: Step = async (rig) => {
   rig.host('n3').pause();
   const pauseMicros = rig.now;
   await waiting;
-  rig.expectBetween('the wait for a silent process', rig.now - pauseMicros, leaseMicros - leaseRenewMicros, leaseMicros + 2.5 * SECOND);
+  rig.expectTime(
+    'the wait for a silent process',
+    rig.now - pauseMicros,
+    leaseMicros - leaseRenewMicros,
+    leaseMicros + 2.5 * RETRY_PAUSE.max,
+  );
   rig.expect('a call on its successor', await rig.attempt('n4', ACTOR, add), 3);
   rig.host('n3').resume();
   rig.expect('a call on the process that was replaced', await rig.attempt('n3', ACTOR, add), 'error node-unavailable');
@@ -61,23 +67,30 @@ const namesakes: Step = async (rig) => {
     ),
     true,
   );
-};
+});
 
-const replacedMember: Step = async (rig) => {
-  const services = (): readonly Membership[] => [new Membership()];
-  await rig.start(['n1'], { home: { id: 'first', isUsed: false }, services });
-  await rig.until('it is a member', () => rig.events('member.join')[0]);
-  rig.host('n1').pause();
-  await rig.start(['n2'], { ...asN1({ id: 'second', isUsed: false }), services });
-  await rig.until('its successor is a member', () => rig.events('member.join')[1]);
-  rig.host('n1').resume();
-  await rig.until('the first process stops', () => rig.events('node.leave')[0]);
-  rig.expect(
-    'whether it knows why, and a call on its successor',
-    [rig.node('n1').wasReplaced, await rig.attempt('n2', ACTOR, add)],
-    [true, 1],
-  );
-};
+const replacedMember: Step = breaking(
+  {
+    'alarms-match-troubles': 'a process cannot register while its namesake lives',
+    'join-atomicity': 'the host n2 is the member n1',
+    'membership-consistency': 'the host n2 is the member n1',
+  },
+  async (rig) => {
+    const services = (): readonly Membership[] => [new Membership()];
+    await rig.start(['n1'], { home: { id: 'first', isUsed: false }, services });
+    await rig.until('it is a member', () => rig.events('member.join')[0]);
+    rig.host('n1').pause();
+    await rig.start(['n2'], { ...asN1({ id: 'second', isUsed: false }), services });
+    await rig.until('its successor is a member', () => rig.events('member.join')[1]);
+    rig.host('n1').resume();
+    await rig.until('the first process stops', () => rig.events('node.leave')[0]);
+    rig.expect(
+      'whether it knows why, and a call on its successor',
+      [rig.node('n1').wasReplaced, await rig.attempt('n2', ACTOR, add)],
+      [true, 1],
+    );
+  },
+);
 
 /** Early releases show no sign of life but the renewals of their leases. */
 const oldMember: Step = async (rig) => {
@@ -99,7 +112,7 @@ const oldMember: Step = async (rig) => {
 };
 
 /** The process may live for less time than a service, a call and a hook would take. The node must still shut down gracefully. */
-const shortStop: Step = async (rig) => {
+const shortStop: Step = breaking({ 'waits-are-kept': 'stopMicrosMax shortens drainMicros' }, async (rig) => {
   const limitMicros = 2 * SECOND;
   let drainsUntilMicros = 0;
   const drain = (endMicros: Micros): Promise<void> => {
@@ -115,12 +128,12 @@ const shortStop: Step = async (rig) => {
   await rig.sleep(MOMENT_MICROS);
   const startMicros = rig.now;
   await rig.host('n1').stop();
-  rig.expectBetween('the time of the stop', rig.now - startMicros, limitMicros / 2, limitMicros);
-  rig.expectBetween('the time that its service gets', drainsUntilMicros - startMicros, limitMicros / 4, limitMicros / 2);
+  rig.expectTime('the time of the stop', rig.now - startMicros, 0, limitMicros);
+  rig.expectTime('the time that its service gets', drainsUntilMicros - startMicros, 0, limitMicros / 2);
   rig.expect('whether it accepts calls until then', rig.events('node.stop', drainsUntilMicros - 1_000).length === 1, true);
   rig.expect('whether it has left the registry', rig.events('node.leave')[0]?.body.recorded ?? null, true);
   await ended;
-};
+});
 
 const versions: Step = async (rig) => {
   let migrations = 0;

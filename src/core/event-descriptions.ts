@@ -16,6 +16,7 @@ export type EventFields = Readonly<Record<string, TraceValue | undefined>>;
  * - `about-host`: a decision about a `host` as a whole, such as its membership. Shown for failures without a subject.
  * - `reads-back`: a final check reads stored data, so its causes explain nothing.
  * - `routine`: reads and repetitions, which only fill places that are left.
+ * - `begins-step`: a part of the run begins that shares nothing with those before it. A story begins at the last such event.
  * - `depends-on-clocks`: changes of clocks are shown beside it.
  */
 export type EventTrait =
@@ -33,6 +34,7 @@ export type EventTrait =
   | 'about-host'
   | 'reads-back'
   | 'routine'
+  | 'begins-step'
   | 'depends-on-clocks';
 
 /** How an operation ended for its client. `completed`: it got a response, of which the description knows no more. */

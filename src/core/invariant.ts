@@ -7,7 +7,8 @@ import type { TraceEvent, WorldEvent } from './trace.js';
 
 /** What a checker reports. The run adds which invariant it was. */
 export interface ViolationDetails
-  extends Pick<Violation, 'expected' | 'seen' | 'formerSeen' | 'atMicros' | 'nodes' | 'event' | 'witnesses' | 'history'> {
+  extends Pick<Violation, 'expected' | 'seen' | 'formerSeen' | 'atMicros' | 'nodes' | 'event' | 'witnesses' | 'history'>,
+    Pick<Violation, 'finding' | 'step' | 'formerReason'> {
   /** Names what is violated where one invariant stands for many checks, as those that a simulation states itself. */
   readonly invariant?: string;
   readonly statement?: string;

@@ -228,6 +228,20 @@ export interface Violation extends FormerViolationFields {
   readonly isTimeout?: true;
   /** The assertion of a library that has failed inside the check. */
   readonly assertion?: FailedAssertion;
+  /** Of a failure in one of Kelpie's drills. */
+  readonly step?: DrillStep;
+  /** The `reason` with which 0.9.0 reported this failure as a crash. The id that it had then derives from this. */
+  readonly formerReason?: string;
+}
+
+/** The step of a drill in which a run has failed. */
+export interface DrillStep {
+  readonly drill: string;
+  readonly name: string;
+  /** Where an expectation has failed, as `file:line` from the root of this package, the innermost first. */
+  readonly lines?: readonly string[];
+  /** Commands replace it with `lines`. */
+  readonly stack?: string;
 }
 
 /** What `node:assert`, Chai or the `expect` of a test runner has thrown. */

@@ -13,7 +13,7 @@ import { caseAt, type Plan } from './plan.js';
 import { SEED_SCHEMA } from '../../cases/stored-fields.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';
 import { placeIdentity } from '../../../src/core/failure-identity.js';
-import { failedCheckOf, identityOf } from '../../runs/case-verdict.js';
+import { asBeforeSteps, failedCheckOf, identityOf } from '../../runs/case-verdict.js';
 import { messageOf, signatureOf } from '../../runs/signature.js';
 import { formKindOf, isKnownByFields, kindOfSignature } from './causes/kind.js';
 import type { StepSightings } from './step-coverage.js';
@@ -168,6 +168,11 @@ function failureOf(
   const kindOf = (id: string | undefined): string => (hasFields && id ? formerKind.slice(0, -id.length) + id : formerKind);
   const kind = kindOf(identity);
   const placeKind = kindOf(identityOf(run, placeIdentity));
+  const lines = run.violations[0]?.step?.lines;
+  if (lines !== undefined) {
+    const shared = failureOf(asBeforeSteps(run), isOfKelpie).kind ?? kind;
+    return { message: messageOf(run), kind, placed: { formerKind: shared, placeKind: shared, lines }, identity };
+  }
   const placed = place && { formerKind, ...(placeKind !== kind && { placeKind }), lines: place.lines };
   return { message: messageOf(run), kind, ...(!place && kind !== formerKind && { wordedKind: formerKind }), placed, identity };
 }

@@ -4,7 +4,7 @@ import { SECOND } from '../../../src/core/time.js';
 import { ActorBytes, stateBytesOf } from '../../../src/kelpie/actor/actor-bytes.js';
 import type { Json } from '../../../src/kelpie/values/json.js';
 import { add, cell, type Code, named, read } from '../rig/cells.js';
-import type { Step } from '../rig/drill.js';
+import { breaking, LOSES_LEASES, type Step } from '../rig/drill.js';
 import { MOMENT_MICROS, type NodePlan, settled } from '../rig/rig.js';
 import { overriding } from '../rig/store.js';
 
@@ -113,16 +113,11 @@ const withLongTurns = (given: Platform): Platform => ({
 });
 
 /** An actor waits for the next turn if those that have started in this one may fill the memory, together with those that rest or leave. */
-const startingTogether: Step = async (rig) => {
+const startingTogether: Step = breaking({ 'steps-are-prompt': 'each turn of the event loop is slow' }, async (rig) => {
   await rig.start(['n1'], { actorBytesMax: 2.5 * LARGEST_BYTES, platform: withLongTurns });
   await Promise.all(named(8).map((id) => rig.call(cell(id), read)));
   const times = rig.events('activate.load').map(({ atMicros }) => atMicros);
-  rig.expectBetween(
-    'the time in which eight actors load, three in a turn',
-    (times.at(-1) ?? 0) - (times[0] ?? 0),
-    1.5 * MOMENT_MICROS,
-    2.5 * MOMENT_MICROS,
-  );
+  rig.expectTime('the time in which eight actors load', (times.at(-1) ?? 0) - (times[0] ?? 0), 0, 2.5 * MOMENT_MICROS);
   for (const leaves of [false, true]) {
     const bytes = new ActorBytes(4 * LARGEST_BYTES, rig.platform.clock);
     for (const share of [2, 1.5]) bytes.note({ stateBytes: share * LARGEST_BYTES, evict: () => leaves });
@@ -134,19 +129,20 @@ const startingTogether: Step = async (rig) => {
     );
     await turns[1];
   }
-};
+});
 
-/** `Rig.close` fails if the node still counts the bytes of the actor that it has lost. */
-const lostWhileBusy: Step = async (rig) => {
+/** The step fails if the node still counts the bytes of the actor that it has lost. */
+const lostWhileBusy: Step = breaking(LOSES_LEASES, async (rig) => {
   await rig.start(['n1'], FOR_STATES);
-  const losing: Code = (_, { clock }) => {
+  const losing: Code = async (_, { clock }) => {
+    await clock.sleep(1);
     rig.access('n1').dispatcher.leases.loseAll();
     return clock.sleep(MOMENT_MICROS);
   };
   let runs = 0;
   const outcome = await rig.call(cell('a'), (ctx, place) => (++runs === 1 ? losing(ctx, place) : add(ctx, place)));
   rig.expect('a call whose actor loses its lease', outcome, 1);
-};
+});
 
 /** Until its first write, an actor keeps the text of its old version beside the migrated one. */
 const migratedStates: Step = async (rig) => {

@@ -3,7 +3,7 @@ import { repeatPrefixes } from '../../../src/kelpie/storage/keys.js';
 import { encodeRecord } from '../../../src/kelpie/storage/sealed.js';
 import type { ActorRef, RequestId } from '../../../src/kelpie/values/ids.js';
 import { add, cell, type Code, read, RUN } from '../rig/cells.js';
-import type { Step } from '../rig/drill.js';
+import { breaking, LOSES_LEASES, type Step } from '../rig/drill.js';
 import { MOMENT_MICROS, settled } from '../rig/rig.js';
 import { CALLEE, CALLER, decodeEntry, REJECTED, rejection, Setting, thenFailing, transferOf, unless } from './setting.js';
 import { decodeHeader } from '../../../src/kelpie/repeats/stored-journal.js';
@@ -175,7 +175,7 @@ const olderNode: Step = async (rig) => {
 };
 
 /** The caller dies while the deposit is rejected, and may lose its lease when it has revoked that call. A late copy of the call must then do nothing. */
-const closedAccount: Step = async (rig) => {
+const closedAccount: Step = breaking(LOSES_LEASES, async (rig) => {
   const setting = await new Setting(rig).start();
   for (const losesActor of [false, true]) {
     const { caller, a, b } = await setting.next(true);
@@ -201,7 +201,7 @@ const closedAccount: Step = async (rig) => {
     const seen = [outcome === null, await setting.totals(a, b)];
     rig.expect('whether a transfer succeeds, and the balances after a late deposit', seen, [losesActor, losesActor ? [-30, 30] : [0, 0]]);
   }
-};
+});
 
 export const COMPENSATION_STEPS: Readonly<Record<string, Step>> = {
   refunded: refunded(false),

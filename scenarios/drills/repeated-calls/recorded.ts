@@ -5,7 +5,7 @@ import { KelpieError } from '../../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../../src/kelpie/values/ids.js';
 import type { Json } from '../../../src/kelpie/values/json.js';
 import { add, cell, type CellContext, type Code, RUN } from '../rig/cells.js';
-import type { Step } from '../rig/drill.js';
+import { breaking, LOSES_LEASES, type Step } from '../rig/drill.js';
 import { MOMENT_MICROS, settled } from '../rig/rig.js';
 import { INTERRUPTIONS, MISMATCH, REJECTED, rejection, Setting, thenFailing, unless } from './setting.js';
 
@@ -13,7 +13,7 @@ import { INTERRUPTIONS, MISMATCH, REJECTED, rejection, Setting, thenFailing, unl
 const count: Code = (ctx, place) => add(ctx, { ...place, argument: 1 });
 
 /** The arguments hold the time and random values. */
-const stamped: Step = async (rig) => {
+const stamped: Step = breaking(LOSES_LEASES, async (rig) => {
   const setting = await new Setting(rig).start();
   for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
     const { caller, a, b } = await setting.next(true);
@@ -49,7 +49,7 @@ const stamped: Step = async (rig) => {
     rig.store.onCommit = undefined;
   }
   rig.expect('the calls that are reported as different', setting.mismatches(0), []);
-};
+});
 
 /** A later time takes a repeat past its calls, or gives another argument to an actor that has failed after a call of its own. */
 const later: Step = async (rig) => {
@@ -158,7 +158,7 @@ const long: Step = async (rig) => {
   rig.expect('what three runs get', runs, ['3000a 3000a 3000a 1500a 3000a', repeated, repeated]);
 };
 
-const recorded: Step = async (rig) => {
+const recorded: Step = breaking(LOSES_LEASES, async (rig) => {
   const setting = await new Setting(rig).start();
   for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
     const { caller, a } = await setting.next(true);
@@ -190,7 +190,7 @@ const recorded: Step = async (rig) => {
     rig.store.onCommit = undefined;
   }
   rig.expect('the calls that are reported as different', setting.mismatches(0), []);
-};
+});
 
 /** A function that has thrown runs again with the same random values, unless the code has reacted with a call. */
 const failedRecords: Step = async (rig) => {
@@ -243,7 +243,7 @@ const manyRecords: Step = async (rig) => {
   await rig.sleep(MOMENT_MICROS);
   const startMicros = rig.now;
   rig.expect('a repeat of three records, and all runs', [await setting.send(caller, code), runs], [null, 3]);
-  rig.expectBetween('its time', rig.now - startMicros, 0, 3 * MOMENT_MICROS);
+  rig.expectTime('its time', rig.now - startMicros, 0, 3 * MOMENT_MICROS);
 };
 
 /** The function of a record may have acted when its run ends. Its late result belongs to no journal. */
@@ -266,7 +266,7 @@ const lateRecord: Step = async (rig) => {
 };
 
 /** Each chain makes its second call when its first has ended, and the first of them is the slowest only in the first run. */
-const parallel: Step = async (rig) => {
+const parallel: Step = breaking(LOSES_LEASES, async (rig) => {
   const setting = await new Setting(rig).start();
   const slow: Code = (ctx, place) => place.clock.sleep(Number(place.argument)).then(() => count(ctx, place));
   const slowest: Code = (ctx, place) => slow(ctx, { ...place, argument: 2 * MOMENT_MICROS });
@@ -302,7 +302,7 @@ const parallel: Step = async (rig) => {
   };
   rig.expect('the same calls one after the other', [await setting.send(caller, inTurn), await setting.totals(a, b)], [null, [1, 1]]);
   rig.expect('the calls that are reported as different', setting.mismatches(0), []);
-};
+});
 
 export const RECORD_STEPS: Readonly<Record<string, Step>> = {
   'drawn early': drawnEarly,

@@ -8,7 +8,7 @@ import { repeatPrefixes } from '../../../src/kelpie/storage/keys.js';
 import { type ActorRef, requestId } from '../../../src/kelpie/values/ids.js';
 import { fromUtf8 } from '../../../src/kelpie/values/json.js';
 import { add, cell, type Code, read, strictCell } from '../rig/cells.js';
-import type { Step } from '../rig/drill.js';
+import { breaking, type Step } from '../rig/drill.js';
 import { MOMENT_MICROS, type NodePlan, type Rig, settled } from '../rig/rig.js';
 import { CALLEE, CALLER, rejection, Setting, storedEntries, thenFailing, transferOf, unless } from './setting.js';
 
@@ -40,7 +40,7 @@ const waiting: Step = async (rig) => {
 };
 
 /** It pays, and then reads twice through another actor until the gate opens. Its last call then takes the place of the second read. */
-const gated: Step = async (rig) => {
+const gated: Step = breaking({ 'exactly-once': 'a read runs again after its result has expired' }, async (rig) => {
   const setting = await new Setting(rig, PLAN).start();
   const works = [false, true].map(async (isStrict) => {
     const { caller, a, b } = await setting.next(isStrict);
@@ -61,7 +61,7 @@ const gated: Step = async (rig) => {
   });
   await Promise.all(works);
   rig.expect('the calls that are reported as different', setting.mismatches(0), []);
-};
+});
 
 /** Its time is up in the second attempt. It may return without any call, but must not leave its work half done in another way. */
 const tooLate: Step = async (rig) => {
@@ -239,7 +239,7 @@ const slowOrder: Step = async (rig) => {
     const periods = (next.body.dueMicros - first.body.dueMicros) / everyMicros;
     const begun = (micros: Micros): number => Math.max(1, Math.floor((next.atMicros - first.atMicros + micros) / everyMicros));
     rig.expect('the period that follows an abandoned due time', periods, begun(-SECOND / 2), begun(0));
-    rig.expectBetween('the wait for it', next.body.afterMicros, 0, everyMicros);
+    rig.expectTime('the wait for it', next.body.afterMicros, 0, everyMicros);
   });
   await Promise.all(works);
 };

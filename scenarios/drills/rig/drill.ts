@@ -2,17 +2,28 @@
  * A drill makes one kind of trouble on purpose, where random faults never would or no invariant could say what is right. Each of its steps starts
  * with an empty store on a quick network, and states exactly what must happen. The seed chooses the steps, their targets and the schedule.
  */
-import { invariants } from '../../../invariants/index.js';
 import type { Micros } from '../../../src/core/ports.js';
 import type { Operation } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { SECOND } from '../../../src/core/time.js';
+import type { DrillEvent } from '../../../src/kelpie/events/drill-events.js';
 import { correctParts, type KelpieParts } from '../../../src/kelpie/parts.js';
 import { kelpieBudget, kelpieTopicOf, NEAR_NETWORK } from '../../shared/builders/kelpie-system.js';
 import { Rig } from './rig.js';
 import { Site } from './site.js';
+import { STEP_INVARIANTS } from './step-invariants.js';
 
-export type Step = (rig: Rig) => Promise<void>;
+export interface Step {
+  (rig: Rig): Promise<void>;
+  /** The ids of the invariants that do not judge it. */
+  readonly breaks?: readonly string[];
+}
+
+/** A step that violates these invariants on purpose. Each id has the reason for that. */
+export const breaking = (reasons: Readonly<Record<string, string>>, step: Step): Step =>
+  Object.assign((rig: Rig) => step(rig), { breaks: [...(step.breaks ?? []), ...Object.keys(reasons)] });
+
+export const LOSES_LEASES = { 'losses-have-a-cause': 'the step takes the leases of a node away' } as const;
 
 export interface Drill {
   readonly id: string;
@@ -48,8 +59,8 @@ export const drill = ({ id, summary, steps }: Drill): Scenario<KelpieParts> & Dr
   id,
   summary,
   steps,
-  // The others, like the specs, assume one cluster on a store that only its nodes write.
-  invariants: invariants.filter((invariant) => invariant.id === 'assertions-hold' || invariant.id === 'answers-fit-requests'),
+  invariants: STEP_INVARIANTS,
+  // A spec follows one cluster for a whole run.
   withoutSpecs: SPECS,
   offers: [],
   network: NEAR_NETWORK,
@@ -71,12 +82,14 @@ export const drill = ({ id, summary, steps }: Drill): Scenario<KelpieParts> & Dr
   serve: () => Promise.resolve(),
   async client(platform, stage, operations) {
     const site = new Site(platform, stage);
+    const emit = (event: DrillEvent): void => platform.tracer.emit(event);
     for (const { kind, variant } of operations as readonly StepOperation[]) {
       const step = steps[kind];
       if (step === undefined) throw new RangeError(`${id} has no step '${kind}'; it has ${Object.keys(steps).join(', ')}`);
       const rig = new Rig(site, platform.random.fork(variant));
-      await step(rig);
-      await rig.close();
+      emit({ type: 'drill.step', drill: id, step: kind, breaks: step.breaks ?? [] });
+      await rig.play(step);
+      emit({ type: 'drill.end', step: kind });
       await site.clear();
     }
   },

@@ -29,6 +29,7 @@ export class RawPeer {
   /** Resolves when the peer has learned the incarnation of its receiver. */
   static async start(rig: Rig, name: NodeId, to: NodeId, incarnation = 1): Promise<RawPeer> {
     const peer = new RawPeer(rig, name, to);
+    rig.troubles.begin('scripted peer', `sends messages of its own from ${name}`);
     rig.launch(name, ({ transport }) => {
       transport.listen((_, bytes) => void peer.received.push(JSON.parse(fromUtf8(bytes)) as Envelope));
       return new Promise(() => {});

@@ -17,8 +17,10 @@ import { KelpieError } from '../../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../../src/kelpie/values/ids.js';
 import type { Json } from '../../../src/kelpie/values/json.js';
 import { type Code, Codes, RUN } from './cells.js';
+import { callHere, Expectations, inMilliseconds, WaitedInVain, type What } from './expectations.js';
 import type { Site } from './site.js';
 import { Store } from './store.js';
+import { Troubles } from './troubles.js';
 import { Wires } from './wires.js';
 
 /** Short enough that a step can wait for each of them. An actor starts where it is called, so that the step decides where that is. */
@@ -80,7 +82,8 @@ const WAIT_MICROS_MAX: Micros = 60 * SECOND;
 
 export class Rig {
   readonly codes = new Codes();
-  readonly wires = new Wires();
+  readonly wires: Wires;
+  readonly troubles: Troubles;
   readonly store: Store;
   readonly random: Random;
   /** Of the drill's own host. */
@@ -90,6 +93,7 @@ export class Rig {
   /** Called in the process of the node, after each of its events. */
   onEvent: ((body: KelpieEvent, node: NodeId) => void) | undefined;
   readonly #site: Site;
+  readonly #expectations: Expectations;
   readonly #seen: Seen<KelpieEvent>[] = [];
   readonly #platforms = new Map<NodeId, Platform>();
   readonly #nodes = new Map<NodeId, KelpieNode>();
@@ -99,8 +103,11 @@ export class Rig {
   constructor(site: Site, random: Random) {
     this.#site = site;
     this.random = random;
+    this.#expectations = new Expectations(site.platform.tracer);
+    this.troubles = new Troubles(site.platform);
+    this.wires = new Wires(this.troubles);
     this.platform = { ...site.platform, transport: this.wires.seenFrom(site.platform.transport) };
-    this.store = new Store(site.platform.database);
+    this.store = new Store(site.platform.database, this.troubles);
   }
 
   get now(): Micros {
@@ -169,6 +176,7 @@ export class Rig {
   /** Starts a peer that has only the RPC layer of Kelpie. */
   async startPeer(name: NodeId, handle: (rpc: Rpc, platform: Platform) => void, capacities?: Partial<Capacities>): Promise<Rpc> {
     const started: Rpc[] = [];
+    this.troubles.begin('scripted peer', `lets ${name} respond from a script`);
     this.launch(name, (platform) => {
       const rpc = new Rpc(platform, new Deadlines(platform.clock), new Emitter(platform.tracer), { ...REAL_CAPACITIES, ...capacities });
       handle(rpc, platform);
@@ -223,28 +231,45 @@ export class Rig {
     return this.#seen.filter(({ body, atMicros }) => body.type === type && atMicros >= sinceMicros) as Seen<Typed<Type>>[];
   }
 
-  /** Resolves to the first value that is neither false nor undefined. Throws if there is none within a minute. */
+  /** Resolves to the first value that is neither false nor undefined. Fails the step if there is none within a minute. */
   async until<T>(what: string, find: () => T | false | undefined): Promise<T> {
     const endMicros = this.now + WAIT_MICROS_MAX;
+    const call = callHere();
     for (let pause = PAUSE_MICROS_MIN; ; pause = Math.min(PAUSE_MICROS_MAX, pause + Math.ceil(pause / 2))) {
       const found = find();
       if (found !== false && found !== undefined) return found;
-      if (this.now > endMicros) throw new Error(`the drill has waited a minute in vain until ${what}`);
+      if (this.now > endMicros) throw new WaitedInVain(what, call);
       await this.sleep(pause);
     }
   }
 
-  expect(what: string, seen: TraceValue, ...allowed: readonly TraceValue[]): void {
-    const texts = allowed.map((value) => JSON.stringify(value));
-    this.#site.record(what, seen, texts.includes(JSON.stringify(seen)) ? undefined : texts.join(' or '));
+  expect(what: What, seen: TraceValue, ...allowed: readonly TraceValue[]): void {
+    this.#expectations.oneOf(what, seen, allowed);
   }
 
-  expectBetween(what: string, seen: number, min: number, max: number): void {
-    this.#site.record(what, seen, min <= seen && seen <= max ? undefined : `${min} to ${max}`);
+  /** A limit follows from the runtime's settings and constants. `min` is above 0 only where the manual promises that. */
+  expectBetween(what: What, seen: number, min: number, max: number): void {
+    this.#expectations.between(what, seen, min, max);
   }
 
-  /** Ends the step. No node that still serves may have work left in its memory. */
-  async close(): Promise<void> {
+  /** The same for a time. */
+  expectTime(what: What, seen: Micros, min: Micros, max: Micros): void {
+    this.#expectations.between(what, seen, min, max, inMilliseconds);
+  }
+
+  /** Runs the step to its end. What it throws fails the run as an expectation does. */
+  async play(step: (rig: Rig) => Promise<void>): Promise<void> {
+    try {
+      await step(this);
+      await this.#close();
+    } catch (error) {
+      this.#expectations.failWith(error, this.platform.node);
+      await this.#client?.close();
+    }
+  }
+
+  /** No node that still serves may have work left in its memory. */
+  async #close(): Promise<void> {
     await this.#client?.close();
     const serving = [...this.#accesses].filter(([name]) => this.host(name).isUp && this.node(name).phase === 'serving');
     for (const [name, { runtime }] of serving) {

@@ -1,28 +1,24 @@
-/** What the steps of one run share: its hosts, which each step uses for other programs, and its history. */
-import type { Micros, NodeId, Platform, TraceValue } from '../../../src/core/ports.js';
+/** What the steps of one run share: its hosts, which each step uses for other programs. */
+import type { Micros, NodeId, Platform } from '../../../src/core/ports.js';
 import type { Stage } from '../../../src/core/scenario.js';
 import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import { Fleet, type FleetHost } from '../../shared/operators/fleet.js';
-import { History } from '../../shared/workloads/history.js';
-import { Store } from './store.js';
+import { clearStore } from './store.js';
 import { reusable } from './wires.js';
 
 /** Until the last commits and messages of killed processes have arrived. */
 const SETTLE_MICROS: Micros = 50_000;
-const SHOWN_LENGTH_MAX = 200;
 
 export class Site {
   readonly platform: Platform;
   readonly parts: KelpieParts;
   readonly #fleet: Fleet;
-  readonly #history: History;
   readonly #programs = new Map<NodeId, (platform: Platform) => Promise<void>>();
 
   constructor(platform: Platform, stage: Stage<KelpieParts>) {
     this.platform = { ...platform, transport: reusable(platform.transport) };
     this.parts = stage.parts;
     this.#fleet = new Fleet(stage, 0, { launch: (name) => stage.hosts.start(name, async (own) => this.#programs.get(name)?.(own)) });
-    this.#history = new History(platform);
   }
 
   launch(name: NodeId, program: (platform: Platform) => Promise<void>): void {
@@ -38,17 +34,10 @@ export class Site {
     return handle;
   }
 
-  /** `answers-fit-requests` fails the run if there is an `expected`, which says what should have been seen. */
-  record(what: string, seen: TraceValue, expected: string | undefined): void {
-    const shown = JSON.stringify(seen).slice(0, SHOWN_LENGTH_MAX);
-    const answer = (): string | undefined => expected && `${what}: ${shown} instead of ${expected.slice(0, SHOWN_LENGTH_MAX)}`;
-    void this.#history.record({ op: this.#history.nextName(), kind: what, args: {}, answer }, async () => ({ kind: 'ok', result: shown }));
-  }
-
   /** Leaves no process and no stored key, so that each step stands alone. */
   async clear(): Promise<void> {
     for (const handle of this.#fleet.places) handle.crash();
     await this.platform.clock.sleep(SETTLE_MICROS);
-    await new Store(this.platform.database).clear();
+    await clearStore(this.platform.database);
   }
 }

@@ -7,6 +7,7 @@ import {
   type Micros,
   type NodeId,
   type Platform,
+  type ProgramEvent,
   type ReadTransaction,
   type Transaction,
   transact,
@@ -15,6 +16,7 @@ import { span } from '../../../src/kelpie/storage/keys.js';
 import { readRange } from '../../../src/kelpie/storage/store.js';
 import { utf8 } from '../../../src/kelpie/values/json.js';
 import { keyText } from '../../shared/audit/key-patterns.js';
+import type { Troubles } from './troubles.js';
 
 export interface Commit {
   readonly node: NodeId;
@@ -38,6 +40,11 @@ export function overriding<T extends object>(inner: T, own: Partial<T>): T {
 
 export const lostResponse = (): DatabaseError => new DatabaseError(databaseErrorCode.commitUnknownResult, 'the response was lost');
 
+export function clearStore(database: Database): Promise<void> {
+  const { begin, end } = span(utf8('kelpie/'));
+  return transact(database, async (transaction) => transaction.clearRange(begin, end));
+}
+
 export class Store {
   /** How many the nodes have begun. */
   transactions = 0;
@@ -46,9 +53,11 @@ export class Store {
   /** Takes the place of each commit that sets a key. */
   onCommit: ((commit: Commit) => Promise<void>) | undefined;
   readonly #database: Database;
+  readonly #troubles: Troubles;
 
   /** @param database that of the drill itself */
-  constructor(database: Database) {
+  constructor(database: Database, troubles: Troubles) {
+    this.#troubles = troubles;
     this.#database = database;
   }
 
@@ -58,6 +67,7 @@ export class Store {
 
   /** Undefined deletes the key. */
   set(key: Bytes, value: Bytes | undefined): Promise<void> {
+    this.#troubles.begin('damage', `${value === undefined ? 'deletes' : 'overwrites'} the record ${keyText(key)}`);
     return transact(this.#database, async (transaction) => (value === undefined ? transaction.clear(key) : transaction.set(key, value)));
   }
 
@@ -77,11 +87,6 @@ export class Store {
     };
   }
 
-  clear(): Promise<void> {
-    const { begin, end } = span(utf8('kelpie/'));
-    return transact(this.#database, async (transaction) => transaction.clearRange(begin, end));
-  }
-
   seenFrom(platform: Platform): Database {
     return overriding(platform.database, {
       transaction: (options) => {
@@ -93,6 +98,7 @@ export class Store {
 
   async #reach({ node, clock }: Platform): Promise<void> {
     if (!this.cutOff.has(node)) return;
+    this.#troubles.note('database', `keeps ${node} from the database`);
     await clock.sleep(OUTAGE_MICROS);
     throw new DatabaseError(databaseErrorCode.transactionTimedOut, 'the database cannot be reached');
   }
@@ -127,9 +133,18 @@ export class Store {
       },
       commit: async () => {
         const send = (): Promise<void> => this.#reach(platform).then(() => inner.commit());
-        await (this.onCommit === undefined || keys.length === 0
-          ? send()
-          : this.onCommit({ node: platform.node, keys, reserveShare, send }));
+        if (this.onCommit === undefined || keys.length === 0) return send();
+        this.#troubles.note('database', `intercepts a commit of ${platform.node}`);
+        try {
+          await this.onCommit({ node: platform.node, keys, reserveShare, send });
+        } catch (error) {
+          const code = error instanceof DatabaseError ? error.code : 0;
+          if (code === databaseErrorCode.ioError)
+            this.#troubles.note('full store', `refuses a commit of ${platform.node}, as a full store does`);
+          // As the simulated database reports its own errors.
+          platform.tracer.emit({ type: 'database', operation: 'commit', outcome: 'failed', code } as ProgramEvent);
+          throw error;
+        }
       },
     });
   }

@@ -1,6 +1,7 @@
 /** The network as the hosts of a drill see it. It keeps their messages, and lets a step drop some. */
 import type { MessageHandler, NodeId, Transport } from '../../../src/core/ports.js';
 import { fromUtf8, type Json } from '../../../src/kelpie/values/json.js';
+import type { Troubles } from './troubles.js';
 
 export interface Message {
   readonly from: NodeId;
@@ -15,6 +16,11 @@ export class Wires {
   drops: ((message: Message) => boolean) | undefined;
   /** For each host: tells it that it cannot connect to a peer. */
   readonly reportUnreachable = new Map<NodeId, (peer: NodeId) => void>();
+  readonly #troubles: Troubles;
+
+  constructor(troubles: Troubles) {
+    this.#troubles = troubles;
+  }
 
   /** Drops the first message that matches, and no later one. */
   dropOnce(matches: (message: Message) => boolean): void {
@@ -33,7 +39,13 @@ export class Wires {
         const { k: kind, b: body } = JSON.parse(fromUtf8(bytes)) as { readonly k: string; readonly b: Json };
         const message = { from: self, to, kind, body };
         this.sent.push(message);
-        if (this.drops?.(message) !== true) inner.send(to, bytes);
+        let isLost = true;
+        try {
+          isLost = this.drops?.(message) === true;
+        } finally {
+          if (isLost) this.#troubles.note('network', `drops messages from ${self} to ${to}`);
+        }
+        if (!isLost) inner.send(to, bytes);
       },
       listen: (handler) => inner.listen(handler),
       onUnreachable: (handler) => void this.reportUnreachable.set(self, handler),

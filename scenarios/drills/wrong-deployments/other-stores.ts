@@ -6,6 +6,7 @@ import type { NodeService } from '../../../src/kelpie/node-service.js';
 import { registryKeys } from '../../../src/kelpie/storage/keys.js';
 import { nodeRecord } from '../../../src/kelpie/storage/records.js';
 import type { Json } from '../../../src/kelpie/values/json.js';
+import { STORE_CHECK_PAUSE_MICROS } from '../../../src/kelpie/tuning.js';
 import { add, cell } from '../rig/cells.js';
 import type { Step } from '../rig/drill.js';
 import type { NodePlan } from '../rig/rig.js';
@@ -21,10 +22,10 @@ const otherStore: Step = async (rig) => {
   rig.store.cutOff.add('n1');
   await rig.sleep(1.5 * SECOND);
   rig.store.cutOff.clear();
-  await rig.sleep(10 * SECOND);
+  await rig.sleep(6 * SECOND + 2 * STORE_CHECK_PAUSE_MICROS);
   const asked = (): number => rig.wires.sent.filter(({ kind }) => kind === 'registration').length;
   const before = asked();
-  await rig.sleep(2.5 * SECOND);
+  await rig.sleep(1.25 * STORE_CHECK_PAUSE_MICROS);
   rig.expect('further checks and alarms between nodes with one store', [asked() - before, rig.events('node.other-store').length], [0, 0]);
 
   servedMicros = null;

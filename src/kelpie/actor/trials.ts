@@ -259,3 +259,5 @@ export const refusedAfterTrial = (operation: string, { key }: ActorRef, refusedM
     `${operation} of ${key} is not started again for ${Math.ceil(refusedMicros / SECOND)} s: a node was lost, or cut off from the database, just after it started this call. Its code may block the node for longer than a lease, or make it crash. If the node failed for another reason, repeat the call with the same key after that time`,
     { unsure: true },
   );
+
+export { REMOVAL_MICROS };

@@ -46,6 +46,9 @@ const IMPORTANCE: Readonly<Record<string, number>> = {
   'sweep.sandboxes': 4,
   'sandbox.wait': 14,
   'sandbox.wait-end': 14,
+  'drill.expect': 60,
+  'trouble.begin': 70,
+  'trouble.end': 10,
   'probe.file': 4,
   'probe.removed': 4,
   'probe.stopped': 4,
@@ -80,6 +83,7 @@ const IMPORTANCE: Readonly<Record<string, number>> = {
 const IMPORTANCE_OF_STEPS = 42;
 
 const TRAITS: readonly (readonly [types: RegExp, trait: EventTrait])[] = [
+  [/^drill\.step$/, 'begins-step'],
   [/^op\.invoke$/, 'begins-operation'],
   [/^op\.(?:ok|fail|info)$/, 'ends-operation'],
   [/^client\.invoke$/, 'begins-call'],
@@ -91,7 +95,7 @@ const TRAITS: readonly (readonly [types: RegExp, trait: EventTrait])[] = [
   [/^(?:invoke\.start|deactivate\.start|reminder\.(?:find|fire))$/, 'begins-work'],
   [/^(?:commit\.start|call\.start|reminder\.write)$/, 'part-of-write'],
   [/^(?:forward\.fail|request\.(?:duplicate|refuse)|commit\.(?:unknown|conflict|fenced)|rollback)$/, 'retries'],
-  [/^(?:node|member|failover|primary)\./, 'about-host'],
+  [/^(?:node|member|failover|primary|trouble)\./, 'about-host'],
   [/^(?:audit\.|node\.sizes$)/, 'reads-back'],
   [/^(?:kv\.read|kv\.list|request\.duplicate|client\.attempt|lease\.renew)$/, 'routine'],
   [/^lease\./, 'depends-on-clocks'],

@@ -33,6 +33,7 @@ import {
   type NodeEvent,
 } from './cluster-events.js';
 import type { Micros, NodeId } from '../../core/ports.js';
+import { DRILL_SENTENCES, type DrillEvent } from './drill-events.js';
 import { PROBE_SENTENCES, type ProbeEvent } from './probe-events.js';
 import { REMINDER_SENTENCES, type ReminderEvent } from './reminder-events.js';
 import { SANDBOX_SENTENCES, type SandboxEvent, type SandboxState } from './sandbox-events.js';
@@ -348,6 +349,7 @@ export type KelpieEvent =
   | AuditEvent
   | BackgroundEvent
   | ProbeEvent
+  | DrillEvent
   | AgentEvent
   | MemoryEvent
   | MembershipEvent
@@ -378,6 +380,7 @@ export const SENTENCES: Sentences<EventBody> = {
   ...AUDIT_SENTENCES,
   ...BACKGROUND_SENTENCES,
   ...PROBE_SENTENCES,
+  ...DRILL_SENTENCES,
   ...AGENT_SENTENCES,
   ...MEMORY_SENTENCES,
   ...MEMBERSHIP_SENTENCES,

@@ -8,6 +8,8 @@ const RECOVERY: EventDescription = { isRecovery: () => true };
 
 export const OVERVIEW = {
   'op.invoke': { operationStep: ({ op, kind }) => ({ id: op as string, kind: kind as string }) },
+  'drill.step': { operationStep: ({ step }) => ({ id: step as string, kind: 'step' }) },
+  'drill.end': { operationStep: ({ step }) => ({ id: step as string, outcome: 'completed' }) },
   'op.ok': ends('succeeded'),
   'op.fail': ends('failed'),
   'op.info': ends('indeterminate'),

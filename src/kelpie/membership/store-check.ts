@@ -147,3 +147,5 @@ async function lookUp<T>(runtime: Runtime, what: string, read: (snapshot: ReadTr
 /** Null if there is none. */
 const registrationOf = (runtime: Runtime, node: NodeId): Promise<NodeRecord | null | undefined> =>
   lookUp(runtime, `node ${node}`, async (snapshot) => (await readNode(snapshot, node)) ?? null);
+
+export { PAUSE_MICROS as STORE_CHECK_PAUSE_MICROS };

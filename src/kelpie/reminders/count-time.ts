@@ -96,3 +96,5 @@ const otherProcesses = (runtime: Runtime, nodes: readonly NodeRecord[]): readonl
 async function hasNoWitness(runtime: Runtime, { witnesses }: ClockRecord): Promise<boolean> {
   return otherProcesses(runtime, await listNodes(runtime)).every((process) => witnesses?.includes(process) === false);
 }
+
+export { SILENT_POLLS };
