@@ -4,7 +4,7 @@
  */
 import type { Branch } from './instrument.js';
 import type { Mutant } from './mutant.js';
-import type { RunSeed, SeedResult } from './seed-runner.js';
+import type { RunSeed, SeedOrder, SeedResult } from './seed-runner.js';
 
 export interface Outcome {
   readonly mutant: Mutant;
@@ -24,10 +24,11 @@ const FIRST_RUNS = 5;
 const START_EVENTS = 3_000;
 /** A run of `kelpie-node` loads the program for each process. */
 const SLOW_SCENARIOS: Readonly<Record<string, number>> = { 'kelpie-node': 10 };
-/** A mutant that loops would otherwise use the storm's limit, which takes minutes. */
-const eventsMaxFor = ({ events }: SeedResult): number => 10 * events + 200_000;
-/** So would one that makes each event slower than the one before. */
-const msMaxFor = ({ cpuMs }: SeedResult): number => 20 * cpuMs + 20_000;
+/** A mutant that loops, or makes each event slower than the one before, would otherwise use the storm's limit, which takes minutes. */
+export const limitsFor = ({ events, cpuMs }: SeedResult): Pick<SeedOrder, 'eventsMax' | 'msMax'> => ({
+  eventsMax: 10 * events + 200_000,
+  msMax: 20 * cpuMs + 20_000,
+});
 
 const costOf = ({ events, scenario }: SeedResult): number => (events + START_EVENTS) * (SLOW_SCENARIOS[scenario] ?? 1);
 const hitsOf = ({ hits }: SeedResult, counters: readonly number[]): number => counters.reduce((sum, at) => sum + (hits[at] ?? 0), 0);
@@ -96,7 +97,7 @@ class Hunted {
 
 /** An earlier mutant may have spoilt a cache of a module. So a failure counts only in a thread in which the seed runs as it did without mutants. */
 async function runWith(mutants: readonly number[], unchanged: SeedResult, run: RunSeed): Promise<SeedResult> {
-  const order = { seed: unchanged.seed, mutants, eventsMax: eventsMaxFor(unchanged), msMax: msMaxFor(unchanged) };
+  const order = { seed: unchanged.seed, mutants, ...limitsFor(unchanged) };
   const result = await run(order);
   if (result.failed.length === 0 || mutants.length > 1) return result;
   const control = await run({ ...order, mutants: [] });

@@ -16,6 +16,7 @@ import { instrument, type Instrumented } from './instrument.js';
 import { inDrawnOrder, type Mutant } from './mutant.js';
 import { killTables, report } from './report.js';
 import { type SeedResult, withBuild } from './seed-runner.js';
+import { scoreStories } from './stories.js';
 import { tryUnitTests } from './unit-tests.js';
 
 const RUNTIME = 'src/kelpie';
@@ -38,6 +39,11 @@ const flags = yargs(process.argv.slice(2))
     count: { type: 'number', default: 300, describe: 'Draw this many mutants that compile; --only makes no draw' },
     seeds: { type: 'number', default: 1000, describe: 'The size of the storm' },
     depth: { type: 'number', default: 5, describe: 'Further runs for each mutant that survives its first five' },
+    stories: {
+      type: 'number',
+      default: 0,
+      describe: 'For this many killed mutants, test whether the story shows the step that decides the run',
+    },
     'unit-tests': { type: 'boolean', default: true, describe: 'Try survivors on the unit tests of their directories' },
     tables: { type: 'boolean', describe: 'Also print the cost, reach and kills of each scenario, and the kills of each check' },
   })
@@ -45,7 +51,7 @@ const flags = yargs(process.argv.slice(2))
   .strict()
   .fail((message) => refuse(`${message}; see --help`))
   .parseSync();
-for (const name of ['draw', 'count', 'seeds', 'depth'] as const) {
+for (const name of ['draw', 'count', 'seeds', 'depth', 'stories'] as const) {
   const least = name === 'seeds' ? 1 : 0;
   if (!Number.isSafeInteger(flags[name]) || flags[name] < least) refuse(`--${name} must be an integer of at least ${least}`);
 }
@@ -130,15 +136,24 @@ const numbersIn = (file: string): ReadonlyMap<string, number> =>
 const switched = new Map(files.map((one) => [one.file, one.switched(numbersIn(one.file))]));
 const passing = storm.filter(({ failed }) => failed.length === 0);
 const drills = catalogue.scenarios.filter(isDrill).map(({ id }) => id);
-const outcomes = await withBuild(root, switched, 0, (run) =>
-  hunt({ mutants, storm: passing, drills, branches: files.flatMap((file) => file.branches), depth: flags.depth, run, progress }),
-);
+const { outcomes, stories } = await withBuild(root, switched, 0, async (run) => {
+  const hunted = await hunt({
+    mutants,
+    storm: passing,
+    drills,
+    branches: files.flatMap((file) => file.branches),
+    depth: flags.depth,
+    run,
+    progress,
+  });
+  return { outcomes: hunted, stories: await scoreStories({ outcomes: hunted, storm: passing, count: flags.stories, run, progress }) };
+});
 
 const survivors = flags['unit-tests'] ? outcomes.flatMap(({ mutant, killedBy }) => (killedBy === undefined ? [mutant] : [])) : undefined;
 const unitTests = survivors && (await tryUnitTests(root, survivors, (done) => progress('unit tests of survivors', done, survivors.length)));
 
 if (flags.tables === true) console.log(killTables({ storm, branches, outcomes }));
-console.log(report({ storm, branches, outcomes, unitTests }));
+console.log(report({ storm, branches, outcomes, unitTests, stories }));
 const seconds = (ms: number): number => Math.round(ms / 1_000);
 console.log(
   `CPU time: ${seconds(stormMs)} s until the end of the storm, and ${seconds(cpuMs() - stormMs)} s for the mutants, without unit tests.`,

@@ -3,6 +3,7 @@ import type { Outcome } from './hunt.js';
 import type { Branch } from './instrument.js';
 import type { Mutant } from './mutant.js';
 import type { SeedResult } from './seed-runner.js';
+import type { Story } from './stories.js';
 import type { UnitTestResults } from './unit-tests.js';
 import { wilson } from './wilson.js';
 
@@ -11,6 +12,7 @@ export interface Measured {
   readonly storm: readonly SeedResult[];
   readonly branches: readonly Branch[];
   readonly outcomes: readonly Outcome[];
+  readonly stories?: readonly Story[];
   readonly unitTests?: UnitTestResults | undefined;
 }
 
@@ -44,6 +46,19 @@ function survivorLines(outcome: Outcome): readonly string[] {
   return mutantLines(outcome, seeds === 0 ? 'no seed gives it another value' : `${changedTraces} of ${runs} runs had another trace`);
 }
 
+function storyLines(stories: readonly Story[]): readonly string[] {
+  const figures = (some: readonly Story[]): string => {
+    const count = (field: 'isInStory' | 'isInLastLines'): number => some.filter((story) => story[field]).length;
+    return `${count('isInStory')} of ${some.length}, and the last 15 lines of the trace do for ${count('isInLastLines')}`;
+  };
+  const distant = stories.filter(({ outcome, check }) => !outcome.needsDrill && check !== 'assertions-hold');
+  const lines = stories.reduce((sum, story) => sum + story.lines, 0) / stories.length;
+  return [
+    `The story shows the deciding step for ${figures(stories)}. A story has ${lines.toFixed(1)} lines on average.`,
+    `Without drills and assertions, it does so for ${figures(distant)}.`,
+  ];
+}
+
 /** What a change of the shares of scenarios, or the retirement of a check, rests on. */
 export function killTables({ storm, branches, outcomes }: Measured): string {
   const kills = outcomes.flatMap(({ killedBy }) => killedBy ?? []);
@@ -62,7 +77,7 @@ export function killTables({ storm, branches, outcomes }: Measured): string {
   return [...section('Scenarios', scenarios), ...section('Checks', checks)].join('\n');
 }
 
-export function report({ storm, branches, outcomes, unitTests }: Measured): string {
+export function report({ storm, branches, outcomes, unitTests, stories = [] }: Measured): string {
   const failing = storm.filter(({ failed }) => failed.length > 0);
   const unreached = branches.filter((branch) => reaching(storm, branch).length === 0);
   const survivors = outcomes
@@ -90,6 +105,12 @@ export function report({ storm, branches, outcomes, unitTests }: Measured): stri
     ),
     ...section('Directories whose unit tests fail without a mutant, and were not used', unitTests?.failing.map((one) => `  ${one}`) ?? []),
     ...section(
+      'Stories without the deciding step',
+      stories.flatMap(({ isInStory, outcome, check }) =>
+        isInStory ? [] : placeLine(outcome.mutant, `${check}, seed ${outcome.killedBy?.seed}`),
+      ),
+    ),
+    ...section(
       'Killed only by drills',
       byDrills.map(({ mutant, killedBy }) => placeLine(mutant, `${killedBy?.scenario}`)),
     ),
@@ -100,5 +121,6 @@ export function report({ storm, branches, outcomes, unitTests }: Measured): stri
     ...section('Survivors', survivors.filter((one) => !byUnitTests.includes(one)).flatMap(survivorLines)),
     `${storm.length} seeds leave ${unreached.length} of ${branches.length} branches unreached: ${percent(unreached.length / Math.max(1, branches.length))}.`,
     ...(outcomes.length === 0 ? ['There is no mutant that compiles.'] : scores),
+    ...(stories.length === 0 ? [] : storyLines(stories)),
   ].join('\n');
 }

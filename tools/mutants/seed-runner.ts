@@ -6,6 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { YOUNG_MB } from '../../runner/runs/engine-flags.js';
 import { HANG_TIMEOUT_MS } from '../../runner/runs/stall.js';
 import { HEAP_MB_MAX, startWatchdog } from '../../runner/runs/watchdog.js';
+import type { StoryScore } from './deciding-step.js';
 
 export interface WorkerSetup {
   readonly counters: number;
@@ -20,6 +21,10 @@ export interface SeedOrder {
   readonly eventsMax: number;
   /** A run that takes longer has hung. */
   readonly msMax?: number;
+  /** Mutants are off after so many of their executions. */
+  readonly executionsMax?: number;
+  /** Asks for `SeedResult.story`, with the last of those executions as the deciding one. */
+  readonly tells?: boolean;
   /** Loads the modules again first. */
   readonly isFresh?: boolean;
 }
@@ -35,6 +40,9 @@ export interface SeedResult {
   readonly cpuMs: number;
   /** The counters of the probes, up to 255. */
   readonly hits: Uint8Array;
+  /** Of mutants. Absent if the thread has hung or died. */
+  readonly executions?: number;
+  readonly story?: StoryScore | undefined;
 }
 
 export type RunSeed = (order: SeedOrder) => Promise<SeedResult>;

@@ -3,9 +3,11 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { find } from '../../runner/cases/catalogue.js';
 import { draw } from '../../runner/cases/draw.js';
 import { mixOf, scenarioOfSeed } from '../../runner/cases/seed-scenario.js';
-import { simulateCase } from '../../runner/runs/simulate-case.js';
+import { simulateCase, type SimulatedCase, type Watching } from '../../runner/runs/simulate-case.js';
 import { cpuMs } from '../../runner/runs/stall.js';
+import type { Case } from '../../src/core/run.js';
 import { keepStandIns } from '../../src/sim/guard/guard.js';
+import { decidingEvents, type Recorded, scoreOf, type StoryScore } from './deciding-step.js';
 import { probeFunctions } from './probes.js';
 import type { SeedOrder, SeedResult, WorkerSetup } from './seed-runner.js';
 
@@ -13,28 +15,62 @@ const { counters, progress } = workerData as WorkerSetup;
 const HITS_MAX = 255;
 const hits = new Uint32Array(counters);
 let switchedOn = new Set<number>();
-Object.assign(globalThis, probeFunctions(hits), { __isOn: (nth: number): boolean => switchedOn.has(nth) });
+let executions = 0;
+let executionsMax = Number.POSITIVE_INFINITY;
+const isOn = (nth: number): boolean => switchedOn.has(nth) && ++executions <= executionsMax;
+Object.assign(globalThis, probeFunctions(hits), { __isOn: isOn });
 // The runtime calls those functions while it loads.
 const { catalogue } = await import('../../runner/real-node/built-in-catalogue.js');
 const mix = mixOf(catalogue);
 keepStandIns();
 
-async function run({ seed, mutants, eventsMax }: SeedOrder): Promise<SeedResult> {
+async function simulated(drawn: Case, most: number, watching: Watching): Promise<SimulatedCase> {
+  const onProgress: Watching['onProgress'] = (...given) => {
+    Atomics.add(progress, 0, 1);
+    return watching.onProgress?.(...given);
+  };
+  executions = 0;
+  executionsMax = most;
+  const result = await simulateCase(drawn, catalogue, { tlc: 'later', ...watching, onProgress });
+  if (typeof result === 'string') throw new Error(result);
+  return result;
+}
+
+async function recorded(drawn: Case, most: number): Promise<Recorded> {
+  let step: number[] = [];
+  let lastStep: number[] | undefined;
+  const endStep = (): undefined => {
+    if (executions >= most) lastStep ??= step;
+    step = [];
+  };
+  const listeners = [({ index }: { readonly index: number }) => void step.push(index)];
+  const { run, trace = [] } = await simulated(drawn, most, { record: true, listeners, onProgress: endStep });
+  return { run, trace, lastStep: lastStep ?? step };
+}
+
+async function storyOf(drawn: Case, most: number): Promise<StoryScore | undefined> {
+  const { trace } = await recorded(drawn, most - 1);
+  const failing = await recorded(drawn, most);
+  return failing.run.verdict === 'pass' ? undefined : scoreOf(failing, decidingEvents(failing, trace));
+}
+
+async function runSeed({
+  seed,
+  mutants,
+  eventsMax,
+  executionsMax: most = Number.POSITIVE_INFINITY,
+  tells,
+}: SeedOrder): Promise<SeedResult> {
   const begunMs = cpuMs();
   hits.fill(0);
   switchedOn = new Set(mutants);
   const scenario = scenarioOfSeed(seed, mix);
-  const drawn = draw(seed, find('scenario', catalogue.scenarios, scenario), { faults: catalogue.faults, profile: 'swarm' });
-  const limits = { ...drawn.limits, events: Math.min(drawn.limits.events, eventsMax) };
-  const onProgress = (): void => void Atomics.add(progress, 0, 1);
-  const simulated = await simulateCase({ ...drawn, limits }, catalogue, {
-    batched: true,
-    tlc: 'later',
-    outlastsViolations: true,
-    onProgress,
-  });
-  if (typeof simulated === 'string') throw new Error(simulated);
-  const { verdict, violations, reason, traceHash, events } = simulated.run;
+  const whole = draw(seed, find('scenario', catalogue.scenarios, scenario), { faults: catalogue.faults, profile: 'swarm' });
+  const drawn = { ...whole, limits: { ...whole.limits, events: Math.min(whole.limits.events, eventsMax) } };
+  const story = tells === true ? await storyOf(drawn, most) : undefined;
+  // A failing run in batches is simulated twice, which would count the executions twice.
+  const watching = Number.isFinite(most) ? {} : { batched: true, outlastsViolations: true };
+  const { verdict, violations, reason, traceHash, events } = (await simulated(drawn, most, watching)).run;
   const inOrder = violations.toSorted((a, b) => a.event - b.event);
   const checks = [...new Set(inOrder.map(({ invariant }) => invariant))];
   return {
@@ -44,10 +80,12 @@ async function run({ seed, mutants, eventsMax }: SeedOrder): Promise<SeedResult>
     reason: inOrder[0]?.seen ?? reason ?? '',
     traceHash,
     events,
+    executions,
+    story,
     cpuMs: cpuMs() - begunMs,
     hits: new Uint8Array(hits.map((count) => Math.min(count, HITS_MAX))),
   };
 }
 
 // A rejection ends the thread, which fails the run, as it does in a storm.
-parentPort?.on('message', (order: SeedOrder) => void run(order).then((result) => parentPort?.postMessage(result)));
+parentPort?.on('message', (order: SeedOrder) => void runSeed(order).then((result) => parentPort?.postMessage(result)));
