@@ -5,6 +5,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { build, transformSync } from 'esbuild';
+import { withAssertionValues } from './assertion-values.js';
 
 /** Modules that the build, `.ci/` or tests of the build import by their path in `dist/`. */
 const IMPORTED_BY_PATH = [
@@ -69,7 +70,8 @@ const keepingPlaces = (root, replaced) => ({
       const own = `${ROOT}/${slashed(relative(root, path)).replace(/\.ts$/, '.js')}`;
       const places = { url: `new URL('${own}', import.meta.url).href`, dirname: `(import.meta.dirname + '/${dirname(own)}')` };
       const source = replaced.get(slashed(relative(root, path))) ?? readFileSync(path, 'utf8');
-      const contents = source.replace(OWN_PLACE, (_, field) => places[field]);
+      const checked = own.includes('/src/kelpie/') ? withAssertionValues(path, source) : source;
+      const contents = checked.replace(OWN_PLACE, (_, field) => places[field]);
       if (!PUBLIC_WRAPPERS.test(own)) return { contents, loader: 'ts' };
       const named = transformSync(contents, { loader: 'ts', keepNames: true, sourcemap: 'inline', sourcefile: basename(path) });
       return { contents: named.code, loader: 'js' };

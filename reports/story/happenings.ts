@@ -107,6 +107,8 @@ export class Happenings {
   readonly all: Happening[] = [];
   /** File calls, timers and aborts, if the run `isOfOneProcess`. `all` then has the same file calls. */
   readonly steps: Happening[] = [];
+  /** Timers and aborts, which are not in `all`. */
+  readonly turns: Happening[] = [];
   readonly trace: readonly TraceEvent[];
   /** The `request` events that have neither a response nor an error, by their client and number. */
   readonly unanswered = new Map<string, TraceEvent>();
@@ -115,14 +117,19 @@ export class Happenings {
   readonly #handled = new Map<number, Happening>();
   readonly #cutOff: ReadonlyMap<Note, CutOff>;
 
-  constructor(trace: readonly TraceEvent[]) {
+  /** @param hasSteps whether it `isOfOneProcess`. Runs that are compared must agree on that. */
+  constructor(
+    trace: readonly TraceEvent[],
+    readonly hasSteps = isOfOneProcess(trace),
+  ) {
     this.trace = trace;
     this.#cutOff = cutOffNotes(trace);
-    const hasSteps = isOfOneProcess(trace);
     for (const event of trace) {
       const closings = (event.observed?.closings ?? []).slice(0, CLOSINGS_PER_EVENT_MAX);
       const room = NOTES_PER_EVENT_MAX - closings.length - 1;
-      const notes = hasSteps ? (event.observed?.steps ?? []).slice(-room) : (event.observed?.notes ?? []).slice(0, room);
+      const { steps = [], notes: begun = [] } = event.observed ?? {};
+      const mixed = (): readonly Note[] => [...begun, ...steps.filter(({ kind }) => kind === 'turn')].sort((a, b) => a.at - b.at);
+      const notes = hasSteps ? steps.slice(-room) : mixed().slice(0, room);
       // A key expires before the command that finds that out.
       const isEarlier = ({ kind, at }: Note): boolean => kind === 'expiry' && at <= event.at;
       for (const note of notes.filter(isEarlier)) this.#addNote(event, note, -1);
@@ -189,7 +196,7 @@ export class Happenings {
       reads,
       writes: cutOff?.hasEffect === false ? [] : writes,
     });
-    if (note.kind !== 'turn') this.all.push(happening);
+    (note.kind === 'turn' ? this.turns : this.all).push(happening);
     return happening;
   }
 

@@ -17,7 +17,7 @@ export function actorOf(happening: Happening): Happening | string {
 }
 
 /** The numbers and strings after WHERE, which usually say which row is meant. */
-const rowsOf = ({ statement = '', event }: Happening): readonly string[] =>
+export const rowsOf = ({ statement = '', event }: Happening): readonly string[] =>
   'pid' in event.body ? (/ where (.*)/i.exec(statement)?.[1]?.match(/'[^']*'|\b\d+\b/g) ?? []) : [];
 
 function mayConflict(one: Happening, other: Happening): boolean {

@@ -21,6 +21,7 @@ import {
   wordsOf,
 } from './happenings.js';
 import { barsOf, type InFlight, inFlightAt, partsOf, type Transaction } from './in-flight.js';
+import { Nearest } from './nearest.js';
 import { latestSteps } from './one-process.js';
 import { type Operation, operationsOf, workOf } from './operations.js';
 import { actorOf, type Race, racesOn } from './races.js';
@@ -85,6 +86,7 @@ export class Selection {
   readonly witnesses: readonly Operation[];
   /** Only of a run with subjects that did not converge. */
   readonly unfinished: readonly Unfinished[];
+  readonly nearest: Nearest;
   readonly weights = new Weights();
   readonly #all: readonly Happening[];
 
@@ -118,6 +120,8 @@ export class Selection {
     const step = this.#all.findLast(({ event }) => event.meaning?.traits.includes('begins-step') === true);
     this.weights.firstIndex = step?.index ?? 0;
     this.#weigh([step, this.failure, turn && happenings.of(turn)], WEIGHT.failure);
+    this.nearest = new Nearest(happenings, this.failure);
+    this.weights.weighAlone([...this.nearest.causes, ...this.#lastWrites()], WEIGHT.nearest);
     for (const hit of this.hits) this.#weighFault(hit);
     this.#weighCrashes(isGuessing);
     this.#weigh(this.#changesOfVersion(trace).slice(-STRIKES_MAX), WEIGHT.crash);
@@ -146,6 +150,13 @@ export class Selection {
 
   #weigh(some: readonly (Happening | undefined)[], weight: number): void {
     this.weights.weigh(some, weight);
+  }
+
+  /** Of the data that the failure names. */
+  #lastWrites(): readonly Happening[] {
+    const [named] = this.data;
+    const isWrite = (one: Happening): boolean => one.writes.includes(named ?? '') && one.note?.kind !== 'sync';
+    return [this.#all.findLast(isWrite), this.trail?.steps.findLast(({ writes }) => writes.length > 0)].flatMap((one) => one ?? []);
   }
 
   #changesOfVersion(trace: readonly TraceEvent[]): readonly Happening[] {

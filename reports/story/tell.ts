@@ -84,6 +84,7 @@ function linesOf(selection: Selection, run: Run): readonly StoryLine[] {
       ...(race === undefined
         ? []
         : [raceNote(race.data, race.read, race.other, one.within === undefined ? doerOf(one) : nameOf(one.within))]),
+      ...selection.nearest.notesOf(one),
       ...(selection.needless.includes(one) ? ['the run also fails without this'] : []),
       ...(one === failure ? (trail?.notes() ?? []) : []),
       ...(mayRepeat(one) && repeats(one) > 1 ? [`this happens ${counted(repeats(one), 'time')} in the run`] : []),
@@ -159,9 +160,11 @@ function partingOf(selection: Selection, { change, isRetimed }: PassingRun, pass
 }
 
 export function tell(run: Run, trace: readonly TraceEvent[], { needed, passing, turn }: Reruns = {}): Told {
+  const own = passing && new Happenings(trace);
   // In another run, a workload's numbers belong to other operations. The trail of a value has a comparison of its own.
-  const passes = passing === undefined || run.violations[0]?.wrongValues !== undefined ? undefined : new Happenings(passing.trace);
-  const work = passes === undefined ? [] : new Happenings(trace).all.filter(isWork);
+  const passes =
+    passing === undefined || run.violations[0]?.wrongValues !== undefined ? undefined : new Happenings(passing.trace, own?.hasSteps);
+  const work = passes === undefined ? [] : (own?.all.filter(isWork) ?? []);
   const partsAt = work[commonLength(work, passes?.all.filter(isWork) ?? [], (one) => `${one.at} ${stepOf(one)}`)]?.index;
   const selection = new Selection(run, trace, { needed, partsAt, turn });
   const { happenings, bars, loops } = selection;

@@ -5,8 +5,9 @@
 import type { NodeId } from '../../src/core/ports.js';
 import type { WrongValue } from '../../src/core/run.js';
 import { counted } from '../text.js';
-import { fieldOf, type Happening, type Happenings, hostIn, patternOf } from './happenings.js';
+import { dataOf, fieldOf, type Happening, type Happenings, hostIn, patternOf } from './happenings.js';
 import { type Operation, workOf } from './operations.js';
+import { rowsOf } from './races.js';
 
 /** Later operations that are tried as a comparison. */
 const COMPARED_MAX = 4;
@@ -26,6 +27,20 @@ function textOf({ kind, words, statement, request = '', result = '', writes, wit
 function contextsOf(value: number, text: string): readonly string[] {
   const found = [...text.matchAll(new RegExp(String.raw`(?<![\w$]|\d[.:-])${value}(?!\w|[.:-]\d)`, 'g'))];
   return found.map(({ index }) => /\w*\W*$/.exec(text.slice(Math.max(0, index - 200), index).replace(/(?:\d+\W{1,3})+$/, ''))?.[0] ?? '');
+}
+
+/** Long, and with a digit, as ids that a server or a driver generates are. */
+const GENERATED_IDS = /(?=[\w-]*\d)(?=[\d-]*[a-z])[\w-]{16,}/gi;
+
+/** Later statements name a row or document only by its key: a generated id, or else the first column that this one has returned. */
+function writesToRowOf(carrier: Happening, all: readonly Happening[]): readonly Happening[] {
+  const { returned = '', summary = '' } = carrier.event.observed ?? {};
+  if (carrier.statement === undefined || /\b(?:[2-9]|\d{2,})$/.test(summary)) return [];
+  const ids = `${carrier.statement} ${returned}`.match(GENERATED_IDS) ?? [];
+  const first = /^\W*(\d+)[,)]/.exec(returned)?.[1];
+  const names = (one: Happening): boolean =>
+    ids.length > 0 ? one.statement?.includes(ids[0] ?? '') === true : rowsOf(one)[0]?.replaceAll("'", '') === (first ?? null);
+  return all.filter((one) => one.index > carrier.index && one.writes.some((name) => dataOf(carrier).includes(name)) && names(one));
 }
 
 /** The other host of a request, a statement or a message. */
@@ -116,7 +131,8 @@ export class Trail {
     const usual = new Set(containing.filter(({ index }) => index < from).flatMap((one) => contextsOf(value, textOf(one))));
     const carriers = containing.filter((one) => one.index > from && contextsOf(value, textOf(one)).some((context) => !usual.has(context)));
     const work = updates.flatMap((update) => workOf(update, this.#happenings));
-    return [...new Set([...work, ...carriers])].sort((a, b) => a.index - b.index);
+    const ofRows = carriers.flatMap((carrier) => writesToRowOf(carrier, this.#all));
+    return [...new Set([...work, ...carriers, ...ofRows])].sort((a, b) => a.index - b.index);
   }
 
   /** Whether it has reached a node that did not take it. Bytes that the report cannot read may have carried it. */

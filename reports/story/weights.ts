@@ -7,6 +7,7 @@ const RELATED_MAX = 60;
 /** From `context` down, happenings only fill a story that is short. Below `recent`, they are only listed as related. */
 export const WEIGHT = {
   failure: 100,
+  nearest: 98,
   fault: 95,
   crash: 92,
   progress: 90,

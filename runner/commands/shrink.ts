@@ -3,7 +3,6 @@ import { EXIT } from '../../src/core/run.js';
 import { CasePool } from '../runs/case-pool.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { Command } from './command.js';
-import { showsDetails } from './flags.js';
 import { interruptible } from '../signals/interrupt.js';
 import { SHRINK_FLAGS, SHRINK_HELP, type ShrinkArguments } from './shrink/flags.js';
 import { report, save } from './shrink/report.js';
@@ -29,7 +28,6 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
     ...request.project.workers,
     workers: request.workers,
     signal,
-    omitsOwnLines: !showsDetails(args),
     onRun: request.early.onRun,
   });
   try {

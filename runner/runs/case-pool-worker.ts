@@ -19,7 +19,6 @@ import type { TraceEvent } from '../../src/core/trace.js';
 export interface CaseOrder extends Order, Variation {
   readonly run: Case;
   readonly record?: boolean;
-  readonly omitsOwnLines?: boolean | undefined;
   /** The trace has only the events that invariants get, without their sources. That costs much less than `record`. */
   readonly keepsEvents?: boolean;
   /** Whether the response has the whole result. */
@@ -78,7 +77,6 @@ export async function judge(order: CaseOrder, trackers?: readonly LateTracker[])
       ...(order.redraw === undefined ? {} : { redraw: order.redraw }),
       heldLinks: order.heldLinks,
       record: order.record === true,
-      omitsOwnLines: order.omitsOwnLines,
       tlc: order.wantsRun === true || order.record === true ? 'reasons' : 'verdict',
       ...(limit && { onProgress: limit.after(watching.onProgress) }),
       ...(horizon && { endsAt: horizon.endsAt }),

@@ -19,8 +19,6 @@ export interface CasePoolOptions extends WatchedPoolOptions {
   readonly catalogueUrl: URL;
   /** A pool to use, with its own limits. It is not ended afterwards. When absent, a new one is created. */
   readonly pool?: WatchedPool;
-  /** See `Watching`. */
-  readonly omitsOwnLines?: boolean;
   /** Called when a run has ended. */
   readonly onRun?: () => void;
 }
@@ -130,7 +128,7 @@ export class CasePool {
   }
 
   #run(asked: Asked, loadsMax?: number): Promise<Attempt<CaseAnswer>> {
-    const order = { ...asked, catalogueUrl: this.#catalogueUrl.href, omitsOwnLines: this.#options.omitsOwnLines };
+    const order = { ...asked, catalogueUrl: this.#catalogueUrl.href };
     return this.#pool.run<CaseOrder, CaseAnswer>(WORKER, order, undefined, this.#signal, loadsMax).finally(this.#options.onRun);
   }
 

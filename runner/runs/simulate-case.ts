@@ -48,8 +48,6 @@ export type Watching = Pick<
     readonly judged?: boolean;
     /** Checks invariants in batches, which is faster. A run that fails is then simulated again, to end where it must. */
     readonly batched?: boolean;
-    /** A recorded run of Kelpie leaves out the lines of its own code, which cost more than the run. Only details show them. */
-    readonly omitsOwnLines?: boolean | undefined;
     /** In place of the trackers that all runs of this thread share. */
     readonly trackers?: readonly LateTracker[];
     /** What is wanted of TLC, if the run needs it. With `later`, the caller gets the `steps`, to have those of many runs judged at once. */
@@ -75,7 +73,7 @@ export interface SimulatedCase extends Simulated {
 export async function simulateCase(
   run: Case,
   catalogue: Catalogue,
-  { judged = true, batched = false, omitsOwnLines = false, trackers: own, tlc = 'reasons', skipsPaths = false, ...watching }: Watching,
+  { judged = true, batched = false, trackers: own, tlc = 'reasons', skipsPaths = false, ...watching }: Watching,
 ): Promise<SimulatedCase | Refusal> {
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   if (scenario === undefined) return `there is no scenario '${run.scenario}'`;
@@ -95,7 +93,7 @@ export async function simulateCase(
       faults: catalogue.faults,
       isBuiltIn: isBuiltIn(catalogue, run.scenario),
       ...(bug === undefined ? {} : { parts: bug.parts(scenario.parts) }),
-      ...(watching.record === true ? recordingOf(scenario, catalogue, omitsOwnLines && isBuiltIn(catalogue, run.scenario)) : {}),
+      ...(watching.record === true ? recordingOf(scenario, catalogue, isBuiltIn(catalogue, run.scenario)) : {}),
       ...watching,
       conformance: specs.conformance,
       witnesses: specs.witnesses(watching.record === true),

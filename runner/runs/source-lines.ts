@@ -1,10 +1,10 @@
 /** Finds the line of the user's code that emitted an event, so that a failure can point at it. */
 import { relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { unguarded } from '../../src/sim/guard/gate.js';
+import { framesBelow, unguarded } from '../../src/sim/guard/gate.js';
 import { keptBeside } from '../../src/sim/trace/event-sources.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { EXAMPLES, FRAME, SINGLE_MODULE } from '../../src/node/call-sites.js';
+import { EXAMPLES, FRAME, SINGLE_MODULE, positionOf } from '../../src/node/call-sites.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { withSourceFiles } from './source-frames.js';
 import { BUILT_IN_SOURCES } from '../cases/built-in.js';
@@ -14,7 +14,7 @@ const OWN = packageRoot();
 /** Enough to include frames below those of the tool itself. */
 const FRAMES_MAX = 40;
 /** A function that only emits says nothing; its caller does. */
-const EMITS = /(?:^|[.#])emit$/;
+const EMITS = /(?:^|[.#])(?:emit|assert|workFailed)$/;
 
 /** The first frame of a stack that belongs neither to Node, a package nor this package, as `file:line`, relative to the current folder. */
 export const userLine = (stack: string): string | undefined => lineIn(stack, false);
@@ -52,4 +52,20 @@ export function emittingLine({ body }: TraceEvent): string | undefined {
     const stack = stackHere();
     return userLine(keptBeside(body).stack ?? stack) ?? lineIn(stack, true);
   });
+}
+
+/** By the position of a frame in the build. Empty for one that does not count. */
+const ownLines = new Map<string, string>();
+/** From the recorder through the kernel and the tracers of a scenario. */
+const OWN_FRAMES = 16;
+
+/** The same for a run of the built-in project, which has many more events. Each position is looked up once. */
+export function ownLine(): string | undefined {
+  for (const frame of framesBelow(ownLine, OWN_FRAMES)) {
+    const position = positionOf(frame);
+    const line = ownLines.get(position) ?? unguarded(() => lineIn(`at ${frame.getFunctionName() ?? 'code'} (${position})`, true)) ?? '';
+    ownLines.set(position, line);
+    if (line !== '') return line;
+  }
+  return undefined;
 }

@@ -12,6 +12,8 @@ export interface CallTracker {
   scheduled(event: object): void;
   /** The kernel is about to run this event. */
   runs(event: { readonly at: Micros }): void;
+  /** Nothing holds the event back any more, so its process begins with it now. */
+  enters?(event: object, at: Micros): void;
   /** The running process writes to a TCP connection. Both ends give it the same name. */
   writes(connection: string, isServer: boolean, bytes: Uint8Array): void;
   /** The running process has written these bytes, but they are held back. `writes` gets them later, in the same order. */

@@ -13,12 +13,27 @@ export interface Note extends Access {
   readonly node: NodeId;
   /** `unsynced` changes a file or a name, and `sync` makes the changes of the same data durable. A `turn` touches no data. */
   readonly kind: 'read' | 'unsynced' | 'sync' | 'expiry' | 'turn';
-  /** On a file, such as `read` or `rename`. */
+  /** On a file, such as `read` or `rename`; or `abort`. */
   readonly operation?: string;
   readonly path?: string;
+  /** Of a timer that has fired noticeably late. */
+  readonly lateMicros?: Micros;
   readonly words: string;
   readonly source?: string | undefined;
   readonly within?: number | undefined;
+}
+
+/** A fault has changed what happens to a message, a timer or an operation. */
+export interface Interference {
+  readonly at: Micros;
+  readonly fault: string;
+  readonly seam: string;
+  /** The kind of its verdict, such as `delay` or `fail`. */
+  readonly verdict: string;
+  /** The host of the timer or the operation, or the sender of the message. */
+  readonly node: NodeId;
+  readonly to?: NodeId | undefined;
+  readonly operation?: string | undefined;
 }
 
 /** A program ends a TCP connection that its peer has not ended. */
@@ -80,6 +95,8 @@ export interface Observed extends Access {
   readonly notes?: readonly Note[];
   /** The file calls, timers and aborts of the same stretch, each when it took effect. `notes` has file calls when they begin. */
   readonly steps?: readonly Note[];
+  /** What faults have done in the same stretch. */
+  readonly interferences?: readonly Interference[];
   /** Connections that were closed after this event and before the next one. */
   readonly closings?: readonly Closing[];
   /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */

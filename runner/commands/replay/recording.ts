@@ -5,7 +5,6 @@
 import { Explainer, whenBudget } from '../../campaigns/explain/explain-run.js';
 import { judgeReplay } from '../../campaigns/recheck/replay.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
-import { showsDetails } from '../flags.js';
 import { type Request, showFailure } from './request.js';
 
 export interface Recording {
@@ -17,10 +16,7 @@ export interface Recording {
 }
 
 export const explainerOf = ({ args, signal, before, early }: Request): Explainer =>
-  new Explainer(
-    { ...before.project.workers, signal, omitsOwnLines: !showsDetails(args), onRun: early.onRun },
-    { when: whenBudget(args.when), omitsEffects: !args.json },
-  );
+  new Explainer({ ...before.project.workers, signal, onRun: early.onRun }, { when: whenBudget(args.when), omitsEffects: !args.json });
 
 /** Undefined for a seed, under a debugger, if no failure with a reliable trace hash was saved, and if the run does not complete. */
 export async function recordSavedFailure(request: Request): Promise<Recording | undefined> {

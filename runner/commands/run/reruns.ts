@@ -6,7 +6,6 @@ import type { Explainer } from '../../campaigns/explain/explain-run.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { withTrace } from '../../runs/with-trace.js';
 import { interruptedExplanation, unlessInterrupted } from '../early-report.js';
-import { showsDetails } from '../flags.js';
 import { crossCheckOf } from '../tlc-flags.js';
 import type { FirstRun } from './first-run.js';
 import { commandOf } from './next-commands.js';
@@ -69,7 +68,7 @@ async function explainerOf({ outcome, project, kept }: FirstRun, { args, bounds,
   const when = explaining.whenBudget(outcome.run.verdict !== 'pass' && args.when);
   const { catalogueUrl } = kept ?? (await project.get()).workers;
   const explainer = new explaining.Explainer(
-    { catalogueUrl, kept, ...bounds, omitsOwnLines: !showsDetails(args), onRun: early.onRun },
+    { catalogueUrl, kept, ...bounds, onRun: early.onRun },
     { when, wantsEffects: args['fault-effects'], omitsEffects: !args.json },
   );
   threads.push(explainer);

@@ -27,6 +27,8 @@ const VERBS: Readonly<Record<string, string>> = {
 /** Any other failure is an event of the trace that stories show. */
 const OUTCOMES: ReadonlySet<string> = new Set(['ok', 'ENOENT', 'EEXIST']);
 const STEPS_MAX = 50_000;
+/** Node itself rounds timers to a millisecond, and a time grid does so to a few. */
+const LATE_MICROS_MIN: Micros = 6_000;
 
 export const namesOfFile = (node: NodeId, operation: string, path: string): readonly string[] => [
   ...(operation === 'sync-directory' ? [] : [`file ${node}:${path}`]),
@@ -35,9 +37,8 @@ export const namesOfFile = (node: NodeId, operation: string, path: string): read
 
 /** The fields of the kernel's events that show a timer of a program. */
 interface Queued {
-  readonly at: Micros;
   readonly deadline?: Micros | undefined;
-  readonly owner?: { readonly node: NodeId; readonly alive: boolean; readonly paused: boolean } | undefined;
+  readonly owner?: { readonly node: NodeId; readonly clock: { runningMicros(at: Micros): Micros } } | undefined;
 }
 
 export class ProcessSteps {
@@ -83,14 +84,16 @@ export class ProcessSteps {
     this.#setAt.set(event, this.#origins.now);
   }
 
-  runs(event: Queued): void {
-    const { at, deadline, owner } = event;
+  enters(event: Queued, at: Micros): void {
+    const { deadline, owner } = event;
     const setAt = this.#setAt.get(event);
     this.#timer = undefined;
-    if (deadline === undefined || setAt === undefined || owner?.alive !== true || owner.paused) return;
-    this.#setAt.delete(event);
+    if (deadline === undefined || setAt === undefined || owner === undefined) return;
     this.#timer = this.#origins.origin;
-    this.#add(this.#timer, { node: owner.node, kind: 'turn', words: `runs a timer that was set ${roughly(at - setAt)} ago` });
+    const lateMicros = owner.clock.runningMicros(at) - deadline;
+    const late = lateMicros >= LATE_MICROS_MIN ? `, ${roughly(lateMicros)} late` : '';
+    const words = `runs a timer that was set ${roughly(at - setAt)} ago${late}`;
+    this.#add(this.#timer, { node: owner.node, kind: 'turn', words, ...(late !== '' && { lateMicros }) }, at);
   }
 
   usedFile(node: NodeId, operation: string, path: string, outcome: string, mode: string | undefined): void {
@@ -116,15 +119,15 @@ export class ProcessSteps {
     const here = this.#origins.here();
     // Without the user's code in this turn, it is the timer of `AbortSignal.timeout`.
     const origin = here?.call?.turn === this.#origins.turn ? here : (this.#timer ?? here);
-    this.#add(origin, { node, kind: 'turn', words: `aborts a signal${why}` });
+    this.#add(origin, { node, kind: 'turn', operation: 'abort', words: `aborts a signal${why}` });
   }
 
   /** What neither the user's code nor the logic of a package has begun is left out. */
-  #add(origin: CallOrigins['origin'], step: Omit<Note, 'at'>): void {
+  #add(origin: CallOrigins['origin'], step: Omit<Note, 'at'>, at = this.#origins.now): void {
     const frame = this.#origins.inPackage?.[0];
     const source = step.kind === 'turn' && frame !== undefined ? lineOfFrame(frame) : origin?.line;
     if (source === undefined || this.#last === undefined || this.#count++ >= STEPS_MAX) return;
-    const note = { ...step, at: this.#origins.now, source, within: origin?.request };
+    const note = { ...step, at, source, within: origin?.request };
     if (this.#steps.push(note) === 1) observe(this.#last, { steps: this.#steps });
   }
 }

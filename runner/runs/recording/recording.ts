@@ -15,7 +15,7 @@ import { running } from '../../../src/sim/guard/gate.js';
 import { keptBeside } from '../../../src/sim/trace/event-sources.js';
 import type { SimulateOptions, Tracking } from '../../../src/sim/simulate-options.js';
 import { type Described, describerOf } from '../describer.js';
-import { emittingLine } from '../source-lines.js';
+import { emittingLine, ownLine } from '../source-lines.js';
 import { CallOrigins, type Origin, type PackageFrames } from './call-origins.js';
 import { HttpWire } from './http-wire.js';
 import { observe } from './observe.js';
@@ -80,8 +80,11 @@ export class Recording implements CallTracker {
   runs(event: { readonly at: Micros }): void {
     this.#command = undefined;
     this.origins.runs(event);
-    this.#steps.runs(event);
     this.onTurn?.(this.origins.turn);
+  }
+
+  enters(event: object, at: Micros): void {
+    this.#steps.enters(event, at);
   }
 
   writes(connection: string, isServer: boolean, bytes: Uint8Array): void {
@@ -248,20 +251,25 @@ export class Recording implements CallTracker {
   }
 }
 
-function recordPlainly(event: TraceEvent): void {
+function recordPlainly(event: TraceEvent, find: typeof emittingLine): void {
   const { node, body } = event;
-  const line = node === '' || body.type === 'deliver' || body.type === 'send' ? undefined : emittingLine(event);
+  const line = node === '' || body.type === 'deliver' || body.type === 'send' ? undefined : find(event);
   if (line !== undefined) event.source = line;
+}
+
+/** For a maintainer, the files of this package are their own code. */
+function nameAsOwn(event: TraceEvent): void {
+  if (event.source !== undefined) event.source = event.source.replace(/^kelpie-dst\//, '');
 }
 
 /** Options for one run. Only scenarios that run Node programs have a `Recording`. */
 export function recordingOf(
   scenario: Described & Pick<Scenario, 'environment' | 'describeMessage'>,
   { events }: Pick<Catalogue, 'events'> = {},
-  omitsLines = false,
+  isBuiltIn = false,
 ): Required<Pick<SimulateOptions, 'recorder'>> & Tracking & { readonly calls?: Recording } {
   const calls = scenario.environment === undefined ? undefined : new Recording(scenario.describeMessage);
-  if (calls === undefined && omitsLines) return { recorder: describerOf(scenario, events) };
-  const record = calls === undefined ? recordPlainly : (event: TraceEvent): void => calls.record(event);
-  return { recorder: toEach([describerOf(scenario, events), record]), ...(calls && { calls }) };
+  const find = isBuiltIn ? ownLine : emittingLine;
+  const record = (event: TraceEvent): void => (calls === undefined ? recordPlainly(event, find) : calls.record(event));
+  return { recorder: toEach([describerOf(scenario, events), record, ...(isBuiltIn ? [nameAsOwn] : [])]), ...(calls && { calls }) };
 }

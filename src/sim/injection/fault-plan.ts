@@ -6,6 +6,7 @@
  */
 import type { EffectLimits } from '../../core/effect-limits.js';
 import { killsOnly, type RunnableFault, type StepChooser } from '../../core/fault.js';
+import type { Interference } from '../../core/observed.js';
 import type { Micros, NodeId, Random, TraceValue } from '../../core/ports.js';
 import { roundAt, type Timing, withinRound } from '../../core/rounds.js';
 import type { Dormancy, FaultDraw, FaultReport } from '../../core/run.js';
@@ -50,6 +51,11 @@ interface Instance {
 }
 
 const waitsForSteps = ({ draw, fault }: Instance): boolean => (draw.before ?? draw.stepWeight ?? fault.chooseSteps) !== undefined;
+
+function interferenceOf(fault: string, event: SeamEvent, { kind }: SeamVerdict, at: Micros): Interference {
+  const { node, from = '', to, operation } = event as Partial<Record<'node' | 'from' | 'to' | 'operation', string>>;
+  return { at, fault, seam: event.seam, verdict: kind, node: node ?? from, to, operation };
+}
 
 interface AtStep {
   readonly step: Step;
@@ -323,6 +329,7 @@ export class FaultPlan implements Judge {
       if (verdict !== undefined && this.#mayAnswer(event, verdict)) {
         this.#fires(instance);
         this.#lastHolder = instance;
+        this.#kernel.noteInterference(() => interferenceOf(fault.id, event, verdict, now));
         if (verdict.kind === 'crash' && 'node' in event) {
           if (this.#filter?.mayLoseUnsynced(event.node) === false) this.#world?.keepUnsynced(event.node);
           this.#superviseRestart(instance, event.node);

@@ -10,6 +10,7 @@ import { inPlaceDrain, macrotask } from './drain.js';
 import { COMPUTED } from './event-loop.js';
 import { EventQueue, queuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
+import type { Interference } from '../../core/observed.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
 import type { Ending, KernelOptions } from './kernel-options.js';
 import { Process, type QueuedEvent } from './process.js';
@@ -28,6 +29,7 @@ const IDLE_LOOK_MICROS: Micros = 100_000;
 const INERT: Scheduled = { cancel: () => {} };
 /** Number of events between two returns to the host's event loop, which handles signals and messages during long runs. */
 const EVENTS_PER_TURN = 20_000;
+const INTERFERENCES_PER_EVENT_MAX = 100;
 
 export class Kernel implements Host {
   /** The process whose code is running. Undefined while the world acts. */
@@ -64,6 +66,9 @@ export class Kernel implements Host {
   readonly #realWork = new RealWork();
   /** By host. Empty unless the run is recorded. */
   readonly #lastPrinted = new Map<string, TraceEvent>();
+  #lastRecorded: TraceEvent | undefined;
+  /** Those since that event. */
+  #interferences: Interference[] = [];
   #now: Micros = 0;
   #sequence = 0;
   #events = 0;
@@ -174,8 +179,21 @@ export class Kernel implements Host {
     const event =
       text === undefined && more === undefined ? own : { ...own, ...(text === undefined ? {} : { text }), ...(more && { details: more }) };
     if (text !== undefined && this.#recorder !== undefined) this.#lastPrinted.set(event.node, event);
-    this.#recorder?.(event);
+    if (this.#recorder !== undefined) this.#record(event);
     for (const listener of this.#listeners) listener(event);
+  }
+
+  #record(event: TraceEvent): void {
+    this.#lastRecorded = event;
+    this.#interferences = [];
+    this.#recorder?.(event);
+  }
+
+  /** Notes what a fault has done, in a recorded run. */
+  noteInterference(make: () => Interference): void {
+    const last = this.#lastRecorded;
+    if (last === undefined || this.#interferences.length >= INTERFERENCES_PER_EVENT_MAX) return;
+    if (this.#interferences.push(make()) === 1) last.observed = { ...last.observed, interferences: this.#interferences };
   }
 
   /** Adds a printed line of a stack to the event of the line before it. */
@@ -198,7 +216,7 @@ export class Kernel implements Host {
     const index = this.#traceEvents++;
     this.#hash.int(this.#now);
     this.#hash.int(message * 4 + (kind === 'send' ? 1 : kind === 'deliver' ? 2 : 3));
-    this.#recorder?.(this.#eventOf(index, owner, this.cause, body()));
+    if (this.#recorder !== undefined) this.#record(this.#eventOf(index, owner, this.cause, body()));
     if (kind === 'deliver') this.cause = index;
     return index;
   }
@@ -408,6 +426,7 @@ export class Kernel implements Host {
       this.#hash.step(this.#now, event.sequence);
       this.cause = event.cause;
       this.current = process;
+      this.calls?.enters?.(event, this.#now);
       if (this.#onProgress !== undefined) {
         const reason = this.#onProgress(this.#events, this.#now, process === undefined ? '' : process.node);
         if (reason !== undefined) {
