@@ -23,6 +23,10 @@ export interface RaceStep {
   /** The result without its rows, such as `UPDATE 1`. */
   readonly summary?: string | undefined;
   readonly isError?: true;
+  /** The server has discarded the transaction here, although the request did not ask for that. */
+  readonly isRolledBack?: true;
+  /** With `isRolledBack`: the status with which the request has responded afterwards. */
+  readonly status?: number | undefined;
 }
 
 export interface RaceFinding {
@@ -34,7 +38,7 @@ export interface RaceFinding {
   readonly kind: string;
   /** The first is the one whose code has the gap. */
   readonly requests: readonly string[];
-  /** What was done, and what is wrong. */
+  /** What was done, and what is wrong. Further lines may name the cause. */
   readonly how: string;
   readonly steps: readonly RaceStep[];
   /** The serial outcomes and the wrong one, each with what sets it apart. */

@@ -27,7 +27,12 @@ export interface CallTracker {
   /** A Redis host reads or changes a key, or finds that it expired this long ago. */
   usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void;
   /** A Redis host has run the command of its latest event, or one of the commands of that script or transaction. */
-  ranCommand(words: readonly string[], reply: string, isInner: boolean, outcome?: Pick<Observed, 'error' | 'isEmpty'>): void;
+  ranCommand(
+    words: readonly string[],
+    reply: string,
+    isInner: boolean,
+    outcome?: Pick<Observed, 'error' | 'isEmpty' | 'isRolledBack'>,
+  ): void;
   /**
    * The `file:line` of the step that is about to happen.
    * @param cause the index of the trace event that led to it.

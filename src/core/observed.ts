@@ -79,6 +79,8 @@ export interface Observed extends Access {
   readonly returned?: string;
   /** The message with which a server has rejected the statement or command. */
   readonly error?: string | undefined;
+  /** Whether the server has discarded its transaction, although the client did not ask for that. */
+  readonly isRolledBack?: boolean;
   /** Whether it has found no row, document or value. */
   readonly isEmpty?: boolean;
   /** Of the request and the response, with credentials masked. */

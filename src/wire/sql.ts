@@ -89,6 +89,8 @@ export function readsOnlyCatalog(sql: string): boolean {
 /** Whether drivers send it by themselves, and it says nothing about a race. */
 export const isRoutineSql = (sql: string): boolean => ROUTINE.test(sql) && !RAISES_ISOLATION.test(sql);
 
+export const endsWithCommit = (sql: string): boolean => /^(?:commit|end)\b/i.test(keywordsOf(statementsIn(sql).at(-1) ?? ''));
+
 export function signatureOf(sql: string): string {
   const bare = oneLine(sql.replace(VALUE_OR_COMMENT, '?'));
   if (bare.length <= SIGNATURE_LENGTH) return bare;

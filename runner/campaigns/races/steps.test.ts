@@ -80,3 +80,11 @@ test('the fields of a step decide, whatever its words are', () => {
     { name: 'add #7', kind: 'statement', subject: 'reads x', result: 'a -> b' },
   ]);
 });
+
+test('a statement that is rolled back gets the status of its own request', () => {
+  const arrival = [{ body: { type: 'races.send', name: 'pay' } }, { body: { type: 'handle', from: 'test' } }];
+  const response = (partner: number, status: number) => ({ body: { type: 'send', to: 'test' }, observed: { partner, status, result: '' } });
+  const commit = { body: { type: 'handle', from: 'app' }, observed: { request: 'commit', isRolledBack: true }, within: 1 };
+  const trace = [...arrival, ...arrival, commit, response(1, 201), response(3, 409)].map((event, index) => ({ ...event, index }));
+  expect(stepsOf(trace as unknown as TraceEvent[])).toMatchObject([{ request: 'pay', isRolledBack: true, status: 201 }]);
+});

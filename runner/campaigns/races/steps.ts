@@ -19,7 +19,7 @@ const withText = (action: Omit<Action, 'text'>): Action => ({ text: stepText(act
 
 /** Statements and commands as a server got them, and the calls of the app. */
 function actionOf(event: TraceEvent): Action | undefined {
-  const { body, observed: { request = '', statement = request, result, summary, error, headers } = {} } = event;
+  const { body, observed: { request = '', statement = request, result, summary, error, isRolledBack, headers } = {} } = event;
   // The requests of the trial are not the work of the app.
   if (event.node === 'test') return undefined;
   if (body.type === 'request.failed') return { kind: 'event', text: plainWords(event) };
@@ -32,7 +32,8 @@ function actionOf(event: TraceEvent): Action | undefined {
   if (isLockWait(body.type)) return withText({ kind: 'lock-wait', subject: shownText(statement) });
   if (body.type !== 'handle' || headers !== undefined) return undefined;
   const outcome = result ? { result: shownText(result), summary: summary && shownText(summary) } : {};
-  return withText({ kind: 'statement', subject: shownText(statement), ...outcome, ...(error !== undefined && { isError: true }) });
+  const failure = { ...(error !== undefined && { isError: true as const }), ...(isRolledBack === true && { isRolledBack }) };
+  return withText({ kind: 'statement', subject: shownText(statement), ...outcome, ...failure });
 }
 
 /** Whether a step names this table, key or called host. */
@@ -105,6 +106,9 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
       add(withText({ kind: 'event', subject: shownText(observed.request ?? ''), result }), { within: index });
     } else if (body.type === 'send' && 'to' in body && body.to === 'test' && observed?.result !== undefined) {
       if (requests.has(observed.partner ?? -1)) open--;
+      const { request } = requests.get(observed.partner ?? -1) ?? {};
+      for (const [at, step] of steps.entries())
+        if (step.isRolledBack === true && step.request === request) steps[at] = { ...step, status: observed.status };
       add({ kind: 'response', text: `responds ${observed.status}` }, { within: observed.partner, source: event.source });
     } else {
       if (open === 0) routine.add(observed?.request);

@@ -163,6 +163,7 @@ export class Sessions {
 
   #reportOutcome({ number, sent }: Session, outcome: Outcome, bytes: string): void {
     const { text, statement, result, errorCode, endsTransaction, transaction, reads = [], writes = [] } = outcome;
+    const isRolledBack = endsTransaction === true && errorCode !== undefined;
     const ended = {
       body: text,
       values: [],
@@ -174,7 +175,13 @@ export class Sessions {
     };
     this.#events.ended(this.#originOf({ session: number, transaction }), ended, {
       sent,
-      observed: () => ({ request: text, reads, writes, ...(statement !== undefined && { statement }) }),
+      observed: () => ({
+        request: text,
+        reads,
+        writes,
+        ...(statement !== undefined && { statement }),
+        ...(isRolledBack && { isRolledBack }),
+      }),
     });
   }
 

@@ -1,5 +1,6 @@
 /** The statements of PostgreSQL as events. */
 import type { Tracer } from '../../core/ports.js';
+import { endsWithCommit } from '../../wire/sql.js';
 import { cut, type Origin, type Readable, SessionEvents, type Shown } from '../session-events.js';
 import { shownSql, tablesOf } from '../sql-text.js';
 import { binaryText } from './binary-values.js';
@@ -36,6 +37,9 @@ function readable(outcome: Outcome): Readable {
   };
 }
 
+/** After an error in the transaction, COMMIT raises none of its own, and has the tag ROLLBACK. */
+const failsCommit = ({ sql, tags, error }: Outcome): boolean => (error !== undefined || tags.at(-1) === 'ROLLBACK') && endsWithCommit(sql);
+
 export class ServerEvents {
   readonly #events: SessionEvents;
 
@@ -54,7 +58,7 @@ export class ServerEvents {
     };
     this.#events.ended(origin, ended, {
       sent,
-      observed: () => ({ ...shownSql(sql, parametersOf(outcome)), ...tablesOf(sql) }),
+      observed: () => ({ ...shownSql(sql, parametersOf(outcome)), ...tablesOf(sql), ...(failsCommit(outcome) && { isRolledBack: true }) }),
       ...(formats && { readable: () => readable(outcome) }),
     });
   }

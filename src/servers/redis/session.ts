@@ -232,6 +232,7 @@ export class Session implements Connection {
       this.state.process.calls?.ranCommand(words, reply === WAITING ? '' : shownReply(reply), false, {
         error: reply instanceof ReplyError ? reply.message : undefined,
         isEmpty: reply !== WAITING && isEmptyReply(reply),
+        ...(words[0]?.toUpperCase() === 'EXEC' && (reply === NO_ARRAY || reply instanceof ReplyError) && { isRolledBack: true }),
       });
       if (reply !== WAITING && !this.#isExecuting) this.answer(reply);
       this.#isExecuting = false;
