@@ -27,6 +27,7 @@ import {
   type TrialResult,
 } from '../../../src/races/trials/planned-trial.js';
 import { FOR_CRASH, FOR_NO_RESPONSE } from '../../../src/races/trials/remedies.js';
+import { adviceOf } from './advice.js';
 import type { Saved } from './report-of.js';
 import type { Recorded } from './running/order.js';
 import { explainsBreach } from './search/declared-rules.js';
@@ -121,7 +122,6 @@ function diagnosisOf({ planned, objection, failure }: TrialResult, sources: read
 
 function causeOf(suspicion: TrialResult, comparer: Comparer): Cause {
   const { trial, profiles } = suspicion.planned;
-  const assumption = assumptionOf(suspicion);
   const sources = wrongSourcesOf(suspicion, comparer);
   const diagnosis = diagnosisOf(suspicion, sources);
   const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined && diagnosis.kind !== 'race';
@@ -136,7 +136,7 @@ function causeOf(suspicion: TrialResult, comparer: Comparer): Cause {
     ...diagnosis,
     sources,
     level: statedLevelOf(suspicion) ?? 'warning',
-    ...(assumption !== undefined && { isAssumed: true, remedy: `${diagnosis.remedy} ${assumption}`.trim() }),
+    ...(assumptionOf(suspicion) !== undefined && { isAssumed: true }),
     ...(suspicion.objection?.isRaised === true && { isRaised: true }),
     isRace,
     routes: suspects.map(({ route }) => route),
@@ -299,16 +299,18 @@ export class Findings {
     const { level, kind, culprit, released, asError } = cause;
     const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${cause.rule ?? describedName(culprit.name)}`;
     const mayPassByName = objection !== undefined && level === 'warning' && comparer.rules.ignoresNames !== true;
+    const steps = recorded.recording?.steps ?? [];
+    const { reason = '', remedy } = adviceOf(cause, objection, steps);
     const finding = {
       id: numbered(idOf(kind), takenIds(this.all)),
       exactId: exactIdOf(idOf(kind), cause),
       level: shownLevelOf(cause),
       kind,
       requests: [culprit, ...planned.profiles.toSpliced(planned.profiles.indexOf(culprit), 1)].map((one) => one.name),
-      how: howOf(suspicion),
-      steps: recorded.recording?.steps ?? [],
+      how: `${howOf(suspicion)}\n${reason}`.trimEnd(),
+      steps,
       outcomes: objection === undefined ? [] : compare(planned.trial, objection, comparer),
-      remedy: cause.remedy,
+      remedy: `${remedy} ${assumptionOf(suspicion) ?? ''}`.trim(),
       ...declaration,
       ...(mayPassByName && passesByName(objection, planned.profiles, wrongChangesOf(suspicion, comparer)) && { passesByName: true }),
       count: 1,

@@ -5,6 +5,7 @@ import type { Profile } from '../profile.js';
 import { repetitionsOf, type Serial, serialOf, type Trial } from '../trial.js';
 import { NO_BASELINES } from '../trials/known-problem.js';
 import type { PlannedTrial, Planning } from '../trials/planned-trial.js';
+import { lacksTransaction } from '../trials/remedies.js';
 import type { Round, TrialKind } from '../trials/trial-kind.js';
 
 /** With more requests, only those that use the same data are sent in turn. */
@@ -63,12 +64,12 @@ export function judgedByRule(own: TrialKind): TrialKind {
       return { objection: { problem, outcome, expected: [], sources: sourcesOf(outcome.state), lines: breach.lines }, excuses: [] };
     },
 
-    diagnose: ({ trial, profiles }) => ({
-      ...causeOfBreach(trial, own),
-      culprit: profiles[0] as Profile,
-      scope: 'service',
-      rule: trial.rule?.name,
-    }),
+    diagnose({ trial, profiles }) {
+      const cause = causeOfBreach(trial, own);
+      const culprit = profiles[0] as Profile;
+      const remedy = cause === BROKEN.byFailure && !lacksTransaction(culprit, []) ? '' : cause.remedy;
+      return { kind: cause.kind, remedy, culprit, scope: 'service', rule: trial.rule?.name };
+    },
     describe: (planned) => (planned.trial.kind === 'serial' ? serialText(planned.trial) : own.describe(planned)),
   };
 }

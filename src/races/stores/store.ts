@@ -56,6 +56,10 @@ export interface StoreKind {
   /** Whether the requests of an app usually share one connection, on which the server runs one operation at a time. */
   readonly isMultiplexed: boolean;
   readonly protocol: Protocol;
+  /** It has no unique indexes and no locks of rows, so remedies with those do not apply. */
+  readonly isKeyValue?: true;
+  /** The edges of a batch that is atomic but keeps no transaction open on the server, such as MULTI. */
+  edgeOf?(operation: Operation): Operation['transaction'];
   /** By the kind of finding, where the usual remedy does not fit this store. */
   readonly remedies: Readonly<Record<string, string>>;
   /** Whether an operation, as a report shows it, names this source. */

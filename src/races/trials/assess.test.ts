@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { profileSending } from '../fixtures/messages.js';
 import type { Fact } from '../facts.js';
 import { Comparer } from '../judge/comparer.js';
 import { Judge } from '../judge/judge.js';
@@ -85,8 +86,8 @@ describe('a request that is killed and retried', () => {
 });
 
 test.each(['unstoredAfterCalls', 'leftToNextRequest'])('%s keeps the ids of lost work', (name) => {
-  const planned = { trial: { ...serialOf(['take']), kind: 'kill' }, profiles: [{ touches: [], workerMessages: [] }] };
-  const { kind, released } = trialKindOf(planned.trial).diagnose(planned as never, { problem: INTERRUPTION_PROBLEMS[name] } as never, []);
+  const planned = { trial: { ...serialOf(['take']), kind: 'kill' }, profiles: [profileSending([])] };
+  const { kind, released } = trialKindOf(planned.trial).diagnose(planned, { problem: INTERRUPTION_PROBLEMS[name] } as never, []);
   expect([kind.includes('lost'), released?.kind]).toEqual([false, 'work lost after the response']);
 });
 

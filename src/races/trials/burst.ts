@@ -77,14 +77,15 @@ const UNLIMITED: KnownProblem = {
     "Use one pool, and limit it so that all instances together stay below the server's max_connections. Requests then wait for a connection.",
 };
 
-const standstill = (idle: number): KnownProblem => ({
+const FOR_SECOND_CONNECTION = 'Do not take a second connection from the pool while holding one: pass the transaction on. ';
+
+const standstill = (idle: number, { usesSeveral }: Burst): KnownProblem => ({
   level: 'error',
   kind: 'exhausted pool',
   id: 'standstill',
   says: `came to a standstill${idle === 0 ? '' : `, with ${idle} connections idle in a transaction`}`,
   label,
-  remedy:
-    'Do not take a second connection from the pool while holding one: pass the transaction on. Release the connection on every path. A larger pool only needs a larger burst.',
+  remedy: `${usesSeveral === true ? FOR_SECOND_CONNECTION : ''}Release the connection on every path. A larger pool only needs a larger burst.`,
 });
 
 const isPooled = (message: Message): boolean => isToStore(message) && !isMultiplexed(message);
@@ -192,7 +193,7 @@ export const burstKind: TrialKind<Burst> = {
       return withoutBaselines(isOverLimit ? UNLIMITED : undefined, outcome);
     }
     const isExhausted = hasStandstill(trial, outcome) || hasLeaked(trial, outcome);
-    return withoutBaselines(isExhausted ? standstill(outcome.silence.idle) : undefined, outcome);
+    return withoutBaselines(isExhausted ? standstill(outcome.silence.idle, trial) : undefined, outcome);
   },
 
   // If each copy got a connection, the pool may be larger than the burst.

@@ -4,7 +4,7 @@ import type { Message, Outcome } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { Trial } from '../trial.js';
 import type { Assessment, Diagnosis, Objection, PlannedTrial, Problem } from './planned-trial.js';
-import { remedyInStore } from './remedies.js';
+import { remedyFor } from './remedies.js';
 import type { Baselines } from './trial-kind.js';
 import type { Habits } from '../habits.js';
 
@@ -16,7 +16,7 @@ export function diagnoseKnown({ profiles }: PlannedTrial, { problem }: Objection
   return {
     kind,
     ...(formerKind !== undefined && { formerKind }),
-    remedy: remedyInStore(kind, culprit.result.messages) ?? remedy,
+    remedy: remedyFor(kind, culprit, remedy),
     ...(subject !== undefined && { subject }),
     scope,
     culprit,

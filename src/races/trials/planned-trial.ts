@@ -90,7 +90,14 @@ export function levelOf(result: TrialResult): Level | undefined {
   return level === 'error' && assumptionOf(result) !== undefined ? 'warning' : level;
 }
 
-export interface Diagnosis {
+export interface Advice {
+  /** Sentences that name the cause, where the kind does not. */
+  readonly reason?: string;
+  /** Empty if the evidence fits none. */
+  readonly remedy: string;
+}
+
+export interface Diagnosis extends Advice {
   /** Such as `lost update`. It is part of the finding's id, so an earlier name must stay in the next two fields. */
   readonly kind: string;
   /** What the earliest version called it, so that an accepted id still matches. Suspicions are grouped by it. */
@@ -103,8 +110,6 @@ export interface Diagnosis {
   readonly culprit: Profile;
   /** Another request whose gap would explain it as well. */
   readonly alternative?: Profile | undefined;
-  /** Empty if the evidence fits none. */
-  readonly remedy: string;
   /** The outside route, webhook or job that it is about. Findings with different subjects are different bugs. */
   readonly subject?: string | undefined;
   /** The declared rule that is broken. It stands in the id in place of the request. */

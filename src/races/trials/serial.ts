@@ -8,6 +8,7 @@ import { sleep } from '../service/waiting.js';
 import { isRead } from '../sources.js';
 import { inTurn, type Serial, SERIAL, serialOf } from '../trial.js';
 import type { PlannedTrial, Planning, Problem } from './planned-trial.js';
+import { remedyFor } from './remedies.js';
 import type { TrialKind } from './trial-kind.js';
 
 const WARM_WAIT_MS_MAX = 60_000;
@@ -86,7 +87,8 @@ export const serialKind: TrialKind<Serial> = {
 
   diagnose({ profiles }) {
     const culprit = profiles[0] as Profile;
-    return { ...(culprit.hasIdempotencyKey ? WITH_KEY : WITHOUT_KEY), culprit };
+    const named = culprit.hasIdempotencyKey ? WITH_KEY : WITHOUT_KEY;
+    return { ...named, culprit, remedy: remedyFor(named.kind, culprit, named.remedy) };
   },
 
   describe: ({ profiles: [profile] }) =>

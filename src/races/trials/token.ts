@@ -18,7 +18,7 @@ const common = {
   label: 'at the same time',
   showsBodies: true,
   remedy:
-    'Lock the stored token (select ... for update) from reading it until its replacement is stored, and check under the lock whether it is still expired.',
+    'Lock the token (in SQL, with select ... for update) from reading it until its replacement is stored, and check under the lock whether it is still expired.',
 } as const;
 const PROBLEMS = {
   fails: { ...common, level: 'error', id: 'fails', says: 'both redeemed a token that works only once, and one request failed' },

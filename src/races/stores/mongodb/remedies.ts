@@ -10,6 +10,8 @@ export const REMEDIES: Readonly<Record<string, string>> = {
   'check then update':
     'Put the condition into the filter (updateOne({ _id, stock: { $gt: 0 } }, ...)) and check matchedCount, or use findOneAndUpdate.',
   'write skew': `Two transactions conflict only if both change the same document. Add a unique index, or let both change one that they need, as with $inc of a version. ${SESSION}`,
+  'write outside the transaction':
+    'Pass the session to every command in the transaction. A write without it stays after an abort, and runs again when the transaction is repeated.',
   'race within a statement': 'Two upserts can both find nothing, and both insert. Add a unique index on the fields of the filter.',
   race: `Make the steps of the first request one update of one document, or one transaction. ${SESSION} withTransaction() repeats its callback after a conflict.`,
   'overwritten value':

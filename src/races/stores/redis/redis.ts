@@ -148,18 +148,34 @@ class RedisStore implements Store<readonly RedisWords[]> {
   }
 }
 
+const AT_STARTUP =
+  'Take a lock with SET NX before reading what is applied, and keep it until the last write. Or seed in a step of the deploy.';
+const EDGES = new Map<string, Operation['transaction']>([
+  ['multi', 'begin'],
+  ['exec', 'end'],
+  ['discard', 'end'],
+]);
+
 export const redisKind: StoreKind = {
   name: REDIS,
   item: 'key',
   prefix: keySource(''),
   isMultiplexed: true,
   protocol: redisProtocol,
+  isKeyValue: true,
+  edgeOf: ({ signature }) => EDGES.get(signature),
   remedies: {
     'lost update': 'Let Redis compute the new value (INCRBY, HINCRBY, RPUSH), or read and write in one Lua script.',
     'check then insert': 'Write with SET NX, HSETNX or SADD and check the reply, or check and write in one Lua script.',
     'check then update': 'Change the value first (DECRBY, GETDEL) and check the reply, or check and write in one Lua script.',
     'write skew': 'Check and write in one Lua script.',
     race: 'Run the commands of the first request in one MULTI or one Lua script.',
+    'inconsistent read': 'Read everything with one command, in one MULTI or in one Lua script.',
+    'read after the write': 'This is harmless if the value is only displayed. If it must be unique, take it from the reply to the write.',
+    'race at startup': AT_STARTUP,
+    'blocked startup': AT_STARTUP,
+    'crash at startup': AT_STARTUP,
+    'write outside the transaction': 'Queue it in the same MULTI as the other writes.',
     'partial write': 'Run all writes of the request in one MULTI or one Lua script.',
   },
   // Any string can be a key.

@@ -7,7 +7,7 @@ import { isWriter, type Profile } from '../../profile.js';
 import { isCall, isKept, isRead, kindOf } from '../../sources.js';
 import { isNamed, type Trial } from '../../trial.js';
 import type { Diagnosis, Objection } from '../planned-trial.js';
-import { FOR_NO_RESPONSE, FOR_REPEATED_CALL, remedyInStore } from '../remedies.js';
+import { FOR_NO_RESPONSE, FOR_OUTSIDE_WRITE, FOR_REPEATED_CALL, lacksTransaction, remedyInStore, storesOf } from '../remedies.js';
 import { RACE_PROBLEMS } from './assess.js';
 import { isPlainRead, type Race } from './pairs.js';
 import { isHeldWithin, isOverlapping } from './play.js';
@@ -26,8 +26,7 @@ const REMEDIES = {
     'Put the condition into the update (update ... where stock > 0) and check the row count, or lock the row when it is read (select ... for update).',
   'write skew':
     'Add a unique or exclusion constraint, lock a row that both requests need, or use serializable isolation and retry on SQLSTATE 40001.',
-  'write outside the transaction':
-    'Pass the session to every command in the transaction. A write without it stays after an abort, and runs again when the transaction is repeated.',
+  'write outside the transaction': FOR_OUTSIDE_WRITE,
   'stale cache':
     'Fill the cache only if the version is unchanged, or let entries expire soon. A slow read can put an old value back after an invalidation.',
   'race in the app': 'Do not await between reading and writing shared memory or a file, or queue the requests that use it.',
@@ -173,19 +172,41 @@ function kindOfResponses(profiles: readonly Profile[], { problem, outcome }: Obj
   return outcome.results.some(isRejected) ? 'different response' : 'overwritten value';
 }
 
-function withRemedy({ kind, culprit }: Gap): Diagnosis {
+/** Whether the request does what the remedy of this kind tells it to change. */
+function fitsRemedy({ kind, culprit }: Gap, sources: readonly string[]): boolean {
+  const { touches } = culprit;
+  const isReading = (message: Message): boolean => isPlainRead(message) && message.reads.size > 0;
+  const reads = touches.filter(isReading);
+  switch (kind) {
+    case 'race':
+    case 'visible intermediate state':
+      return lacksTransaction(culprit, sources);
+    case 'inconsistent read': {
+      const hasSnapshot = touches.some(({ takesSnapshot }) => takesSnapshot === true);
+      return reads.length > 1 && reads.every(({ protocol }) => protocol === reads[0]?.protocol) && !hasSnapshot;
+    }
+    case 'read after the write':
+      return touches.slice(0, touches.findLastIndex(isReading) + 1).some(({ isWrite }) => isWrite);
+    case 'overwritten value':
+    case 'stale check':
+      return storesOf(touches).length > 0;
+    default:
+      return true;
+  }
+}
+
+function withRemedy({ kind, culprit }: Gap, sources: readonly string[] = []): Diagnosis {
+  if (!fitsRemedy({ kind, culprit }, sources)) return { kind, culprit, remedy: '' };
   // The gap is in the store in which it reads what it also writes.
   const checks = culprit.touches.filter((message) => isPlainRead(message) && [...message.reads].some((one) => culprit.writes.has(one)));
   const writes = culprit.touches.filter(({ isWrite }) => isWrite);
-  // Without a gap after a read, only a gap between two writes is known to close with a transaction.
-  if (kind === 'race' && writes.length < 2) return { kind, culprit, remedy: '' };
-  const inGap = checks.length > 0 ? checks : writes;
-  return { kind, culprit, remedy: remedyInStore(kind, inGap) ?? REMEDIES[kind] };
+  const inGap = [checks, writes].find(({ length }) => length > 0) ?? culprit.touches;
+  return { kind, culprit, remedy: remedyInStore(kind, inGap, REMEDIES[kind]) };
 }
 
 /** The kind by the tables is that of 0.4.0, so accepted ids may have it. */
-function refined(gap: Gap, race: Race, objection: Objection, { grown }: Evidence): Diagnosis {
-  if (!isGapKind(gap.kind)) return withRemedy(gap);
+function refined(gap: Gap, race: Race, objection: Objection, { grown, sources }: Evidence): Diagnosis {
+  if (!isGapKind(gap.kind)) return withRemedy(gap, sources);
   const { culprit } = gap;
   const partner = race.profiles[culprit === race.profiles[0] ? 1 : 0] as Profile;
   const kind = refinedKind(gap.kind, race, objection, { culprit, partner, grown });

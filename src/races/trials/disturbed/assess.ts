@@ -13,9 +13,10 @@ import { assessInterruption, INTERRUPTION_PROBLEMS, neverOnceAndTwice, OF_MISSIN
 import { diagnoseInterruption } from '../interrupted/diagnose.js';
 import { type KnownProblem, NO_BASELINES } from '../known-problem.js';
 import type { Assessment, Diagnosis, Objection, PlannedTrial, Problem } from '../planned-trial.js';
-import { FOR_REPEATED_CALL } from '../remedies.js';
+import { FOR_REPEATED_CALL, remedyFor } from '../remedies.js';
 import type { Baselines } from '../trial-kind.js';
 import { objectionToStatus } from './blame.js';
+import { adviceOnIgnoredDrop } from './ignored-drop.js';
 import { type Disturbance, type Disturbed, hasFailed } from './play.js';
 import { doneTwiceIn } from './twice.js';
 
@@ -185,11 +186,13 @@ function assessRecovery(trial: Disturbed, observation: Disturbance, whole: Judge
 
 export function diagnoseDisturbance(planned: PlannedTrial<Disturbed>, objection: Objection, sources: readonly string[]): Diagnosis {
   const { problem } = objection;
-  if (AS_AFTER_A_KILL.includes(problem)) return diagnoseInterruption(planned, objection, sources);
+  const ignored = [...OF_MISSING_WORK, PROBLEMS.unfinished].includes(problem) ? adviceOnIgnoredDrop(planned, objection) : undefined;
+  if (AS_AFTER_A_KILL.includes(problem)) return { ...diagnoseInterruption(planned, objection, sources), ...ignored };
   const { kind, remedy, scope, subject } = problem as KnownProblem;
   const culprit = planned.profiles[0] as Profile;
   if (objection.expected.length === 0) return { kind, remedy, culprit, subject, scope: scope ?? 'route' };
   // Without a scope, the finding of a kill about the same data explains it.
   const isOnlyCalls = problem === PROBLEMS.twice && sources.every(isCall);
-  return { kind, culprit, remedy: isOnlyCalls ? FOR_REPEATED_CALL : remedy };
+  const usual = isOnlyCalls ? FOR_REPEATED_CALL : remedyFor(kind, culprit, remedy);
+  return { kind, culprit, remedy: usual, ...ignored };
 }

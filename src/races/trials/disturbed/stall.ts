@@ -52,7 +52,8 @@ interface Caller {
 
 const common = {
   label: 'silent service',
-  remedy: 'Give the call a deadline that covers its body too: pass signal: AbortSignal.timeout(10_000) to fetch, axios or http.request.',
+  remedy:
+    'Give the call a deadline that covers its body too. For HTTP, pass signal: AbortSignal.timeout(10_000) to fetch, axios or http.request.',
 } as const;
 const PROBLEMS = {
   never: { ...common, level: 'error', kind: 'call without a timeout', id: 'no-response', says: 'got no response in 15 minutes' },

@@ -2,9 +2,11 @@
  * Whatever does work is a participant, like a request: a periodic job, a worker of a queue, or what a request leaves behind. It is held against the
  * requests that use its data, runs on two instances, and is killed. `interrupted/` has the kills of the jobs that requests start.
  */
+import { sentAfterResponse } from '../../observation.js';
 import type { Profile } from '../../profile.js';
 import { DAY_MS, patternOf } from '../../sources.js';
 import { type Diagnosis, type Objection, type Problem, quoted, shownMessage } from '../planned-trial.js';
+import { canJoin } from '../../transactions.js';
 import { FOR_REPEATED_CALL, remedyInStore } from '../remedies.js';
 import type { TrialKind } from '../trial-kind.js';
 import { assessJob, baselinesOfJob, JOB_PROBLEMS } from './assess.js';
@@ -50,18 +52,22 @@ function remedyOfCaused(trial: Job): string {
   return trial.mayWait === true && trial.instances === 1 ? REMEDIES.jobHeld : REMEDIES.twoJobs;
 }
 
-function diagnosisOfOne({ worker, instances }: Job, problem: Problem): Pick<Diagnosis, 'kind' | 'remedy'> | undefined {
+function diagnosisOfOne(trial: Job, problem: Problem, culprit: Profile): Pick<Diagnosis, 'kind' | 'remedy'> | undefined {
   const named = OF_ONE_JOB.get(problem);
-  const isOfTwoApps = worker === undefined && instances === 2;
+  const ofJob =
+    modeOf(trial).cause.kind === 'request' ? [...sentAfterResponse(culprit.result), ...culprit.workerMessages] : culprit.result.messages;
+  const needsTransaction = named?.remedy === REMEDIES.halfDone || named?.remedy === REMEDIES.entry;
+  if (needsTransaction && !canJoin(ofJob)) return { ...named, remedy: '' };
+  const isOfTwoApps = trial.worker === undefined && trial.instances === 2;
   return named !== undefined && isOfTwoApps ? { ...named, remedy: `${named.remedy} ${REMEDIES.oneApp}` } : named;
 }
 
 function diagnose({ trial, profiles }: PlannedJob, { problem }: Objection): Diagnosis {
   const culprit = profiles[0] as Profile;
-  const ofOne = diagnosisOfOne(trial, problem);
+  const ofOne = diagnosisOfOne(trial, problem, culprit);
   const { cause } = modeOf(trial);
   if (cause.kind === 'request') return { culprit, ...(ofOne ?? { kind: CAUSED, remedy: remedyOfCaused(trial) }) };
-  const named = ofOne ?? { kind: PERIODIC, remedy: remedyInStore(PERIODIC, culprit.result.messages) ?? REMEDIES.periodic };
+  const named = ofOne ?? { kind: PERIODIC, remedy: remedyInStore(PERIODIC, culprit.result.messages, REMEDIES.periodic) };
   return { ...named, culprit, scope: 'route', subject: patternOf(cause.tick.text) };
 }
 
