@@ -5,18 +5,14 @@
 import { violationAt } from '../../src/core/invariant.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { isCurrent, isVoter, type Member } from '../bookkeeping/members.js';
+import { RETRY_PAUSE } from '../../src/kelpie/tuning.js';
+import { isCurrent, isVoter, type Member, ROUNDS_TO_LEARN } from '../bookkeeping/members.js';
 import { DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
 import type { Facts, On, Row, Verdict } from '../tables/row.js';
 import { STORE_DELAYS } from './alarm.js';
 
-/** A node reads the view at least this often, and needs another round to act on it. */
-const ROUNDS_TO_LEARN = 7;
 /** Those of three transactions, one of which conflicts. */
 const MESSAGES_TO_ACT = 40;
-/** The longest pause between two attempts to join. */
-const JOIN_PAUSE_MICROS: Micros = 1_000_000;
-
 /** The cluster at one moment. */
 interface Cluster {
   readonly facts: Facts;
@@ -283,7 +279,7 @@ const admissions: Row = {
         const setting = (name: string): number => settings.of({ ...now, node }, name);
         // An attempt that has failed ends with its slowest seed, and the next one gives each seed a round before it asks another.
         const attemptMicros = registered.size * setting('heartbeatMicros');
-        const allowed = setting('forwardMicros') + JOIN_PAUSE_MICROS + 2 * attemptMicros + MESSAGES_TO_ACT * messageMicros;
+        const allowed = setting('forwardMicros') + RETRY_PAUSE.max + 2 * attemptMicros + MESSAGES_TO_ACT * messageMicros;
         if (!(calmMicros > allowed + allowed / DRIFT_ONE_IN)) return undefined;
         const seen = `it is still outside after ${calmMicros} us without a fault`;
         return violationAt(

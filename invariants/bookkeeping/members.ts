@@ -5,8 +5,12 @@
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { REFRESH_ROUNDS } from '../../src/kelpie/tuning.js';
 import { PerProcess } from './processes.js';
 import type { Truth } from './truth.js';
+
+/** A node reads the view once in these rounds of heartbeats: the round may just have begun, and it needs another to act on the view. */
+export const ROUNDS_TO_LEARN = REFRESH_ROUNDS + 2;
 
 export const MEMBER_TYPES = [
   ...(['node.register', 'member.join', 'member.state', 'member.deposed', 'heartbeat.suspect', 'heartbeat.trust'] as const),

@@ -2,13 +2,9 @@
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { limits, REAL_CAPACITIES } from '../../src/kelpie/tuning.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { NodeSettings } from '../bookkeeping/node-settings.js';
-
-/** Runs of a call that keeps conflicting. */
-const TRIES_MAX = 5;
-/** Activations that end under a call before it fails. */
-const ACTIVATIONS_MAX = 20;
 
 interface Run {
   readonly start: TraceEvent;
@@ -78,7 +74,7 @@ class ErrorsTellTheTruthChecker implements Checker {
     if (code !== 'transaction-conflict' || run.hasFailedCall) return false;
     // A transaction that has run out of time is not retried.
     const hasTime = event.at - run.start.at < this.#nodes.of(event, 'storeMicros') / 2;
-    return hasTime && run.tries < TRIES_MAX && `it has had only ${run.tries} of ${TRIES_MAX} runs`;
+    return hasTime && run.tries < limits.CONFLICT_TRIES_MAX && `it has had only ${run.tries} of ${limits.CONFLICT_TRIES_MAX} runs`;
   }
 
   #judgeResponse(event: TraceEvent, { actor, request }: Record<'actor' | 'request', string>, code: string): ViolationDetails | undefined {
@@ -87,7 +83,7 @@ class ErrorsTellTheTruthChecker implements Checker {
     const objections: Readonly<Record<string, string | false>> = {
       'shutting-down': !this.#stopping.has(localKey(event)) && 'the node is not stopping',
       'not-owner': (this.#hops.get(request) ?? 0) < this.#nodes.of(event, 'hops') && 'the call has hops left',
-      'actor-deactivated': (this.#activations.get(actor) ?? 0) < ACTIVATIONS_MAX && 'the actor can be activated again',
+      'actor-deactivated': (this.#activations.get(actor) ?? 0) < REAL_CAPACITIES.activationsPerCall && 'the actor can be activated again',
     };
     if (code in objections) this.comparisons++;
     return untrue(event, request, code, objections[code] ?? false);

@@ -1,5 +1,6 @@
 /** What the settings of agents promise. */
 import type { TraceEvent } from '../../src/core/trace.js';
+import { GIVE_BACK_MICROS } from '../../src/kelpie/tuning.js';
 import { STORE_DELAYS } from '../alarms/alarm.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { count, deadline, overdue, type Rule, span } from '../tables/bounds.js';
@@ -175,9 +176,9 @@ export const AGENT_PROMISES = {
         what: 'works on steps after a request to stop',
         from: { stop: () => 'stop' },
         to: { 'node.stop': () => 'stop' },
-        // It then tries for 5 s to give them back. A member also says that it leaves, which waits for the database.
+        // It then tries to give them back. A member also says that it leaves, which waits for the database.
         bound: ({ members, truth }, { node, at }) =>
-          members.all.has(node) && truth.untilMicros(STORE_DELAYS) >= at ? undefined : { plus: 5_000_000 },
+          members.all.has(node) && truth.untilMicros(STORE_DELAYS) >= at ? undefined : { plus: GIVE_BACK_MICROS },
       }),
     ],
     atLeast: [openStepsFinish],

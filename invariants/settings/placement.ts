@@ -3,6 +3,7 @@ import { violationAt } from '../../src/core/invariant.js';
 import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { ROUNDS_TO_LEARN } from '../bookkeeping/members.js';
 import { STORE_DELAYS } from '../alarms/alarm.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { count, type Rule, span } from '../tables/bounds.js';
@@ -215,8 +216,6 @@ const goneNodesAreLeftOut: Rule = {
   },
 };
 
-/** A node reads the view of the members at least this often. */
-const ROUNDS_TO_LEARN = 7;
 
 const silenceIsForgiven: Rule = {
   what: 'avoids a suspected node when it places actors',

@@ -35,6 +35,8 @@ const CONFLICT = 1020;
 const isUnusual = ({ body }: TraceEvent): boolean =>
   'outcome' in body && !['ok', 'committed'].includes(String(body.outcome)) && !('code' in body && body.code === CONFLICT);
 
+export const isOfDevice = ({ body: { type } }: TraceEvent): boolean => type === 'disk' || type === 'database' || type === 'service';
+
 /** A fault that begins at a step says what happens to its host, and where. */
 export const isAtStep = (event: TraceEvent | undefined): boolean => event?.body.type === 'fault' && 'step' in event.body;
 
@@ -46,7 +48,7 @@ export function importanceOf(event: TraceEvent): number {
   const { type } = event.body;
   if (isAtStep(event)) return IMPORTANCE.fatal;
   if (type === 'boot' && 'reason' in event.body && event.body.reason === 'start') return IMPORTANCE.firstStart;
-  if ((type === 'disk' || type === 'database' || type === 'service') && isUnusual(event)) return IMPORTANCE.unusual;
+  if (isOfDevice(event) && isUnusual(event)) return IMPORTANCE.unusual;
   return event.meaning?.importance ?? (Object.hasOwn(OF_THE_WORLD, type) ? OF_THE_WORLD[type] : undefined) ?? IMPORTANCE.undescribed;
 }
 

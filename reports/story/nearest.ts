@@ -5,6 +5,7 @@
 import type { Interference } from '../../src/core/observed.js';
 import { SECOND } from '../../src/core/time.js';
 import { roughly, type TraceEvent } from '../../src/core/trace.js';
+import { isOfDevice } from './importance.js';
 import { fieldOf, type Happening, type Happenings, hostIn } from './happenings.js';
 
 const CAUSES_MAX = 60;
@@ -38,7 +39,12 @@ export class Nearest {
       ...(abort ? [abort] : []),
       ...late.slice(-TURNS_MAX),
     );
-    if (sent !== undefined && !isAtTimer) this.causes.push(happenings.at(sent.index) ?? happenings.at(sent.cause) ?? failure);
+    const step = sent && (happenings.at(sent.index) ?? happenings.at(sent.cause));
+    if (step !== undefined && !isAtTimer) this.causes.push(step);
+    // Where the trace cannot tell what a message means, its sender and its time remain.
+    const input = chain.find((event) => event === sent || (event !== failure.event && isOfDevice(event)) || event.at < failure.at);
+    if (input !== undefined && !isAtTimer && (input === sent ? (step?.kind ?? 'other') === 'other' : isOfDevice(input)))
+      this.causes.push(happenings.of(input));
     for (const [nth, send] of chain.entries()) {
       const arrival = chain[nth - 1];
       if (send.body.type !== 'send' || arrival === undefined || arrival.node !== hostIn(send, 'to')) continue;

@@ -9,7 +9,7 @@ import { hasTrait, linksOf, subjectOf } from '../meanings.js';
 import { plainWords } from '../plain-events.js';
 import { latestTrouble } from './errors.js';
 import { fieldOf, type Happenings, wordsOf } from './happenings.js';
-import { IMPORTANCE, importanceOf, isAtStep, isPacket } from './importance.js';
+import { IMPORTANCE, importanceOf, isAtStep, isOfDevice, isPacket } from './importance.js';
 import type { Unfinished } from './unfinished.js';
 import { WEIGHT, type Weights } from './weights.js';
 import { writesOf } from './writes.js';
@@ -68,6 +68,7 @@ export class Subjects {
   readonly #suspects: TraceEvent[] = [];
   /** The event that showed the failure, and its witnesses. None if work is unfinished. */
   #heads: readonly TraceEvent[] = [];
+  #filling: readonly TraceEvent[] = [];
   #subjects: ReadonlySet<string> = new Set();
 
   constructor(run: Run, trace: readonly TraceEvent[], unfinished: readonly Unfinished[], firstIndex = 0) {
@@ -104,6 +105,7 @@ export class Subjects {
     weigh(core, WEIGHT.observation);
     const context = withoutCopies(this.#context, [...this.#heads, ...this.#suspects, ...core]);
     for (const [nth, event] of context.entries()) if (!echoes.has(event)) weigh([event], WEIGHT.error - nth / context.length);
+    weigh(this.#filling, WEIGHT.context);
     for (const event of best) weigh([event], WEIGHT.related + scoreOf(event) / 100);
     for (const event of candidates) if (scoreOf(event) >= IMPORTANCE.filling) weigh([event], WEIGHT.recent + scoreOf(event) / 10);
   }
@@ -200,6 +202,8 @@ export class Subjects {
     this.#scoreWorld(before, since, hosts);
     this.#context.push(...this.#surroundings(before, last), ...this.#work(before, last, since));
     this.#suspects.push(...this.#lastSteps(before, last, causes[0] ?? []), ...this.#trouble(before, hosts));
+    this.#suspects.push(.../*A*/before.filter((event) => isOfDevice(event) && importanceOf(event) >= IMPORTANCE.unusual).slice(-1));
+    this.#filling = /*A*/before.filter((event) => hosts.has(event.node) && importanceOf(event) > IMPORTANCE.firstStart).slice(-CORE_MAX);
   }
 
   /** What the subject last did on the host of the failure, or for a client on the host that served it. */
