@@ -30,7 +30,7 @@ test.each([
   expect(faultsSentence({ ...explanation, ...findings })).toBe(sentence);
 });
 
-test('says when the failure was decided, and nothing where that is not known', () => {
+test('says what reruns have measured, and names only an event of the story', () => {
   const event = (index: number, at: number, body: object): TraceEvent => ({
     index,
     at,
@@ -47,9 +47,12 @@ test('says when the failure was decided, and nothing where that is not known', (
     { atMicros: 2_000_000, failing: 30, runs: 30 },
   ] as const;
   const turningPoint = { event: 0, before: points[0], after: points[1] };
-  expect(turningSentence({ ...explanation, likelihood: { points, turningPoint } }, trace)).toBe(
-    'decided 1 s earlier, when n1 was killed: crash/kill (20 % of all continuations fail before it, 100 % after it)',
-  );
+  const measured = '6 of 30 reruns fail if they keep this run up to 0.500000 s, and 30 of 30 up to 1.000000 s';
+  const found = { ...explanation, likelihood: { points, turningPoint } };
+  expect(turningSentence(found, trace)).toBe(`${measured}. In between, n1 is killed: crash/kill`);
+  expect(turningSentence({ ...found, events: [1] }, trace)).toBe(measured);
+  const toTheFailure = { points: [points[0], points[2]], turningPoint: { ...turningPoint, after: points[2] } };
+  expect(turningSentence({ ...explanation, likelihood: toTheFailure }, trace)).toMatch(/^6 of 30 .* tried before the failure$/);
   expect(turningSentence({ ...explanation, likelihood: { points } }, trace)).toBeUndefined();
   expect(turningSentence(explanation, trace)).toBeUndefined();
   expect(faultsSentence(explanation)).toBeUndefined();

@@ -1,11 +1,9 @@
 /** What an explanation says about faults and time, in one sentence each. */
 import { ABSENCES } from '../src/core/absence-kinds.js';
-import { roughly, type TraceEvent } from '../src/core/trace.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import type { Explanation, LikelihoodPoint, NeededFaults } from './explanation.js';
 import { plainWords } from './plain-events.js';
-
-/** Share of failing continuations from which a failure counts as decided. */
-const DECIDED = 0.95;
+import { clockTime } from './text.js';
 
 /** Of faults that may only shift the timing. */
 const NAMED_MAX = 3;
@@ -36,19 +34,22 @@ function neededSentence({ labels, names, others, confirmed, confirmedNames }: Ne
   return `it ${timing} a need for ${labels.length === 1 ? 'it' : 'them'}`;
 }
 
-const percentOf = ({ failing, runs }: LikelihoodPoint): string => `${Math.round((100 * failing) / runs)} %`;
+const keptUpTo = ({ atMicros }: LikelihoodPoint): string => `up to ${clockTime(atMicros)} s`;
 
-/** When the failure became inevitable, or at least likely. Undefined when that is not known. */
-export function turningSentence({ likelihood }: Explanation, trace: readonly TraceEvent[]): string | undefined {
-  const turn = likelihood?.turningPoint;
-  const event = turn === undefined ? undefined : trace.find(({ index }) => index === turn.event);
-  // The curve ends with the failure.
-  const failedAt = likelihood?.points.at(-1)?.atMicros;
-  if (turn === undefined || event === undefined || failedAt === undefined) return undefined;
-  const { before, after } = turn;
-  const word = after.failing >= DECIDED * after.runs ? 'decided' : 'became likely';
-  const early = failedAt - event.at;
-  const when = early === 0 ? 'at that moment' : `${roughly(early)} earlier`;
-  const what = `${event.node === '' ? 'the world:' : event.node} ${plainWords(event).replace(/^is /, 'was ')}`;
-  return `${word} ${when}, when ${what} (${percentOf(before)} of all continuations fail before it, ${percentOf(after)} after it)`;
+/** Reruns measure moments, and no causes. So only an event that the story shows anyway is named. */
+export function turningEvent({ likelihood, events }: Explanation): number | undefined {
+  return events.slice(0, -1).find((index) => index === likelihood?.turningPoint?.event);
+}
+
+/** Between which moments the share of failing reruns rises most. Undefined when that is not known. */
+export function turningSentence(explanation: Explanation, trace: readonly TraceEvent[]): string | undefined {
+  const { points = [], turningPoint } = explanation.likelihood ?? {};
+  if (turningPoint === undefined) return undefined;
+  const { before, after } = turningPoint;
+  const few = `${before.failing} of ${before.runs} reruns fail if they keep this run ${keptUpTo(before)}`;
+  // The curve ends with the failure itself, which is no measurement.
+  if (after.atMicros === points.at(-1)?.atMicros) return `${few}, the last moment that was tried before the failure`;
+  const event = trace[turningEvent(explanation) ?? -1];
+  const between = event === undefined ? '' : `. In between, ${event.node === '' ? 'the world:' : event.node} ${plainWords(event)}`;
+  return `${few}, and ${after.failing} of ${after.runs} ${keptUpTo(after)}${between}`;
 }

@@ -17,7 +17,7 @@ export interface Likelihood {
   readonly points: readonly LikelihoodPoint[];
   /** The steepest step; absent where the curve is flat. */
   readonly turningPoint?: {
-    /** Index of the event at which the failure became likely. */
+    /** Index of an event between the two moments. It need not be a cause. */
     readonly event: number;
     readonly before: LikelihoodPoint;
     readonly after: LikelihoodPoint;

@@ -4,7 +4,7 @@ import { roundAt, withinRound } from '../../src/core/rounds.js';
 import type { FaultDraw, Run, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Explanation } from '../explanation.js';
-import { faultsSentence, turningSentence } from '../explanation-text.js';
+import { faultsSentence, turningEvent, turningSentence } from '../explanation-text.js';
 import { seenText } from '../headline.js';
 import { wordsOf } from '../story/happenings.js';
 import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, printable } from '../text.js';
@@ -137,9 +137,9 @@ function subjectOf(trace: readonly TraceEvent[], last: number): string | undefin
 }
 
 function turningPointOf(explanation: Explanation, trace: readonly TraceEvent[]): TurningPoint | undefined {
-  const event = explanation.likelihood?.turningPoint?.event;
+  const event = turningEvent(explanation);
   const words = turningSentence(explanation, trace);
-  return event === undefined || words === undefined ? undefined : { event, sentence: sentence(words) };
+  return words === undefined ? undefined : { ...(event !== undefined && { event }), sentence: sentence(words) };
 }
 
 /** The hosts that a fault names, under any of the names that faults use. */

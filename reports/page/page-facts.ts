@@ -9,7 +9,8 @@ import type { WorkloadHistory } from './workload-history.js';
 
 /** The moment at which the failure became likely. */
 export interface TurningPoint {
-  readonly event: number;
+  /** Absent if the story has no event of that moment. */
+  readonly event?: number;
   readonly sentence: string;
 }
 

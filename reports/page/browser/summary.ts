@@ -15,12 +15,13 @@ export function summary(facts: PageFacts, onPick: (index: number) => void): HTML
   else if (pending.length > 0)
     row('Missing', 'seen', element('bdi', {}, pending.slice(0, PENDING_MAX).join('; ')), element('small', {}, ` ${where}`));
   if (turn !== undefined) {
+    const { event } = turn;
     row(
       'Turning point',
       'turn',
       element('bdi', {}, turn.sentence),
       ' ',
-      button({ class: 'link' }, () => onPick(turn.event), 'Show it'),
+      ...(event === undefined ? [] : [button({ class: 'link' }, () => onPick(event), 'Show it')]),
     );
   }
   if (faultsNeeded !== undefined) row('Faults', 'turn', faultsNeeded);

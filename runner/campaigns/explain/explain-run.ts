@@ -44,12 +44,11 @@ export async function explainRun(outcome: CaseOutcome, pool: CasePool, options: 
   const told = hasFailed && isOfTraffic(run, trace) ? await explainByReruns(outcome, runs) : undefined;
   const findings = hasFailed && told === undefined ? await explainFaults(outcome, runs) : {};
   const impacts = await impactsOf(run, rerun, runs, options);
+  const shown = told ?? explain(run, trace, { needed: findings.neededFaults?.labels });
   const likelihood =
     when === undefined
       ? undefined
-      : await likelihoodOf(run, trace, verdictOf(run), rerun, { work: when, ...(signal === undefined ? {} : { signal }) });
-  const turn = likelihood?.turningPoint?.event;
-  const shown = told === undefined ? explain(run, trace, { needed: findings.neededFaults?.labels, turn }) : withEvent(told, turn);
+      : await likelihoodOf(run, trace, verdictOf(run), rerun, { work: when, ...(signal === undefined ? {} : { signal }) }, shown.events);
   const alone = await versionsAlone(run, rerun);
   return { ...shown, ...findings, ...alone, ...(likelihood && { likelihood }), ...impacts };
 }
@@ -114,10 +113,4 @@ export class Explainer {
   end(): Promise<void> {
     return this.#pool.end();
   }
-}
-
-function withEvent(explanation: Explanation, added: number | undefined): Explanation {
-  if (added === undefined || added >= (explanation.events.at(-1) ?? Number.POSITIVE_INFINITY)) return explanation;
-  const inOrder = (events: readonly number[]): readonly number[] => [...new Set([...events, added])].sort((a, b) => a - b);
-  return { ...explanation, events: inOrder(explanation.events), related: inOrder(explanation.related) };
 }

@@ -47,6 +47,12 @@ test('finds the event at which a failure became certain', async () => {
   expect(pool.tried.size).toBeLessThanOrEqual(30);
 });
 
+test('prefers an event of the story to another one of the same moment', async () => {
+  const together = trace.map((event) => (event.index === 701 ? { ...event, at: 7_000 } : event));
+  const pool = poolOf(({ afterMicros }) => afterMicros >= 7_000);
+  expect((await likelihoodOf(run, together, failed, pool, bounds, [3, 701]))?.turningPoint?.event).toBe(701);
+});
+
 test('names no event where the run fails from the start anyway', async () => {
   const likelihood = await likelihoodOf(
     run,

@@ -30,13 +30,17 @@ export interface LikelihoodBounds {
 
 export const shareOf = ({ failing, runs }: LikelihoodPoint): number => failing / runs;
 
-/** Undefined if nothing could be tried within the bounds. */
+/**
+ * Undefined if nothing could be tried within the bounds.
+ * @param explaining the indices of the events that explain the failure. The turning point prefers them.
+ */
 export async function likelihoodOf(
   run: Run,
   trace: readonly TraceEvent[],
   verdict: CaseVerdict,
   rerun: Rerunner,
   { work, signal }: LikelihoodBounds,
+  explaining: readonly number[] = [],
 ): Promise<Likelihood | undefined> {
   const failed = trace.find(({ index }) => index === run.violations[0]?.event) ?? trace.at(-1);
   if (failed === undefined) return undefined;
@@ -71,7 +75,8 @@ export async function likelihoodOf(
   for (const { atMicros } of step) if (atMicros !== failed.at && !isOver()) await tryAt(atMicros, CONTINUATIONS);
   const again = step.map((point) => points.get(point.atMicros) ?? point) as unknown as Step;
   const [justBefore, after] = again;
-  const event = mostTelling(trace.filter(({ at, index }) => at > justBefore.atMicros && at <= after.atMicros && index <= failed.index));
+  const between = trace.filter(({ at, index }) => at > justBefore.atMicros && at <= after.atMicros && index <= failed.index);
+  const event = mostTelling(between.filter(({ index }) => explaining.includes(index))) ?? mostTelling(between);
   if (event === undefined || rise(again) < RISE_MIN) return { points: curve() };
   return { points: curve(), turningPoint: { event: event.index, before: beginningOf(justBefore, curve()), after } };
 }
