@@ -21,6 +21,7 @@ import {
   whyUndecided,
 } from './storm-report.js';
 import { countedInvariants, stormInvariantsText, stormStepsText } from './storm-checks.js';
+import { joinedCaveats } from './caveat-lines.js';
 import type { TerminalOptions } from './terminal.js';
 import { counted, folded, grouped, printable } from './text.js';
 
@@ -103,12 +104,11 @@ function specText(module: string, { statesVisited, statesReachable, transitionsV
 }
 
 function caveatsOf(storm: StormReport): readonly string[] {
-  const { caveats = [] } = storm;
   const undecided = whyUndecided(storm);
   return [
     ...(undecided === undefined ? [] : [undecided]),
     ...singleShardCaveats(storm),
-    ...caveats.map(({ text, runs }) => `in ${counted(runs, 'run')}: ${printable(text)}`),
+    ...joinedCaveats(storm.caveats).map(({ text, runs }) => `in ${counted(runs, 'run')}: ${printable(text)}`),
     ...(lacksFaultEffects(storm)
       ? ['Whether each fault has an effect was not checked: the storm ended early, or a shard had too few seeds.']
       : []),

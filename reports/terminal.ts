@@ -6,6 +6,7 @@ import { Chalk, type ChalkInstance } from 'chalk';
 import type { Case, FaultDraw, Run, SpecReport } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { isOfSimulation } from '../src/core/scenario-mode.js';
+import { joinedCaveats } from './caveat-lines.js';
 import { crossCheckLines } from './cross-check.js';
 import { eventLog } from './event-log.js';
 import { explain } from './explain.js';
@@ -199,8 +200,8 @@ function tlcLines({ tlc, run }: RunReportInput, paint: ChalkInstance): string[] 
   return ['', paint.bold(summary), ...objections.flatMap((text) => folded(text, WRAP_WIDTH).map((line) => `  ${line}`))];
 }
 
-const caveatLines = ({ caveats = [] }: Run, label: Label): string[] =>
-  caveats.flatMap(({ text }) => many(label, 'caveat', folded(printable(text), WRAP_WIDTH)));
+const caveatLines = ({ caveats }: Run, label: Label): string[] =>
+  joinedCaveats(caveats).flatMap(({ text }) => many(label, 'caveat', folded(printable(text), WRAP_WIDTH)));
 
 const checkedLines = ({ determinismCheck }: RunReportInput, label: Label): string[] =>
   determinismCheck === undefined ? [] : [label('checked', `the same hash in ${determinismCheck}`)];

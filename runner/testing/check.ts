@@ -17,6 +17,7 @@ import { applyStrictConfig, configCaveat } from './config-checks.js';
 import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
 import { ignoredIn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
+import { joinedCaveats } from '../../reports/caveat-lines.js';
 import { assertionIn } from '../../reports/headline.js';
 import { forRunner } from '../../src/node/assertions/failed-assertions.js';
 import { SimulationFailure } from './simulation-failure.js';
@@ -122,7 +123,7 @@ export function checkOf(
     const failure = await checkSeeds(test.runs?.adapt(loaded) ?? loaded, options, process.env, context).catch(throwMasked);
     if (failure === undefined) {
       caveats.add(test.runs?.caveats());
-      for (const caveat of [...caveats.all(), ...idle.caveats([scenario])]) console.warn(withoutSecrets(caveatMessage(name, caveat)));
+      for (const caveat of joinedCaveats([...caveats.all(), ...idle.caveats([scenario])])) console.warn(withoutSecrets(caveatMessage(name, caveat)));
       const skipped = await configCaveat(own, file);
       if (skipped !== undefined) console.warn(withoutSecrets(`${name}: caveat: ${skipped}`));
       return;

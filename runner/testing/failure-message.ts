@@ -1,5 +1,6 @@
 /** A failing simulation as the message of a test: what went wrong, what led there, and how to run it again. */
 import { earlyNotice, plainFailure, plainLog } from '../../reports/plain-log.js';
+import { joinedCaveats } from '../../reports/caveat-lines.js';
 import { originText } from '../../reports/origin.js';
 import { counted, describeFault, duration, timeOfDay } from '../../reports/text.js';
 import type { Case, Run } from '../../src/core/run.js';
@@ -56,7 +57,7 @@ export function failureMessage(name: string, failure: SeedFailure, again: string
             trace.some(({ body }) => body.type === 'send'),
           )}`,
         ]),
-    ...(run.caveats ?? []).flatMap(({ text }) => ['', `Caveat: ${text}`]),
+    ...joinedCaveats(run.caveats).flatMap(({ text }) => ['', `Caveat: ${text}`]),
     '',
     `Version: ${originText(currentOrigin())}`,
     '',

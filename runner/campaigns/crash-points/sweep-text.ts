@@ -1,4 +1,5 @@
 /** Reports a sweep at the terminal: what it tried, what it left out, and its result. */
+import { joinedCaveats } from '../../../reports/caveat-lines.js';
 import { counted, duration, folded, grouped } from '../../../reports/text.js';
 import type { Sweep, SweepReport } from './crash-points.js';
 
@@ -17,7 +18,7 @@ export function sweepText(report: SweepReport, sweep: Sweep, wallMs: number, isB
   const rows: readonly (readonly [string, readonly string[]])[] = [
     ['faults', report.crashPoints.total === 0 ? [] : triedLines(report, sweep)],
     ['not tried', report.crashPoints.total === 0 ? [] : notTriedLines(report, sweep, isBuiltIn)],
-    ['caveat', report.caveats.map(({ text, runs }) => `in ${counted(runs, 'run')}: ${text}`)],
+    ['caveat', joinedCaveats(report.caveats).map(({ text, runs }) => `in ${counted(runs, 'run')}: ${text}`)],
     ['result', [resultText(report, sweep, isBuiltIn)]],
   ];
   const lines = rows.flatMap(([label, texts]) =>

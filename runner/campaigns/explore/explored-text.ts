@@ -1,4 +1,5 @@
 /** Reports a search at the terminal: how much of its space it covered, and its result. */
+import { joinedCaveats } from '../../../reports/caveat-lines.js';
 import { counted, grouped, printable } from '../../../reports/text.js';
 import type { ExploreReport, Search } from './search.js';
 
@@ -16,7 +17,7 @@ export function exploredText(report: ExploreReport, { run, depth, faults }: Sear
     `  ${counted(runs, 'run')} in ${(wallMs / 1_000).toFixed(1)} s, ${grouped(cut)} of them ended early in a state that was already searched; ${counted(states, 'state')}`,
     `  beyond the depth: ${grouped(beyond)} of ${counted(decisions, 'decision')} (${beyondPercent(report)} %) were not varied; the longest run has ${counted(longest, 'decision')}`,
     ...(report.failure === undefined ? ['  not tried: faults of hosts, disks and the network; use --crash-points, or a storm'] : []),
-    ...report.caveats.map((caveat) => `  caveat in ${counted(caveat.runs, 'run')}: ${printable(caveat.text)}`),
+    ...joinedCaveats(report.caveats).map((caveat) => `  caveat in ${counted(caveat.runs, 'run')}: ${printable(caveat.text)}`),
     `  ${verdictText(report)}`,
   ];
   return `${lines.join('\n')}\n`;
