@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import { joinedCaveats } from './caveat-lines.js';
 
-const died = (host: string, error = 'Error: (no) $1') => ({ id: `uncaught/${host}/${error}`, text: `A program of '${host}' has died: ${error}.` });
+const died = (host: string, error = 'Error: (no) $1') => ({
+  id: `uncaught/${host}/${error}`,
+  text: `A program of '${host}' has died: ${error}.`,
+});
 const texts = (caveats: Parameters<typeof joinedCaveats>[0]) => joinedCaveats(caveats).map(({ text }) => text);
 
 test('joins caveats that differ only in their host', () => {

@@ -12,8 +12,13 @@ function subjectOf(other: Caveat, first: Caveat): string | undefined {
   const at = ours.findIndex((part, nth) => part !== theirs[nth]);
   const [own, subject] = [ours[at], theirs[at]];
   if (at < 1 || own === undefined || subject === undefined || ours.with(at, subject).join('/') !== other.id) return undefined;
+  // Further back in an id, it could be the message of an error.
+  if (at > 1 && !first.text.includes(`'${own}'`)) return undefined;
   // A short name may also occur within other words.
-  const pattern = first.text.split(own).map(literal).join(`(?:${literal(own)}|${literal(subject)})`);
+  const pattern = first.text
+    .split(own)
+    .map(literal)
+    .join(`(?:${literal(own)}|${literal(subject)})`);
   return new RegExp(`^${pattern}$`).test(other.text) ? subject : undefined;
 }
 
@@ -26,5 +31,7 @@ export function joinedCaveats<One extends Counted>(caveats: readonly One[] = [])
     if (kind === undefined) kinds.push({ first: caveat, others: [] });
     else kind.others.push(`'${subjectOf(caveat, kind.first)}'${runs}`);
   }
-  return kinds.map(({ first, others }) => (others.length === 0 ? first : { ...first, text: `${first.text} Likewise for ${others.join(', ')}.` }));
+  return kinds.map(({ first, others }) =>
+    others.length === 0 ? first : { ...first, text: `${first.text} Likewise for ${others.join(', ')}.` },
+  );
 }

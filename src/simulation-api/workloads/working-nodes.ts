@@ -11,7 +11,7 @@ const UNTRIED: Caveat = {
 
 const rejecting = (node: string): Caveat => ({
   id: `never-checked/every-node/${node}`,
-  text: `Every update at ${node} after the last fault has failed, and the run still passed. ${REMEDY}`,
+  text: `Every update at '${node}' after the last fault has failed, and the run still passed. ${REMEDY}`,
 });
 
 export const HIDDEN_WORKERS: Caveat = {
