@@ -4,6 +4,7 @@ import type { TraceEvent } from '../src/core/trace.js';
 import { explain } from './explain.js';
 import type { Explanation } from './explanation.js';
 import { assertionIn, headlineOf, seenText, stepText } from './headline.js';
+import type { Story } from './story/story.js';
 import { storyText } from './story/story-text.js';
 import { folded, printable } from './text.js';
 
@@ -45,10 +46,23 @@ export function plainLog(
   trace: readonly TraceEvent[],
   { explanation = explain(run, trace), verbose = false }: PlainLogOptions = {},
 ): readonly string[] {
-  const { story } = explanation;
+  return storyLog(explanation.story, trace, verbose);
+}
+
+export function storyLog(story: Story | undefined, trace: readonly TraceEvent[], verbose: boolean): readonly string[] {
   if (story === undefined) return [];
   const lines = story.lines.map((line) => (verbose ? { ...line, source: line.source ?? trace[line.index]?.source } : line));
   return storyText({ ...story, lines }, verbose);
+}
+
+/** What the story after the reruns has beyond one that is printed already. */
+export function addedLog(story: Story | undefined, printed: Story, trace: readonly TraceEvent[], verbose: boolean): readonly string[] {
+  if (story === undefined) return [];
+  const known = new Set(printed.lines.map(({ index }) => index));
+  // Each story numbers its own requests.
+  const lines = story.lines.filter(({ index }) => !known.has(index)).map((line) => ({ ...line, request: undefined }));
+  const log = storyLog({ ...story, lines, waiting: story.waiting.filter((wait) => !printed.waiting.includes(wait)) }, trace, verbose);
+  return lines.length === 0 ? log : log.with(1, 'The reruns add these events:');
 }
 
 /** For a failure whose report takes seconds. */

@@ -5,6 +5,7 @@ import type { CrossCheck } from './cross-check.js';
 import type { Explanation, FaultImpact } from './explanation.js';
 import type { Origin } from './origin.js';
 import type { Overview } from './overview/overview.js';
+import type { Story } from './story/story.js';
 import type { StormReport } from './storm-report.js';
 
 export interface RunReportInput {
@@ -33,6 +34,8 @@ export interface RunReportInput {
   readonly specState?: SpecState;
   /** Selected from the run and its trace when absent. */
   readonly explanation?: Explanation;
+  /** A story that is printed already. The report then begins with `upToStory`, and goes on with what the reruns have added. */
+  readonly earlyStory?: Story | undefined;
   /** What changes without each fault that fired; absent when that was not tried. */
   readonly faultEffects?: readonly FaultImpact[];
 }
@@ -63,6 +66,8 @@ export interface RunReporter {
   opening?(run: Case): string;
   /** The beginning of the report of a failure, which needs no further run. */
   head?(run: Run): string;
+  /** The same, continued up to the end of the story that is known before the reruns. */
+  upToStory?(run: Run, trace: readonly TraceEvent[], story: Story): string;
   /** Printed after the run. */
   report(input: RunReportInput): string;
 }

@@ -16,7 +16,7 @@ import { resultsOf } from './overview/checks.js';
 import type { CheckedInvariant } from './overview/overview.js';
 import { having } from './overview/sentences.js';
 import { overviewLines } from './overview/overview-text.js';
-import { plainFailure, plainLog } from './plain-log.js';
+import { addedLog, plainFailure, storyLog } from './plain-log.js';
 import type { RunReporter, RunReportInput, SpecState } from './reporter.js';
 import {
   clockTime,
@@ -30,6 +30,7 @@ import {
   printable,
   timeOfDay,
 } from './text.js';
+import type { Story } from './story/story.js';
 import type { Explanation, FaultImpact } from './explanation.js';
 import { describeRollout, upgradeSentence, versionsSentence } from './versions-text.js';
 import { verdictText } from './headline.js';
@@ -59,6 +60,7 @@ export function terminal({ colour, verbose = false, origin }: TerminalOptions): 
     id: 'terminal',
     opening: (run) => joined(openingLines(run, paint, origin).slice(0, verbose ? undefined : 1)),
     head: (run) => joined(headLines(run, paint)),
+    upToStory: (run, trace, story) => joined([...headLines(run, paint), ...knownLines(run, trace, story, paint, verbose)]),
     report: (input) => joined(input.run.verdict === 'pass' ? passLines(input, paint, verbose) : failureLines(input, paint, verbose)),
   };
 }
@@ -164,21 +166,13 @@ function headLines(run: Run, paint: ChalkInstance): string[] {
   return ['', paint.red.bold(summary), ...details];
 }
 
-/** First the failure in one sentence, then the few events that explain it. */
-function summaryLines(input: RunReportInput & { readonly explanation: Explanation }, paint: ChalkInstance, verbose: boolean): string[] {
-  const { run, trace, explanation } = input;
+/** What needs no rerun, up to the end of the story. */
+function knownLines(run: Run, trace: readonly TraceEvent[], story: Story | undefined, paint: ChalkInstance, verbose: boolean): string[] {
   const label = labels(paint);
-  const faults = faultsSentence(explanation);
-  const turning = turningSentence(explanation, trace);
-  const log = plainLog(run, trace, { explanation, verbose });
   const others = [...new Set(run.violations.map(({ invariant }) => invariant))].slice(1);
   return [
-    ...headLines(run, paint),
-    ...(turning === undefined ? [] : many(label, 'when', folded(turning, WRAP_WIDTH))),
-    ...(faults === undefined ? [] : many(label, 'faults', folded(faults, WRAP_WIDTH))),
-    ...versionLines(run, label, explanation),
     ...many(label, 'also', folded(others.join(', '), WRAP_WIDTH).filter(Boolean)),
-    ...many(label, 'waiting', (explanation.story === undefined ? (run.waiting ?? []) : []).map(printable)),
+    ...many(label, 'waiting', (story === undefined ? (run.waiting ?? []) : []).map(printable)),
     ...many(label, 'missing', run.pending.slice(1, PENDING_MAX).map(printable)),
     ...(run.reason ?? '')
       .split('\n')
@@ -186,7 +180,27 @@ function summaryLines(input: RunReportInput & { readonly explanation: Explanatio
       .filter((line) => run.assertion === undefined || FRAME.test(line))
       .filter((line) => verbose || !OF_THE_SIMULATOR.test(line))
       .map(printable),
-    ...log,
+    ...storyLog(story, trace, verbose),
+  ];
+}
+
+/** First the failure in one sentence, then the few events that explain it. */
+function summaryLines(input: RunReportInput & { readonly explanation: Explanation }, paint: ChalkInstance, verbose: boolean): string[] {
+  const { run, trace, explanation, earlyStory } = input;
+  const label = labels(paint);
+  const faults = faultsSentence(explanation);
+  const turning = turningSentence(explanation, trace);
+  const findings = [
+    ...(turning === undefined ? [] : many(label, 'when', folded(turning, WRAP_WIDTH))),
+    ...(faults === undefined ? [] : many(label, 'faults', folded(faults, WRAP_WIDTH))),
+    ...versionLines(run, label, explanation),
+  ];
+  const known = knownLines(run, trace, earlyStory ?? explanation.story, paint, verbose);
+  return [
+    ...headLines(run, paint),
+    ...(earlyStory === undefined
+      ? [...findings, ...known]
+      : [...known, ...(findings.length === 0 ? [] : ['', ...findings]), ...addedLog(explanation.story, earlyStory, trace, verbose)]),
     ...(explanation.outOfBudget === undefined ? [] : ['', explanation.outOfBudget]),
     '',
     `${verdictLine(run, paint)}, ${clockTime(run.simMicros)} s simulated`,

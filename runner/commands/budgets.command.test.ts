@@ -29,18 +29,19 @@ const project = new UserProject({
     });`,
   'long.sim.js': `import { simulation } from 'kelpie-dst';
     export default simulation('long', async (sim) => {
-      for (let nth = 0; nth < 10_000; nth++) await sim.sleep(1);
+      for (let nth = 0; nth < 50_000; nth++) await sim.sleep(1);
       sim.assert(false, 'it is wrong');
     });`,
 });
 afterAll(() => project.remove());
 
-test('a slow failure and its command are printed before the report', { tags: 'full' }, () => {
+test('a slow failure prints its story once, before the reruns', { tags: 'full' }, () => {
   const { code, output } = project.shell('KELPIE_DST_PROGRESS=1 kelpie-dst run --scenario ./long.sim.js --seed 3 2>&1');
   expect(code).toBe(1);
   expect(output).toMatch(
-    /seed 3 fails, and the report follows\n.*it is wrong.*\nRun it again: npx kelpie-dst run .*--seed 3\n[^]*the story before any rerun[^]*it is wrong/,
+    /\nit is wrong\nkelpie-dst: the report follows. Run it again: npx kelpie-dst run .*--seed 3\n[^]*verdict violation/,
   );
+  expect(output.match(/What led there|fails: it is wrong/g)).toHaveLength(2);
 });
 
 test('shrink without time left makes no optional run, and still saves and reports the failure', () => {

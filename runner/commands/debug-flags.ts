@@ -1,7 +1,7 @@
 /** The flags with which `run` and `replay` show what the programs of a run do: their output, and a debugger. */
 import type { InferredOptionTypes } from 'yargs';
-import { logsText } from '../../reports/logs.js';
-import type { TraceEvent } from '../../src/core/trace.js';
+import { lastLines, logsText, outputLines } from '../../reports/logs.js';
+import type { CaseOutcome } from '../runs/run-case.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { printText } from '../output/print.js';
 import { once, wholeNumber } from './flags.js';
@@ -42,8 +42,18 @@ export function debuggingOf({ debug, at, 'debug-port': port }: InferredOptionTyp
   };
 }
 
-/** Beside a JSON document they go to stderr. */
-export function printLogs(trace: readonly TraceEvent[], isJson: boolean): void {
-  if (isJson) process.stderr.write(logsText(trace));
-  else printText(logsText(trace));
+/** For `--logs`. Beside a JSON document they go to stderr. */
+export function printLogs({ trace, output = [] }: CaseOutcome, isJson: boolean): void {
+  // The trace of a scenario that keeps no logs lacks them.
+  const isInTrace = output.length === 0 || trace.some(({ text }) => text !== undefined);
+  const text = isInTrace ? logsText(trace) : `\n${outputLines(output).join('\n')}\n`;
+  if (isJson) process.stderr.write(text);
+  else printText(text);
+}
+
+/** Without `--logs`, on stderr. */
+export function printOutput({ run, output = [], refusal }: CaseOutcome): void {
+  const all = outputLines(output);
+  const lines = run.verdict === 'pass' || refusal !== undefined ? all : lastLines(all, '--logs prints all');
+  if (lines.length > 0) process.stderr.write(`${lines.join('\n')}\n`);
 }

@@ -1,20 +1,21 @@
 /**
- * What `run`, `replay` and `shrink` print before their report is complete. The violation of a short run is the beginning of the report itself. That
- * of a long run and its story go to stderr, and the whole report follows. So stdout is the same on every machine.
+ * What `run`, `replay` and `shrink` print before their report is complete. It is the beginning of the report itself: the violation, and the story of
+ * a long run. Work decides what is long, so stdout is the same on every machine.
  */
 import type { Explanation } from '../../reports/explanation.js';
+import type { RunReporter } from '../../reports/reporter.js';
+import type { Story } from '../../reports/story/story.js';
 import { clockTime, counted } from '../../reports/text.js';
-import type { Run } from '../../src/core/run.js';
 import { printError, printText } from '../output/print.js';
 import { ProgressLines, showsProgress } from '../output/progress-lines.js';
 import type { Position } from '../runs/progress.js';
 import type { CaseOutcome } from '../runs/run-case.js';
 import { WORK_PER_SECOND } from '../runs/work.js';
-import { earlyNotice, plainLog } from '../../reports/plain-log.js';
+import { earlyNotice } from '../../reports/plain-log.js';
 import { explain } from '../../reports/explain.js';
 
-/** Explaining takes about ten runs. */
-const LONG_RUN_WORK = WORK_PER_SECOND / 5;
+/** Explaining takes about ten runs. A story that knows their results is better, and worth a few seconds. */
+const LONG_RUN_WORK = WORK_PER_SECOND;
 
 const INTERRUPTED = 'The reruns that explain the failure were interrupted.';
 
@@ -24,10 +25,9 @@ export class EarlyReport {
   /** What stdout has of the report. */
   #printed = '';
   #hasViolation = false;
-  #isLong = false;
-  #hasStory = false;
-  /** A run whose story waits until the reruns turn out to be slow. */
-  #recorded: CaseOutcome | undefined;
+  /** Only of a long run: what the report has before its head, and who makes it. */
+  #long: { readonly opening: string; readonly reporter: RunReporter } | undefined;
+  #story: Story | undefined;
   #runs = 0;
 
   /** @param isQuiet for JSON, and under a debugger */
@@ -49,10 +49,7 @@ export class EarlyReport {
   /** @param work such as `explaining the failure` */
   doing(work: string): void {
     this.#runs = 0;
-    this.#progress.doing(() => {
-      this.#printStory();
-      return this.#runs === 0 ? work : `${work}: ${counted(this.#runs, 'run')} so far`;
-    });
+    this.#progress.doing(() => (this.#runs === 0 ? work : `${work}: ${counted(this.#runs, 'run')} so far`));
   }
 
   /** A result that is known before the report. */
@@ -63,23 +60,31 @@ export class EarlyReport {
 
   /**
    * Prints the first failure that it gets.
-   * @param headOf the beginning of the report. Undefined if the report will be about another run.
+   * @param reporter undefined if the report will be about another run.
+   * @param opening what the report has before the violation.
    */
-  violation({ run, completed, work = 0 }: CaseOutcome, command: string, headOf?: (run: Run) => string): void {
+  violation({ run, completed, work = 0 }: CaseOutcome, command: string, reporter?: RunReporter, opening = ''): void {
     if (run.verdict === 'pass' || this.#isQuiet || this.#hasViolation) return;
     this.#progress.end();
     this.#hasViolation = true;
-    this.#isLong = headOf === undefined || (showsProgress() && completed && work >= LONG_RUN_WORK);
-    if (headOf === undefined || this.#isLong) return printError(earlyNotice(run, command));
-    this.#printed = headOf(run);
-    printText(this.#printed);
+    if (reporter === undefined) return printError(earlyNotice(run, command));
+    this.#continueWith(`${opening}${reporter.head?.(run) ?? ''}`);
+    if (!showsProgress() || !completed || work < LONG_RUN_WORK) return;
+    this.#long = { opening, reporter };
+    printError(`the report follows. Run it again: ${command}`);
   }
 
   /** Call it with the same failure, once that is recorded. */
-  story(recorded: CaseOutcome): void {
-    if (!this.#hasViolation || recorded.trace.length === 0) return;
-    this.#recorded = recorded;
-    if (this.#isLong && showsProgress()) this.#printStory();
+  story({ run, trace }: CaseOutcome): void {
+    if (this.#long === undefined || this.#story !== undefined) return;
+    const { opening, reporter } = this.#long;
+    this.#story = explain(run, trace).story;
+    if (this.#story !== undefined) this.#continueWith(`${opening}${reporter.upToStory?.(run, trace, this.#story) ?? ''}`);
+  }
+
+  /** For `RunReportInput.earlyStory`. */
+  get printedStory(): Story | undefined {
+    return this.#story;
   }
 
   /** Ends the lines of progress, and returns the part of the report that stdout lacks. */
@@ -92,10 +97,9 @@ export class EarlyReport {
     this.#progress.end();
   }
 
-  #printStory(): void {
-    if (this.#recorded === undefined || this.#hasStory) return;
-    this.#hasStory = true;
-    printError(['the story before any rerun:', ...plainLog(this.#recorded.run, this.#recorded.trace).slice(1), ''].join('\n'));
+  #continueWith(beginning: string): void {
+    printText(this.restOf(beginning));
+    this.#printed = beginning;
   }
 }
 

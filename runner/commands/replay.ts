@@ -3,6 +3,7 @@ import { EXIT } from '../../src/core/run.js';
 import { optimiseLate } from '../../src/servers/postgres/engine/compiler-flags.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { Command } from './command.js';
+import { printLogs } from './debug-flags.js';
 import { EarlyReport } from './early-report.js';
 import { interruptible } from '../signals/interrupt.js';
 import { REPLAY_FLAGS, REPLAY_HELP, type ReplayArguments } from './replay/flags.js';
@@ -41,7 +42,10 @@ async function replay(args: ReplayArguments, signal: AbortSignal, early: EarlyRe
     const judged = await judge(again, request);
     const explained = await checkAndExplain(judged, request, recording);
     await writePage(explained, request);
+    const isPass = explained.outcome.run.verdict === 'pass';
+    if (args.logs && isPass) printLogs(again.own, args.json);
     await printReport(explained, request);
+    if (args.logs && !isPass) printLogs(again.own, args.json);
     return signal.aborted ? EXIT.interrupted : exitCodeBeside(explained.replayed.logged, exitCodeOfReplay(explained));
   } catch (error) {
     const known = recording?.outcome ?? request.before.first;

@@ -12,6 +12,7 @@ export function terminalReporter(options: Parameters<typeof terminal>[0]): RunRe
     id: reporter.id,
     opening: (run) => reporter.opening?.(printableData(run)) ?? '',
     head: (run) => reporter.head?.(printableRun(run)) ?? '',
+    upToStory: (run, trace, story) => reporter.upToStory?.(printableRun(run), printableTrace(trace), printableData(story)) ?? '',
     report: (input) => reporter.report(printableInput(input)),
   };
 }

@@ -4,6 +4,7 @@
  */
 import { Worker } from 'node:worker_threads';
 import type { Overview } from '../../reports/overview/overview.js';
+import type { Printed } from '../../src/core/printed-output.js';
 import { isServerError, serverError } from '../../src/core/real-servers.js';
 import type { Case, Run, Verdict } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -11,17 +12,17 @@ import { UsageError } from '../../src/core/usage-error.js';
 import type { AskedCase } from '../cases/asked-case.js';
 import { adoptDiscoveries } from '../cases/discoveries.js';
 import { KeptThread } from './kept-thread.js';
-import { type Position, Progress } from './progress.js';
+import { type Position, preparation, Progress } from './progress.js';
 import type { FromWorker, WorkOrder } from './run-worker.js';
 import { withSourceFiles } from './source-frames.js';
-import { HANG_TIMEOUT_MS } from './stall.js';
+import { HANG_TIMEOUT_MS, LastCall } from './stall.js';
 import { HEAP_MB_MAX, startWatchdog } from './watchdog.js';
 
 export interface RunCaseOptions {
   /** Returns the whole trace and the schedule decisions too. */
   readonly record?: boolean;
-  /** Prints what the programs of a `simulation()` print, on stderr. */
-  readonly prints?: boolean;
+  /** Returns what hosts print. */
+  readonly keepsOutput?: boolean;
   /** Returns the overview of a run that passes. */
   readonly overview?: boolean;
   /** CPU time without a new event after which the run counts as hung; 10 s when absent. */
@@ -45,6 +46,8 @@ export interface CaseOutcome {
   readonly run: Run;
   /** Empty unless recorded. */
   readonly trace: readonly TraceEvent[];
+  /** Empty or absent unless it is asked for. */
+  readonly output?: readonly Printed[];
   readonly overview?: Overview;
   readonly wallMs: number;
   /** See `work.ts`. Absent if it was not measured. */
@@ -82,12 +85,13 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
   const order: WorkOrder = {
     work,
     record: options.record === true,
-    prints: options.prints === true,
+    keepsOutput: options.keepsOutput === true,
     overview: options.overview === true,
     progress: progress.buffer,
   };
   let run = 'run' in work ? work.run : undefined;
   const begun = performance.now();
+  const lastCall = new LastCall();
   return new Promise((resolve, reject) => {
     if (signal?.aborted === true) {
       reject(signal.reason as Error);
@@ -113,8 +117,9 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
     };
     const abort = (): void => settle(() => reject(signal?.reason as Error));
     const fail = (verdict: Verdict, reason: string): void => {
+      if (run === undefined && verdict === 'hang') preparation.hungAt = progress.read();
       if (run === undefined) return settle(() => resolve(undefined));
-      const unfinished = unfinishedRun(run, verdict, reason, progress.read());
+      const unfinished = unfinishedRun(run, verdict, lastCall.addTo(reason, hangTimeoutMs), progress.read());
       settle(() => resolve({ run: unfinished, trace: [], wallMs: performance.now() - begun, completed: false }));
     };
 
@@ -137,7 +142,8 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
         run = message.run;
         adoptDiscoveries(message.discoveries);
         onDrawn?.(run);
-      } else if (message.kind === 'refused') settle(() => reject(new UsageError(message.reason)));
+      } else if (message.kind === 'calling') lastCall.note(message.sentence);
+      else if (message.kind === 'refused') settle(() => reject(new UsageError(message.reason)));
       else {
         const { kind: _, staysWith, ...simulated } = message;
         const isKept = staysWith !== undefined && options.keep !== undefined;

@@ -1,7 +1,9 @@
 /** The thread that runs one case: it loads the catalogue, simulates, and posts the result. It may then stay as a `KeptThread`. Only `run-case.ts` loads it. */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Overview } from '../../reports/overview/overview.js';
+import type { Printed } from '../../src/core/printed-output.js';
 import type { Case, Run } from '../../src/core/run.js';
+import { withoutSecrets } from '../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { expectRuns } from '../../src/servers/postgres/engine/compiler-flags.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
@@ -13,6 +15,7 @@ import { DamagedGraph, packagedTrackers } from '../spec-checking/conformance/tra
 import type { CaseOrder } from './case-pool-worker.js';
 import { overviewWatch } from './overview-watch.js';
 import { preparation, Progress } from './progress.js';
+import { watchLongEvents } from './recording/endless-calls.js';
 import { loadCatalogue, type Refusal, simulateCase, progressReporter } from './simulate-case.js';
 import { startMeasuring } from './work.js';
 import { catchOutput } from '../output/program-output.js';
@@ -22,7 +25,7 @@ export interface WorkOrder {
   /** `catalogueUrl` is a module that exports `catalogue`. */
   readonly work: { readonly run: Case; readonly catalogueUrl: string } | { readonly asked: AskedCase };
   readonly record: boolean;
-  readonly prints: boolean;
+  readonly keepsOutput: boolean;
   readonly overview?: boolean;
   readonly progress: SharedArrayBuffer;
 }
@@ -34,11 +37,14 @@ export type FromWorker =
       readonly run: Run;
       readonly trace: readonly TraceEvent[];
       readonly work: number;
+      readonly output: readonly Printed[];
       readonly overview?: Overview;
       readonly refusal?: string;
       /** The address of its catalogue, if it goes on to take orders for reruns. */
       readonly staysWith?: string;
     }
+  /** The current event lasts long, and makes calls of I/O. */
+  | { readonly kind: 'calling'; readonly sentence: string }
   /** The catalogue does not have the parts of the case, or the package is damaged. */
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -46,6 +52,10 @@ const order = workerData as WorkOrder;
 catchOutput();
 const progress = new Progress(order.progress);
 preparation.progress = progress;
+const stopWatching = watchLongEvents(
+  () => progress.read().events,
+  (sentence) => parentPort?.postMessage({ kind: 'calling', sentence } satisfies FromWorker),
+);
 
 interface Loaded {
   readonly run: Case;
@@ -89,13 +99,14 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
   if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   const watch = order.overview === true && scenario !== undefined ? overviewWatch(scenario, catalogue) : undefined;
+  const output: Printed[] = [];
   const workOf = startMeasuring();
   // An error here is a failed assertion of the simulator. It ends the worker and becomes the verdict of this case.
   const simulated = await simulateCase(run, catalogue, {
     ...own,
     ...(watch && { listeners: [watch.listener] }),
     record: order.record,
-    prints: order.prints,
+    ...(order.keepsOutput && { onOutput: (printed: Printed) => void output.push(printed) }),
     onProgress: progressReporter(progress),
   });
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
@@ -108,6 +119,8 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
     run: simulated.run,
     trace: simulated.trace,
     work: workOf(simulated.run),
+    // Only this thread may know the credentials that the programs have loaded.
+    output: output.map((printed) => ({ ...printed, text: withoutSecrets(printed.text) })),
     ...(overview && { overview }),
     ...(refusal && { refusal }),
     ...(stays && { staysWith: BUILT_IN_URL.href }),
@@ -118,6 +131,8 @@ const message = await perform(order.work).catch((error: unknown): FromWorker => 
   if (error instanceof DamagedGraph) return { kind: 'refused', reason: error.message };
   throw error;
 });
+// `KeptThread` would take a further message for the result of a rerun.
+stopWatching();
 // The thread may be terminated after this message, and output waits here until the main thread asks for it.
 await new Promise((resolve) => process.stderr.write('', resolve));
 parentPort?.postMessage(message);

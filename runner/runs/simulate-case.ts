@@ -94,6 +94,8 @@ export async function simulateCase(
       isBuiltIn: isBuiltIn(catalogue, run.scenario),
       ...(bug === undefined ? {} : { parts: bug.parts(scenario.parts) }),
       ...(watching.record === true ? recordingOf(scenario, catalogue, isBuiltIn(catalogue, run.scenario)) : {}),
+      // Otherwise a scenario that keeps no logs would print in every rerun.
+      ...(watching.prints !== true && { onOutput: () => undefined }),
       ...watching,
       conformance: specs.conformance,
       witnesses: specs.witnesses(watching.record === true),

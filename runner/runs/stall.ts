@@ -20,6 +20,24 @@ export function cpuMs(): number {
   return (user + system) / 1_000;
 }
 
+/** Saved before a simulated process replaces it. */
+export const realMs = performance.now.bind(performance);
+
+/** The call with which a stuck thread was last seen. */
+export class LastCall {
+  #seen: { readonly sentence: string; readonly atMs: number } | undefined;
+
+  note(sentence: string): void {
+    this.#seen = { sentence, atMs: realMs() };
+  }
+
+  /** The first line of a reason identifies its failure, so the call gets a second one. An old call is not what the thread is stuck in. */
+  addTo(reason: string, hangTimeoutMs: number): string {
+    const seen = this.#seen;
+    return seen === undefined || realMs() - seen.atMs > hangTimeoutMs / 2 ? reason : `${reason}\n  ${seen.sentence}`;
+  }
+}
+
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(3).replace(/\.?0+$/, '')} s`;
 
 export class Stall {

@@ -23,7 +23,7 @@ import { differedTwice, passedAtFirst, passedTwice, type SharedModules } from '.
 import { Unmet } from '../runs/unmet.js';
 import { WaitingRuns } from './waiting-runs.js';
 import { WORK_PER_SECOND, WorkBudget } from '../runs/work.js';
-import { differenceOf } from '../../src/core/printed-output.js';
+import { differenceOf, type Printed } from '../../src/core/printed-output.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
 import type { Shrunk } from '../campaigns/shrink/shrinking.js';
 import { versionsAlone } from '../campaigns/explain/versions-alone.js';
@@ -144,6 +144,8 @@ export interface TestContext {
   readonly signal?: AbortSignal | undefined;
   /** Called with the first run of each seed and kept case. */
   readonly onRun?: (run: Run) => void;
+  /** Gets what hosts print, if only one seed or case runs. */
+  readonly onOutput?: (printed: Printed) => void;
   /** Called with a failing run that is slow enough for shrinking and explaining to take seconds, before they begin. */
   readonly onSlowFailure?: (run: Run, isKeptCase: boolean) => void;
   /** Called with what concerns the runs together, and so many of them. */
@@ -211,8 +213,14 @@ async function firstFailingSeed(
     const file = isCaseFile(entry) ? entry : undefined;
     const kept = file === undefined ? undefined : await (await keptCases()).readKeptCase(file, directory, scenario);
     const run = kept?.case ?? { ...draw(entry, scenario, drawing), ...(randomLabel !== undefined && { randomLabel }) };
-    const own = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1, forTlc: kept ? undefined : waiting.add }))
-      .run;
+    const own = (
+      await runHere(run, {
+        scenario,
+        faults: allFaults,
+        onOutput: seeds.length === 1 ? context.onOutput : undefined,
+        forTlc: kept ? undefined : waiting.add,
+      })
+    ).run;
     const first = kept === undefined ? own : await (await import('./around-kept-case.js')).searchAround(kept, own, scenario, signal);
     onRun?.(first);
     unmet.add(first);

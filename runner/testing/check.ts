@@ -1,9 +1,11 @@
 /** Runs the seeds of a simulation as the body of a test, and throws if one fails. No test runner is known here. */
 import { dirname } from 'node:path';
 import { type OptionNames, unknownOptions } from '../../src/core/options.js';
+import type { Printed } from '../../src/core/printed-output.js';
 import type { Caveat, Run, Seed } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { withoutSecrets } from '../../src/core/secrets/known-secrets.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { isVariant } from '../../src/node/variants.js';
 import { SIMULATION_OPTIONS, withSettings } from '../../src/simulation-api/settings.js';
@@ -18,6 +20,7 @@ import { caveatMessage, earlyMessage, failureMessage } from './failure-message.j
 import { withFreshModules } from './fresh-modules.js';
 import { ignoredIn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
 import { joinedCaveats } from '../../reports/caveat-lines.js';
+import { outputLines } from '../../reports/logs.js';
 import { assertionIn } from '../../reports/headline.js';
 import { forRunner } from '../../src/node/assertions/failed-assertions.js';
 import { SimulationFailure } from './simulation-failure.js';
@@ -40,7 +43,7 @@ export interface CheckingTest {
   readonly runs?: {
     adapt(scenario: Scenario): Scenario;
     /** Gets the run that the test fails with, and returns further lines for its message. */
-    reported(run: Run, isFirst: boolean): readonly string[];
+    reported(run: Run, isFirst: boolean, trace: readonly TraceEvent[]): readonly string[];
     readonly sharedModules: SharedModules | undefined;
     /** Called once, when the test has passed. */
     caveats(): readonly Caveat[];
@@ -101,7 +104,12 @@ export function checkOf(
     const { file, signal } = test;
     const caveats = new CaveatCounts();
     const idle = new IdleInvariants();
+    const output: Printed[] = [];
+    const printOutput = (): void => {
+      if (output.length > 0) console.log(outputLines(output).join('\n'));
+    };
     const context = {
+      onOutput: (printed: Printed) => void output.push(printed),
       directory: dirname(file),
       signal,
       onRun: (run: Run) => {
@@ -120,10 +128,15 @@ export function checkOf(
     const own = await besideTest(file);
     await applyStrictConfig(own, file).catch(throwMasked);
     const loaded = isVariant(given) ? own : await withFreshModules(own, file);
-    const failure = await checkSeeds(test.runs?.adapt(loaded) ?? loaded, options, process.env, context).catch(throwMasked);
+    const failure = await checkSeeds(test.runs?.adapt(loaded) ?? loaded, options, process.env, context).catch((error: unknown) => {
+      printOutput();
+      throwMasked(error);
+    });
     if (failure === undefined) {
+      printOutput();
       caveats.add(test.runs?.caveats());
-      for (const caveat of joinedCaveats([...caveats.all(), ...idle.caveats([scenario])])) console.warn(withoutSecrets(caveatMessage(name, caveat)));
+      for (const caveat of joinedCaveats([...caveats.all(), ...idle.caveats([scenario])]))
+        console.warn(withoutSecrets(caveatMessage(name, caveat)));
       const skipped = await configCaveat(own, file);
       if (skipped !== undefined) console.warn(withoutSecrets(`${name}: caveat: ${skipped}`));
       return;
@@ -137,7 +150,9 @@ export function checkOf(
       const { offerCase } = await import('./kept-cases.js');
       lines.push(...(await offerCase(failure, { file, module: source === file ? undefined : source, again })));
     }
-    lines.push(...(test.runs?.reported(failed, failure.isFirst === true) ?? []));
+    lines.push(...(test.runs?.reported(failed, failure.isFirst === true, failure.trace) ?? []));
+    // A test runner would print it before the failure.
+    if (output.length > 0) lines.push('', ...(await (await import('./kept-output.js')).offerOutput(output, failure.run, file)));
     throw Object.assign(new SimulationFailure(lines.join('\n'), { ...failure, run: failed }), compared?.comparison);
   };
 }

@@ -2,7 +2,7 @@
 import { earlyNotice, plainFailure, plainLog } from '../../reports/plain-log.js';
 import { joinedCaveats } from '../../reports/caveat-lines.js';
 import { originText } from '../../reports/origin.js';
-import { counted, describeFault, duration, timeOfDay } from '../../reports/text.js';
+import { counted, describeFault, duration, printable, timeOfDay } from '../../reports/text.js';
 import type { Case, Run } from '../../src/core/run.js';
 import { currentOrigin } from '../files/current-origin.js';
 import { isPlainNetwork } from '../cases/plain-world.js';
@@ -43,6 +43,7 @@ export function failureMessage(name: string, failure: SeedFailure, again: string
     ...(unrepeated === undefined
       ? plainFailure(run, details)
       : [...plainFailure(unrepeated, details), '', `That does not repeat: ${run.reason}.`]),
+    ...(run.verdict === 'hang' ? (run.reason ?? '').split('\n').slice(1).map(printable) : []),
     ...(keptState === undefined ? [] : ['', keptState]),
     ...(versions === undefined ? [] : [`  versions   ${versions}`]),
     ...(upgrade === undefined ? [] : [`  upgrade    ${upgrade}`]),

@@ -4,14 +4,19 @@
  * are watched run in such macrotasks.
  */
 import { isMainThread, MessageChannel, Worker } from 'node:worker_threads';
-import { WALL_FACTOR } from '../runs/stall.js';
+import { preparation } from '../runs/progress.js';
+import { LastCall, WALL_FACTOR } from '../runs/stall.js';
+import { watchLongEvents } from '../runs/recording/endless-calls.js';
 import { unguarded } from '../../src/sim/guard/gate.js';
 
-/** Three numbers that both threads see. */
+/** Four numbers that both threads see. */
 const BEAT = 0;
 const STATE = 1;
 /** 1 once the request to terminate waits behind the call of `BEFORE_TERMINATION`. */
 const REQUESTED = 2;
+/** 1 during an event that has hung in another thread. */
+const IS_KNOWN = 3;
+const KNOWN_HANG_MS = 1_000;
 const IDLE = 0;
 const RUNNING = 1;
 const TERMINATED = 2;
@@ -24,13 +29,14 @@ const BEFORE_TERMINATION = 'kelpie-dst.beforeTermination';
 /** Runs in the second thread. Terminates once the beat has stood still for the timeout, by the rule of `Stall`. */
 const WATCH = `
 const { Session } = require('node:inspector');
-const { workerData: { shared, timeoutMs } } = require('node:worker_threads');
+const { workerData: { shared, usualMs } } = require('node:worker_threads');
 const numbers = new Int32Array(shared);
 let beat = -1;
 let since = 0;
 let usedBefore = process.cpuUsage();
 setInterval(() => {
   const now = performance.now();
+  const timeoutMs = numbers[${IS_KNOWN}] === 1 ? ${KNOWN_HANG_MS} : usualMs;
   const current = Atomics.load(numbers, ${BEAT});
   const { user, system } = process.cpuUsage(usedBefore);
   if (current !== beat || Atomics.load(numbers, ${STATE}) !== ${RUNNING}) {
@@ -65,8 +71,9 @@ function leaveAsyncContexts(): void {
 export class HangWatch {
   /** The runs that it has terminated. */
   hangs = 0;
-  readonly #numbers = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
+  readonly #numbers = new Int32Array(new SharedArrayBuffer(4 * Int32Array.BYTES_PER_ELEMENT));
   readonly #timeoutMs: number;
+  readonly #lastCall = new LastCall();
   #worker: Worker | undefined;
 
   constructor(timeoutMs: number) {
@@ -82,7 +89,9 @@ export class HangWatch {
    * Called for every step of a simulation, with the number of steps so far. Returns the reason when the last one had to be terminated. Real work,
    * before which the number is 0, is not watched.
    */
-  readonly beat = (events: number): string | undefined => {
+  readonly beat = (events: number, simMicros?: number): string | undefined => {
+    const { hungAt } = preparation;
+    if (hungAt !== undefined) this.#numbers[IS_KNOWN] = Number(hungAt.events === events && hungAt.simMicros === simMicros);
     // Only this thread writes the beat, and atomic operations are slow.
     this.#numbers[BEAT] = (this.#numbers[BEAT] ?? 0) + 1;
     const state = events === 0 ? IDLE : RUNNING;
@@ -106,7 +115,8 @@ export class HangWatch {
   }
 
   get #reason(): string {
-    return `the program did not return within ${this.#timeoutMs / 1_000} s of CPU time: look for a loop that never ends`;
+    const reason = `the program did not return within ${this.#timeoutMs / 1_000} s of CPU time: look for a loop that never ends`;
+    return this.#lastCall.addTo(reason, this.#timeoutMs);
   }
 
   /** Interrupts the code that hangs. That code must not continue before it is terminated, or it would enter a context again. */
@@ -135,7 +145,7 @@ export class HangWatch {
         eval: true,
         // Flags of the caller, such as --input-type, are not for this script.
         execArgv: [],
-        workerData: { shared: this.#numbers.buffer, timeoutMs: this.#timeoutMs },
+        workerData: { shared: this.#numbers.buffer, usualMs: this.#timeoutMs },
       });
       this.#worker.unref();
     }
@@ -143,6 +153,10 @@ export class HangWatch {
     Atomics.store(this.#numbers, REQUESTED, 0);
     // Until the first event the run is loading.
     Atomics.store(this.#numbers, STATE, IDLE);
+    const unwatch = watchLongEvents(
+      () => this.#numbers[BEAT] ?? 0,
+      (sentence) => this.#lastCall.note(sentence),
+    );
     let looking: NodeJS.Timeout | undefined;
     const hung = new Promise<string>((resolve) => {
       looking = setInterval(() => {
@@ -153,6 +167,7 @@ export class HangWatch {
       hung,
       end: () => {
         clearInterval(looking);
+        unwatch();
         if (this.#isTerminated) this.hangs++;
         Atomics.store(this.#numbers, STATE, IDLE);
       },

@@ -1,6 +1,7 @@
 /** Runs cases in this thread, one after the other, for test runners: a user's functions cannot be sent to another one. */
 import type { RunnableFault } from '../../src/core/fault.js';
 import type { Discovered, Scenario } from '../../src/core/scenario.js';
+import type { Printed } from '../../src/core/printed-output.js';
 import type { Case, Run } from '../../src/core/run.js';
 import { isSimulating } from '../../src/sim/guard/gate.js';
 import { simulate } from '../../src/sim/simulate.js';
@@ -35,7 +36,8 @@ export interface HereOptions extends Variation, Pick<SimulateOptions, 'listeners
   readonly faults: readonly RunnableFault[];
   /** Keeps the trace, with the line of the user's code that emitted each event. */
   readonly record?: boolean;
-  readonly prints?: boolean;
+  /** Gets what hosts print. */
+  readonly onOutput?: ((printed: Printed) => void) | undefined;
   /** Takes the steps that TLC has to judge, to start it once for many runs. A pass is then without TLC's verdict. */
   readonly forTlc?: ((run: Run, steps: readonly SpecSteps[], mappings: readonly Mapping[]) => void) | undefined;
   readonly endsAt?: NonNullable<SimulateOptions['endsAt']>;
@@ -119,9 +121,11 @@ export async function specsOf(mappings: readonly Mapping[], run: Case): Promise<
   return new RunSpecs(ways, run);
 }
 
+const isConsoleMocked = (): boolean => Object.values(console).some((method) => typeof method === 'function' && 'mock' in method);
+
 async function simulateHere(
   run: Case,
-  { scenario, faults, record = false, prints = false, forTlc, ...variation }: HereOptions,
+  { scenario, faults, record = false, onOutput, forTlc, ...variation }: HereOptions,
   limit?: LimitWatch,
 ): Promise<Simulated> {
   const { mappings, events } = await ownPartsOf(scenario);
@@ -132,7 +136,8 @@ async function simulateHere(
     simulate(run, {
       scenario,
       faults,
-      prints,
+      // A test may expect the calls of a mock.
+      ...(isConsoleMocked() ? { prints: onOutput !== undefined } : { onOutput: onOutput ?? (() => undefined) }),
       ...variation,
       ...watching,
       ...(limit && { onProgress: limit.after(watching.onProgress) }),

@@ -30,7 +30,7 @@ simTest(name, { seeds: 1 }, () => undefined);
   );
   const { code, output } = shell(after('Run it again', shell('npx vitest run names').output));
   // A single seed prints what its programs print.
-  expect(output).toMatch(/^from the program$/m);
+  expect(output).toMatch(/^\[test\] from the program$/m);
   expect(output).toMatch(/Tests +1 failed \| 2 skipped/);
   expect(code).toBe(1);
 });

@@ -8,6 +8,8 @@ export interface CallTracker {
   /** Called before the guard is installed. */
   begin(): void;
   end(): void;
+  /** After the run: a sentence about the call that it has repeated until its end, if there is one. */
+  endless?(): string | undefined;
   /** The running process schedules its own continuation, such as a timer or the completion of a disk operation. */
   scheduled(event: object): void;
   /** The kernel is about to run this event. */

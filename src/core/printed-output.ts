@@ -1,5 +1,10 @@
 /** What programs print, as far as two runs of one case must agree on it. */
-import { RollingHash } from './trace.js';
+import { RollingHash, type TraceEvent } from './trace.js';
+
+/** What a host has printed with one call. */
+export interface Printed extends Pick<TraceEvent, 'at' | 'node'> {
+  readonly text: string;
+}
 
 /**
  * Stack frames, as lines, which may begin with a color, or inside of a JSON string. They name the simulator's own frames, which depend on the command, and on whether source maps

@@ -1,4 +1,5 @@
 /** What a run takes besides its case, and what it returns. */
+import type { Printed } from '../core/printed-output.js';
 import type { CallTracker } from '../core/calls.js';
 import type { RunnableFault } from '../core/fault.js';
 import type { RunnableScenario } from '../core/scenario.js';
@@ -71,6 +72,8 @@ export interface SimulateOptions<Parts = unknown> extends Omit<Watching, 'wasTer
 
 /** Only the runner passes these. */
 export interface Tracking {
+  /** Gets what hosts print, in place of the console. */
+  readonly onOutput?: ((printed: Printed) => void) | undefined;
   /** Follows the user's code across asynchronous calls, for the `source` of steps and events. */
   readonly calls?: CallTracker;
   readonly heldLinks?: readonly HeldLink[] | undefined;

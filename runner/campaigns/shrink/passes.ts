@@ -238,7 +238,7 @@ const otherSeeds: Pass = async (minimiser, { scenario }) => {
 
 /** Records the scheduling decisions, and keeps as few as possible that do not pick the first ready event. */
 const fewerDecisions: Pass = async (minimiser, { record }) => {
-  if (minimiser.best.strategy.kind === 'fifo') return false;
+  if (minimiser.exhausted || minimiser.best.strategy.kind === 'fifo') return false;
   const { decisions = [] } = (await record(minimiser.best)).run;
   if (decisions.length === 0 || decisions.length > DECISIONS_MAX) return false;
   const replaying = (choices: readonly number[]): Case => ({
@@ -268,7 +268,7 @@ function trimmed(decisions: readonly number[]): readonly number[] {
  * one, which of that, and so on. A path without a value makes the run fail in another way.
  */
 const simplerValues: Pass = async (minimiser, { record }) => {
-  if (minimiser.best.workload['values'] === undefined) return false;
+  if (minimiser.exhausted || minimiser.best.workload['values'] === undefined) return false;
   const { trace } = await record(minimiser.best);
   const draws = trace.flatMap(({ body }) => (body.type === 'drawn' && 'number' in body ? [String(body.number)] : []));
   let taken = false;

@@ -29,8 +29,7 @@ export async function recordSavedFailure(request: Request): Promise<Recording | 
     request.early.doing('running the saved case');
     const outcome = await explainer.tryToRecord(run);
     if (outcome === undefined) return undefined;
-    // The logs of the programs come before the report.
-    if (!request.args.logs) showFailure(outcome, commands.reproduce, request);
+    showFailure(outcome, commands.reproduce, request);
     hasFailed = outcome.run.verdict !== 'pass';
     return {
       outcome,

@@ -40,6 +40,7 @@ export async function printReport(explained: Explained, request: Request): Promi
     ...(explanation && { explanation }),
     ...(showsDetails(args) ? await specStateOf(outcome, catalogue) : {}),
     ...commands,
+    earlyStory: early.printedStory,
   };
   const code = outcome.run.verdict === 'pass' ? '' : caseCode(run, find('scenario', catalogue.scenarios, run.scenario));
   if (args.json) printJson(documentOf(replayed, input));
@@ -52,7 +53,12 @@ export async function printReport(explained: Explained, request: Request): Promi
 /** For a failure that Ctrl-C has kept from being compared with a second run. */
 export function printInterrupted(outcome: CaseOutcome, { args, before, early }: Request): void {
   const reporter = reporterOf(args);
-  const report = reporter.report({ ...outcome, ...before.commands, explanation: interruptedExplanation(outcome) });
+  const report = reporter.report({
+    ...outcome,
+    ...before.commands,
+    explanation: interruptedExplanation(outcome),
+    earlyStory: early.printedStory,
+  });
   printText(early.restOf(`${reporter.opening?.(outcome.run.case) ?? ''}${report}`));
 }
 

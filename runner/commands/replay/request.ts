@@ -47,8 +47,8 @@ export const reporterOf = ({ color, verbose }: ReplayArguments): RunReporter =>
 
 /** Prints the failure of a run, unless one is printed already. */
 export function showFailure(outcome: CaseOutcome, reproduce: string, { args, early }: Pick<Request, 'args' | 'early'>): void {
-  const { opening, head } = reporterOf(args);
-  early.violation(outcome, reproduce, (run) => `${opening?.(run.case) ?? ''}${head?.(run) ?? ''}`);
+  const reporter = reporterOf(args);
+  early.violation(outcome, reproduce, reporter, reporter.opening?.(outcome.run.case));
   early.story(outcome);
 }
 
@@ -77,7 +77,7 @@ async function beforeOf(
     const first = await runCase(run, { ...project.workers, signal, onStart: early.onStart });
     const same = [...words, ...flagWords('past', flags.past?.join())];
     const commands = { reproduce: toolCommand('replay', ...same), shrink: toolCommand('shrink', ...same) };
-    if (!flags.logs) showFailure(first, commands.reproduce, { args: flags, early });
+    showFailure(first, commands.reproduce, { args: flags, early });
     return { project, run, expected: expectedOf(verdictOf(first.run)), commands, checker, first };
   }
 

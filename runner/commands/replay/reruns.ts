@@ -18,7 +18,6 @@ import { firstDifference, judgeOtherRun, judgeRechecked, judgeReplay, type Repla
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
 import { compared, withTrace } from '../../runs/with-trace.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
-import { printLogs } from '../debug-flags.js';
 import { interruptedExplanation, unlessInterrupted } from '../early-report.js';
 import { crossCheckOf } from '../tlc-flags.js';
 import { explainerOf, type Recording } from './recording.js';
@@ -41,10 +40,9 @@ interface Again {
 }
 
 export async function runAgain(request: Request, recording: Recording | undefined): Promise<Again> {
-  const { args, signal, before } = request;
+  const { signal, before } = request;
   const again = await runBeside(recording, request);
   const { own } = again;
-  if (args.logs) printLogs(own.trace, args.json);
   showFailure(own, before.commands.reproduce, request);
   request.early.doing('repeating the run in another process');
   if (before.expected.verdict !== 'nondeterminism' || !own.completed) return again;
@@ -53,7 +51,9 @@ export async function runAgain(request: Request, recording: Recording | undefine
 }
 
 async function runBeside(recording: Recording | undefined, request: Request): Promise<Again> {
-  if (recording?.isAsSaved === true) return { own: recording.outcome };
+  // Only a run of its own has the output of a scenario that keeps no logs.
+  const lacksLogs = request.args.logs && recording?.outcome.trace.every(({ text }) => text === undefined) === true;
+  if (recording?.isAsSaved === true && !lacksLogs) return { own: recording.outcome };
   const plain = await runPlainly(request);
   if (recording === undefined) return { own: plain };
   const { outcome: recorded } = recording;
@@ -64,7 +64,14 @@ async function runBeside(recording: Recording | undefined, request: Request): Pr
 
 function runPlainly({ args, signal, before: { run, project }, debugging, checker, early }: Request): Promise<CaseOutcome> {
   if (debugging !== undefined) return debugRun(run, project.catalogue, debugging);
-  return runCase(run, { ...project.workers, signal, record: args.logs || checker !== undefined, overview: true, onStart: early.onStart });
+  return runCase(run, {
+    ...project.workers,
+    signal,
+    record: args.logs || checker !== undefined,
+    keepsOutput: args.logs,
+    overview: true,
+    onStart: early.onStart,
+  });
 }
 
 interface Judged extends Again {

@@ -8,7 +8,7 @@ import { refusedRunText } from '../../runs/refused-run.js';
 import { type CaseOutcome, drawAndRun, runCase } from '../../runs/run-case.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
 import { placeOfOne } from '../built-in-notice.js';
-import { type Debugging, printLogs } from '../debug-flags.js';
+import { type Debugging, printLogs, printOutput } from '../debug-flags.js';
 import { caseFor, crossCheckerOf } from '../tlc-flags.js';
 import type { Request } from './request.js';
 
@@ -46,13 +46,17 @@ export interface FirstRun {
 
 /** Throws UsageError for a program that cannot be simulated. */
 export async function runOnce(request: Request): Promise<FirstRun> {
-  const { args, debugging } = request;
+  const { debugging } = request;
   const first = await (debugging === undefined ? runInWorker(request) : runUnderDebugger(request, debugging));
-  const { run, trace, refusal } = first.outcome;
-  if (args.logs) printLogs(trace, args.json);
+  const { run, refusal } = first.outcome;
+  // That of a failure follows its report.
+  if (run.verdict === 'pass' || refusal !== undefined) printHostOutput(first, request);
   if (refusal !== undefined) throw new UsageError(refusedRunText(run, refusal));
   return first;
 }
+
+export const printHostOutput = ({ outcome }: FirstRun, { args }: Request): void =>
+  args.logs ? printLogs(outcome, args.json) : printOutput(outcome);
 
 const printOpening = (drawn: Case, { reporter, print }: Request): void => print(reporter.opening?.(drawn) ?? '');
 
@@ -68,7 +72,7 @@ async function runUnderDebugger(request: Request, debugging: Debugging): Promise
 async function runInWorker(request: Request): Promise<FirstRun> {
   const { args, asked, bounds, usesTlc, traceFile, page } = request;
   const record = usesTlc || args.logs || traceFile !== undefined || page !== undefined;
-  const running = { ...bounds, prints: !args.logs, overview: true, record, onStart: request.early.onStart };
+  const running = { ...bounds, keepsOutput: true, overview: true, record, onStart: request.early.onStart };
   let kept: KeptThread | undefined;
   const keep = (thread: KeptThread): void => void request.threads.push((kept = thread));
   // Whether TLC can check the scenario must be known before the run.

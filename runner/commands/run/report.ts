@@ -5,6 +5,7 @@ import { errorOf } from '../../files/write-whole.js';
 import { printError, printText } from '../../output/print.js';
 import { pageText, showsDetails } from '../flags.js';
 import { exitCodeOf } from '../tlc-flags.js';
+import { printHostOutput } from './first-run.js';
 import { shrinkCommandOf } from './next-commands.js';
 import type { Request } from './request.js';
 import type { Checked } from './reruns.js';
@@ -22,7 +23,8 @@ interface Result extends Checked {
 }
 
 /** Returns the exit code. */
-export async function report(result: Result, { args, traceFile, page, reporter, print, early }: Request): Promise<number> {
+export async function report(result: Result, request: Request): Promise<number> {
+  const { args, traceFile, page, reporter, print, early } = request;
   const { first, reproduce, equalIn, outcome, tlc, explanation, unwritten } = result;
   const { overview, wallMs } = first.outcome;
   const isFailure = outcome.run.verdict !== 'pass';
@@ -44,6 +46,7 @@ export async function report(result: Result, { args, traceFile, page, reporter, 
     origin: currentOrigin(),
     ...(logged && { logged }),
     wallMs,
+    earlyStory: early.printedStory,
     ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),
     ...(equalIn === undefined ? {} : { determinismCheck: equalIn }),
     ...(args['fault-effects'] && explanation?.faultEffects !== undefined ? { faultEffects: explanation.faultEffects } : {}),
@@ -51,6 +54,7 @@ export async function report(result: Result, { args, traceFile, page, reporter, 
   print(early.restOf(text));
   if (logged !== undefined && !args.json) printText(`\n${comparisonText(logged)}`);
   if (page !== undefined && withoutPage === undefined && !args.json) printText(pageText(page.path));
+  if (first.outcome.run.verdict !== 'pass') printHostOutput(first, request);
   if (traceFile !== undefined && !outcome.completed) {
     printError(`${traceFile.path} is not written: the run did not come to its end, so its trace is lost`);
   }

@@ -26,7 +26,7 @@ export async function recordAndCheck(first: FirstRun, request: Request): Promise
   const { args, bounds, reporter, early } = request;
   const { outcome: ran, checker } = first;
   const reproduce = commandOf(args, ran.run.case, checker?.flags);
-  early.violation(ran, reproduce, reporter.head);
+  early.violation(ran, reproduce, reporter);
   const explainer = needsExplaining(ran, request) ? await explainerOf(first, request) : undefined;
   early.doing('recording the run');
   const outcome =

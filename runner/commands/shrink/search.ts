@@ -2,7 +2,6 @@
 import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
 import { counted, grouped } from '../../../reports/text.js';
-import { isOfSimulation } from '../../../src/core/scenario-mode.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { explainRun, whenBudget } from '../../campaigns/explain/explain-run.js';
 import { deadlineAt, OutOfTime } from '../../campaigns/shrink/deadline.js';
@@ -27,11 +26,11 @@ interface Failed {
 }
 
 /** Throws UsageError if the case passes. */
-export async function confirmFailure({ args, run, flags, early, signal }: Request, pool: CasePool): Promise<Failed> {
+export async function confirmFailure({ args, run, flags, early }: Request, pool: CasePool): Promise<Failed> {
   const begunMs = performance.now();
   early.doing('running the case');
-  // To record a simulation takes about twice as long, so its violation comes from a plain run.
-  const first = await pool.runHere(run, args.budget !== undefined || !isOfSimulation(run));
+  // To record takes about twice as long. Only a search that may run out of time needs that now.
+  const first = await pool.runHere(run, args.budget !== undefined);
   const reportMs = REPORT_FACTOR * (performance.now() - begunMs);
   if (verdictOf(first.run).verdict === 'pass') {
     throw new UsageError(
@@ -39,9 +38,6 @@ export async function confirmFailure({ args, run, flags, early, signal }: Reques
     );
   }
   early.violation(first, commandOf('replay', args));
-  const recorded =
-    args.json || !first.completed || first.trace.length > 0 ? first : ((await unlessStopped(pool.record(run), signal)) ?? first);
-  early.story(recorded);
   return { first, reportMs };
 }
 

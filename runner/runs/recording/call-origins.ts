@@ -21,6 +21,8 @@ import { authorOf, builtLineOf, functionOf, isCarrier, isLogic, lineOfFrame, log
 const FRAMES_SHALLOW = 8;
 /** Bounds the cost to about two seconds. Later promises only inherit. */
 const SHALLOW_STACKS_MAX = 200_000;
+/** A line that has led to this many events and writes is in a loop. Only some of the further ones get a look at the stack, and the others inherit. */
+const LOOP = { uses: 10_000, lookOneIn: 61 } as const;
 /** Helpers for queries are seldom nested deeper. */
 const CALLERS_MAX = 3;
 /** What Redis clients send on their own when they connect. */
@@ -110,6 +112,8 @@ export class CallOrigins {
   /** Pending promises that packages have made and have written nothing for, oldest first. */
   readonly #promised = new Map<object, Promised>();
   readonly #lines = new Map<string, readonly string[]>();
+  /** How many events and writes each line has led to. */
+  readonly #uses = new Map<string, number>();
   /** Who opened each connection. */
   readonly #openers = new Map<string, Origin | undefined>();
   /** By connection: the write of a statement whose rest is still to come. */
@@ -182,7 +186,7 @@ export class CallOrigins {
 
   scheduled(event: object): void {
     this.#contexts.set(event, {
-      origin: this.here(),
+      origin: this.#inLoop() ?? this.here(),
       inPackage: this.inPackage,
       deferredBy: this.#context.opener ?? this.#context.deferredBy,
     });
@@ -236,6 +240,8 @@ export class CallOrigins {
     if (topic === '' && last?.connection === connection && !SYNC.test(headOf(last.bytes.subarray(-SYNC_BYTES)))) {
       return { ...last, bytes };
     }
+    const looping = this.#openers.has(connection) ? this.#inLoop() : undefined;
+    if (looping !== undefined) return { connection, isServer, bytes, origin: looping, inPackage: this.inPackage };
     const frames = framesBelow(this.#attribute, FRAMES_DEEP);
     const inherited = this.#context.origin;
     const own = this.#originOf(frames);
@@ -276,6 +282,15 @@ export class CallOrigins {
   /** The origin of what the running process does now. */
   here(): Origin | undefined {
     return this.#originOf(framesBelow(CallOrigins.prototype.here, FRAMES_DEEP));
+  }
+
+  /** The inherited origin, if it saves a look at the stack. See `LOOP`. */
+  #inLoop(): Origin | undefined {
+    const { origin } = this.#context;
+    if (origin?.line === undefined || origin.node !== running()?.node) return undefined;
+    const count = (this.#uses.get(origin.line) ?? 0) + 1;
+    this.#uses.set(origin.line, count);
+    return count > LOOP.uses && count % LOOP.lookOneIn !== 0 ? origin : undefined;
   }
 
   #enter(resource: object): void {

@@ -18,7 +18,7 @@ export const FILE_NOTES: Readonly<Record<string, Note['kind']>> = {
 };
 /** These change a directory, so a sync of their file does not make them durable. */
 const OF_NAMES: ReadonlySet<string> = new Set(['rename', 'remove', 'sync-directory']);
-const VERBS: Readonly<Record<string, string>> = {
+export const VERBS: Readonly<Record<string, string>> = {
   ...DISK_VERBS,
   stat: 'reads the status of',
   list: 'lists',

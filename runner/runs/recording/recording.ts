@@ -17,6 +17,7 @@ import type { SimulateOptions, Tracking } from '../../../src/sim/simulate-option
 import { type Described, describerOf } from '../describer.js';
 import { emittingLine, ownLine } from '../source-lines.js';
 import { CallOrigins, type Origin, type PackageFrames } from './call-origins.js';
+import { RepeatedCalls } from './endless-calls.js';
 import { HttpWire } from './http-wire.js';
 import { observe } from './observe.js';
 import { OwnMessages } from './own-messages.js';
@@ -39,6 +40,8 @@ export class Recording implements CallTracker {
   /** Called before each event of the kernel, with its number. */
   onTurn: ((turn: number) => void) | undefined;
   readonly #steps = new ProcessSteps(this.origins);
+  readonly #repeated = new RepeatedCalls();
+  #stopCounting: (() => void) | undefined;
   readonly #http = new HttpWire();
   readonly #messages: OwnMessages;
   readonly #down = new Set<NodeId>();
@@ -60,16 +63,22 @@ export class Recording implements CallTracker {
   begin(): void {
     this.origins.begin();
     this.#steps.begin();
+    this.#stopCounting = this.#repeated.listen(this.origins);
   }
 
   end(): void {
     this.origins.end();
     this.#steps.end();
+    this.#stopCounting?.();
     this.#http.describe();
     this.#messages.describe();
     this.#skipQueryHelpers();
     this.#placeInPackages();
     if (this.#last !== undefined) observe(this.#last, { awaiting: this.origins.awaiting().filter(({ node }) => !this.#down.has(node)) });
+  }
+
+  endless(): string | undefined {
+    return this.#repeated.endless(this.origins.now);
   }
 
   scheduled(event: object): void {

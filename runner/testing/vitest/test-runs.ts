@@ -6,6 +6,7 @@ import { shortDigest } from '../../../src/core/failure-identity.js';
 import type { Caveat, Run } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { modeOf } from '../../../src/core/scenario-mode.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import { frozenValue } from '../../../src/node/assertions/frozen-value.js';
 import { simulation } from '../../../src/node/simulation.js';
 import { simulate } from '../../../src/sim/simulate.js';
@@ -14,6 +15,7 @@ import { lateTurnOf, plainCase } from '../../../src/simulation-api/discovery.js'
 import type { Sim } from '../../../src/simulation-api/sim.js';
 import { surroundRuns, watched } from '../run-here.js';
 import type { SharedModules } from '../unrepeated.js';
+import { EarlierFiles } from './earlier-files.js';
 import { KeptState } from './kept-state.js';
 import { RunSnapshots } from './run-snapshots.js';
 import { RunTimeout, type TestTimeout } from './run-timeout.js';
@@ -32,7 +34,9 @@ import { keepImports, withImports } from '../vitest-modules.js';
 import { HiddenEffects } from './hidden-effects.js';
 
 const HOOKS_RAN_ONCE = `The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or ${NEWEST_DEFAULTS}.`;
-const OWN_DISK = 'Each run has its own disk, without the files that an earlier simTest has written. Write such files in a hook.';
+
+/** By test file. */
+const earlierFiles = new WeakMap<object, EarlierFiles>();
 
 let apart: Scenario | undefined;
 
@@ -132,9 +136,10 @@ export class TestRuns {
     return [...this.#caveats, ...this.#hidden.caveats()];
   }
 
-  reported(run: Run, isFirst: boolean): readonly string[] {
+  reported(run: Run, isFirst: boolean, trace: readonly TraceEvent[]): readonly string[] {
     this.#current = this.#failed.get(run) ?? (isFirst ? this.#first : this.#current);
-    if (this.#files?.isUsed === true) return ['', OWN_DISK];
+    const advice = this.#files && earlierFiles.get(this.#task.file)?.adviceFor(trace, this.#files.written);
+    if (advice !== undefined) return ['', advice];
     return hasOwnHooks(this.#task) || this.#suites.length === 0 ? [] : ['', HOOKS_RAN_ONCE];
   }
 
@@ -159,6 +164,9 @@ export class TestRuns {
       throw error;
     } finally {
       keepImports(this);
+      const earlier = earlierFiles.get(task.file) ?? new EarlierFiles();
+      earlier.add(task, this.#files?.written ?? []);
+      earlierFiles.set(task.file, earlier);
       Object.assign(context, { annotate });
       for (const args of this.#current?.annotations ?? []) await annotate(...args);
     }

@@ -2,6 +2,7 @@
  * Each file function is written once, as a generator of system calls. It runs at once for `readFileSync`, and in simulated time for
  * `readFile` and its promise.
  */
+import { callsIo } from '../../core/io-calls.js';
 import type { Session } from '../../sim/disk/session.js';
 import type { Call } from '../../sim/disk/system-calls.js';
 import { AbortError, isSystemCode, systemError } from './errors.js';
@@ -29,9 +30,13 @@ export function* ask<T>(call: Call<T>, syscall: string, path?: string, dest?: st
   }
 }
 
+/** Such as a read of 0 bytes, which a loop can repeat for ever too. */
+const callsNothing = ({ owner }: Session): void => callsIo(owner.node, 'empty', 'a file function that needs no disk');
+
 /** Runs all steps at once. */
 export function runNow<T>(session: Session, steps: Steps<T>): T {
   let next = steps.next();
+  if (next.done === true) callsNothing(session);
   while (next.done !== true) {
     const step = next.value;
     let answer: { readonly value: unknown } | { readonly error: unknown };
@@ -85,6 +90,7 @@ export function runLater<T>(session: Session, steps: Steps<T>, settle: Settle<T>
   }
   if (first.done === true) {
     const { value } = first;
+    callsNothing(session);
     process.nextTick(() => settle.resolve(value));
   } else {
     handle(first);

@@ -3,6 +3,7 @@ import { realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { posix } from 'node:path';
 import type { RunningProcess } from '../../core/environment.js';
+import type { Session } from '../../sim/disk/session.js';
 import type { LowerDirectory } from '../../sim/disk/tree.js';
 import { isWithin } from '../loader/places.js';
 import { ProjectFiles } from '../loader/project-files.js';
@@ -11,8 +12,8 @@ import { mount, type Surroundings, usualSurroundings } from './files.js';
 
 /** Each file is read once, so all runs of the test see the same. */
 export class TestFiles {
-  /** Whether a run has used its disk. */
-  isUsed = false;
+  /** The absolute paths that its runs have made or changed, and not removed. */
+  readonly written = new Set<string>();
   readonly #directory = process.cwd();
   readonly #layers: ReadonlyMap<string, LowerDirectory>;
 
@@ -24,7 +25,10 @@ export class TestFiles {
   }
 
   showTo(running: RunningProcess): Surroundings {
-    this.isUsed = true;
+    (running.platform.disk as Session).device.tree.watchers.add(({ place }) => {
+      if (place?.directory.entries.has(place.name) === true) this.written.add(place.path);
+      else if (place !== undefined) this.written.delete(place.path);
+    });
     for (const [path, layer] of this.#layers) mount(running, path, layer);
     return { ...usualSurroundings(), ...(this.#layers.size > 0 && { directory: this.#directory }) };
   }

@@ -3,6 +3,7 @@
  * event of its process, so a dead incarnation never continues.
  */
 import { type Disk, type DiskFile, type Micros, type OpenMode, PortError, type Random } from '../../core/ports.js';
+import { callsIo } from '../../core/io-calls.js';
 import type { Host, Incarnation } from '../kernel/host.js';
 import type { DiskOperation, DiskVerdict } from '../../core/seams.js';
 import type { CrashDraw } from './crash.js';
@@ -230,6 +231,7 @@ export class Session implements Disk {
   /** Only what changes the disk is a step. A crash before a read is the same as one before the next change. */
   #announce({ operation, path, mode }: Request): void {
     const { steps, calls } = this.device.host;
+    callsIo(this.owner.node, operation, path);
     if (this.owner.alive) calls?.usesFile(this.owner.node, mode === 'read' ? 'read' : operation, path);
     if (steps === undefined || mode === 'read') return;
     if (CHANGES.has(operation) || TRACED.has(operation)) steps.before(this.owner, 'disk', operation, path);

@@ -23,7 +23,7 @@ import type { ServiceVerdict } from '../../core/seams.js';
 import type { SimServices } from '../services/services.js';
 import type { SimTcp } from '../network/tcp/tcp.js';
 import { UsageError } from '../../core/usage-error.js';
-import { comparableOutput, type OutputHash } from '../../core/printed-output.js';
+import { comparableOutput, type OutputHash, type Printed } from '../../core/printed-output.js';
 import { outcomeOf } from '../services/service-verdicts.js';
 
 const ON_STDERR = (): { readonly stream: string } => ({ stream: 'stderr' });
@@ -65,6 +65,7 @@ export interface MachineOptions {
   /** What happens to the output of the program: `kept` makes events of it. */
   readonly logs: 'kept' | 'printed' | 'kept and printed';
   readonly output: OutputHash;
+  readonly onOutput?: ((printed: Printed) => void) | undefined;
   /** Takes the last output of a process if no line break followed it. Undefined unless the run is recorded. */
   readonly unfinishedLine: ((text: string) => void) | undefined;
   /** See `HostControl.serviceKind`. */
@@ -348,7 +349,9 @@ export class Machine {
           }),
       print: (text, isError) => {
         output.add(this.node, text);
-        if (logs === 'printed') return true;
+        const { onOutput } = this.#options;
+        onOutput?.({ at: kernel.now(), node: this.node, text });
+        if (logs === 'printed') return onOutput === undefined;
         this.logs.push(text);
         // The number of frames in a stack depends on how the simulator was called, so a line that is only a frame is no event.
         if (text === '' || comparableOutput(text) !== '')

@@ -1,4 +1,5 @@
 /** Datagrams between the transports of processes, and of UDP. They may be lost, repeated, damaged or misdelivered, and a sender learns nothing. */
+import { callsIo } from '../../core/io-calls.js';
 import type { Micros, NodeId, Transport } from '../../core/ports.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { Process } from '../kernel/process.js';
@@ -51,6 +52,7 @@ export class Datagrams {
   }
 
   send(sender: Process, to: NodeId, bytes: Uint8Array, arrived?: UdpArrival): void {
+    callsIo(sender.node, 'send', to);
     this.#kernel.steps?.message(sender, 'send', to, this.#paths.topicOf?.(bytes));
     if (!sender.alive) return;
     const number = this.#paths.nextNumber();

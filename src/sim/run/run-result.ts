@@ -13,6 +13,8 @@ export interface ResultInput {
     | undefined;
   readonly pending: readonly string[];
   readonly tcp: { waiting(): readonly string[]; halfOpen(): readonly { readonly node: string; readonly to: string }[] };
+  /** See `CallTracker.endless`. */
+  readonly endless?: string | undefined;
   readonly invariants: InvariantChecker;
   readonly conformance: RunConformance | undefined;
   readonly kernel: Kernel;
@@ -48,7 +50,11 @@ export function resultOf(input: ResultInput): Run {
   const reason = violations.length > 0 ? undefined : cause;
   const isLate = (verdict !== 'pass' && input.pending.length > 0) || violations.some(({ isTimeout }) => isTimeout);
   const waiting = isLate
-    ? [...input.tcp.waiting(), ...(hang === undefined ? [] : [`${hang}: its peer is gone, and only keep-alive or a timeout would end it`])]
+    ? [
+        ...(input.endless === undefined ? [] : [input.endless]),
+        ...input.tcp.waiting(),
+        ...(hang === undefined ? [] : [`${hang}: its peer is gone, and only keep-alive or a timeout would end it`]),
+      ]
     : [];
   const idleInvariants = invariants.idle();
   const formerNames = invariants.formerNames();

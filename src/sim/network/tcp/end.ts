@@ -2,6 +2,7 @@
  * One end of a connection. Its machine sends and receives for it even while the process is paused, and after the process has ended. So segments
  * arrive in events of the world, and the program gets them in events of its own.
  */
+import { callsIo } from '../../../core/io-calls.js';
 import { SECOND } from '../../../core/time.js';
 import type { Micros } from '../../../core/ports.js';
 import type { KeepAlive, TcpAddress, TcpConnection, TcpFailure, TcpHandler, TlsHello, WriteFailure } from '../../../core/tcp.js';
@@ -138,6 +139,7 @@ export class End implements TcpConnection, OutboxOwner, Probed {
   }
 
   send(bytes: Uint8Array, done: Write['done']): void {
+    callsIo(this.owner.node, 'send', this.remote.node);
     this.#tcp.host.calls?.writes(nameOf(this), this.isServer, bytes);
     this.#waits();
     this.#tcp.host.steps?.message(this.owner, 'send', this.remote.node, bytes);
