@@ -25,7 +25,6 @@ import { capacityConsistency } from './registry/capacity-consistency.js';
 import { checkpointAtomicity } from './checkpoint/checkpoint-atomicity.js';
 import { checkpointStateConsistency } from './checkpoint/checkpoint-state-consistency.js';
 import { claimsEndOnce } from './safety/claims-end-once.js';
-import { claimsKnowTheirPast } from './decisions/claims-know-their-past.js';
 import { closedIntake } from './safety/closed-intake.js';
 import { configurationAtomicity } from './sandbox/configuration-atomicity.js';
 import { conflictDetection } from './fdb-transaction/conflict-detection.js';
@@ -85,7 +84,6 @@ import { remindersAreNotLost } from './reminders/reminders-are-not-lost.js';
 import { remindersFireOnce } from './reminders/reminders-fire-once.js';
 import { renewalRequiresOwnership } from './lease/renewal-requires-ownership.js';
 import { possibleMovesSucceed } from './decisions/possible-moves-succeed.js';
-import { renewalsAreOnTime } from './decisions/renewals-are-on-time.js';
 import { retriesAreBounded } from './limits/retries-are-bounded.js';
 import { rollbackCorrectness } from './actor-state/rollback-correctness.js';
 import { routesHaveACause } from './decisions/routes-have-a-cause.js';
@@ -217,11 +215,9 @@ const all: readonly Invariant[] = [
   waitsEndUnderFaults,
   countersAreTrue,
   workSucceeds,
-  claimsKnowTheirPast,
   doubtHasACause,
   errorsTellTheTruth,
   possibleMovesSucceed,
-  renewalsAreOnTime,
   routesHaveACause,
   actorsFollowTheModel,
   callsTakeTheirTime,

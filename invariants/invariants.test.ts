@@ -153,8 +153,7 @@ it('a former id selects the invariant that stands for it', () => {
 it('every row of a table rejects an example', () => {
   const stated = invariants.flatMap((one) => Object.values(EXAMPLES[one.id].bad).map(([, lines]) => judge(one, lines)?.statement));
   const unseen = [...SETTING_ROWS, ...ALARM_ROWS].map(({ statement }) => statement).filter((statement) => !stated.includes(statement));
-  // The same rule stands under leaseGraceMicros, where it fires first.
-  expect(unseen).toEqual([expect.stringContaining('leaseSkewMicros')]);
+  expect(unseen).toEqual([]);
 });
 
 it('every setting has a promise in both directions, which names only checks that exist', () => {

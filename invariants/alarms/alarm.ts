@@ -14,10 +14,6 @@ export interface Causes {
   readonly troubles?: readonly Trouble[];
   /** Nodes that were down, paused or stopping. */
   readonly absent?: readonly NodeId[];
-  /** Nodes that were paused or stopping. Their earlier processes explain nothing. */
-  readonly stalled?: readonly NodeId[];
-  /** Nodes that the cluster has given up. Their end is a cause, and their absence since then is none. */
-  readonly gone?: readonly NodeId[];
   /** Buggify points, and other causes than troubles. */
   readonly chosen?: readonly Cause[];
   /** The network is so slow that this may happen without any fault. */
@@ -30,28 +26,15 @@ export const DELAYS: readonly Trouble[] = ['network', 'timers'];
 export const STORE_DELAYS: readonly Trouble[] = [...DELAYS, 'database'];
 
 function hasCause({ truth }: Facts, event: TraceEvent, causes: Causes): boolean {
-  const {
-    withinMicros = Number.MAX_SAFE_INTEGER,
-    troubles = [],
-    absent = [],
-    stalled = [],
-    gone = [],
-    chosen = [],
-    isNormalIfSlow = false,
-  } = causes;
+  const { withinMicros = Number.MAX_SAFE_INTEGER, troubles = [], absent = [], chosen = [], isNormalIfSlow = false } = causes;
   if (isNormalIfSlow && truth.isSlow) return true;
-  const lastMicros = Math.max(
-    truth.untilMicros([...troubles, ...chosen]),
-    ...absent.map((node) => truth.absentMicros(node)),
-    ...stalled.map((node) => (truth.isStopping(node) ? event.at : truth.untilMicros(['pause'], node))),
-    ...gone.map((node) => truth.lastChangeOf(node)?.at ?? event.at),
-  );
+  const lastMicros = Math.max(truth.untilMicros([...troubles, ...chosen]), ...absent.map((node) => truth.absentMicros(node)));
   // A setting that the node has not reported gives NaN, and then nothing is judged.
   return !(lastMicros < event.at - withinMicros);
 }
 
-function expectedOf({ troubles = [], absent = [], stalled = [] }: Causes, { node }: TraceEvent): string {
-  const others = [...absent, ...stalled].filter((other) => other !== node);
+function expectedOf({ troubles = [], absent = [] }: Causes, { node }: TraceEvent): string {
+  const others = absent.filter((other) => other !== node);
   const reasons = [
     ...(others.length === 0 ? [] : [`${others.join(' or ')} was down or paused`]),
     ...(troubles.length === 0 ? [] : [`a fault of the ${troubles.join(' or ')}`]),

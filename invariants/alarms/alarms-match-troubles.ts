@@ -5,18 +5,10 @@ import type { Row } from '../tables/row.js';
 import { table } from '../tables/table.js';
 import { MEMBERSHIP_ALARMS } from './membership-alarms.js';
 import { REACTION_ROWS } from './reactions.js';
-import { oldCheckpointsGo, stopsReturnAll } from './returns.js';
+import { stopsReturnAll } from './returns.js';
 import { RUNTIME_ALARMS } from './runtime-alarms.js';
-import { troubledCalls } from './troubled-calls.js';
 
-export const ALARM_ROWS: readonly Row[] = [
-  ...MEMBERSHIP_ALARMS,
-  ...RUNTIME_ALARMS,
-  troubledCalls,
-  ...REACTION_ROWS,
-  stopsReturnAll,
-  oldCheckpointsGo,
-];
+export const ALARM_ROWS: readonly Row[] = [...MEMBERSHIP_ALARMS, ...RUNTIME_ALARMS, ...REACTION_ROWS, stopsReturnAll];
 
 export const alarmsMatchTroubles: Invariant<EventBody> = table({
   id: 'alarms-match-troubles',

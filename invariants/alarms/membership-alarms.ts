@@ -57,26 +57,6 @@ const failures: Row = {
   },
 };
 
-const expulsions = alarm(
-  'A running member is declared failed only if it, or the way to it, was in trouble just before.',
-  ({ members, settings, messageMicros = 0 }) => ({
-    'member.state'({ member, nodeLife, to }, event) {
-      const roundMicros = settings.of(event, 'heartbeatMicros');
-      // A node that does not take part yet fails others only by a takeover.
-      if (to !== 'failed' || !members.lives(member, nodeLife) || members.takesPartSince(event.node) === undefined) return undefined;
-      if (ROUND_TRIP * messageMicros >= roundMicros) return undefined;
-      return {
-        does: `declares ${member} failed`,
-        withinMicros: (settings.of(event, 'heartbeatsMissedFailed') + 2) * roundMicros + 2 * settings.of(event, 'storeMicros'),
-        troubles: STORE_DELAYS,
-        stalled: [member, event.node],
-        chosen: ['heartbeat/late-answer'],
-        isNormalIfSlow: true,
-      };
-    },
-  }),
-);
-
 const stepDowns: Row = {
   statement: 'A primary steps down only if it leaves, another was elected, or it suspects half of the voters.',
   start(facts) {
@@ -127,16 +107,6 @@ const elections: Row = {
   },
 };
 
-const takeovers = alarm('A node takes a cluster over only from members that are in trouble.', ({ members, settings }) => ({
-  'primary.takeover'({ members: failed }, event) {
-    const alive = failed.filter(({ node, nodeLife }) => members.lives(node, nodeLife)).map(({ node }) => node);
-    if (alive.length === 0) return undefined;
-    const withinMicros = 2 * (settings.of(event, 'leaseMicros') + settings.of(event, 'storeMicros'));
-    const absent = [...alive, event.node];
-    return { does: `fails ${alive.join(', ')} as silent`, withinMicros, troubles: STORE_DELAYS, absent, isNormalIfSlow: true };
-  },
-}));
-
 const lockOuts = alarm('A node gives up joining only if it cannot reach a member, or that cannot admit it.', ({ members, knobs }) => ({
   'member.join-fail': () => ({
     does: 'gives up joining',
@@ -148,13 +118,12 @@ const lockOuts = alarm('A node gives up joining only if it cannot reach a member
 }));
 
 const stops: Row = {
-  statement: 'A node stops only on request, when no member admits it, or when its cluster uses another store.',
+  statement: 'A node stops only on request, or when no member admits it.',
   start({ truth }) {
     const refused = new Set<string>();
     return {
       on: {
         'member.join-fail': (_, event) => void refused.add(localKey(event)),
-        'node.other-store': ({ yields }, event) => void (yields && refused.add(localKey(event))),
         'node.stop': (_, event) =>
           truth.stopOf(event) !== undefined || refused.has(localKey(event))
             ? undefined
@@ -164,4 +133,4 @@ const stops: Row = {
   },
 };
 
-export const MEMBERSHIP_ALARMS: readonly Row[] = [suspicions, failures, expulsions, stepDowns, elections, takeovers, lockOuts, stops];
+export const MEMBERSHIP_ALARMS: readonly Row[] = [suspicions, failures, stepDowns, elections, lockOuts, stops];

@@ -1,5 +1,5 @@
 /**
- * What a cluster must have done once nothing has happened to it for a while: what its nodes say about members, primary and failovers then
+ * What a cluster must have done once nothing has happened to it for a while: what its nodes say about members and their primary then
  * agrees with the processes that really run.
  */
 import { violationAt } from '../../src/core/invariant.js';
@@ -102,17 +102,6 @@ const REACTIONS: readonly Reaction[] = [
     },
   },
   {
-    statement: 'A node trusts a member again that responds.',
-    micros: () => 0,
-    missing(cluster) {
-      const { facts, now, running, calmMicros } = cluster;
-      const isSlowToRespond = facts.truth.untilMicros(['heartbeat/late-answer']) >= now.at - calmMicros;
-      const [by, member] = pairOf(running, running, (one, other) => suspects(cluster, one, other)) ?? [];
-      if (by === undefined || member === undefined || isSlowToRespond || isLatencyNearRound(cluster)) return undefined;
-      return { expected: `${by.node} trusts ${member.node}, which runs,`, seen: 'it still suspects it', nodes: [by.node, member.node] };
-    },
-  },
-  {
     statement: 'A majority of running members has a primary.',
     micros: untilFailed,
     missing(cluster) {
@@ -165,36 +154,6 @@ const rowOf = (reaction: Reaction, on: On<undefined> = {}): Row => ({
     },
   }),
 });
-
-const failovers: Row = {
-  statement: 'A primary releases the actors of a failed member once their leases are over.',
-  start(facts) {
-    /** By member: its last progress. */
-    const open = new Map<NodeId, Micros>();
-    const progress = ({ member }: { readonly member: NodeId }, { at }: TraceEvent): undefined => void open.set(member, at);
-    const reaction: Reaction = {
-      statement: this.statement,
-      // A new primary watches a lease for its whole length before it judges it.
-      micros: (setting) => 2 * setting('leaseMicros'),
-      missing(cluster) {
-        const primary = primaryOf(cluster);
-        const [member] = [...open].find(([, at]) => at <= cluster.now.at - cluster.calmMicros) ?? [];
-        if (primary === undefined || member === undefined) return undefined;
-        const expected = `${primary.node} releases the actors of the failed ${member}`;
-        return { expected, seen: 'the failover has not ended', nodes: [primary.node, member] };
-      },
-    };
-    const on: On<undefined> = {
-      'failover.plan': progress,
-      'failover.actor': (freed, event) => (open.has(freed.member) ? progress(freed, event) : undefined),
-      'failover.done': ({ member }) => void open.delete(member),
-      'primary.view'({ failovers: left }) {
-        for (const member of open.keys()) if (!left.includes(member)) open.delete(member);
-      },
-    };
-    return rowOf(reaction, on).start(facts);
-  },
-};
 
 /** A node may be declared failed without any event that says so. It learns of that later, so a refusal is judged after a calm time. */
 const refusals: Row = {
@@ -294,4 +253,4 @@ const admissions: Row = {
   },
 };
 
-export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), failovers, refusals, restarts, admissions];
+export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), refusals, restarts, admissions];

@@ -1,9 +1,8 @@
 /** What a node must have given back when it has stopped. `memory-returns` judges the nodes that still run at the end. */
 import { violationAt } from '../../src/core/invariant.js';
-import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
-import type { Row, Verdict } from '../tables/row.js';
+import { PerProcess } from '../bookkeeping/processes.js';
+import type { Row } from '../tables/row.js';
 import { STORE_DELAYS } from './alarm.js';
 
 /** By what a process holds, as words: the event with which it has taken that. */
@@ -13,8 +12,8 @@ export const stopsReturnAll: Row = {
   statement:
     'A node that has stopped holds no lease, step of an agent, sandbox, open file or timer, unless a trouble or code that hangs is in the way.',
   start({ truth, settings }) {
-    const byNode = new Map<NodeId, Holdings>();
-    const of = ({ node }: TraceEvent): Holdings => getOrInsert(byNode, node, () => new Map());
+    const processes = new PerProcess((): Holdings => new Map());
+    const of = (event: TraceEvent): Holdings => processes.of(event);
     const lease = (actor: string): string => `the lease of ${actor}`;
     const takes = ({ actor }: { readonly actor: string }, event: TraceEvent): undefined => void of(event).set(lease(actor), event);
     const gives = ({ actor }: { readonly actor: string }, event: TraceEvent): undefined => void of(event).delete(lease(actor));
@@ -24,7 +23,6 @@ export const stopsReturnAll: Row = {
     const hasTried = (actor: string, event: TraceEvent): undefined => void of(event).delete(step(actor));
     return {
       on: {
-        boot: (_, { node }) => void byNode.delete(node),
         'claim.commit': takes,
         'claim.release': gives,
         'claim.release-void': gives,
@@ -41,7 +39,7 @@ export const stopsReturnAll: Row = {
         'peer.call': ({ actor }, event) => begins(actor, event),
         'wal.append': ({ key, operation }, event) => (operation === 'step' ? begins(`agents:${key.split('/')[0]}`, event) : undefined),
         'invoke.start'({ actor, operation }) {
-          if (operation === 'advance' || operation === 'release') for (const held of byNode.values()) held.delete(step(actor));
+          if (operation === 'advance' || operation === 'release') for (const held of processes.values()) held.delete(step(actor));
           return undefined;
         },
         // The node of the agent may be gone.
@@ -66,44 +64,6 @@ export const stopsReturnAll: Row = {
           if (held.length === 0) return undefined;
           const witnesses = [...of(event).values()].map(({ index }) => index);
           return violationAt(event, `${event.node} holds nothing after its stop`, `it still has ${held.join(', ')}`, undefined, witnesses);
-        },
-      },
-    };
-  },
-};
-
-const CHECKPOINT_FILE = /\d+\.checkpoint$/;
-/** Unless a scenario draws another number. */
-const CHECKPOINTS_KEPT = 3;
-
-export const oldCheckpointsGo: Row = {
-  statement: 'A node keeps as many of its newest checkpoints as it should, and no more, unless its disk has failed.',
-  start({ truth, knobs }) {
-    const keep = knobs['keep'] ?? CHECKPOINTS_KEPT;
-    /** The checkpoints that each process has saved and not removed. */
-    const saved = new Map<NodeId, Map<number, TraceEvent>>();
-    /** Only the probe shows removals. */
-    const watched = new Set<NodeId>();
-    const of = ({ node }: TraceEvent): Map<number, TraceEvent> => getOrInsert(saved, node, () => new Map());
-    const wrong = (event: TraceEvent, seen: string): Verdict =>
-      truth.untilMicros(['disk']) >= 0
-        ? undefined
-        : violationAt(event, `${event.node} keeps its newest ${keep} checkpoints`, seen, undefined, [[...of(event).values()][0]?.index]);
-    return {
-      on: {
-        boot: (_, { node }) => void saved.delete(node),
-        'probe.file': (_, { node }) => void watched.add(node),
-        'checkpoint.save'({ sequence }, event) {
-          if (!watched.has(event.node)) return undefined;
-          const before = of(event).size;
-          of(event).set(sequence, event);
-          return before > keep ? wrong(event, `it has ${before} before it saves another`) : undefined;
-        },
-        'probe.removed'({ path }, event) {
-          const sequence = Number.parseInt(CHECKPOINT_FILE.exec(path)?.[0] ?? '', 10);
-          if (!of(event).delete(sequence)) return undefined;
-          const newer = [...of(event).keys()].filter((other) => other > sequence).length;
-          return newer < keep ? wrong(event, `it removes checkpoint ${sequence}, and has ${newer} newer ones`) : undefined;
         },
       },
     };

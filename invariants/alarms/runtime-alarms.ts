@@ -1,11 +1,11 @@
-/** The alarms of leases, calls, migrations, agents, the disk and sandboxes. Each is safe, so no other invariant asks why it was raised. */
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+/** The alarms of leases, calls, the database, the disk and sandboxes. Each is safe, so no other invariant asks why it was raised. */
+import { localKey } from '../bookkeeping/event-keys.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { violationAt } from '../../src/core/invariant.js';
 import { databaseErrorCode, type Micros, type NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import type { Facts, On, Row } from '../tables/row.js';
-import { alarm, type Causes, DELAYS, STORE_DELAYS } from './alarm.js';
+import type { Facts, Row } from '../tables/row.js';
+import { alarm, type Causes, STORE_DELAYS } from './alarm.js';
 
 const LOSSES = 'losses-have-a-cause';
 const JOURNALS = 'untouched-journals-are-usable';
@@ -65,25 +65,6 @@ const expiries = alarm('A node lets its lease expire only if it cannot reach the
   }),
 }));
 
-function takenLeases({ settings }: Facts): On<Causes | undefined> {
-  /** When the latest term of each claim was reported. */
-  const terms = new Map<string, Micros>();
-  const note = ({ actor, token }: { readonly actor: string; readonly token: number }, { at }: TraceEvent): undefined =>
-    void terms.set(`${actor} ${token}`, at);
-  return {
-    'claim.commit': note,
-    'lease.renew': note,
-    'lease.judge-expired': ({ actor, token, holder }, event) => ({
-      does: `finds that the lease of ${holder} on ${actor} has expired`,
-      withinMicros: event.at - (terms.get(`${actor} ${token}`) ?? 0) + settings.of(event, 'storeMicros'),
-      troubles: STORE_DELAYS,
-      absent: [holder],
-      chosen: ['lease/give-up'],
-      isNormalIfSlow: true,
-    }),
-  };
-}
-
 const storeFailures = alarm(
   'A transaction fails or stays without a result only if the database or the way to it is in trouble, or others conflict with it.',
   (facts) => {
@@ -137,47 +118,6 @@ const hopelessWork = alarm('The background work of the runtime fails only with e
   },
 }));
 
-const uncleanStops: Row = {
-  statement: 'A node that stops releases its actors and records that it has left, unless the database or the way to it is in trouble.',
-  start(facts) {
-    const stops = new Map<NodeId, Micros>();
-    const row = alarm(this.statement, () => ({
-      'node.stop': (_, { node, at }) => void stops.set(node, at),
-      'node.leave': ({ recorded }, event) =>
-        recorded === false
-          ? { ...ofStore(facts, event, 'leaves without a record of it', event.at - (stops.get(event.node) ?? 0)), absent: [] }
-          : undefined,
-    }));
-    return row.start(facts);
-  },
-};
-
-const abortedMoves = alarm('A migration is given up for a silent target only if that, or the way to it, is in trouble.', ({ settings }) => {
-  const moves = new Map<string, { readonly to: NodeId; readonly at: Micros }>();
-  return {
-    'migrate.prepare': ({ migration, to }, { at }) => void moves.set(migration, { to, at }),
-    'migrate.abort'({ migration, actor, step, code }, event) {
-      const move = moves.get(migration);
-      if (move === undefined || step !== 'transfer' || code !== 'timeout') return undefined;
-      return {
-        does: `gives up moving ${actor}`,
-        withinMicros: event.at - move.at + settings.of(event, 'migrationStepMicros'),
-        troubles: STORE_DELAYS,
-        absent: [move.to, event.node],
-        chosen: ['rpc/lose-answer'],
-        isNormalIfSlow: true,
-      };
-    },
-  };
-});
-
-const droppedMessages = alarm('A node drops a message as damaged or misdelivered only if the network has done that.', (facts) => ({
-  'rpc.drop': ({ why, from }, event) =>
-    why === 'malformed' || why === 'misdelivered'
-      ? { ...ofRecent(facts, event, `drops a ${why} message of ${from}`), troubles: DELAYS, chosen: ['malformed-message'] }
-      : undefined,
-}));
-
 const malformedCalls: Row = {
   statement: 'A node accepts no call from a message with a field of the wrong type.',
   start(facts) {
@@ -198,19 +138,6 @@ const malformedCalls: Row = {
     };
   },
 };
-
-const fullStores = alarm('A full store refuses a commit that adds nothing only if half of its reserve is taken.', (facts) => {
-  /** By actor and commit. */
-  const small = new Set<string>();
-  return {
-    'commit.start': ({ actor, commit, writes, state }) => void (writes.length === 0 && state === null && small.add(`${actor} ${commit}`)),
-    'reminder.write': ({ actor, commit, why }) => void (why === 'set' && small.delete(`${actor} ${commit}`)),
-    'commit.unknown': ({ actor, commit, code }, event) =>
-      code === databaseErrorCode.ioError && small.has(`${actor} ${commit}`)
-        ? { ...ofRecent(facts, event, `is refused a commit of ${actor} that adds nothing`), chosen: ['full-reserve'] }
-        : undefined,
-  };
-});
 
 const LOST_NODES = ['kill', 'crash', 'pause'] as const;
 
@@ -236,24 +163,6 @@ const blame: Row = {
   },
 };
 
-const suspectedCalls = alarm(
-  'A call is rejected for the loss of a node only if one was killed, paused or cut off since the call began.',
-  () => {
-    const firstStarts = new Map<string, Micros>();
-    return {
-      'invoke.start': ({ actor, request }, { at }) => void getOrInsert(firstStarts, `${actor} ${request}`, () => at),
-      'invoke.suspected': ({ actor, request }, { at }) => ({
-        does: `blames a call of ${actor} for a lost node`,
-        // A node may die after it has marked the call, and before it starts that.
-        withinMicros: at - (firstStarts.get(`${actor} ${request}`) ?? 0),
-        troubles: STORE_DELAYS,
-        chosen: [...LOST_NODES, 'lease/give-up'],
-        isNormalIfSlow: true,
-      }),
-    };
-  },
-);
-
 /** A node continues without its log or checkpoints, so one that refuses every entry only costs time. */
 const unusableJournals = alarm(
   'A node can use its log and its checkpoints unless its disk has failed, even after a crash.',
@@ -263,80 +172,6 @@ const unusableJournals = alarm(
       code === 'overloaded' ? undefined : { does: `cannot use its ${what}: ${code}`, troubles: ['disk'] },
   }),
   JOURNALS,
-);
-
-const damagedFiles = alarm(
-  'A node finds a file damaged only if its disk has failed, or if it was killed while it wrote to the end of its log.',
-  ({ truth }) => ({
-    'checkpoint.damaged': ({ sequence }) => ({ does: `finds checkpoint ${sequence} damaged`, troubles: ['disk'] }),
-    'wal.recover': ({ cutBytes }, { node }) =>
-      cutBytes === 0 || truth.had(['kill'], node) ? undefined : { does: `cuts ${cutBytes} bytes off its log`, troubles: ['disk'] },
-  }),
-);
-
-/** What may keep a driver from returning the outcome of its step. */
-const LOST_OUTCOMES = ['lease/give-up', 'rpc/lose-answer', 'commit/late', 'full-store'] as const;
-
-const takenSteps = alarm(
-  'A node takes a step of an agent from its driver only if that is in trouble, and not if it has stopped gracefully.',
-  () => {
-    /** Agents whose step may take longer than a takeover waits. */
-    const waiting = new Set<string>();
-    const nodes = new Set<NodeId>();
-    /** Drivers that have left, as marks name them. They have handed their steps over, unless the nodes of the agents were absent. */
-    const left = new Set<string>();
-    /** When each agent last had too many calls. Those of its driver are refused like any other. A model may time out without a fault, too. */
-    const delayedMicros = new Map<string, number>();
-    return {
-      'request.refuse': ({ actor, code }, { at }) => void (code === 'overloaded' && delayedMicros.set(actor, at)),
-      'peer.answer': ({ actor, outcome }, { at }) => void (outcome === 'timeout' && delayedMicros.set(actor, at)),
-      'node.register': (_, { node }) => void nodes.add(node),
-      'node.leave': ({ nodeLife }, { node }) => void left.add(`${node}/${nodeLife}`),
-      'message.step': ({ actor, kind }) => void ((kind === 'ask' || kind === 'pause') && waiting.add(actor)),
-      'drive.takeover'({ actor, mark, unchangedMicros }, { at }) {
-        if (at - (delayedMicros.get(actor) ?? Number.NEGATIVE_INFINITY) <= unchangedMicros) return undefined;
-        const [driver = '', life] = mark.split('/').slice(3);
-        const hasLeft = left.has(`${driver}/${life}`);
-        if (waiting.has(actor) && !hasLeft) return undefined;
-        return {
-          does: `takes over the work on ${actor}`,
-          withinMicros: 2 * unchangedMicros,
-          troubles: [...STORE_DELAYS, 'service', 'disk', 'sandbox'],
-          absent: hasLeft ? [...nodes].filter((node) => node !== driver) : [driver],
-          chosen: LOST_OUTCOMES,
-          isNormalIfSlow: true,
-        };
-      },
-    };
-  },
-);
-
-const interruptedTools = alarm('A message fails for an interrupted call of a tool only if a node was in trouble.', () => {
-  const nodes = new Set<NodeId>();
-  return {
-    'node.register': (_, { node }) => void nodes.add(node),
-    'message.end': ({ actor, message, code }) =>
-      code?.endsWith('-interrupted') === true
-        ? {
-            does: `fails message ${message} of ${actor} as interrupted`,
-            troubles: [...STORE_DELAYS, 'service', 'disk'],
-            absent: [...nodes],
-            chosen: LOST_OUTCOMES,
-            isNormalIfSlow: true,
-          }
-        : undefined,
-  };
-});
-
-const failedSandboxes = alarm(
-  'A node gives up a sandbox, or removes one as an orphan, only if its host or the node was in trouble.',
-  () => {
-    const causes = (does: string, { node }: TraceEvent): Causes => ({ does, troubles: ['sandbox', 'timers'], absent: [node] });
-    return {
-      'sandbox.timeout': ({ slot }, event) => causes(`stops waiting for sandbox ${slot}`, event),
-      'sandbox.sweep': ({ sandbox }, event) => causes(`removes ${sandbox} as an orphan`, event),
-    };
-  },
 );
 
 const lostSandboxes = alarm('A node cannot use the suspended files of a sandbox only if its disk or its sandboxes have failed.', () => ({
@@ -350,21 +185,11 @@ const lostSandboxes = alarm('A node cannot use the suspended files of a sandbox 
 export const RUNTIME_ALARMS: readonly Row[] = [
   losses,
   expiries,
-  alarm('A node takes an actor from a lease that has run out only if its holder is in trouble.', takenLeases),
   storeFailures,
   damagedRecords,
   hopelessWork,
-  uncleanStops,
-  abortedMoves,
-  droppedMessages,
   malformedCalls,
-  fullStores,
   blame,
-  suspectedCalls,
   unusableJournals,
-  damagedFiles,
-  takenSteps,
-  interruptedTools,
-  failedSandboxes,
   lostSandboxes,
 ];

@@ -15,6 +15,8 @@ class RoutesHaveACauseChecker implements Checker {
   comparisons = 0;
   /** By process and actor: the latest lookup or forward. */
   readonly #routes = new Map<string, { readonly to: string | null | undefined; readonly event: TraceEvent }>();
+  /** By process and actor: whether every lookup so far has found an owner. */
+  readonly #isOwned = new Map<string, boolean>();
   /** The latest view of each primary. */
   readonly #views = new Map<string, Of<'primary.view'>>();
   /** By process and node: the view from which it has learned that a registration of that node has ended. */
@@ -26,6 +28,7 @@ class RoutesHaveACauseChecker implements Checker {
     const body = bodyOf(event);
     switch (body.type) {
       case 'claim.lost':
+        this.#isOwned.set(localKey(event, body.actor), body.why === 'existing' && this.#isOwned.get(localKey(event, body.actor)) !== false);
         return void this.#routes.set(localKey(event, body.actor), { to: body.owner, event });
       case 'migrate.redirect':
         return void this.#routes.delete(localKey(event, body.actor));
@@ -52,7 +55,8 @@ class RoutesHaveACauseChecker implements Checker {
     const before = this.#routes.get(localKey(event, actor));
     this.#routes.set(localKey(event, actor), { to, event });
     this.comparisons++;
-    if (to === event.node) return violationAt(event, `${to} forwards calls of ${actor} to other nodes`, 'it forwards one to itself');
+    if (place && this.#isOwned.get(localKey(event, actor)) === true)
+      return violationAt(event, `${event.node} routes ${actor} according to its last registry lookup`, `it tells ${to} to claim it`);
     const ended = this.#ends.get(localKey(event, to));
     if (place || before?.to !== to || ended === undefined || before.event.at >= ended.at) return undefined;
     const expected = `${event.node} looks ${actor} up again, since it knows that ${to} has ended`;
@@ -85,7 +89,8 @@ const triesOf = ({ node }: TraceEvent, request: string): string =>
 
 export const routesHaveACause: Invariant<EventBody> = {
   id: 'routes-have-a-cause',
-  statement: 'A node forwards no call to itself, gives up its routes to a member that has ended, and tries as many forwards as its limit says.',
+  statement:
+    'A node places no actor that it knows to have an owner, gives up its routes to a member that has ended, and tries as many forwards as its limit says.',
   kind: 'always',
   eventTypes: ['claim.lost', 'migrate.redirect', 'primary.view', 'forward', 'forward.fail', 'request.accept', 'request.answer'],
   start: () => new RoutesHaveACauseChecker(),

@@ -1,10 +1,9 @@
 /** What the settings of agents promise. */
 import type { TraceEvent } from '../../src/core/trace.js';
-import { GIVE_BACK_MICROS } from '../../src/kelpie/tuning.js';
 import { STORE_DELAYS } from '../alarms/alarm.js';
 import { localKey } from '../bookkeeping/event-keys.js';
-import { count, deadline, overdue, type Rule, span } from '../tables/bounds.js';
-import { COUNTS, type Promises, TIMEOUTS, WAITS } from './promises.js';
+import { count, deadline, type Rule, span } from '../tables/bounds.js';
+import { COUNTS, type Promises, WAITS, RETIRED } from './promises.js';
 
 const idOf = (actor: string): string => actor.slice(actor.indexOf(':') + 1);
 
@@ -40,29 +39,6 @@ const modelCallsAreRepeated: Rule = {
 /** Those of a sweep of the agents, and of the clean-up after it. */
 export const SWEEP_MESSAGES = 100;
 
-const keysGo: Rule = {
-  what: 'keeps the keys of a deleted agent',
-  unit: 'time',
-  start(facts, setting) {
-    /** When each process has first found them. It deletes them in the sweep in which their time is over, so no later one finds them. */
-    const found = new Map<string, { readonly first: TraceEvent; readonly latest: TraceEvent }>();
-    return {
-      on: {
-        'sweep.retired'({ actor, incarnation }, latest) {
-          const key = localKey(latest, actor, incarnation);
-          const { first = latest, latest: now = latest } = found.get(key) ?? {};
-          found.set(key, { first, latest });
-          const waiting = { begin: first, now, what: keysGo.what, setting, unless: STORE_DELAYS, messages: SWEEP_MESSAGES };
-          // The node of the agent may be gone.
-          return facts.truth.changedMicros > first.at
-            ? undefined
-            : overdue(facts, { ...waiting, micros: facts.settings.of(first, setting) });
-        },
-      },
-    };
-  },
-};
-
 const sweepsGoOn = deadline({
   what: 'pauses between two sweeps',
   from: { 'sweep.page': (_, { node }) => node },
@@ -93,7 +69,7 @@ const openStepsFinish: Rule = {
 
 export const AGENT_PROMISES = {
   'agents.keptMicros': {
-    atMost: [keysGo],
+    atMost: RETIRED,
     atLeast: [
       span({
         id: WAITS,
@@ -117,11 +93,7 @@ export const AGENT_PROMISES = {
   },
   'agents.sweepPage': {
     atMost: [count(undefined, 'agents in a sweep', () => ({ 'sweep.page': ({ agents }) => agents }))],
-    atLeast: [
-      count(undefined, 'agents in a sweep that leaves others', () => ({
-        'sweep.page': ({ agents, isLast }) => (isLast ? undefined : agents),
-      })),
-    ],
+    atLeast: RETIRED,
   },
   'agents.takeOverMicros': {
     atMost: { checkedBy: 'work-succeeds' },
@@ -136,17 +108,7 @@ export const AGENT_PROMISES = {
     ],
   },
   'agents.peerMicros': {
-    atMost: [
-      deadline({
-        what: 'leaves a request to a service without a result',
-        from: { 'peer.call': ({ key }, event) => localKey(event, key) },
-        until: { 'peer.answer': ({ key }, event) => localKey(event, key) },
-        unless: ['timers'],
-        messages: 0,
-        micros: (setting) => setting('agents.peerMicros'),
-      }),
-      span({ id: TIMEOUTS, what: 'waits for a service', from: { 'peer.call': ({ key }) => key }, to: { 'peer.answer': ({ key }) => key } }),
-    ],
+    atMost: { checkedBy: 'waits-end-under-faults' },
     atLeast: [
       span({
         what: 'waits for a service',
@@ -171,16 +133,7 @@ export const AGENT_PROMISES = {
     ],
   },
   'agents.drainMicros': {
-    atMost: [
-      span({
-        what: 'works on steps after a request to stop',
-        from: { stop: () => 'stop' },
-        to: { 'node.stop': () => 'stop' },
-        // It then tries to give them back. A member also says that it leaves, which waits for the database.
-        bound: ({ members, truth }, { node, at }) =>
-          members.all.has(node) && truth.untilMicros(STORE_DELAYS) >= at ? undefined : { plus: GIVE_BACK_MICROS },
-      }),
-    ],
+    atMost: RETIRED,
     atLeast: [openStepsFinish],
   },
 } satisfies Promises;

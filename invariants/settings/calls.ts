@@ -1,10 +1,11 @@
 /** What the settings of calls and activations promise. */
-import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { PerProcess } from '../bookkeeping/processes.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { count, type Rule, span } from '../tables/bounds.js';
-import type { Facts, On, Verdict } from '../tables/row.js';
-import { COUNTS, QUEUES, type Promises, TIMEOUTS, WAITS } from './promises.js';
+import type { Facts, On } from '../tables/row.js';
+import { COUNTS, QUEUES, type Promises, TIMEOUTS, WAITS, RETIRED } from './promises.js';
 
 interface Call {
   readonly actor: string;
@@ -17,10 +18,9 @@ function ofOpenCalls(
   at: 'request.accept' | 'request.refuse',
   counted: (open: readonly Call[], call: Call, event: TraceEvent) => number | undefined,
 ): On<number | undefined> {
-  const byNode = new Map<NodeId, Call[]>();
-  const openOf = ({ node }: TraceEvent): Call[] => getOrInsert(byNode, node, () => []);
+  const processes = new PerProcess((): Call[] => []);
+  const openOf = (event: TraceEvent): Call[] => processes.of(event);
   return {
-    boot: (_, { node }) => void byNode.delete(node),
     'request.accept'(call, event) {
       openOf(event).push(call);
       return at === 'request.accept' ? counted(openOf(event), call, event) : undefined;
@@ -72,68 +72,13 @@ function callsAtRefusal(): On<number | undefined> {
   };
 }
 
-interface Use {
-  calls: number;
-  /** Calls that were tried here after their forward failed. The other node may still answer one, while its copy waits in the mailbox. */
-  readonly copies: Set<string>;
-  isActive: boolean;
-  last: TraceEvent;
-  /** Of its type, if that has its own. */
-  idleMicros?: Micros | undefined;
-}
-
-const idleActorsEnd: Rule = {
-  id: TIMEOUTS,
-  what: 'keeps an actor without calls',
-  unit: 'time',
-  start({ settings, truth }, setting) {
-    const uses = new Map<string, Use>();
-    const use = (event: TraceEvent, actor: string): Use =>
-      Object.assign(
-        getOrInsert(uses, localKey(event, actor), (): Use => ({ calls: 0, copies: new Set(), isActive: false, last: event })),
-        { last: event },
-      );
-    const judge = (event: TraceEvent, actor: string, stays: boolean): Verdict => {
-      const used = uses.get(localKey(event, actor));
-      if (used?.isActive !== true) return undefined;
-      used.isActive = stays;
-      const own = used.idleMicros === undefined ? {} : { value: used.idleMicros };
-      const isBusy = used.calls > 0 || used.copies.size > 0;
-      if (!stays) used.copies.clear();
-      return isBusy ? undefined : settings.atMost(truth.punctualSince(used.last), event, this.what, { setting, ...own });
-    };
-    return {
-      on: {
-        'request.accept': ({ actor }, event) => void (use(event, actor).calls += 1),
-        'request.answer': ({ actor }, event) => void (use(event, actor).calls -= 1),
-        'activate.start': ({ actor }, event) => void (use(event, actor).isActive = false),
-        'activate.done': ({ actor, idleMicros }, event) => void Object.assign(use(event, actor), { isActive: true, idleMicros }),
-        'forward.fail': ({ actor, request }, event) => void use(event, actor).copies.add(request),
-        'request.duplicate': ({ actor, request, how }, event) => void (how === 'stored' && use(event, actor).copies.delete(request)),
-        'invoke.end'({ actor, request, codeRuns }, event) {
-          const used = use(event, actor);
-          used.copies.delete(request);
-          // The idle time begins when the code has ended.
-          if (codeRuns === true) used.isActive = false;
-          return undefined;
-        },
-        // Hooks of the runtime have no `invoke.end`, and their code too may go on after a timeout.
-        rollback: ({ actor, reason }, event) => void (reason === 'timeout' && (use(event, actor).isActive = false)),
-        'deactivate.start': ({ actor }, event) => judge(event, actor, false),
-        'activate.drop': ({ actor }, event) => judge(event, actor, false),
-        'lease.renew': ({ actor }, event) => judge(event, actor, true),
-      },
-    };
-  },
-};
-
 /** `idle-timeout-respected` takes the time from the runtime's word. This takes it from the settings. */
 const idleActorsStay: Rule = {
   id: WAITS,
   what: 'keeps an actor without calls',
   unit: 'time',
   start({ settings, truth }, setting) {
-    const uses = new Map<string, Pick<Use, 'last' | 'idleMicros'>>();
+    const uses = new Map<string, { last: TraceEvent; readonly idleMicros?: Micros | undefined }>();
     return {
       on: {
         'activate.done': ({ actor, idleMicros }, last) => void uses.set(localKey(last, actor), { last, idleMicros }),
@@ -219,7 +164,7 @@ export const CALL_PROMISES = {
     ],
     atLeast: { checkedBy: 'calls-take-their-time' },
   },
-  idleMicros: { atMost: [idleActorsEnd], atLeast: [idleActorsStay] },
+  idleMicros: { atMost: { checkedBy: 'idle-timeout-respected' }, atLeast: [idleActorsStay] },
   pendingPerActor: {
     atMost: [count(QUEUES, 'open calls of one actor', () => ofOpenCalls('request.accept', ofActor))],
     atLeast: { checkedBy: COUNTS },
@@ -242,13 +187,7 @@ export const CALL_PROMISES = {
     atLeast: [count(undefined, 'open calls from an actor when it refuses another', callsAtRefusal)],
   },
   drainMicros: {
-    atMost: [
-      span({
-        what: 'goes on committing calls after a request to stop',
-        from: { 'node.stop': () => 'stop' },
-        to: { 'commit.start': ({ request }) => (request === null || OF_A_HOOK.test(request) ? undefined : 'stop') },
-      }),
-    ],
+    atMost: RETIRED,
     atLeast: [
       span({
         id: WAITS,
@@ -263,15 +202,7 @@ export const CALL_PROMISES = {
     ],
   },
   storeMicros: {
-    atMost: [
-      span({
-        id: TIMEOUTS,
-        what: 'tries a transaction',
-        across: 'cluster',
-        from: { 'claim.read': ({ claim }, event) => localKey(event, claim) },
-        to: { 'claim.commit': ({ claim }, event) => localKey(event, claim), 'claim.lost': ({ claim }, event) => localKey(event, claim) },
-      }),
-    ],
+    atMost: { checkedBy: 'waits-end-under-faults' },
     atLeast: [
       span({
         id: WAITS,
@@ -286,23 +217,6 @@ export const CALL_PROMISES = {
   },
   outcomeKeptMicros: {
     atMost: { checkedBy: 'store-holds-commits' },
-    atLeast: [
-      span({
-        id: WAITS,
-        what: 'keeps the outcomes of requests',
-        countsSkips: true,
-        across: 'cluster',
-        from: { 'commit.start': ({ actor, epoch }) => (epoch === undefined ? undefined : `${actor} ${epoch}`) },
-        to: { 'commit.start': ({ actor, epoch }) => (epoch === undefined ? undefined : `${actor} ${epoch - 1}`) },
-      }),
-      span({
-        id: WAITS,
-        what: 'keeps the outcomes of an actor without commits',
-        countsSkips: true,
-        across: 'cluster',
-        from: { 'commit.start': ({ actor, stateVersion }) => `${actor} ${stateVersion}` },
-        to: { 'outcomes.expire': ({ actor, stateVersion }) => `${actor} ${stateVersion}` },
-      }),
-    ],
+    atLeast: { checkedBy: 'exactly-once' },
   },
 } satisfies Promises;

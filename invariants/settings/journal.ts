@@ -1,39 +1,16 @@
 /** What the settings of the journal promise. */
 import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { PerProcess, PROCESS_ENDS } from '../bookkeeping/processes.js';
 import { count, overdue, type Rule } from '../tables/bounds.js';
 import { ofFiles } from '../tables/file-sizes.js';
 import type { Facts, Verdict } from '../tables/row.js';
-import { stepKeyOf, SWEEP_MESSAGES } from './agents.js';
-import { type Promises, WAITS } from './promises.js';
+import { SWEEP_MESSAGES } from './agents.js';
+import { type Promises, RETIRED } from './promises.js';
 
 /** The servers of the storage scenarios have a log with a setting of their own. */
 const keptSettingOf = ({ settings }: Facts, event: TraceEvent): string =>
   Number.isNaN(settings.of(event, 'walKeptMicros')) ? 'agents.journalKeptMicros' : 'walKeptMicros';
-
-const entriesStay: Rule = {
-  id: WAITS,
-  what: 'keeps an entry in its log',
-  unit: 'time',
-  start(facts) {
-    /** By the key of an entry, which names a step of an agent or a put of a storage scenario. */
-    const first = new Map<string, TraceEvent>();
-    const note = (key: string, event: TraceEvent): undefined => void (first.has(key) || first.set(key, event));
-    return {
-      on: {
-        'message.step': (step, event) => note(stepKeyOf(step), event),
-        'op.invoke': ({ kind, op }, event) => (kind === 'put' ? note(op, event) : undefined),
-        'wal.cleanup': ({ keys }, event) =>
-          keys
-            .map((key) =>
-              facts.settings.atLeast(first.get(key), event, `keeps ${key} in its log`, { setting: keptSettingOf(facts, event) }),
-            )
-            .find((violation) => violation !== undefined),
-      },
-    };
-  },
-};
 
 const SEGMENT_FILE = /(\d+)\.wal$/;
 
@@ -50,8 +27,9 @@ const filesGo: Rule = {
   what: 'keeps a file of its log after it has begun the next one',
   unit: 'time',
   start(facts) {
-    const logs = new Map<NodeId, Log>();
-    const logOf = ({ node }: TraceEvent): Log => getOrInsert(logs, node, () => ({ newest: 0, closedBy: new Map() }));
+    const logs = new PerProcess((): Log => ({ newest: 0, closedBy: new Map() }));
+    const logOf = (event: TraceEvent): Log => logs.of(event);
+    const ends = (_: unknown, event: TraceEvent): undefined => void logs.observe(event);
     const judge = (begin: TraceEvent, now: TraceEvent): Verdict => {
       const setting = keptSettingOf(facts, begin);
       const of = (name: string): number => facts.settings.of(begin, name);
@@ -62,8 +40,8 @@ const filesGo: Rule = {
     };
     return {
       on: {
-        boot: (_, { node }) => void logs.delete(node),
-        'journal.unusable': (_, { node }) => void logs.delete(node),
+        ...Object.fromEntries(PROCESS_ENDS.map((type) => [type, ends])),
+        'journal.unusable': (_, event) => void logOf(event).closedBy.clear(),
         disk({ operation, path }, event) {
           const index = operation === 'sync' ? SEGMENT_FILE.exec(path)?.[1] : undefined;
           if (index !== undefined) logOf(event).newest = Number(index);
@@ -111,26 +89,13 @@ const filesAreFilled = count(undefined, 'bytes in a file of its journal when it 
 
 /** The limit leaves out the records of steps that are under way, and the headers of a new one. */
 const UNCOUNTED_BYTES = 2_000;
-/** A new step counts with the id of its agent. */
-const PAYLOAD_BYTES = 200;
 
 const journalIsBounded = count(undefined, 'bytes in its journal, besides those of the latest steps', (facts) =>
   ofFiles(facts, DIRECTORY, (files) => ({ 'wal.append': (_, event) => files.total(event) - UNCOUNTED_BYTES })),
 );
 
-const journalIsFilled = count(undefined, 'bytes in its journal when it leaves a step out', (facts) => {
-  /** A file counts until its removal is durable. */
-  const removing = new Set<NodeId>();
-  return ofFiles(facts, DIRECTORY, (files) => ({
-    'probe.removed': ({ path }, { node }) => void (files.holds(path) && removing.add(node)),
-    'wal.cleanup': (_, { node }) => void removing.delete(node),
-    'journal.unusable': ({ code }, event) =>
-      code === 'overloaded' && !removing.has(event.node) ? files.total(event) + PAYLOAD_BYTES : undefined,
-  }));
-});
-
 export const JOURNAL_PROMISES = {
-  'agents.journalKeptMicros': { atMost: [filesGo], atLeast: [entriesStay] },
+  'agents.journalKeptMicros': { atMost: [filesGo], atLeast: RETIRED },
   'agents.journalSegmentBytes': { atMost: [fullFilesEnd], atLeast: [filesAreFilled] },
-  'agents.journalBytesMax': { atMost: [journalIsBounded], atLeast: [journalIsFilled] },
+  'agents.journalBytesMax': { atMost: [journalIsBounded], atLeast: RETIRED },
 } satisfies Promises;

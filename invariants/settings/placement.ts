@@ -7,8 +7,8 @@ import { ROUNDS_TO_LEARN } from '../bookkeeping/members.js';
 import { STORE_DELAYS } from '../alarms/alarm.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { count, type Rule, span } from '../tables/bounds.js';
-import { applied, forTypesOf, type On, type Verdict } from '../tables/row.js';
-import { PERIODS, PLACEMENT, type Promises, WAITS } from './promises.js';
+import { applied, forTypesOf, type Verdict } from '../tables/row.js';
+import { PERIODS, PLACEMENT, type Promises, WAITS, RETIRED } from './promises.js';
 
 type Choice = Extract<EventBody, { readonly type: 'probe.placed' }>;
 
@@ -105,22 +105,6 @@ const spreadsActors: Rule = {
   },
 };
 
-/** At least as many as a node has: each actor that it may have claimed, until the version at which it has released it. */
-function actorsWhenFull(): On<number | undefined> {
-  const releasedAt = new Map<NodeId, Map<string, number>>();
-  const of = (node: NodeId): Map<string, number> => getOrInsert(releasedAt, node, () => new Map());
-  const mayHave = (node: NodeId, actor: string): undefined => void of(node).set(actor, Number.POSITIVE_INFINITY);
-  return {
-    'migrate.prepare': ({ to, actor }) => mayHave(to, actor),
-    'claim.release': ({ actor, version }, { node }) => void (version >= 0 && of(node).set(actor, version)),
-    'claim.commit': ({ actor }, { node }) => mayHave(node, actor),
-    'claim.read'({ actor, decision, readVersion }, { node }) {
-      if (decision === 'no-capacity') return [...of(node).values()].filter((version) => version > readVersion).length;
-      return decision === 'existing' || decision === 'elsewhere' ? undefined : mayHave(node, actor);
-    },
-  };
-}
-
 /** A choice is made when an activation begins, and its result shows when the claim ends. */
 function ofChoices(
   rule: Omit<Rule, 'start' | 'unit'>,
@@ -176,46 +160,6 @@ const listsAreReused: Rule = {
     };
   },
 };
-
-const goneNodesAreLeftOut: Rule = {
-  what: 'chooses no node that had left or failed before it read the list',
-  unit: 'other',
-  start({ truth }) {
-    /** The last two reads of each process. The newer one began after the older one had ended. */
-    const reads = new Map<string, readonly [older: TraceEvent | undefined, newer: TraceEvent]>();
-    /** The registration of each process. */
-    const lives = new Map<NodeId, number>();
-    const gone = new Map<NodeId, TraceEvent>();
-    /** It may register again before it says so. */
-    const returns = (_: unknown, { node }: TraceEvent): undefined => {
-      lives.delete(node);
-      gone.delete(node);
-    };
-    const judge = ({ actor, candidates }: Choice, event: TraceEvent): Verdict => {
-      const [older] = reads.get(localKey(event)) ?? [];
-      // A node keeps its list if it cannot read another.
-      if (older === undefined || truth.isSlow || Math.max(truth.untilMicros(STORE_DELAYS), truth.absentMicros(event.node)) >= older.at)
-        return undefined;
-      const node = candidates.find((one) => (gone.get(one.node)?.at ?? older.at) < older.at && truth.stateOf(one.node) === 'down')?.node;
-      if (node === undefined) return undefined;
-      const expected = `${event.node} does not consider ${node} for ${actor}, since that has left or failed`;
-      return violationAt(event, expected, 'it ignores placement: that node is a candidate', undefined, [gone.get(node)?.index]);
-    };
-    return {
-      on: {
-        boot: returns,
-        'member.deposed': returns,
-        'node.register': ({ nodeLife }, { node }) => void lives.set(node, nodeLife),
-        'node.leave': ({ recorded }, event) => void (recorded === true && gone.set(event.node, event)),
-        'member.state': ({ member, nodeLife, to }, event) =>
-          void (to === 'failed' && lives.get(member) === nodeLife && truth.stateOf(member) === 'down' && gone.set(member, event)),
-        'node.list': (_, event) => void reads.set(localKey(event), [reads.get(localKey(event))?.[1], event]),
-        'probe.placed': judge,
-      },
-    };
-  },
-};
-
 
 const silenceIsForgiven: Rule = {
   what: 'avoids a suspected node when it places actors',
@@ -283,9 +227,9 @@ const silenceIsForgiven: Rule = {
 export const PLACEMENT_PROMISES = {
   capacity: {
     atMost: [count(undefined, 'actors', () => ({ 'claim.commit': (claim) => claim.count }))],
-    atLeast: [count(undefined, 'actors when it refuses one for its capacity', actorsWhenFull)],
+    atLeast: RETIRED,
   },
-  placement: { atMost: [choosesByStrategy, goneNodesAreLeftOut], atLeast: [spreadsActors] },
+  placement: { atMost: [choosesByStrategy], atLeast: [spreadsActors] },
   nodeListMicros: {
     atMost: [ofChoices({ id: PERIODS, what: 'uses a list of nodes' }, 'atMost', (latest, event) => latest.get(localKey(event, 'list')))],
     atLeast: [listsAreReused],

@@ -12,6 +12,8 @@ export interface Unchecked {
   readonly unchecked: string;
 }
 
+export const RETIRED: Unchecked = { unchecked: 'Rules for these killed no mutant that the other checks miss.' };
+
 export type Side = readonly [Rule, ...Rule[]] | Elsewhere | Unchecked;
 
 /** By the name of the setting, with `agents.` or `sandboxPool.` before those of these parts. */

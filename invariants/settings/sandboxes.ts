@@ -2,33 +2,26 @@
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { SandboxState } from '../../src/kelpie/events/kelpie-events.js';
+import { PerProcess } from '../bookkeeping/processes.js';
 import { STORE_DELAYS } from '../alarms/alarm.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { count, deadline, overdue, type Rule, span } from '../tables/bounds.js';
 import { ofFiles } from '../tables/file-sizes.js';
-import type { Facts, On, Verdict } from '../tables/row.js';
-import type { Promises } from './promises.js';
+import type { On, Verdict } from '../tables/row.js';
+import { type Promises, RETIRED } from './promises.js';
 
 interface Slot {
   readonly state: SandboxState;
   readonly actor: string | null;
 }
 
-type Pools = Map<NodeId, Map<number, Slot>>;
+type Pools = PerProcess<Map<number, Slot>>;
+const newPools = (): Pools => new PerProcess(() => new Map());
 
 /** Follows the slots of each process in `pools`. `changed` gets them after each change. */
 function followingSlots<Result>(pools: Pools, changed: (slots: readonly Slot[], event: TraceEvent) => Result): On<Result | undefined> {
-  const set = (event: TraceEvent, number: number, slot: Slot): Result =>
-    changed(
-      [
-        ...getOrInsert(pools, event.node, () => new Map())
-          .set(number, slot)
-          .values(),
-      ],
-      event,
-    );
+  const set = (event: TraceEvent, number: number, slot: Slot): Result => changed([...pools.of(event).set(number, slot).values()], event);
   return {
-    boot: (_, { node }) => void pools.delete(node),
     'sandbox.change': ({ slot, to, actor }, event) => set(event, slot, { state: to, actor }),
     'sandbox.assign': ({ slot, actor }, event) => set(event, slot, { state: 'running', actor }),
   };
@@ -51,7 +44,7 @@ const keepsSomeReady: Rule = {
     };
     return {
       on: {
-        ...followingSlots(new Map(), note),
+        ...followingSlots(newPools(), note),
         'node.settings': (body, event) => (setting in body.settings ? note([], event) : undefined),
         kill: (_, { node }) => void lackingSince.delete(node),
         exit: (_, { node }) => void lackingSince.delete(node),
@@ -84,7 +77,7 @@ const idleSlotsAreUsed: Rule = {
   what: 'gives a waiting actor a free slot or that of an idle sandbox',
   unit: 'other',
   start(facts, setting) {
-    const pools: Pools = new Map();
+    const pools = newPools();
     /** By node and actor: the later one of its wait's beginning and the last change of a slot. */
     const waits = new Map<NodeId, Map<string, TraceEvent>>();
     const of = ({ node }: TraceEvent): Map<string, TraceEvent> => getOrInsert(waits, node, () => new Map());
@@ -92,7 +85,7 @@ const idleSlotsAreUsed: Rule = {
       for (const actor of of(event).keys()) of(event).set(actor, event);
     };
     const judge = (begin: TraceEvent | undefined, now: TraceEvent): Verdict => {
-      const busy = [...(pools.get(now.node)?.values() ?? [])].filter(({ state }) => state !== 'stopped' && state !== 'paused');
+      const busy = [...pools.of(now).values()].filter(({ state }) => state !== 'stopped' && state !== 'paused');
       if (begin === undefined || !(busy.length < facts.settings.of(now, setting))) return undefined;
       const unless = [...STORE_DELAYS, 'sandbox'] as const;
       return overdue(facts, {
@@ -140,31 +133,13 @@ const slotsAreReturned: Rule = {
   },
 };
 
-const SWEEP: On<string> = { 'sweep.sandboxes': (_, { node }) => node };
-
-/** Longer than it takes to write or remove a file, which counts all that time. */
-const WRITE_MICROS: Micros = 200_000;
-
-function suspendedWithDiscarded(facts: Facts): On<number | undefined> {
-  const usedMicros = new Map<NodeId, Micros>();
-  const use = ({ node, at }: TraceEvent): undefined => void usedMicros.set(node, at);
-  return ofFiles(facts, 'suspended', (files) => ({
-    'sandbox.change': ({ from, to }, event) => (from === 'paused' && to === 'destroying' ? use(event) : undefined),
-    'probe.removed': (_, event) => use(event),
-    'sandbox.discard': ({ bytes }, event) =>
-      event.at - (usedMicros.get(event.node) ?? 0) > WRITE_MICROS && facts.truth.untilMicros(['timers']) < 0
-        ? files.total(event) + bytes
-        : undefined,
-  }));
-}
-
 export const SANDBOX_PROMISES = {
   'sandboxPool.max': {
-    atMost: [count(undefined, 'sandboxes', () => followingSlots(new Map(), inUse))],
+    atMost: [count(undefined, 'sandboxes', () => followingSlots(newPools(), inUse))],
     atLeast: [idleSlotsAreUsed, slotsAreReturned],
   },
   'sandboxPool.ready': {
-    atMost: [count(undefined, 'sandboxes that wait for a user', () => followingSlots(new Map(), unassigned))],
+    atMost: [count(undefined, 'sandboxes that wait for a user', () => followingSlots(newPools(), unassigned))],
     atLeast: [keepsSomeReady],
   },
   'sandboxPool.acquireMicros': {
@@ -188,17 +163,7 @@ export const SANDBOX_PROMISES = {
     ],
   },
   'sandboxPool.stepMicros': {
-    atMost: [
-      deadline({
-        what: 'waits for a sandbox to start or end',
-        from: { 'sandbox.change': ({ slot, to }, event) => (to === 'creating' || to === 'destroying' ? localKey(event, slot) : undefined) },
-        until: { 'sandbox.change': ({ slot }, event) => localKey(event, slot) },
-        unless: ['timers'],
-        messages: 0,
-        // A start has two steps: the host makes the sandbox, and unpacks its files.
-        micros: (setting) => 2 * setting('sandboxPool.stepMicros'),
-      }),
-    ],
+    atMost: RETIRED,
     atLeast: [
       span({
         what: 'waits for the host of a sandbox',
@@ -211,17 +176,8 @@ export const SANDBOX_PROMISES = {
     ],
   },
   'sandboxPool.sweepMicros': {
-    atMost: [
-      deadline({
-        what: 'pauses between two sweeps',
-        from: SWEEP,
-        until: {},
-        unless: ['timers', 'sandbox'],
-        messages: 0,
-        micros: (setting) => setting('sandboxPool.sweepMicros') + setting('sandboxPool.stepMicros'),
-      }),
-    ],
-    atLeast: [span({ what: 'pauses between two sweeps', from: SWEEP, to: SWEEP })],
+    atMost: RETIRED,
+    atLeast: RETIRED,
   },
   'sandboxPool.suspendedBytesMax': {
     atMost: [
@@ -231,6 +187,6 @@ export const SANDBOX_PROMISES = {
         })),
       ),
     ],
-    atLeast: [count(undefined, 'bytes in suspended files, with those that it discards for lack of room', suspendedWithDiscarded)],
+    atLeast: RETIRED,
   },
 } satisfies Promises;

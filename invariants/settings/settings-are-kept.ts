@@ -44,17 +44,17 @@ export const SETTING_ROWS: readonly Row[] = Object.entries(PROMISES).flatMap(([s
 
 export const settingsAreKept: Invariant<EventBody> = table({
   id: 'settings-are-kept',
-  statement: 'Every setting of a node holds in both directions: no sooner and no later, no less and no more.',
+  statement: 'A node keeps to its settings: no sooner and no later, no less and no more.',
   rows: SETTING_ROWS,
   names: {
     [UNDER_LEASE]: 'A node responds from memory only while its lease on the actor is valid.',
-    [TIMEOUTS]: 'A node obeys its timeouts: for calls, forwards, transactions, moves, services and idle actors.',
+    [TIMEOUTS]: 'A node obeys its timeouts: for calls and forwards.',
     [WAITS]:
-      'A node waits as long as its settings say before it forgets a request, fails a member, frees its actors, abandons a call or takes over a step.',
+      'A node waits as long as its settings say before it ends an idle actor, fails a member, abandons a call, forgets an agent or takes over a step.',
     [COUNTS]: 'A node accepts exactly as many calls as its settings allow, and tries as often as they say.',
     [QUEUES]:
       'Calls stay within their limits: those that wait for an actor, those that an actor makes at once, the depth of a call chain, and the hops between nodes.',
-    [PERIODS]: 'In an undisturbed cluster, a node does not renew leases too often, use an outdated list of nodes, or find reminders late.',
+    [PERIODS]: 'In an undisturbed cluster, a node uses no outdated list of nodes.',
     [COOL_DOWN]: 'A node does not move an actor on before the cool-down after its arrival is over.',
     [PLACEMENT]:
       'In an undisturbed cluster, a node with affinity keeps new actors, and one with round-robin takes turns with the other nodes.',

@@ -30,8 +30,6 @@ interface Span extends Pick<Row, 'id'> {
   readonly across?: 'cluster';
   /** Judged only as long as no fault has delayed the runtime. */
   readonly isOnlyUndisturbed?: true;
-  /** Time that the calendar skips is part of it. */
-  readonly countsSkips?: true;
   /** Where the time is not just the setting. Undefined to leave this span unjudged. */
   bound?(facts: Facts, from: TraceEvent, to: TraceEvent): Omit<Bound, 'setting'> | undefined;
 }
@@ -59,7 +57,7 @@ class Begun {
 }
 
 /** Lost messages and a slow database are no excuse for a late end, since timeouts exist for them. Late timers are. Nothing excuses an early one. */
-export function span({ id, what, from, to, cancel = {}, across, isOnlyUndisturbed, countsSkips, bound }: Span): Rule {
+export function span({ id, what, from, to, cancel = {}, across, isOnlyUndisturbed, bound }: Span): Rule {
   return {
     id,
     what,
@@ -79,10 +77,7 @@ export function span({ id, what, from, to, cancel = {}, across, isOnlyUndisturbe
         begun.observe(event, from, cancel);
         return violation;
       });
-      const skip = ({ micros }: { readonly micros: Micros }): undefined => {
-        for (const open of begun.processes.values()) for (const [key, begin] of open) open.set(key, { ...begin, at: begin.at - micros });
-      };
-      return { on: countsSkips === true ? { ...on, skip } : on };
+      return { on };
     },
   };
 }

@@ -60,12 +60,10 @@ const OF_OWN_WORKLOADS = [
   'settings-are-kept',
   'requests-follow-the-model',
   'provider-rules-are-kept',
-  'claims-know-their-past',
   'doubt-has-a-cause',
   'errors-tell-the-truth',
   'losses-have-a-cause',
   'possible-moves-succeed',
-  'renewals-are-on-time',
   'routes-have-a-cause',
 ];
 

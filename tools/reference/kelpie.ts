@@ -10,15 +10,18 @@ import { kelpieConfig } from '../../src/kelpie/settings/config.js';
 import { exportsOf } from './exports.js';
 import { code, GENERATED, table } from './markdown.js';
 
-/** The directions of settings that no invariant checks, each with its reason. */
-const uncheckedSettings = (): readonly string[] =>
-  Object.entries(PROMISES).flatMap(([setting, sides]) =>
-    DIRECTIONS.flatMap((direction) => {
+/** The directions of settings that no invariant checks, by their reason. */
+function uncheckedSettings(): readonly string[] {
+  const bounds = new Map<string, readonly string[]>();
+  for (const [setting, sides] of Object.entries(PROMISES)) {
+    for (const direction of DIRECTIONS) {
       const side = sides[direction];
-      const bound = direction === 'atMost' ? 'an upper' : 'a lower';
-      return 'unchecked' in side ? [`- ${code(setting)} as ${bound} bound. ${side.unchecked}`] : [];
-    }),
-  );
+      const bound = `${code(setting)} (${direction === 'atMost' ? 'upper' : 'lower'})`;
+      if ('unchecked' in side) bounds.set(side.unchecked, [...(bounds.get(side.unchecked) ?? []), bound]);
+    }
+  }
+  return [...bounds].map(([reason, some]) => `- ${some.join(', ')}. ${reason}`);
+}
 
 const ownIdsOf = ({ rows }: Pick<Invariant, 'rows'>): readonly string[] =>
   table(
@@ -29,7 +32,7 @@ const ownIdsOf = ({ rows }: Pick<Invariant, 'rows'>): readonly string[] =>
 const rowsOfTables = (): readonly string[] => [
   '### Settings',
   '',
-  '`settings-are-kept` checks [each setting](../../invariants/settings/) as an upper and as a lower bound. Some of its rules report these ids instead:',
+  '`settings-are-kept` checks [the settings](../../invariants/settings/) as upper and lower bounds. Some of its rules report these ids instead:',
   '',
   ...ownIdsOf(settingsAreKept),
   'These bounds are not checked:',

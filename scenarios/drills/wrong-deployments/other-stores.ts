@@ -8,7 +8,7 @@ import { nodeRecord } from '../../../src/kelpie/storage/records.js';
 import type { Json } from '../../../src/kelpie/values/json.js';
 import { STORE_CHECK_PAUSE_MICROS } from '../../../src/kelpie/tuning.js';
 import { add, cell } from '../rig/cells.js';
-import type { Step } from '../rig/drill.js';
+import { breaking, type Step } from '../rig/drill.js';
 import type { NodePlan } from '../rig/rig.js';
 import { overriding } from '../rig/store.js';
 
@@ -148,9 +148,10 @@ const LOST_STORES = Object.fromEntries([
   ),
 ]);
 
-export const STORE_STEPS: Readonly<Record<string, Step>> = {
-  'other store': otherStore,
-  ...LOST_STORES,
-  'first actor': firstActor,
-  'unread actors': unreadActors,
-};
+const STOPS = { 'alarms-match-troubles': 'a node stops unasked when its cluster uses another store' };
+
+export const STORE_STEPS: Readonly<Record<string, Step>> = Object.fromEntries(
+  Object.entries({ 'other store': otherStore, ...LOST_STORES, 'first actor': firstActor, 'unread actors': unreadActors }).map(
+    ([name, step]) => [name, breaking(STOPS, step)],
+  ),
+);
