@@ -10,6 +10,7 @@ const WORLD_EVENTS = describing(WORLD_SENTENCES);
 
 const ERROR_LENGTH_MAX = 1_000;
 const ERROR_BEGINNING = 40;
+const FILES_MAX = 3;
 
 /** Text of a program for a report. */
 export const shownText = (text: string): string => printable(maskedInEvent(text));
@@ -42,9 +43,18 @@ export function plainWords(event: TraceEvent): string {
     messageWords(event) ??
     protocolWords(event) ??
     meaning?.sentence ??
-    worldWords(event) ??
+    withPaths(worldWords(event), event) ??
     `${body.type} ${fieldsOf(body, ['type'])}`.trimEnd();
   return shownText(withPlainOperations(withError(sentence, event), event));
+}
+
+/** Adds the new path of a rename, or the files that a crash has found unsynced. */
+function withPaths(sentence: string | undefined, { body, details }: TraceEvent): string | undefined {
+  if (sentence === undefined || body.type !== 'disk') return sentence;
+  const { to, files } = details ?? {};
+  if (typeof to === 'string') return sentence.replace(` ${String(Reflect.get(body, 'path'))}`, (path) => `${path} to ${to}`);
+  if (!Array.isArray(files) || files.length === 0) return sentence;
+  return `${sentence}: ${[...files.slice(0, FILES_MAX), ...(files.length > FILES_MAX ? ['...'] : [])].join(', ')}`;
 }
 
 function withPlainOperations(sentence: string, { body }: TraceEvent): string {

@@ -26,6 +26,8 @@ export interface CallTracker {
   usesFile(node: NodeId, operation: string, path: string): void;
   /** That operation takes effect, or fails with this code. */
   usedFile?(node: NodeId, operation: string, path: string, outcome: string, mode?: string): void;
+  /** The simulation reads what this host has printed. */
+  readsOutput?(node: NodeId): void;
   /** A Redis host reads or changes a key, or finds that it expired this long ago. */
   usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void;
   /** A Redis host has run the command of its latest event, or one of the commands of that script or transaction. */

@@ -91,6 +91,8 @@ export interface Observed extends Access {
   readonly otherPartners?: readonly number[];
   /** For a `send` over a WebSocket or in the program's own protocol, the messages that it completes. */
   readonly messages?: readonly string[];
+  /** A longer beginning of their text, to search in. */
+  readonly uncut?: string;
   /** What carries these, unless it is a WebSocket. */
   readonly carrier?: 'tcp' | 'udp';
   /** What happened after this event and before the next one. */
@@ -99,6 +101,8 @@ export interface Observed extends Access {
   readonly steps?: readonly Note[];
   /** What faults have done in the same stretch. */
   readonly interferences?: readonly Interference[];
+  /** The host whose output the simulation has read last in that stretch. */
+  readonly outputOf?: NodeId;
   /** Connections that were closed after this event and before the next one. */
   readonly closings?: readonly Closing[];
   /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */

@@ -7,7 +7,7 @@ import { headOf } from '../../../src/sim/injection/step-labels.js';
 import { type Direction, END_OF_HEAD, finalStatusOf, isReadMethod, requestLineOf, startOfMessage } from '../../../src/wire/http.js';
 import { WebSocketReader } from '../../../src/wire/websocket.js';
 import type { Write } from './call-origins.js';
-import { cut, observe } from './observe.js';
+import { cut, messagesOf, observe } from './observe.js';
 
 /** Bytes of a message that are kept. */
 const KEPT_MAX = 8_192;
@@ -54,11 +54,15 @@ function describeMessages(writes: readonly Frames[]): void {
   const ofServer = new WebSocketReader();
   for (const { event, isServer, bytes } of writes) {
     const messages = (isServer ? ofServer : ofClient).read(bytes);
-    if (messages.length > 0) observe(event, { messages: messages.map((text) => cut(text.replace(/\s+/g, ' '), BODY_MAX)) });
+    if (messages.length > 0) observe(event, messagesOf(messages));
   }
 }
 
 const keyOf = ({ node, body }: TraceEvent): string => `${node} ${Reflect.get(body, 'request')}`;
+
+/** A client may send the same request to several servers, and may know a server by another name. */
+const meantFor = (server: string, same: readonly TraceEvent[]): TraceEvent | undefined =>
+  same.find(({ body }) => String(Reflect.get(body, 'to')).split(':')[0] === server) ?? same[0];
 
 export class HttpWire {
   /** By connection, oldest first. */
@@ -107,7 +111,7 @@ export class HttpWire {
     if (method !== undefined) {
       const isSame = ({ node, incarnation, body }: TraceEvent): boolean =>
         node === event.node && incarnation === event.incarnation && `${Reflect.get(body, 'body')} `.startsWith(`${method} ${path} `);
-      const asked = this.#unsent.find(isSame);
+      const asked = meantFor(String(Reflect.get(event.body, 'to')), this.#unsent.filter(isSame));
       this.#unsent = this.#unsent.filter((one) => one !== asked);
       exchanges.push({ request: text, asked });
       this.#exchanges.set(write.connection, exchanges);
@@ -128,8 +132,7 @@ export class HttpWire {
   handlesStream(handled: TraceEvent, connection: string | undefined, stream: ServerHttp2Stream): void {
     const [from, line] = ['from', 'body'].map((field) => String(Reflect.get(handled.body, field)));
     const same = this.#unsent.filter(({ node, body }) => node === from && Reflect.get(body, 'body') === line);
-    // A client may send the same request to several servers, and may know a server by another name.
-    const asked = same.find(({ body }) => String(Reflect.get(body, 'to')).split(':')[0] === handled.node) ?? same[0];
+    const asked = meantFor(handled.node, same);
     this.#unsent = this.#unsent.filter((one) => one !== asked);
     const exchange = { request: `${line} HTTP/1.1\r\n`, asked, handled };
     this.#overHttp2.push(exchange);

@@ -5,22 +5,28 @@ import { messageOf } from '../../../src/core/values.js';
 import { headOf } from '../../../src/sim/injection/step-labels.js';
 import { requestLineOf } from '../../../src/wire/http.js';
 import type { Write } from './call-origins.js';
-import { cut, observe } from './observe.js';
+import { messagesOf, observe, UNCUT_LENGTH_MAX } from './observe.js';
 
-const TEXT_MAX = 120;
 /** What is kept of a message that only has to be shown as text. */
-const HEAD_BYTES = 512;
+const HEAD_BYTES = UNCUT_LENGTH_MAX;
+/** Of a message that joins several pieces of JSON. */
+const BINARY_SHARE_MAX = 0.1;
 /** Of all messages of a run. Later ones are not shown. */
 const KEPT_BYTES_MAX = 32 << 20;
 /** Redis, and the greeting of SMTP, whose login is text too. */
 const KNOWN_BEGINNING = /^(?:\*\d+\r\n|220[ -]|PRI \* HTTP\/2)/;
 
-/** Undefined for binary data. JSON may follow a length of up to eight bytes. */
+const NO_TEXT = /[^\P{Cc}\t\r\n]|\ufffd/gu;
+
+/** Undefined for binary data. JSON may follow a length of up to eight bytes. A few other bytes between pieces of JSON become dots. */
 function textOf(bytes: Uint8Array): string | undefined {
   const decoded = (from: number): string => new TextDecoder().decode(bytes.subarray(from, HEAD_BYTES), { stream: true });
-  const isText = (text: string): boolean => !/[^\P{Cc}\t\r\n]|\ufffd/u.test(text) && text.trim() !== '';
+  const isText = (text: string): boolean => text.search(NO_TEXT) === -1 && text.trim() !== '';
   const json = /^.{1,8}?(?=\{"|\[["{[\d])/s.exec(headOf(bytes))?.[0].length;
-  return [decoded(0), ...(json === undefined ? [] : [decoded(json)])].find(isText);
+  const whole = decoded(0);
+  const others = whole.match(NO_TEXT)?.length ?? 0;
+  const mixed = whole.includes('{"') && others <= BINARY_SHARE_MAX * whole.length ? [whole.replace(NO_TEXT, '.')] : [];
+  return [whole, ...(json === undefined ? [] : [decoded(json)]), ...mixed].find(isText);
 }
 
 export class OwnMessages {
@@ -63,11 +69,12 @@ export class OwnMessages {
   /** Called after the run, so the simulation's function cannot change it. */
   describe(): void {
     for (const [event, message] of this.#sent) {
-      if (this.#isKnown.get(message.connection ?? '') === true || event.observed !== undefined) continue;
+      const isDescribed = (event.observed?.result ?? event.observed?.messages) !== undefined;
+      if (this.#isKnown.get(message.connection ?? '') === true || isDescribed) continue;
       const text = this.#described(message) ?? textOf(message.bytes);
       if (text === undefined) continue;
       observe(event, {
-        messages: [cut(text.replace(/\s+/g, ' ').trim(), TEXT_MAX)],
+        ...messagesOf([text]),
         carrier: message.connection === undefined ? 'udp' : 'tcp',
       });
     }

@@ -125,6 +125,10 @@ export class Recording implements CallTracker {
     observe(last, { closings: [...(last.observed?.closings ?? []), { at: this.origins.now, node, peer, error: text, source }] });
   }
 
+  readsOutput(node: NodeId): void {
+    if (this.#last !== undefined) observe(this.#last, { outputOf: node });
+  }
+
   usesFile(node: NodeId, operation: string, path: string): void {
     const kind = FILE_NOTES[operation];
     const words = `${DISK_VERBS[operation]} ${path}`;

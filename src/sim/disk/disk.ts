@@ -8,7 +8,7 @@ import { CrashDraw } from './crash.js';
 import { PAGE_BYTES } from './pages.js';
 import { type Device, Session, type TimedOperation } from './session.js';
 import { Tree } from './tree.js';
-import type { Host, Incarnation } from '../kernel/host.js';
+import type { EventDetails, Host, Incarnation } from '../kernel/host.js';
 import type { CrashBehaviour } from '../../core/seams.js';
 
 /** Time of an operation on a healthy disk: `[least, most]`. */
@@ -127,8 +127,9 @@ export class SimDisk {
     this.#sessions = this.#sessions.filter((session) => !ending.includes(session));
     const carriedOut = ending.reduce((sum, session) => sum + session.end(draw), 0);
     if (kind === 'process') return;
-    const { operations, names, namesKept } = this.#device.tree.crash(draw);
-    if (operations + names > 0) this.#emit('crash', '', behaviour, { carriedOut, operations, names, namesKept });
+    const { operations, names, namesKept, files } = this.#device.tree.crash(draw);
+    if (operations + names > 0)
+      this.#emit('crash', '', behaviour, { carriedOut, operations, names, namesKept }, () => ({ files: files() }));
   }
 
   /** Flips bits of durable data. Returns false if there is none. */
@@ -204,7 +205,7 @@ export class SimDisk {
     return micros;
   }
 
-  #emit(operation: string, path: string, outcome: string, detail: Readonly<Record<string, TraceValue>>): void {
-    this.#host.emit(undefined, { ...detail, type: 'disk', operation, path, outcome, disk: this.#name });
+  #emit(operation: string, path: string, outcome: string, fields: Readonly<Record<string, TraceValue>>, details?: EventDetails): void {
+    this.#host.emit(undefined, { ...fields, type: 'disk', operation, path, outcome, disk: this.#name }, details);
   }
 }

@@ -73,6 +73,8 @@ export type Effect<T> = (verdict: DiskVerdict | undefined, damaged: Damaged) => 
 export interface Request {
   readonly operation: TimedOperation;
   readonly path: string;
+  /** The new path of a rename. */
+  readonly to?: string;
   readonly offset?: number;
   readonly length?: number;
   readonly mode?: OpenMode;
@@ -109,7 +111,7 @@ export class Session implements Disk {
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.perform({ operation: 'rename', path: from }, (verdict, damaged) => {
+    return this.perform({ operation: 'rename', path: from, to }, (verdict, damaged) => {
       const phantom = verdict?.kind === 'phantom';
       this.device.tree.rename(from, to, phantom);
       if (phantom) damaged('phantom');
@@ -207,7 +209,7 @@ export class Session implements Disk {
   }
 
   /** Has the effect of an operation, or fails, as the verdict demands. Adds the outcome to the trace. */
-  #carryOut<T>({ operation, path, mode, refusal }: Request, verdict: DiskVerdict | undefined, effect: Effect<T>): T {
+  #carryOut<T>({ operation, path, to, mode, refusal }: Request, verdict: DiskVerdict | undefined, effect: Effect<T>): T {
     const { calls } = this.device.host;
     let outcome = 'ok';
     let value: T;
@@ -220,11 +222,11 @@ export class Session implements Disk {
     } catch (error) {
       const failed = error instanceof PortError || error instanceof PathError;
       if (failed) calls?.usedFile?.(this.owner.node, operation, path, error.code, mode);
-      if (failed) this.#emit(operation, path, outcome === 'ok' ? error.code : outcome);
+      if (failed) this.#emit(operation, path, outcome === 'ok' ? error.code : outcome, to);
       throw error;
     }
     calls?.usedFile?.(this.owner.node, operation, path, 'ok', mode);
-    if (outcome !== 'ok' || TRACED.has(operation)) this.#emit(operation, path, outcome);
+    if (outcome !== 'ok' || TRACED.has(operation)) this.#emit(operation, path, outcome, to);
     return value;
   }
 
@@ -256,8 +258,8 @@ export class Session implements Disk {
     return verdict;
   }
 
-  #emit(operation: TimedOperation, path: string, outcome: string): void {
-    this.device.host.emit(this.owner, { type: 'disk', operation, path, outcome });
+  #emit(operation: TimedOperation, path: string, outcome: string, to: string | undefined): void {
+    this.device.host.emit(this.owner, { type: 'disk', operation, path, outcome }, to === undefined ? undefined : () => ({ to }));
   }
 
   get #full(): boolean {

@@ -98,6 +98,8 @@ export interface CrashCounts {
   readonly operations: number;
   readonly names: number;
   readonly namesKept: number;
+  /** The paths of the files that had unsynced data, and still exist. */
+  readonly files: () => readonly string[];
 }
 
 /** What a system call has changed: a name, or the content or attributes of what it names. */
@@ -365,8 +367,9 @@ export class Tree {
   crash(draw: CrashFates): CrashCounts {
     const names = this.#journal.length;
     const kept = draw.names(this.#journal);
+    const dirty = new Set(this.#dirty);
     let operations = 0;
-    for (const file of this.#dirty) {
+    for (const file of dirty) {
       operations += file.pending.length;
       file.crash(draw.fates(file.pending));
     }
@@ -375,7 +378,8 @@ export class Tree {
     this.#dirty.clear();
     this.#bytesUsed = 0;
     this.#reload(this.root, undefined, new Set());
-    return { operations, names, namesKept: kept.size };
+    const files = (): readonly string[] => this.platterFiles().flatMap(([path, file]) => (dirty.has(file) ? path : []));
+    return { operations, names, namesKept: kept.size, files };
   }
 
   /** Files on the platter by path, in the order of their directories. */

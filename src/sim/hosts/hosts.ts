@@ -406,6 +406,12 @@ export class HostControl implements Hosts {
         return stop(stopBoundOf(killAfterMs), allowsEffect(effectLimits, 'kill', [machine.node]) ? kill : 'wait');
       },
     });
+    const readLogs = (): readonly string[] => {
+      kernel.calls?.readsOutput?.(machine.node);
+      return machine.logs;
+    };
+    // Only a recorded run notes whose output a check reads.
+    if (kernel.calls !== undefined) Object.defineProperty(handle, 'logs', { get: readLogs });
     return Object.defineProperty(handle, 'isUp', { get: isUp, enumerable: true, configurable: true }) as HostHandle<T>;
   }
 }
