@@ -30,7 +30,9 @@ test('an entry that was confirmed before it was on the disk', async () => {
     "n1 confirms that entry 1 ('put') is in its log",
     'c3 gets the response: done',
     'n1 is killed: before write of wal/000000000001.wal',
+    ' n1 loses unsynced data, or some of it: wal/000000000001.wal',
     'n1 starts again',
+    'n1 syncs the directory wal',
     'n1 reads its log back: no entry',
   ]);
 });
@@ -40,13 +42,14 @@ test('two nodes that take an actor at the same time, and nothing about other act
   const { events, related } = explain(run, trace);
   const lines = textOf(trace, events);
   // Which of the two is first depends on the schedule.
-  const inPairs = [lines.slice(-4, -2).sort(), lines.slice(-2).sort()];
+  const steps = lines.filter((line) => line.includes('agents:g1'));
+  const inPairs = [steps.slice(-4, -2).sort(), steps.slice(-2).sort()];
   expect(inPairs).toEqual([
     ['n1 looks up the owner of agents:g1: nobody', 'n2 looks up the owner of agents:g1: nobody'],
     ['n1 takes agents:g1 with token 2', 'n2 takes agents:g1 with token 2'],
   ]);
   expect(lines.filter((line) => line.includes(':') && !line.includes('agents:g1'))).toEqual([]);
-  expect(events.length).toBeLessThanOrEqual(12);
+  expect(events.length).toBeLessThanOrEqual(14);
   expect(related).toEqual(expect.arrayContaining([...events]));
 });
 

@@ -59,8 +59,8 @@ export function terminal({ colour, verbose = false, origin }: TerminalOptions): 
   return {
     id: 'terminal',
     opening: (run) => joined(openingLines(run, paint, origin).slice(0, verbose ? undefined : 1)),
-    head: (run) => joined(headLines(run, paint)),
-    upToStory: (run, trace, story) => joined([...headLines(run, paint), ...knownLines(run, trace, story, paint, verbose)]),
+    head: (run) => joined(headLines(run, paint, verbose)),
+    upToStory: (run, trace, story) => joined([...headLines(run, paint, verbose), ...knownLines(run, trace, story, paint, verbose)]),
     report: (input) => joined(input.run.verdict === 'pass' ? passLines(input, paint, verbose) : failureLines(input, paint, verbose)),
   };
 }
@@ -161,10 +161,19 @@ function versionLines(run: Run, label: Label, explanation?: Explanation): string
   return Object.entries(sentences).flatMap(([name, text]) => (text === undefined ? [] : many(label, name, folded(text, WRAP_WIDTH))));
 }
 
-function headLines(run: Run, paint: ChalkInstance): string[] {
+function headLines(run: Run, paint: ChalkInstance, verbose: boolean): string[] {
   const [summary = '', ...details] = plainFailure(run);
-  return ['', paint.red.bold(summary), ...details];
+  return ['', paint.red.bold(summary), ...details, ...reasonLines(run, verbose)];
 }
+
+/** The rest of the failure's message, and its stack. */
+const reasonLines = (run: Run, verbose: boolean): string[] =>
+  (run.reason ?? '')
+    .split('\n')
+    .slice(1)
+    .filter((line) => run.assertion === undefined || FRAME.test(line))
+    .filter((line) => verbose || !OF_THE_SIMULATOR.test(line))
+    .map(printable);
 
 /** What needs no rerun, up to the end of the story. */
 function knownLines(run: Run, trace: readonly TraceEvent[], story: Story | undefined, paint: ChalkInstance, verbose: boolean): string[] {
@@ -174,12 +183,6 @@ function knownLines(run: Run, trace: readonly TraceEvent[], story: Story | undef
     ...many(label, 'also', folded(others.join(', '), WRAP_WIDTH).filter(Boolean)),
     ...many(label, 'waiting', (story === undefined ? (run.waiting ?? []) : []).map(printable)),
     ...many(label, 'missing', run.pending.slice(1, PENDING_MAX).map(printable)),
-    ...(run.reason ?? '')
-      .split('\n')
-      .slice(1)
-      .filter((line) => run.assertion === undefined || FRAME.test(line))
-      .filter((line) => verbose || !OF_THE_SIMULATOR.test(line))
-      .map(printable),
     ...storyLog(story, trace, verbose),
   ];
 }
@@ -197,7 +200,7 @@ function summaryLines(input: RunReportInput & { readonly explanation: Explanatio
   ];
   const known = knownLines(run, trace, earlyStory ?? explanation.story, paint, verbose);
   return [
-    ...headLines(run, paint),
+    ...headLines(run, paint, verbose),
     ...(earlyStory === undefined
       ? [...findings, ...known]
       : [...known, ...(findings.length === 0 ? [] : ['', ...findings]), ...addedLog(explanation.story, earlyStory, trace, verbose)]),

@@ -51,10 +51,3 @@ export function importanceOf(event: TraceEvent): number {
   if (isOfDevice(event) && isUnusual(event)) return IMPORTANCE.unusual;
   return event.meaning?.importance ?? (Object.hasOwn(OF_THE_WORLD, type) ? OF_THE_WORLD[type] : undefined) ?? IMPORTANCE.undescribed;
 }
-
-/** The event that says most, the earliest of several. */
-export const mostTelling = (events: readonly TraceEvent[]): TraceEvent | undefined =>
-  events.reduce<TraceEvent | undefined>(
-    (best, event) => (best === undefined || importanceOf(event) > importanceOf(best) ? event : best),
-    undefined,
-  );

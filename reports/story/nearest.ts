@@ -1,6 +1,6 @@
 /**
- * The nearest causes, which every story has: the timer or message that the failing step was handling, with its origin, and what faults did to
- * these. They come from recorded edges, and need no guess.
+ * The nearest causes, which every story has: the timer, message or completion that the failing step was handling, the output that it has read,
+ * and what faults did to these. They come from recorded edges, and need no guess.
  */
 import type { Interference } from '../../src/core/observed.js';
 import { SECOND } from '../../src/core/time.js';
@@ -9,10 +9,10 @@ import { isOfDevice } from './importance.js';
 import { fieldOf, type Happening, type Happenings, hostIn } from './happenings.js';
 
 const CAUSES_MAX = 60;
-const TURNS_MAX = 3;
+const LATEST_MAX = 3;
 /** Without a fault that has held it, a message is remarkable from this delay on. */
 const HELD_MICROS_MIN = SECOND;
-const HOLDS: ReadonlySet<string> = new Set(['delay', 'throttle', 'hold', 'drop']);
+const HOLDS: ReadonlySet<string> = new Set(['delay', 'throttle', 'hold', 'drop', 'duplicate']);
 
 const faultsOf = (some: readonly Interference[]): string => [...new Set(some.map(({ fault }) => fault))].join(' and ');
 
@@ -34,11 +34,10 @@ export class Nearest {
     const abort = own.findLast(({ note }) => note?.operation === 'abort');
     const delaysTimers = this.#between(0, failure.index).some(({ seam }) => seam === 'timer');
     const late = turns.filter(({ note }) => delaysTimers && note?.lateMicros !== undefined);
-    this.causes.push(
-      ...(isAtTimer ? own.slice(abort === undefined ? -1 : -TURNS_MAX) : []),
-      ...(abort ? [abort] : []),
-      ...late.slice(-TURNS_MAX),
-    );
+    const read = this.#trace[failure.event.index - 1]?.observed?.outputOf;
+    const printed = happenings.all.filter(({ kind, host, index }) => kind === 'output' && host === read && index < failure.index);
+    if (isAtTimer) this.causes.push(...own.slice(abort === undefined ? -1 : -LATEST_MAX));
+    this.causes.push(...(abort ? [abort] : []), ...late.slice(-LATEST_MAX), ...printed.slice(-LATEST_MAX));
     const step = sent && (happenings.at(sent.index) ?? happenings.at(sent.cause));
     if (step !== undefined && !isAtTimer) this.causes.push(step);
     // Where the trace cannot tell what a message means, its sender and its time remain.
@@ -49,7 +48,7 @@ export class Nearest {
       const arrival = chain[nth - 1];
       if (send.body.type !== 'send' || arrival === undefined || arrival.node !== hostIn(send, 'to')) continue;
       // What a timer does has the cause of the step that set it.
-      if (turns.some(({ host, index }) => host === arrival.node && send.index < index && index < arrival.index)) continue;
+      if (turns.some(({ host, at, index }) => host === arrival.node && at === arrival.at && index < arrival.index)) continue;
       if (this.#noteDelay(send, arrival) && this.#held.size <= 1) this.causes.push(happenings.of(send));
     }
   }

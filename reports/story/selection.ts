@@ -17,7 +17,6 @@ import {
   hasStatus5xx,
   isTrouble,
   patternOf,
-  rootOf,
   wordsOf,
 } from './happenings.js';
 import { barsOf, type InFlight, inFlightAt, partsOf, type Transaction } from './in-flight.js';
@@ -25,7 +24,7 @@ import { Nearest } from './nearest.js';
 import { latestSteps } from './one-process.js';
 import { type Operation, operationsOf, workOf } from './operations.js';
 import { actorOf, type Race, racesOn } from './races.js';
-import { isStall, type Loops, loopsOf, lostSubscriptions } from './stall.js';
+import { isStall, type Loops, loopsOf } from './stall.js';
 import { Subjects } from './subjects.js';
 import { Trail } from './trail.js';
 import { weighTrail } from './trail-weights.js';
@@ -36,8 +35,6 @@ const [STRIKES_MAX, DATA_MAX, PARTS_MAX, LATEST_MAX, CAUSES_MAX] = [4, 3, 6, 3, 
 const RELATED_MAX = 40;
 /** A word with letters and digits. */
 const ID = /^(?=.*[a-z])(?=.*\d)[\w-]+$/i;
-/** A command that gives a key its TTL. */
-const EXPIRES = /\b(?:p?expire|p?setex|[EP]X)\b/i;
 /** Operations on files that can destroy data. */
 const DISCARDS: ReadonlySet<string | undefined> = new Set(['rename', 'truncate', 'remove']);
 /** Drivers ask these about the database itself. */
@@ -56,8 +53,6 @@ export interface Known {
   readonly needed?: readonly string[] | undefined;
   /** The first event that a run without them lacks. */
   readonly partsAt?: number | undefined;
-  /** The event at which the failure became likely. */
-  readonly turn?: number | undefined;
 }
 
 /** Whether the failure is a check of a simulation, or its end. Others come with subjects or witnesses, which say where to begin. */
@@ -87,6 +82,8 @@ export class Selection {
   /** Only of a run with subjects that did not converge. */
   readonly unfinished: readonly Unfinished[];
   readonly nearest: Nearest;
+  /** Messages that contain an id of the failure beyond what their line shows. */
+  readonly hiddenIds = new Map<Happening, string>();
   readonly weights = new Weights();
   readonly #all: readonly Happening[];
 
@@ -116,14 +113,14 @@ export class Selection {
     this.data = isGuessing ? this.#data(observation, message) : [];
     this.races = this.loops === undefined ? this.data.flatMap((data) => racesOn(data, this.#all)) : [];
 
-    const turn = trace[known.turn ?? -1];
     const step = this.#all.findLast(({ event }) => event.meaning?.traits.includes('begins-step') === true);
     this.weights.firstIndex = step?.index ?? 0;
-    this.#weigh([step, this.failure, turn && happenings.of(turn)], WEIGHT.failure);
-    this.nearest = new Nearest(happenings, this.failure);
+    this.#weigh([step, this.failure], WEIGHT.failure);
+    this.nearest = new Nearest(happenings, this.loops === undefined ? this.failure : undefined);
     this.weights.weighAlone([...this.nearest.causes, ...this.#lastWrites()], WEIGHT.nearest);
     for (const hit of this.hits) this.#weighFault(hit);
-    this.#weighCrashes(isGuessing);
+    const crashes = this.#all.filter(({ kind, host }) => kind === 'crash' && host !== '');
+    this.#weigh(distinct(crashes, 'last').slice(-LATEST_MAX), WEIGHT.crash);
     this.#weigh(this.#changesOfVersion(trace).slice(-STRIKES_MAX), WEIGHT.crash);
     for (const operation of this.witnesses) this.#weighOperation(operation);
     this.unfinished = hasSubjects && violation === undefined && run.pending.length > 0 ? unfinishedWork(run, trace) : [];
@@ -284,7 +281,7 @@ export class Selection {
     );
   }
 
-  #weighInterrupted({ strike, inFlight: { requests, transactions, unsynced } }: Hit): void {
+  #weighInterrupted({ strike, inFlight: { requests, unsynced } }: Hit): void {
     const later = this.#all.filter(({ index }) => index > strike.index);
     const own = this.#after(strike);
     this.#weigh(distinct(later.filter(isTrouble), 'first').slice(0, 2), WEIGHT.error + 1);
@@ -298,11 +295,6 @@ export class Selection {
       const retry = retries.find((one) => one.result !== undefined && !hasStatus5xx(one)) ?? retries.at(-1);
       if (retry !== undefined) this.#weighRequest(retry, WEIGHT.observation);
     }
-    for (const { statements } of transactions)
-      this.#weigh(
-        statements.filter(({ index }) => index < strike.index).slice(this.loops === undefined ? -PARTS_MAX : -2),
-        WEIGHT.inFlight,
-      );
     for (const write of unsynced.slice(-LATEST_MAX)) this.#weigh([write, ...this.#discardsAfter(write, strike)], WEIGHT.inFlight);
     // Without a request, what the host did last and does first afterwards is all that shows what the fault interrupted.
     const isOwnWork = (one: Happening): boolean =>
@@ -333,27 +325,18 @@ export class Selection {
     return between.filter(({ note, writes }) => DISCARDS.has(note?.operation) && writes.length > 0).slice(0, 2);
   }
 
-  /** What the failure names: the first writes of a value, the steps that contain an id such as `order-7`, and the last output of a host. */
+  /** The steps that contain an id that the failure names, such as `order-7`. */
   #weighNamed(message: string): void {
-    const words = wordsOf(message);
-    const isWritten = ({ event: { meaning } }: Happening): boolean =>
-      meaning?.traits.includes('changes-subject') === true && meaning.links.some((name) => words.has(name));
-    this.#weigh(this.#all.filter(isWritten).slice(0, LATEST_MAX), WEIGHT.progress);
     const hosts = new Set(this.happenings.trace.map(({ node }) => node));
-    const ids = [...words].filter((word) => ID.test(word) && !hosts.has(word));
+    const ids = [...wordsOf(message)].filter((word) => ID.test(word) && !hosts.has(word));
     const changes = this.#all.filter((one) => one.kind === 'output' || one.kind === 'message' || one.writes.length > 0);
     for (const id of ids.length <= DATA_MAX ? ids : []) {
-      const steps = distinct(
-        changes.filter((one) => one.words.includes(id) && wordsOf(one.words).has(id)),
-        'first',
-      );
+      const has = (text = ''): boolean => text.includes(id) && wordsOf(text).has(id);
+      const found = changes.filter((one) => has(one.words) || (one.kind === 'message' && has(one.event.observed?.uncut)));
+      for (const one of found) if (!has(one.words)) this.hiddenIds.set(one, id);
+      const steps = distinct(found, 'first');
       this.#weigh([...steps.slice(0, 2), ...steps.slice(-LATEST_MAX)], WEIGHT.write);
     }
-    const printed = distinct(
-      changes.filter(({ kind, host }) => kind === 'output' && words.has(host)),
-      'last',
-    );
-    this.#weigh(printed.slice(-LATEST_MAX), WEIGHT.write);
   }
 
   /** The races of the story: the first often breaks something, and the last is nearest to the failure. */
@@ -370,15 +353,8 @@ export class Selection {
       const weight = this.hits.length > 0 && nth > 0 ? WEIGHT.write : WEIGHT.race - nth;
       const before = this.#all.filter(({ index }) => index < other.index);
       const theirs = before.findLast((one) => one.reads.includes(data) && actorOf(one) === actorOf(other));
-      const previous = before.findLast((one) => one.index < read.index && one.writes.includes(data) && !one.reads.includes(data));
       this.#weigh([read, other, write, theirs], weight);
       if (write.within !== undefined) this.#weighRequest(write.within, WEIGHT.write, write.index);
-      this.#weigh([previous], WEIGHT.error);
-      const setsTtl = (one: Happening): boolean =>
-        one.event.observed?.isEmpty !== true && dataOf(one).includes(data) && EXPIRES.test(one.statement ?? '');
-      if (other.note?.kind === 'expiry') this.#weighExpired(before.findLast(setsTtl), write);
-      const between = this.#all.filter(({ index }) => index > read.index && index < write.index);
-      this.#weigh(between.filter((one) => one.kind === 'lock-wait').slice(0, 2), WEIGHT.error);
       // A write takes effect with its transaction.
       const commits = this.bars.filter(({ kind, statements }) => kind === 'transaction' && statements.includes(other));
       this.#weigh(
@@ -388,14 +364,7 @@ export class Selection {
     }
   }
 
-  /** The command that has set the TTL of an expired key. What both hosts print last shows what they believe. */
-  #weighExpired(last: Happening | undefined, write: Happening): void {
-    const printedBy = (one: Happening): Happening | undefined =>
-      this.#all.findLast(({ kind, host }) => kind === 'output' && host === doerOf(one));
-    this.#weigh([last, last && printedBy(last), printedBy(write)], WEIGHT.error);
-  }
-
-  /** A long history of the data is sampled: each kind of write when it first and last came. */
+  /** A long history of the data is shown only if nothing else explains the failure. */
   #weighData(): void {
     const touches = (names: readonly string[]): boolean => names.some((name) => this.data.includes(name));
     const writes = this.#all.filter((one) => touches(one.writes));
@@ -403,31 +372,13 @@ export class Selection {
     if (this.loops !== undefined) return this.#weigh(distinct(writes, 'last').slice(-2), WEIGHT.write);
     const shown = writes.length <= PARTS_MAX || !isExplained ? writes.slice(-2 * PARTS_MAX) : [];
     this.#weigh(shown, WEIGHT.write);
-    if (!isExplained) this.#weigh(distinct(writes, 'first').slice(-PARTS_MAX), WEIGHT.write - 1);
     const reads = this.#all.filter((one) => touches(one.reads));
     if (!isExplained) this.#weigh(reads.slice(-PARTS_MAX), WEIGHT.write - 2);
-    const root = this.failure === undefined ? undefined : rootOf(this.failure);
-    if (root !== undefined) this.#weighRequest(root, WEIGHT.inFlight);
   }
 
-  /** @param withSteps whether the last one comes with what its host did before. */
-  #weighCrashes(withSteps: boolean): void {
-    const crashes = this.#all.filter(({ kind, host }) => kind === 'crash' && host !== '');
-    this.#weigh(distinct(crashes, 'last').slice(-LATEST_MAX), WEIGHT.crash);
-    for (const crash of withSteps ? crashes.slice(-1) : [])
-      this.#weigh(
-        this.#all
-          .filter((one) => one.index < crash.index && doerOf(one) === crash.host && one.kind !== 'crash' && one.kind !== 'aftermath')
-          .slice(-LATEST_MAX),
-        WEIGHT.aftermath,
-      );
-  }
-
-  /** No error is left out, but each kind is shown once. What a program says itself, or does to a connection, comes before failed requests. */
+  /** No error is left out, but each kind is shown once. */
   #weighTrouble(): void {
     const trouble = distinct(this.#all.filter(isTrouble), 'last');
-    const isOwn = (one: Happening): boolean => one.kind === 'output' || one.event.body.type === 'closing';
-    this.#weigh(trouble.filter(isOwn).slice(-LATEST_MAX), WEIGHT.retry);
     const closings = this.#all.filter(({ kind }) => kind === 'closing');
     this.#weigh(distinct(closings, 'last').slice(-2), this.loops === undefined ? WEIGHT.recent : WEIGHT.error);
     this.#weigh(
@@ -437,15 +388,6 @@ export class Selection {
     this.#weigh(this.#all.filter(({ kind, host }) => kind === 'other' && host !== '').slice(-PARTS_MAX), WEIGHT.context);
     if (this.loops === undefined) return;
     const working = this.#working();
-    const waits = new Map((this.happenings.trace.at(-1)?.observed?.awaiting ?? []).toReversed().map((one) => [one.node, one.sinceMicros]));
-    for (const [node, sinceMicros] of [...waits].slice(0, STRIKES_MAX)) {
-      const sent = working.filter((one) => one.at >= sinceMicros && one.peer === node && dataOf(one).length > 0);
-      this.#weigh(sent.slice(-LATEST_MAX), WEIGHT.progress);
-    }
-    this.#weigh(
-      lostSubscriptions(this.#all).map(({ subscribed }) => subscribed),
-      WEIGHT.progress,
-    );
     this.#weigh(working.filter(({ writes }) => writes.length > 0).slice(-2), WEIGHT.progress);
     this.#weigh([working.at(-1), working.findLast((one) => one.kind === 'output' && !isTrouble(one))], WEIGHT.progress);
     for (const { statements } of this.bars.filter(({ to }) => to === -1)) this.#weigh(statements.slice(-LATEST_MAX), WEIGHT.progress);

@@ -44,9 +44,11 @@ export function loopsOf(all: readonly Happening[], endMicros: Micros, operations
   const latest = new Map<string, readonly [Happening, number]>();
   for (const one of work) {
     const pattern = patternOf(one);
+    // A pattern ignores digits, even in the names of hosts.
+    const key = `${one.host} ${one.peer ?? fieldOf(one.event, 'to')} ${pattern}`;
     const isRead = clients.has(one.peer ?? one.host) && !isTrouble(one);
     if (patterns.has(pattern) && !isRead && one.index > (progress.at(-1)?.index ?? -1))
-      latest.set(pattern, [one, (latest.get(pattern)?.[1] ?? 0) + 1]);
+      latest.set(key, [one, (latest.get(key)?.[1] ?? 0) + 1]);
   }
   return { turns: new Map(latest.values()), patterns, progress };
 }
@@ -60,7 +62,7 @@ interface LostSubscription {
 }
 
 /** LISTEN and SUBSCRIBE end with their connection. These were not sent again, although their process still runs. One for each host. */
-export function lostSubscriptions(all: readonly Happening[]): readonly LostSubscription[] {
+function lostSubscriptions(all: readonly Happening[]): readonly LostSubscription[] {
   const latest = new Map<string, Happening>();
   for (const one of all) {
     const [command] = (one.kind === 'access' && one.note === undefined && SUBSCRIBES.exec(one.event.observed?.request ?? '')) || [];

@@ -57,7 +57,7 @@ describe('the events that led to another one', () => {
     expect(types(leadingTo(trace, 3))).toEqual(['claim.commit', 'pause', 'claim.commit']);
   });
 
-  test('include an old crash and what the node was doing, however many events follow', () => {
+  test('include an old crash, however many events follow', () => {
     const calls = Array.from({ length: 100 }, (_, nth): Line => ['n1', 'invoke.start', 4 + nth, a]);
     const trace = traceOf(
       ['n1', 'boot', -1, { reason: 'start' }],
@@ -69,27 +69,21 @@ describe('the events that led to another one', () => {
       ['n1', 'commit.done', 104, a],
     );
     const led = leadingTo(trace, 105);
-    expect(types(led).slice(0, 4)).toEqual(['commit.start', 'kill', 'boot', 'invoke.start']);
+    expect(types(led).slice(0, 3)).toEqual(['kill', 'boot', 'invoke.start']);
     expect(led.length).toBeLessThanOrEqual(60);
     expect(led.at(-1)?.index).toBe(105);
   });
 
-  test('leave out the changes of a clock, unless the failure depends on clocks', () => {
-    const changes = Array.from({ length: 30 }, (): Line => ['n1', 'clock', -1, { change: 'jump' }]);
-    const trace = traceOf(['n1', 'pause', -1], ...changes, ['n1', 'claim.commit', -1, a]);
-    expect(types(leadingTo(trace, 31))).toEqual(['pause', 'claim.commit']);
-    const timed = traceOf(['n1', 'pause', -1], ...changes, ['n1', 'lease.renew', -1, a]);
-    expect(types(leadingTo(timed, 31))).toEqual(['pause', 'clock', 'lease.renew']);
+  test('fill a short story with the last steps of the host, each kind once', () => {
+    const changes = Array.from({ length: 30 }, (): Line => ['n1', 'claim.read', -1, b]);
+    const trace = traceOf(['n2', 'claim.read', -1, b], ...changes, ['n1', 'claim.commit', -1, a]);
+    expect(storyOf(trace, failing(31)).map(({ index }) => index)).toEqual([30, 31]);
   });
 
-  test('include events of the same family on the same node', () => {
-    const trace = traceOf(
-      ['n1', 'claim.commit', -1, b],
-      ['n2', 'claim.commit', -1, b],
-      ['n1', 'lease.renew', -1, b],
-      ['n1', 'claim.release', -1, a],
-    );
-    expect(leadingTo(trace, 3).map(({ index }) => index)).toEqual([0, 3]);
+  test('include the latest operation of a device that has failed', () => {
+    const opened = (outcome: string): Line => ['n1', 'disk', -1, { operation: 'open', path: 'log', outcome }];
+    const trace = traceOf(opened('EIO'), ...Array.from({ length: 100 }, () => opened('ok')), ['n1', 'claim.commit', -1, a]);
+    expect(storyOf(trace, failing(101)).map(({ index }) => index)).toEqual([0, 100, 101]);
   });
 
   test('prefer important events when there are too many', () => {

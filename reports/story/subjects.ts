@@ -1,6 +1,6 @@
 /**
  * The rule for events that their project describes. It starts from the events that contradict each other, or from the names in unfinished work,
- * and follows their causes, their links and their subjects. An event's score is its importance, less its distance from them.
+ * and follows their causes, their subjects or else their links. An event's score is its importance, less its distance from them.
  */
 import type { NodeId } from '../../src/core/ports.js';
 import type { Run } from '../../src/core/run.js';
@@ -8,7 +8,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { hasTrait, linksOf, subjectOf } from '../meanings.js';
 import { plainWords } from '../plain-events.js';
 import { latestTrouble } from './errors.js';
-import { fieldOf, type Happenings, wordsOf } from './happenings.js';
+import { type Happenings, wordsOf } from './happenings.js';
 import { IMPORTANCE, importanceOf, isAtStep, isOfDevice, isPacket } from './importance.js';
 import type { Unfinished } from './unfinished.js';
 import { WEIGHT, type Weights } from './weights.js';
@@ -19,15 +19,11 @@ const CORE_MAX = 12;
 const CANDIDATES_MAX = 200;
 const STEPS_BACK_MAX = 60;
 const LATEST_MAX = 3;
-/** Of the steps that lead straight to the failure, and of the kinds of trouble on a host. */
-const LAST_STEPS_MAX = 5;
-const TROUBLES_MAX = 6;
+/** Of the last steps of unfinished work, and of the kinds of trouble on a host. */
+const SUSPECTS_MAX = 6;
 /** What an event loses by its relation to the failure. A cause loses one for each step, up to `cause`. */
-const DISTANCE = { link: 4, host: 6, cause: 12, subject: 12, earlier: 24 } as const;
+const DISTANCE = { host: 6, cause: 12, subject: 8, earlier: 24 } as const;
 const ACTS_ON_HOST: ReadonlySet<string> = new Set(['kill', 'crash', 'boot', 'pause', 'resume', 'stop', 'clock']);
-
-/** These happen all the time. */
-const OF_DEVICES: ReadonlySet<string> = new Set(['database', 'disk', 'service', 'lose']);
 
 /** What led to such an event concerns earlier calls. */
 const isBeginning = (event: TraceEvent): boolean =>
@@ -38,14 +34,6 @@ const familyOf = ({ body: { type } }: TraceEvent): string | undefined => /^[^.]+
 /** The latest of the events that say the same. */
 const withoutRepetitions = (events: readonly TraceEvent[]): readonly TraceEvent[] =>
   [...new Map(events.map((event) => [`${event.node} ${plainWords(event)}`, event])).values()].sort((a, b) => a.index - b.index);
-
-/** A client may send one call several times at once. */
-function withoutCopies(events: readonly TraceEvent[], shown: readonly TraceEvent[]): readonly TraceEvent[] {
-  const keyOf = (event: TraceEvent): string =>
-    `${event.node} ${linksOf(event).join()} ${linksOf(event).length === 0 ? event.at : ''} ${plainWords(event)}`;
-  const keys = new Set(shown.map(keyOf));
-  return events.filter((event) => !keys.has(keyOf(event)) && keys.add(keyOf(event)));
-}
 
 /** An operation and the call below it say the same. Operations say more only where the scenario has sentences of its own for them. */
 function echoesIn(events: readonly TraceEvent[]): ReadonlySet<TraceEvent> {
@@ -64,10 +52,11 @@ export class Subjects {
   readonly #scores = new Map<TraceEvent, number>();
   /** Shown whatever their score is, the most important first. */
   readonly #context: TraceEvent[] = [];
-  /** Likely to be the step that went wrong, whatever their importance is: the last steps before the failure, and the latest errors. */
+  /** Likely to be the step that went wrong, whatever their importance is: the latest errors, and the last steps of unfinished work. */
   readonly #suspects: TraceEvent[] = [];
   /** The event that showed the failure, and its witnesses. None if work is unfinished. */
   #heads: readonly TraceEvent[] = [];
+  /** What the hosts of the failure did last, for a story that is short. */
   #filling: readonly TraceEvent[] = [];
   #subjects: ReadonlySet<string> = new Set();
 
@@ -91,23 +80,21 @@ export class Subjects {
       );
     const scoreOf = (event: TraceEvent): number => this.#scores.get(event) ?? 0;
     const best = [...this.#scores.keys()].sort((a, b) => scoreOf(b) - scoreOf(a) || b.index - a.index).slice(0, CANDIDATES_MAX);
-    const echoes = echoesIn([...best, ...this.#context, ...this.#suspects]);
+    const echoes = echoesIn([...best, ...this.#context, ...this.#suspects, ...this.#filling]);
     const distinct = new Set(withoutRepetitions([...best.toReversed(), ...this.#heads]));
     const candidates = best.filter((event) => distinct.has(event) && !echoes.has(event) && !this.#heads.includes(event));
     const core = candidates.filter((event) => scoreOf(event) >= IMPORTANCE.telling).slice(0, Math.max(0, CORE_MAX - this.#heads.length));
-    // The last steps must not displace the writes that they have read.
-    weights.linesMax += LAST_STEPS_MAX;
     weigh(this.#heads, WEIGHT.failure);
     weigh(
       this.#suspects.filter((event) => !echoes.has(event)),
       WEIGHT.inFlight,
     );
     weigh(core, WEIGHT.observation);
-    const context = withoutCopies(this.#context, [...this.#heads, ...this.#suspects, ...core]);
-    for (const [nth, event] of context.entries()) if (!echoes.has(event)) weigh([event], WEIGHT.error - nth / context.length);
-    weigh(this.#filling, WEIGHT.context);
+    const context = this.#context.filter((event) => !echoes.has(event));
+    for (const [nth, event] of context.entries()) weigh([event], WEIGHT.error - nth / context.length);
+    const filling = [...candidates.filter((event) => scoreOf(event) >= IMPORTANCE.filling), ...this.#filling.toReversed()];
+    for (const [nth, event] of filling.entries()) if (!echoes.has(event)) weigh([event], WEIGHT.context - nth / filling.length);
     for (const event of best) weigh([event], WEIGHT.related + scoreOf(event) / 100);
-    for (const event of candidates) if (scoreOf(event) >= IMPORTANCE.filling) weigh([event], WEIGHT.recent + scoreOf(event) / 10);
   }
 
   #score(events: readonly TraceEvent[], scoreOf: (importance: number, nth: number) => number): void {
@@ -118,10 +105,6 @@ export class Subjects {
 
   #isOwn(event: TraceEvent): boolean {
     return this.#subjects.has(subjectOf(event) ?? '');
-  }
-
-  #isForeign(event: TraceEvent): boolean {
-    return this.#subjects.size > 0 && subjectOf(event) !== undefined && !this.#isOwn(event);
   }
 
   /** Back to the call or the start that began it, the nearest first. What a final check reads has no causes that explain anything. */
@@ -145,10 +128,9 @@ export class Subjects {
     const names = isInTrace ? named : wordsOf(JSON.stringify(open?.body) ?? '');
     const onHosts = trace.filter(({ node }) => names.has(node));
     const strikes = onHosts.filter(({ body }) => ACTS_ON_HOST.has(body.type) && body.type !== 'clock');
-    const ofHosts = onHosts.filter((event) => nameOf(event) === '' && linksOf(event).length === 0 && !OF_DEVICES.has(event.body.type));
+    const ofHosts = onHosts.filter((event) => nameOf(event) === '' && linksOf(event).length === 0 && !isOfDevice(event));
     const ofSubjects = trace.filter((event) => names.has(nameOf(event)) && !hasTrait(event, 'routine'));
     const own = [...ofSubjects, ...(ofHosts.length > strikes.length ? ofHosts : onHosts)].sort((a, b) => a.index - b.index);
-    this.#score(own.slice(-CANDIDATES_MAX), (importance) => importance / 4);
     this.#score([...strikes.slice(-LATEST_MAX), ...own.slice(-CORE_MAX)], (importance) => importance + IMPORTANCE.telling);
     const subjects = [
       ...unfinished.slice(0, 1).flatMap(({ subject }) => subject ?? []),
@@ -158,17 +140,8 @@ export class Subjects {
     // Work that fails each time was spoilt before its first failure.
     const working = trace.filter(({ index }) => index < (unfinished[0]?.failures[0]?.index ?? Infinity));
     const last = working.filter((event) => this.#isOwn(event) && isTelling(event));
-    this.#suspects.push(...this.#trouble(working, names), ...withoutRepetitions(last).slice(-LAST_STEPS_MAX));
+    this.#suspects.push(...this.#trouble(working, names), ...withoutRepetitions(last).slice(-SUSPECTS_MAX));
     this.#context.push(...writesOf(this.#trace, this.#subjects).flat());
-    // After such an error a host does not work. It comes with what the world last did to that host.
-    const errors = trace.filter((event) => event.details?.['error'] !== undefined && importanceOf(event) >= IMPORTANCE.fatal);
-    for (const error of [...new Map(errors.map((event) => [event.node, event])).values()].slice(-2)) {
-      const before = trace.filter(
-        (event) => event.index < error.index && (event.body.type === 'disk' ? fieldOf(event, 'disk') : event.node) === error.node,
-      );
-      const lasts = ['kill', 'disk', 'boot'].flatMap((type) => before.findLast(({ body }) => body.type === type) ?? []);
-      this.#score([error, ...lasts], () => 2 * IMPORTANCE.fatal);
-    }
   }
 
   #followContradiction(last: TraceEvent): void {
@@ -191,40 +164,30 @@ export class Subjects {
 
     for (const chain of causes) {
       for (const [steps, event] of chain.entries())
-        if (!this.#isForeign(event)) this.#score([event], (one) => one - (isBeginning(event) ? 0 : Math.min(steps, DISTANCE.cause)));
+        if (subjectOf(event) === undefined || this.#isOwn(event))
+          this.#score([event], (one) => one - (isBeginning(event) ? 0 : Math.min(steps, DISTANCE.cause)));
     }
-    const links = new Set([...heads, ...this.#scores.keys()].flatMap(linksOf));
-    const linked = before.filter((event) => !this.#isForeign(event) && linksOf(event).some((link) => links.has(link)));
-    this.#score(linked, (importance) => importance - DISTANCE.link);
     const hosts = new Set([...(violation?.nodes ?? []), ...heads.map(({ node }) => node)]);
-    if (this.#subjects.size > 0) this.#scoreSubjects(before, since);
-    else this.#scoreWithoutSubjects(before, last, hosts);
+    const links = new Set([...heads, ...this.#scores.keys()].flatMap(linksOf));
+    const own = before.filter((event) => this.#isOwn(event) || (named.length === 0 && linksOf(event).some((link) => links.has(link))));
+    const distanceOf = (nth: number): number => ((own[nth]?.index ?? 0) < since ? DISTANCE.earlier : DISTANCE.subject);
+    this.#score(own, (importance, nth) => importance - distanceOf(nth));
+    if (this.#subjects.size === 0) this.#scoreWithoutSubjects(before, last, hosts);
     this.#scoreWorld(before, since, hosts);
-    this.#context.push(...this.#surroundings(before, last), ...this.#work(before, last, since));
-    this.#suspects.push(...this.#lastSteps(before, last, causes[0] ?? []), ...this.#trouble(before, hosts));
-    this.#suspects.push(.../*A*/before.filter((event) => isOfDevice(event) && importanceOf(event) >= IMPORTANCE.unusual).slice(-1));
-    this.#filling = /*A*/before.filter((event) => hosts.has(event.node) && importanceOf(event) > IMPORTANCE.firstStart).slice(-CORE_MAX);
-  }
-
-  /** What the subject last did on the host of the failure, or for a client on the host that served it. */
-  #lastSteps(before: readonly TraceEvent[], last: TraceEvent, causes: readonly TraceEvent[]): readonly TraceEvent[] {
-    const isServed = (event: TraceEvent): boolean =>
-      this.#isOwn(event) && !hasTrait(event, 'begins-operation', 'ends-operation', 'part-of-call');
-    const end = [last, ...causes].find(isServed);
-    const own = before.filter((event) => event.node === end?.node && event.index <= end.index && this.#isOwn(event));
-    return withoutRepetitions(
-      own
-        .filter((event) => causes.includes(event) || importanceOf(event) >= IMPORTANCE.detail)
-        .filter(({ body }) => body.type !== 'database')
-        .slice(-CANDIDATES_MAX),
-    ).slice(-LAST_STEPS_MAX);
+    this.#context.push(...this.#surroundings(before, last), ...this.#work(before, last));
+    const devices = before.filter(
+      (event) => isOfDevice(event) && event.body.type !== 'service' && (event.index > since || hosts.has(event.node)),
+    );
+    this.#suspects.push(...this.#trouble(before, hosts), ...devices.filter((event) => importanceOf(event) >= IMPORTANCE.unusual).slice(-1));
+    const latest = before.filter((event) => hosts.has(event.node) && importanceOf(event) > IMPORTANCE.firstStart).slice(-STEPS_BACK_MAX);
+    this.#filling = withoutRepetitions(latest).slice(-CORE_MAX);
   }
 
   /** Of the subjects since their last write but one, each with the start of its work. Without subjects, that of the hosts. */
   #trouble(before: readonly TraceEvent[], hosts: ReadonlySet<NodeId>): readonly TraceEvent[] {
     if (this.#subjects.size === 0) {
       const latest = latestTrouble(before.filter(({ node }) => hosts.has(node)));
-      return latest.filter((event) => latest.find(({ body }) => body.type === event.body.type) === event).slice(0, TROUBLES_MAX);
+      return latest.filter((event) => latest.find(({ body }) => body.type === event.body.type) === event).slice(0, SUSPECTS_MAX);
     }
     const own = before.filter((event) => this.#isOwn(event));
     const since = own.filter((event) => hasTrait(event, 'changes-subject')).at(-2)?.index ?? -1;
@@ -237,29 +200,13 @@ export class Subjects {
       });
   }
 
-  /** What else happened to the subjects, and who owned them just before. */
-  #scoreSubjects(before: readonly TraceEvent[], since: number): void {
-    const own = before.filter((event) => this.#isOwn(event));
-    const earlier = own.filter(({ index }) => index < since);
-    this.#score(own.slice(earlier.length), (importance) => importance - DISTANCE.subject);
-    this.#score(earlier, (importance) => Math.min(importance - DISTANCE.earlier, IMPORTANCE.telling - 1));
-    const ownership = earlier.filter((event) => hasTrait(event, 'gains-subject', 'loses-subject', 'moves-subject'));
-    this.#score(ownership.slice(-1), () => IMPORTANCE.telling + 2);
-  }
-
-  /** What was decided about the hosts. In a system without links, also what happened last, and what the failure names, such as `order 4`. */
+  /** What was decided about the hosts. In a system without links, also what happened last. */
   #scoreWithoutSubjects(before: readonly TraceEvent[], last: TraceEvent, hosts: ReadonlySet<NodeId>): void {
     const decisions = before.filter((event) => hasTrait(event, 'about-host') && hosts.has(event.meaning?.host ?? event.node));
     this.#score(decisions, (importance) => importance - DISTANCE.host);
     if (this.#firstIndex === 0 && this.#trace.some((event) => linksOf(event).length > 0)) return;
     const latest = before.filter(({ node }) => last.body.type !== 'crash' || node === last.node).slice(-STEPS_BACK_MAX);
     this.#score(latest.toReversed(), (importance, age) => importance - age / 2);
-    const { expected = '', seen = '' } = this.#run.violations[0] ?? {};
-    const fields = [...`${expected} ${seen}`.matchAll(/\b([a-z]\w*) (\d+)\b/gi)].map(
-      ([, name = '', value]) => `"${name.toLowerCase()}":${value}`,
-    );
-    const named = before.filter(({ body }) => fields.some((field) => JSON.stringify(body).includes(field)));
-    this.#score(named, (importance) => importance + DISTANCE.subject);
   }
 
   /** What the world did to the hosts between the two halves of the contradiction, and the last time before. */
@@ -269,47 +216,33 @@ export class Subjects {
       .filter((event) => isAtStep(event) || (ACTS_ON_HOST.has(event.body.type) && !isAtStep(this.#trace[event.cause])));
     const earlier = acts.filter(({ index }) => index <= since);
     this.#score(acts.slice(earlier.length), (importance) => importance);
-    const isAboutTime = this.#heads.some((head) => hasTrait(head, 'depends-on-clocks'));
-    for (const event of new Map(earlier.map((one) => [`${one.node} ${one.body.type}`, one])).values()) {
-      if (event.body.type !== 'clock') this.#score([event], () => IMPORTANCE.telling - 1);
-      else if (isAboutTime) this.#score([event], () => IMPORTANCE.unusual);
-    }
+    const latest = new Map(earlier.filter(({ body }) => body.type !== 'clock').map((one) => [`${one.node} ${one.body.type}`, one]));
+    this.#score([...latest.values()], () => IMPORTANCE.telling - 1);
   }
 
   #surroundings(before: readonly TraceEvent[], last: TraceEvent): readonly TraceEvent[] {
     // An invariant about something that has not happened in time names the event since which it has waited.
     const instead = this.#trace.filter((event) => event.at > last.at && this.#isOwn(event) && isTelling(event));
     const onHost = before.filter(({ node }) => node === last.node);
-    // If one host contradicts itself, its work on other subjects may take part, as `lock.take` does in `lock.refuse`.
     const protocol = hasTrait(last, 'ends-operation', 'part-of-call', 'reads-back') ? undefined : familyOf(last);
-    const family = this.#heads.every(({ node }) => node === last.node) ? protocol : undefined;
     // What a host finds after a restart depends on what it last did to its disk.
     const killedAt = this.#subjects.size > 0 ? -1 : (onHost.findLast(({ body }) => body.type === 'kill')?.index ?? -1);
     const witnessedAt = Math.max(-1, ...(this.#run.violations[0]?.witnesses ?? []));
     return [
       before.filter(({ body }) => body.type === 'skip'),
       withoutRepetitions(instead),
-      // If unfinished work names nothing, what the last host does at the end is the only lead.
-      this.#run.violations.length === 0 && this.#run.pending.length > 0 ? onHost : [],
       // The steps of a protocol, such as a migration, are events of one family on several hosts.
       before.filter((event) => this.#isOwn(event) && event.node !== last.node && isTelling(event) && familyOf(event) === (protocol ?? '')),
-      onHost.filter((event) => family !== undefined && familyOf(event) === family && isTelling(event)),
       onHost.filter(({ body, index }) => body.type === 'disk' && index > witnessedAt && index < killedAt),
     ].flatMap((events) => events.slice(-LATEST_MAX));
   }
 
-  /** For the owners of a subject, the first attempt of each other host with its result. For a value, the writes behind it. */
-  #work(before: readonly TraceEvent[], last: TraceEvent, since: number): readonly TraceEvent[] {
-    const own = before.filter((event) => this.#isOwn(event));
-    if (this.#heads.some((head) => hasTrait(head, 'gains-subject', 'loses-subject', 'moves-subject', 'about-host'))) {
-      const others = own
-        .filter((event) => event.index > since && isTelling(event) && !hasTrait(event, 'part-of-call'))
-        .filter((event) => this.#heads.every(({ node }) => node !== event.node));
-      return others.filter((event) => others.filter(({ node }) => node === event.node).indexOf(event) < 2).slice(0, LATEST_MAX + 1);
-    }
+  /** The writes behind a value, and the latest work on its subject. They explain no conflict of owners. */
+  #work(before: readonly TraceEvent[], last: TraceEvent): readonly TraceEvent[] {
+    if (this.#heads.some((head) => hasTrait(head, 'gains-subject', 'loses-subject', 'moves-subject'))) return [];
     const [violation] = this.#run.violations;
     const written = violation?.invariant === 'assert' ? checkedSubjects(before, last, violation.seen) : this.#subjects;
-    const steps = own.filter((event) => hasTrait(event, 'begins-work', 'part-of-write', 'retries'));
+    const steps = before.filter((event) => this.#isOwn(event) && hasTrait(event, 'begins-work', 'part-of-write', 'retries'));
     return [...writesOf(this.#trace.slice(0, last.index), written).flat(), ...steps.slice(-LATEST_MAX)];
   }
 }

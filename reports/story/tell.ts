@@ -25,8 +25,6 @@ export interface Reruns {
   /** Labels of the faults that the failure needs. */
   readonly needed?: readonly string[] | undefined;
   readonly passing?: PassingRun | undefined;
-  /** The event at which the failure became likely. */
-  readonly turn?: number | undefined;
 }
 
 export interface Told {
@@ -85,6 +83,7 @@ function linesOf(selection: Selection, run: Run): readonly StoryLine[] {
         ? []
         : [raceNote(race.data, race.read, race.other, one.within === undefined ? doerOf(one) : nameOf(one.within))]),
       ...selection.nearest.notesOf(one),
+      ...(selection.hiddenIds.has(one) ? [`the rest of it contains ${selection.hiddenIds.get(one)}`] : []),
       ...(selection.needless.includes(one) ? ['the run also fails without this'] : []),
       ...(one === failure ? (trail?.notes() ?? []) : []),
       ...(mayRepeat(one) && repeats(one) > 1 ? [`this happens ${counted(repeats(one), 'time')} in the run`] : []),
@@ -156,17 +155,19 @@ function partingOf(selection: Selection, { change, isRetimed }: PassingRun, pass
     return ends.map((one) => lineOf(one, true));
   };
   if (common === ours.length) return undefined;
-  return { change, isOnlyDifferences: loops !== undefined, failing: next(ours, theirs), passing: next(theirs, ours) };
+  const [failing, passes] = [next(ours, theirs), next(theirs, ours)];
+  const isEmpty = passes.length === 0 && failing.every(({ index }) => index === failure?.index);
+  return isEmpty ? undefined : { change, isOnlyDifferences: loops !== undefined, failing, passing: passes };
 }
 
-export function tell(run: Run, trace: readonly TraceEvent[], { needed, passing, turn }: Reruns = {}): Told {
+export function tell(run: Run, trace: readonly TraceEvent[], { needed, passing }: Reruns = {}): Told {
   const own = passing && new Happenings(trace);
   // In another run, a workload's numbers belong to other operations. The trail of a value has a comparison of its own.
   const passes =
     passing === undefined || run.violations[0]?.wrongValues !== undefined ? undefined : new Happenings(passing.trace, own?.hasSteps);
   const work = passes === undefined ? [] : (own?.all.filter(isWork) ?? []);
   const partsAt = work[commonLength(work, passes?.all.filter(isWork) ?? [], (one) => `${one.at} ${stepOf(one)}`)]?.index;
-  const selection = new Selection(run, trace, { needed, partsAt, turn });
+  const selection = new Selection(run, trace, { needed, partsAt });
   const { happenings, bars, loops } = selection;
   const parting = passing === undefined || passes === undefined ? undefined : partingOf(selection, passing, passes);
   const lines = linesOf(selection, run);

@@ -1,7 +1,7 @@
 /** The rule for the trail of a value: its steps, and what disturbed its hosts while it was on its way. */
 import type { FaultReport } from '../../src/core/run.js';
 import { type FaultStart, hasFired } from '../fault-starts.js';
-import { distinct, doerOf, fieldOf, type Happening, isTrouble, type Kind, patternOf } from './happenings.js';
+import { doerOf, fieldOf, type Happening, isTrouble, type Kind, patternOf } from './happenings.js';
 import type { Trail } from './trail.js';
 import { WEIGHT, type Weights } from './weights.js';
 
@@ -43,22 +43,13 @@ export function weighTrail(trail: Trail, weights: Weights, all: readonly Happeni
 
   const until = reads.at(-1)?.result?.index ?? Number.POSITIVE_INFINITY;
   const meanwhile = all.filter((one) => one.index > from && one.index < until && (hosts.has(one.host) || hosts.has(doerOf(one))));
-  // A request says itself how it has failed.
-  const isOverHttp = steps.every(({ kind, note }) => kind !== 'message' && (kind !== 'access' || note !== undefined));
-  const ownTrouble = meanwhile.filter((one) => one.kind === 'output' && isTrouble(one));
-  const closings = meanwhile.filter(({ event: { body } }) => body.type === 'closing' || (body.type === 'connection' && !isOverHttp));
-  const failed = meanwhile.filter((one) => one.kind === 'access' && isTrouble(one));
-  for (const some of [ownTrouble, closings, failed]) weights.weighAlone(distinct(some, 'first').slice(0, LATEST_MAX), WEIGHT.error);
-
   // A node that had the value may lose it in a restart: the first one after it was last seen there.
   const seenAt = reads.length > 1 && wrong.kind === 'lost' ? (reads.at(-2)?.call.index ?? from) : from;
   const strikes = meanwhile.filter(({ kind, index }) => (kind === 'strike' || kind === 'crash') && index > seenAt);
   const firstOfEach = strikes.filter((one) => strikes.find(({ host }) => host === one.host) === one);
   for (const strike of firstOfEach.slice(0, LATEST_MAX)) {
     const after = meanwhile.filter((one) => one.index > strike.index && doerOf(one) === strike.host);
-    const recovery = after.filter((one) => WORK.has(one.kind) && !trail.isOfClient(one));
     weights.weigh([strike, ...after.filter(({ kind }) => kind === 'aftermath').slice(0, 2)], WEIGHT.aftermath);
-    weights.weigh(distinct(recovery, 'first').slice(0, LATEST_MAX), strike.host === wrong.node ? WEIGHT.error : WEIGHT.context);
   }
 
   // The faults that had begun on these hosts when a step failed.

@@ -24,7 +24,6 @@ export const WEIGHT = {
 } as const;
 
 export class Weights {
-  linesMax = LINES.max;
   /** Earlier happenings get no weight. */
   firstIndex = 0;
   readonly #weights = new Map<Happening, number>();
@@ -46,7 +45,7 @@ export class Weights {
   chosen(): readonly Happening[] {
     const chosen = new Set<Happening>();
     for (const [one, weight] of this.#heaviestFirst()) {
-      if (weight < WEIGHT.recent || chosen.size >= (weight > WEIGHT.context ? this.linesMax : LINES.min)) break;
+      if (weight < WEIGHT.recent || chosen.size >= (weight > WEIGHT.context ? LINES.max : LINES.min)) break;
       for (let part: Happening | undefined = one; part !== undefined; part = this.#alone.has(part) ? undefined : part.within)
         chosen.add(part);
     }

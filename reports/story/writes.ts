@@ -4,12 +4,12 @@
  */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { hasTrait, linksOf, subjectOf } from '../meanings.js';
-import { plainWords } from '../plain-events.js';
 
 /** The latest writes of all subjects together. */
 const WRITES_MAX = 4;
 /** Pieces of work behind one write: nested calls, and retries under another name. */
 const WORKS_MAX = 8;
+const RETRIES_MAX = 3;
 /** Causes between a write and the start of its work. Most are reads. */
 const STEPS_BACK_MAX = 40;
 
@@ -45,9 +45,7 @@ class Works {
       const before = work.filter(({ index }) => index < write.index);
       shown.push(...before.filter((event) => hasTrait(event, 'begins-operation', 'begins-call', 'begins-work')));
       shown.push(...before.filter((event) => event === work[0] && hasTrait(event, 'part-of-write')));
-      shown.push(...withFewRepetitions(before.filter((event) => hasTrait(event, 'retries'))));
-      // The caller may repeat work that seems to have failed.
-      shown.push(...work.filter((event) => hasFailed(event) && hasTrait(event, 'part-of-call')).slice(-1));
+      shown.push(...before.filter((event) => hasTrait(event, 'retries')).slice(-RETRIES_MAX));
       const [first] = work;
       const parent = first && this.#parentOf(link, first);
       if (first === undefined || parent === undefined) continue;
@@ -80,12 +78,6 @@ class Works {
     }
     return causes;
   }
-}
-
-/** Keeps the first and the last of the events that say the same. */
-function withFewRepetitions(events: readonly TraceEvent[]): readonly TraceEvent[] {
-  const words = events.map(plainWords);
-  return events.filter((_, at) => words.indexOf(words[at] ?? '') === at || words.lastIndexOf(words[at] ?? '') === at);
 }
 
 /**

@@ -443,6 +443,82 @@ test('a program that fails until its database is there goes on restarting', asyn
   expect(run.verdict).toBe('pass');
 });
 
+test('a message that was held long ago is shown with the crash that it causes', async () => {
+  const path = programs({
+    'receiver.js': `require('dgram').createSocket('udp4').on('message', (data) => { if (String(data) === 'fatal') throw new Error('boom'); }).bind(9);`,
+    'sender.js': `const socket = require('dgram').createSocket('udp4');
+      process.argv.slice(2).forEach((text, nth) => setTimeout(() => socket.send(text, 9, 'receiver'), 100 * nth + 100));`,
+  });
+  const { story } = await report(async (sim) => {
+    sim.host('receiver', path('receiver.js'));
+    sim.host('early', path('sender.js'), { args: ['fatal'] });
+    sim.hold('early', 'receiver');
+    sim.host('late', path('sender.js'), { args: [...'abcdefghijklmnopqrstuvwxyz'] });
+    await sim.sleep(9_100);
+    sim.release('early', 'receiver');
+    await sim.sleep(1_000);
+  });
+  expect(story).toMatch(/early sends receiver the datagram .*fatal.*\n - held for 9 s/);
+});
+
+test('a request that is refused does not count as the same request to another host', async () => {
+  const server = programs({ 'server.js': `require('http').createServer((_, response) => response.end('fine')).listen(80);` })('server.js');
+  const { story } = await report(async (sim) => {
+    const [down, up] = [sim.host('down', server), sim.host('up', server)];
+    await Promise.all([down.listening(), up.listening()]);
+    await (await fetch('http://up/')).text();
+    await down.stop();
+    await Promise.allSettled([fetch('http://down/'), fetch('http://up/')]);
+    sim.assert(false, 'one is missing');
+  });
+  expect(story).toMatch(/test gets no response from down/);
+});
+
+test('a message that has the id of the failure is shown, even if its line ends before that', async () => {
+  const path = programs({
+    'receiver.js': `require('dgram').createSocket('udp4').bind(9);`,
+    'sender.js': `const socket = require('dgram').createSocket('udp4');
+      const send = (nth) => socket.send('\\x01' + JSON.stringify({ padding: 'x'.repeat(200), id: 'item-' + nth }) + '\\x02{}', 9, 'receiver');
+      for (let nth = 0; nth < 40; nth++) setTimeout(send, 100 + 10 * nth, nth);`,
+  });
+  const { story } = await report(async (sim) => {
+    sim.host('receiver', path('receiver.js'));
+    sim.host('sender', path('sender.js'));
+    await sim.sleep(1_000);
+    sim.assert(false, 'item-3 is lost');
+  });
+  expect(story).toMatch(/sender sends receiver the datagram \.\{"padding".*\n - the rest of it contains item-3/);
+});
+
+test('a check of the output of a host shows that output, however much has happened since', async () => {
+  const path = programs({
+    'quiet.js': `console.log('the total is 7'); setInterval(() => {}, 1000);`,
+    'noisy.js': `let nth = 0; setInterval(() => console.log('round', nth++), 10);`,
+  });
+  const { story } = await report(async (sim) => {
+    const quiet = sim.host('quiet', path('quiet.js'));
+    sim.host('noisy', path('noisy.js'));
+    await sim.sleep(1_000);
+    sim.assert(quiet.logs.includes('the total is 8'), 'it is wrong');
+  });
+  expect(story).toContain('quiet prints the total is 7');
+});
+
+test('a timer that a fault has delayed says by how much, and names the fault', async () => {
+  const late = {
+    id: 'clock/timer-late',
+    label: 'late',
+    params: { startMicros: 0, durationMicros: 30_000_000, nodes: ['worker'], rate: { numerator: 1, denominator: 1 }, micros: 500_000 },
+  };
+  const worker = programs({ 'worker.cjs': `for (let nth = 1; nth < 6; nth++) setTimeout(() => {}, nth * 1000);` })('worker.cjs');
+  const program: SimulationProgram = async (sim) => {
+    await sim.host('worker', worker).finished;
+    sim.assert(false, 'it is late');
+  };
+  const { story } = await report(program, [], 0, [late]);
+  expect(story).toMatch(/runs a timer that was set .* ago, .* late.*\n - clock\/timer-late has delayed timers of worker/);
+});
+
 test('requests over HTTP/2 have their statuses, even if one write has several responses', async () => {
   const path = programs({
     'h2-server.js': `require('http2').createServer((request, response) => response.writeHead(request.method === 'GET' ? 404 : 201).end()).listen(80);`,

@@ -4,7 +4,7 @@
  * and adds others where the share rises most, until the step lies between two events that follow each other.
  */
 import type { LikelihoodPoint, Likelihood } from '../../../reports/explanation.js';
-import { mostTelling } from '../../../reports/story/importance.js';
+import { importanceOf } from '../../../reports/story/importance.js';
 import type { Micros } from '../../../src/core/ports.js';
 import type { Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
@@ -80,6 +80,13 @@ export async function likelihoodOf(
   if (event === undefined || rise(again) < RISE_MIN) return { points: curve() };
   return { points: curve(), turningPoint: { event: event.index, before: beginningOf(justBefore, curve()), after } };
 }
+
+/** The event that says most, the earliest of several. */
+const mostTelling = (events: readonly TraceEvent[]): TraceEvent | undefined =>
+  events.reduce<TraceEvent | undefined>(
+    (best, event) => (best === undefined || importanceOf(event) > importanceOf(best) ? event : best),
+    undefined,
+  );
 
 /** Two neighbours on the curve. */
 type Step = readonly [before: LikelihoodPoint, after: LikelihoodPoint];
