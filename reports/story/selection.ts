@@ -156,6 +156,7 @@ export class Selection {
     return [this.#all.findLast(isWrite), this.trail?.steps.findLast(({ writes }) => writes.length > 0)].flatMap((one) => one ?? []);
   }
 
+  /** With what another host has last learned or decided about the changed one. */
   #changesOfVersion(trace: readonly TraceEvent[]): readonly Happening[] {
     const versions = new Map<string, unknown>();
     const changes: Happening[] = [];
@@ -165,7 +166,9 @@ export class Selection {
       if (versions.has(event.node) && versions.get(event.node) !== version) changes.push(this.happenings.of(event));
       versions.set(event.node, version);
     }
-    return changes;
+    const isAbout = (host: string, { node, meaning }: TraceEvent): boolean => node !== host && meaning?.host === host;
+    const news = changes.flatMap(({ host }) => trace.slice(0, this.failure?.event.index).findLast((event) => isAbout(host, event)) ?? []);
+    return [...news.map((event) => this.happenings.of(event)), ...changes];
   }
 
   /** Of several wrong values, the one that was written nearest to the first fault that matters. */

@@ -80,10 +80,10 @@ describe('the events that led to another one', () => {
     expect(storyOf(trace, failing(31)).map(({ index }) => index)).toEqual([30, 31]);
   });
 
-  test('include the latest operation of a device that has failed', () => {
+  test('include the latest operation of a device that has failed, and the next one', () => {
     const opened = (outcome: string): Line => ['n1', 'disk', -1, { operation: 'open', path: 'log', outcome }];
     const trace = traceOf(opened('EIO'), ...Array.from({ length: 100 }, () => opened('ok')), ['n1', 'claim.commit', -1, a]);
-    expect(storyOf(trace, failing(101)).map(({ index }) => index)).toEqual([0, 100, 101]);
+    expect(storyOf(trace, failing(101)).map(({ index }) => index)).toEqual([0, 1, 100, 101]);
   });
 
   test('prefer important events when there are too many', () => {

@@ -12,7 +12,7 @@ import { type Happenings, wordsOf } from './happenings.js';
 import { IMPORTANCE, importanceOf, isAtStep, isOfDevice, isPacket } from './importance.js';
 import type { Unfinished } from './unfinished.js';
 import { WEIGHT, type Weights } from './weights.js';
-import { writesOf } from './writes.js';
+import { WRITES_MAX, writesOf } from './writes.js';
 
 /** Of the events with a telling score. */
 const CORE_MAX = 12;
@@ -178,19 +178,22 @@ export class Subjects {
     const devices = before.filter(
       (event) => isOfDevice(event) && event.body.type !== 'service' && (event.index > since || hosts.has(event.node)),
     );
-    this.#suspects.push(...this.#trouble(before, hosts), ...devices.filter((event) => importanceOf(event) >= IMPORTANCE.unusual).slice(-1));
+    const failed = devices.findLast((event) => importanceOf(event) >= IMPORTANCE.unusual);
+    const next =
+      failed && devices.find(({ node, index, body }) => index > failed.index && node === failed.node && body.type === failed.body.type);
+    this.#suspects.push(...this.#trouble(before, hosts), ...[failed, next].flatMap((event) => event ?? []));
     const latest = before.filter((event) => hosts.has(event.node) && importanceOf(event) > IMPORTANCE.firstStart).slice(-STEPS_BACK_MAX);
     this.#filling = withoutRepetitions(latest).slice(-CORE_MAX);
   }
 
-  /** Of the subjects since their last write but one, each with the start of its work. Without subjects, that of the hosts. */
+  /** Of the subjects since the first write that the story shows, each with the start of its work. Without subjects, that of the hosts. */
   #trouble(before: readonly TraceEvent[], hosts: ReadonlySet<NodeId>): readonly TraceEvent[] {
     if (this.#subjects.size === 0) {
       const latest = latestTrouble(before.filter(({ node }) => hosts.has(node)));
       return latest.filter((event) => latest.find(({ body }) => body.type === event.body.type) === event).slice(0, SUSPECTS_MAX);
     }
     const own = before.filter((event) => this.#isOwn(event));
-    const since = own.filter((event) => hasTrait(event, 'changes-subject')).at(-2)?.index ?? -1;
+    const since = own.filter((event) => hasTrait(event, 'changes-subject')).at(-WRITES_MAX)?.index ?? -1;
     return latestTrouble(own.filter(({ index }) => index > since))
       .slice(0, LATEST_MAX)
       .flatMap((trouble) => {

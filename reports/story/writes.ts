@@ -6,7 +6,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { hasTrait, linksOf, subjectOf } from '../meanings.js';
 
 /** The latest writes of all subjects together. */
-const WRITES_MAX = 4;
+export const WRITES_MAX = 4;
 /** Pieces of work behind one write: nested calls, and retries under another name. */
 const WORKS_MAX = 8;
 const RETRIES_MAX = 3;

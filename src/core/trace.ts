@@ -112,6 +112,8 @@ export const DISK_VERBS: Readonly<Record<string, string>> = {
   'sync-directory': 'syncs the directory',
 };
 
+const FORGOTTEN = 'an error, after which no sync makes that data durable';
+
 const DISK_DAMAGE: Readonly<Record<string, (path: string, outcome: string) => string>> = {
   crash: (_path, outcome) =>
     outcome === 'keep' ? 'keeps its unsynced data' : outcome === 'lose' ? 'loses unsynced data' : 'loses unsynced data, or some of it',
@@ -148,7 +150,7 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   disk: ({ operation, path, outcome, disk }) =>
     typeof disk === 'string'
       ? `${disk} ${DISK_DAMAGE[operation]?.(path, outcome) ?? `has a fault of its disk: ${operation}`}`
-      : `${DISK_VERBS[operation] ?? `does a ${operation} of`} ${path}${outcome === 'ok' ? '' : `: ${outcome}`}`,
+      : `${DISK_VERBS[operation] ?? `does a ${operation} of`} ${path}${outcome === 'ok' ? '' : `: ${outcome === 'forgotten' ? FORGOTTEN : outcome}`}`,
   database({ operation, outcome, code, key }) {
     if (outcome === 'committed') return 'has committed its transaction';
     if (outcome === 'damaged') return `damages the record ${JSON.stringify(key)} in the database`;
