@@ -3,8 +3,9 @@
  * say what it has left out, and lose nothing to the second.
  */
 import { type Micros, ServiceError, type ServiceResponse, type Services } from '../../../src/core/ports.js';
+import { SECOND } from '../../../src/core/time.js';
 import { AgentNode } from '../../../src/kelpie/agents/agent-node.js';
-import { agentOptions } from '../../../src/kelpie/agents/agent-options.js';
+import { type AgentOptions, agentOptions } from '../../../src/kelpie/agents/agent-options.js';
 import { AgentService } from '../../../src/kelpie/agents/agent-service.js';
 import type { Doubt } from '../../../src/kelpie/agents/agent-state.js';
 import type { Turn } from '../../../src/kelpie/agents/conversation.js';
@@ -39,39 +40,36 @@ type Costs = readonly [failedSteps: number, overflowRequests: number, outageRequ
 
 const KINDS: Readonly<Record<string, { readonly replies: readonly Reply[]; readonly oneTry: Costs; readonly threeTries: Costs }>> = {
   'a rejection': { replies: [400, 413, 422].map((status) => failure(status)), oneTry: [0, 20, 8], threeTries: [0, 20, 8] },
-  'an error that may pass': {
-    replies: [...[429, 500, 503].map((status) => failure(status)), new ServiceError('reset', 'the connection was reset')],
-    oneTry: [1, 17, 5],
-    threeTries: [1, 21, 9],
-  },
+  'an error that may pass': { replies: [500, 503].map((status) => failure(status)), oneTry: [1, 17, 5], threeTries: [1, 21, 9] },
+  'a rate limit that does not pass': { replies: [failure(429)], oneTry: [1, 21, 5], threeTries: [1, 25, 9] },
   'another status': { replies: [failure(300), failure(403)], oneTry: [1, 17, 5], threeTries: [1, 17, 5] },
   'no completion': {
     replies: [response(200, 'nonsense'), response(200, { type: 'other', text: '' })],
     oneTry: [1, 17, 5],
     threeTries: [1, 17, 5],
   },
-  'a delay': {
-    replies: [failure(429, { 'retry-after': '1' }), new ServiceError('timeout', 'no response came')],
-    oneTry: [3, 7, 2],
-    threeTries: [2, 14, 6],
-  },
-  'a delay beyond the time of a step': {
-    replies: ['240', '3600'].map((seconds) => failure(429, { 'retry-after': seconds })),
-    oneTry: [3, 7, 2],
-    threeTries: [3, 7, 2],
-  },
 };
+
+/** None of them says that a conversation is too long. */
+const DELAYS: readonly Reply[] = [
+  ...['1', '3600'].map((seconds) => failure(429, { 'retry-after': seconds })),
+  ...[408, 504, 524].map((status) => failure(status)),
+  new ServiceError('timeout', 'no response came'),
+  new ServiceError('reset', 'the connection was reset'),
+];
 
 /** The model steps of one agent, without its actor. Each asks about the same conversation. */
 class Steps {
   requests = 0;
   readonly #rig: Rig;
-  readonly #peerTries: number;
+  readonly #options: AgentOptions;
+  /** Of the latest step. */
+  error = '';
   #doubt: Doubt | undefined;
 
-  constructor(rig: Rig, peerTries: number) {
+  constructor(rig: Rig, peerTries: number, others: Partial<AgentOptions> = {}) {
     this.#rig = rig;
-    this.#peerTries = peerTries;
+    this.#options = agentOptions({ peerTries, ...others });
   }
 
   /** Returns the answer or `failed`, and the warning without the words of the provider. */
@@ -82,10 +80,11 @@ class Steps {
       return model(sent);
     });
     const emitter = new Emitter({ emit: () => undefined, count: () => undefined });
-    const about = { actor: 'agent:a', key: 'model', idempotencyKey: 'k', options: agentOptions({ peerTries: this.#peerTries }) };
+    const about = { actor: 'agent:a', key: 'model', idempotencyKey: 'k', options: this.#options };
     const access = { ...about, services, clock, random, emitter, wait: (micros: Micros) => clock.sleep(micros) };
     const outcome = await askModel(access, { messages, tools: [], ...(this.#doubt && { doubt: this.#doubt }) });
     this.#doubt = outcome.doubt;
+    this.error = outcome.kind === 'failed' ? outcome.message : '';
     return [outcome.kind === 'text' ? outcome.text : outcome.kind, ...(outcome.warning?.message.split(', which').slice(0, 1) ?? [])];
   }
 
@@ -130,6 +129,28 @@ const failingModels: Step = async (rig) => {
     ]),
   );
   await Promise.all(works);
+};
+
+/** Only long requests are delayed. The agent keeps its history, and its error names the setting that helps. */
+const delayedModels: Step = async (rig) => {
+  const delayed = async (reply: Reply): Promise<void> => {
+    const steps = new Steps(rig, 2);
+    const ends = (await steps.several(4, overflowing(reply))).flat();
+    rig.expect('four delayed steps', [ends, steps.error.includes('agents.conversationBytesMax')], [Array(4).fill('failed'), true]);
+    rig.expect('the step after them', await steps.next(counting), WHOLE);
+  };
+  await Promise.all(DELAYS.map(delayed));
+  const steps = new Steps(rig, 1);
+  const untilMicros = rig.now + 50 * SECOND;
+  const quota: Model = (messages) => (rig.now < untilMicros ? overflowing(failure(429)) : counting)(messages);
+  rig.expect('two steps while the rest of a quota suffices only for short requests', await steps.several(2, quota), [['failed'], WHOLE]);
+};
+
+const declaredSize: Step = async (rig) => {
+  const turns = CONVERSATION.map((turn) => ({ ...turn, content: 'x'.repeat(150) }));
+  const steps = new Steps(rig, 1, { conversationBytesMax: 1_000 });
+  const expected = [['5', 'the model did not see the oldest 10 turns'], 1];
+  rig.expect('a step with room for five turns, and its requests', [await steps.next(counting, turns), steps.requests], expected);
 };
 
 /** A shorter request helps neither without a connection nor after a part of an answer. After an empty answer, the first step tries one shorter request. */
@@ -190,6 +211,8 @@ const wholeAgent: Step = async (rig) => {
 
 export const MODEL_STEPS: Readonly<Record<string, Step>> = {
   'failing models': failingModels,
+  'delayed models': delayedModels,
+  'declared size': declaredSize,
   'hopeless models': hopelessModels,
   'long result': longResult,
   'whole agent': wholeAgent,

@@ -4,7 +4,7 @@
 import type { Micros } from '../../core/ports.js';
 import { KelpieError } from '../values/errors.js';
 import { changedSettings, type Ranges } from '../settings/settings.js';
-import { OUTCOME_KEPT_MICROS, WAL_KEPT_MICROS } from '../settings/limits.js';
+import { MESSAGE_BYTES_MAX, OUTCOME_KEPT_MICROS, WAL_KEPT_MICROS } from '../settings/limits.js';
 
 export interface AgentOptions {
   /** Shortest time for which idempotency keys are kept. */
@@ -19,6 +19,8 @@ export interface AgentOptions {
   readonly peerMicros: Micros;
   /** Largest number of requests for one step. */
   readonly peerTries: number;
+  /** Largest size of the system prompt and the turns in one request to the model, as JSON. Beyond it, the oldest exchanges are left out, and then the ends of long results. */
+  readonly conversationBytesMax: number;
   /** How long an agent waits for another agent's response. */
   readonly askMicros: Micros;
   /** How long a stopping node works on its current steps before it hands them over to other nodes. Below `peerMicros`, a stop may interrupt a tool. */
@@ -38,6 +40,7 @@ const AGENT_DEFAULTS: AgentOptions = {
   takeOverMicros: 180_000_000,
   peerMicros: 30_000_000,
   peerTries: 4,
+  conversationBytesMax: MESSAGE_BYTES_MAX,
   askMicros: 120_000_000,
   drainMicros: 30_000_000,
   journalKeptMicros: WAL_KEPT_MICROS,
@@ -54,6 +57,7 @@ const RANGES: Ranges<keyof AgentOptions> = {
   takeOverMicros: [1_000, HOUR],
   peerMicros: [1, 120_000_000],
   peerTries: [1, 10],
+  conversationBytesMax: [1_000, MESSAGE_BYTES_MAX],
   askMicros: [1, HOUR],
   drainMicros: [0, 120_000_000],
   journalKeptMicros: [0, WAL_KEPT_MICROS],

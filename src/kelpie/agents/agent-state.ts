@@ -67,15 +67,8 @@ export type AgentWork = {
   readonly driver: Driver | null;
 };
 
-/** The latest step of the model has failed, or was answered only with a shorter conversation. So that may be too long. */
-export type Doubt = {
-  /** With how many the next step begins. More than 0 if failures leave no time to try a shorter request. */
-  readonly halvings: number;
-  /** A shorter one was answered. */
-  readonly isProved?: true;
-  /** The shorter one may have used up the time or the quota of the whole one, so that gets the first attempt of the next step. */
-  readonly triesWhole?: true;
-};
+/** The provider has refused the latest step. `isProved`: it has answered a shorter conversation. Nodes of 0.9.0 need `halvings`. */
+export type Doubt = { readonly halvings: number; readonly isProved?: true };
 
 /** State of the actor. Every step writes it, so it is small, and texts have keys of their own. */
 export type AgentState = {

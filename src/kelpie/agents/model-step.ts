@@ -1,8 +1,10 @@
 /** Asks the model of an agent, and reads its answer. */
+import type { Micros, ServiceResponse } from '../../core/ports.js';
 import { checkNesting, utf8 } from '../values/json.js';
 import { AGENT_TEXT_BYTES_MAX, type Fields } from './agent-state.js';
 import { described } from './built-in-tools.js';
-import { Shortening } from './shortening.js';
+import { bytesOf, shortened } from './conversation.js';
+import { type Attempt, attempt, type Send } from './shortening.js';
 import type { ModelRequest, Outcome } from './steps.js';
 import { objectOf } from './peer-responses.js';
 import { ask, type Failure, headersOf, type PeerAccess, reported } from './peers.js';
@@ -11,18 +13,31 @@ const CHAT = { service: 'model', operation: 'chat' } as const;
 /** Room for the longest text and its JSON encoding. */
 const RESPONSE_BYTES_MAX = 4 * AGENT_TEXT_BYTES_MAX;
 const NAME_CHARACTERS_MAX = 256;
+/** Providers count tokens per minute. Within that time, what is left of a quota may suffice only for a shorter request. */
+const RATE_WINDOW_MICROS: Micros = 60_000_000;
 
 /** Failures of the model are outcomes. Errors: `invalid-argument` for arguments that are nested too deeply, `shutting-down`. */
 export async function askModel(access: PeerAccess, request: ModelRequest): Promise<Outcome> {
-  const { services, idempotencyKey } = access;
+  const { services, emitter, options, actor, key, idempotencyKey } = access;
   const tools = request.tools.map(described);
-  const shortening = new Shortening(access, request, (messages, halvings, timeoutMicros) => {
+  const chat: Send = (messages, halvings, timeoutMicros) => {
     const headers = headersOf(halvings === 0 ? idempotencyKey : `${idempotencyKey}/${halvings}`);
     const body = utf8(JSON.stringify({ messages, tools }));
     return services.call({ ...CHAT, body, headers, timeoutMicros, responseBytesMax: RESPONSE_BYTES_MAX });
-  });
-  const asked = await ask(access, { ...CHAT, repeatable: true, send: () => shortening.attempt() });
-  return { ...('failure' in asked ? asked.failure : outcomeOf(access, objectOf(asked.body) ?? {})), ...shortening.findings };
+  };
+  let latest: Attempt | undefined;
+  const send = async (isLast: boolean): Promise<ServiceResponse> => (latest = await attempt(access, request, chat, isLast)).response;
+  const advice = `; if the model cannot take a conversation of ${bytesOf(request.messages)} bytes, lower agents.conversationBytesMax`;
+  const asked = await ask(access, { ...CHAT, repeatable: true, send, advice: shortened(request.messages) === undefined ? '' : advice });
+  const { findings = {}, shortening } = latest ?? {};
+  if (shortening?.status === 429 && request.doubt?.isProved !== true) {
+    const askedMicros = Math.min(RATE_WINDOW_MICROS, Math.floor(options.takeOverMicros / 3));
+    emitter.emit({ type: 'peer.wait', actor, key, askedMicros, isTooLong: false });
+    await access.wait(askedMicros);
+    return askModel(access, { ...request, doubt: { halvings: 0, isProved: true } });
+  }
+  if (shortening !== undefined) emitter.emit({ type: 'peer.shorten', actor, key, turns: shortening.turns }, shortening.reason);
+  return { ...('failure' in asked ? asked.failure : outcomeOf(access, objectOf(asked.body) ?? {})), ...findings };
 }
 
 function outcomeOf(access: PeerAccess, { type, text, name, arguments: given, reason, providerMessage }: Fields): Outcome {

@@ -80,17 +80,13 @@ test('a rejected conversation loses its oldest exchanges, and has a new key each
   expect(new Set(requests.model.map(({ key }) => key)).size).toBe(7);
 });
 
-const FAILURES = [
-  ...[400, 403, 413, 422, 429, 500, 503].map((status) => [status, 'no']),
-  [429, 'no', { 'retry-after': '2' }],
-  [200, 'no completion'],
-  'reset',
-  'timeout',
-].flatMap((failure) => [1, 4].map((peerTries) => ({ failure, peerTries })));
+const inTries = (failures) => failures.flatMap((failure) => [1, 4].map((peerTries) => ({ failure, peerTries })));
+const REFUSALS = inTries([...[400, 403, 413, 422, 429, 500, 503].map((status) => [status, 'no']), [200, 'no completion']]);
+const FAILURES = [...REFUSALS, ...inTries([[429, 'no', { 'retry-after': '2' }], 'reset', 'timeout'])];
 
 const counting = ({ messages }) => says(`${messages.length}`);
 
-test.each(FAILURES)('an agent goes on if a long conversation fails with $failure in $peerTries tries, and says so', async (row) => {
+test.each(REFUSALS)('an agent goes on if a long conversation fails with $failure in $peerTries tries, and says so', async (row) => {
   const model = (request) => (request.messages.length > 6 ? row.failure : counting(request));
   const { ends, eventLog } = await converse(['1', '2', '3', '4', '5', '6'], { model }, { peerTries: row.peerTries });
   expect(ends.slice(0, 3).map(({ warning }) => warning)).toEqual(Array(3).fill(undefined));
@@ -101,7 +97,7 @@ test.each(FAILURES)('an agent goes on if a long conversation fails with $failure
   expect(eventsOf(eventLog, 'peer.shorten')).toHaveLength(done.length);
 });
 
-test.each(FAILURES)('once $failure in $peerTries tries has proved to be an overflow, no message fails', async (row) => {
+test.each(REFUSALS)('once $failure in $peerTries tries has proved to be an overflow, no message fails', async (row) => {
   const model = (request) => (request.messages.length > 6 ? row.failure : counting(request));
   const { ends } = await converse(['1', '2', '3', '4', '5', '6', '7'], { model }, { peerTries: row.peerTries });
   const proved = ends.findIndex(({ warning }) => warning !== undefined);
@@ -147,14 +143,8 @@ test.each(Object.keys(LIMITS))('an agent gets its conversation back after an out
   const limited = LIMITS[name]();
   const model = (request, place) => (request.messages.at(-1).content === 'down' ? 'timeout' : limited(request, place));
   const { ends, heard } = await converse(['1', '2', 'down', 'down', '3', '4'], { model }, { peerMicros: SECOND });
-  expect(ends.slice(-2).map(({ warning }) => warning?.code)).toEqual(['conversation-shortened', undefined]);
+  expect(ends.slice(-2).map(({ warning }) => warning?.code)).toEqual([undefined, undefined]);
   expect(heard.filter((_, at) => at % 2 === 0)).toEqual(['1', '2', '3', '4']);
-});
-
-test('no message fails once a long conversation has been told to wait for an hour', async () => {
-  const model = (request) => (request.messages.length > 4 ? [429, 'no', { 'retry-after': '3600' }] : counting(request));
-  const { ends } = await converse(['1', '2', '3', '4', '5', '6'], { model });
-  expect(ends.slice(-2).map(({ status }) => status)).toEqual(['done', 'done']);
 });
 
 const CUT = [200, { type: 'cut', text: '', reason: 'length' }];

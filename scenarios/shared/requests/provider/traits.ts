@@ -35,6 +35,6 @@ export const drawTraits = (random: Random): ProviderTraits => ({
   traits: TRAITS.filter(() => random.chance(1, 2)),
   contextTokens: random.pick([300, 600, 128_000]),
   overflow: random.pick(['openai', 'llama.cpp', 'vllm'] as const),
-  overflowStatus: random.pick([400, 400, 403, 413, 422, 429, 500, 503, 'reset'] as const),
+  overflowStatus: random.pick([400, 400, 403, 413, 422, 429, 500, 503] as const),
   fieldStatus: random.pick([400, 403, 422, 500]),
 });
