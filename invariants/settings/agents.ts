@@ -121,6 +121,10 @@ export const AGENT_PROMISES = {
     atMost: [count(COUNTS, 'attempts for one step', () => ({ 'peer.call': ({ attempt }) => attempt }))],
     atLeast: [modelCallsAreRepeated],
   },
+  'agents.conversationBytesMax': {
+    atMost: { unchecked: 'No event has the size of a request. A drill checks it.' },
+    atLeast: { checkedBy: 'requests-follow-the-model' },
+  },
   'agents.askMicros': {
     atMost: { checkedBy: 'work-succeeds' },
     atLeast: [
