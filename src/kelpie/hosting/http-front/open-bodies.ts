@@ -24,11 +24,23 @@ export class OpenBodies {
   /** Call it before the body is read. Errors: `overloaded`. */
   announce(request: FastifyRequest, reply: FastifyReply): void {
     const { 'content-length': length = 0, 'transfer-encoding': encoding } = request.headers;
-    const bytes = encoding === undefined ? Number(length) : this.#bodyBytesMax;
     // The framework refuses a longer one without reading it.
-    if (bytes === 0 || bytes > this.#bodyBytesMax) return;
-    this.#take(request, bytes);
+    if (encoding === undefined && (Number(length) === 0 || Number(length) > this.#bodyBytesMax)) return;
+    this.#take(request, Number(length));
     onRequestEnd(reply, () => this.#release(request));
+    if (encoding !== undefined) this.#countChunks(request);
+  }
+
+  /** The framework resumes the stream, and responds with its error. It stops listening at its own limit. */
+  #countChunks(request: FastifyRequest): void {
+    request.raw.pause().on('data', ({ length }: Buffer) => {
+      const bytes = (this.#taken.get(request) ?? 0) + length;
+      try {
+        if (this.#release(request) && bytes <= this.#bodyBytesMax) this.#take(request, bytes);
+      } catch (error) {
+        request.raw.emit('error', error);
+      }
+    });
   }
 
   /** Errors: `overloaded`. */
