@@ -99,6 +99,8 @@ const nodeConfig = z
     stopMicrosMax: z.int().min(1).max(600_000_000).default(60_000_000),
     /** Memory for the arguments of waiting requests. Further large ones are refused. By default it follows the memory of the process. */
     waitingBytesMax: z.int().min(1_000_000).optional(),
+    /** Memory for active actors, by an estimate of their states. By default half of the heap's limit. */
+    actorBytesMax: z.int().min(1_000_000).optional(),
     /** An operation that runs again gets the results and errors that it has acted on, and fails if it then calls something else. Recommended. */
     strictCalls: z.boolean().optional(),
   })

@@ -1,15 +1,11 @@
-import { afterEach, expect, test, vi } from 'vitest';
-import { getHeapStatistics } from 'node:v8';
-import { bytesForActors, defaultWaitingBytes } from './request-memory.js';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { defaultActorBytes, defaultWaitingBytes } from './request-memory.js';
 
-afterEach(() => vi.restoreAllMocks());
-
-test('in a small container, actors get a quarter of its memory, and waiting requests a sixteenth', () => {
-  vi.spyOn(process, 'constrainedMemory').mockReturnValue(64_000_000);
-  expect([bytesForActors(), defaultWaitingBytes()]).toEqual([16_000_000, 4_000_000]);
-});
-
-test('without a container, actors get less than half of the heap', () => {
-  vi.spyOn(process, 'constrainedMemory').mockReturnValue(0);
-  expect(bytesForActors()).toBeLessThan(getHeapStatistics().heap_size_limit / 2);
+test.each([
+  [64_000_000, '', 32_000_000],
+  [0, '--max-old-space-size=512 --max_old_space_size=64', 64 * 2 ** 20],
+])('with a container of %d bytes and the flags "%s", actors and requests share a heap of %d', (container, flags, heap) => {
+  onTestFinished(() => void vi.restoreAllMocks().unstubAllEnvs());
+  vi.stubEnv('NODE_OPTIONS', flags).spyOn(process, 'constrainedMemory').mockReturnValue(container);
+  expect([defaultActorBytes(), defaultWaitingBytes()]).toEqual([heap / 2, heap / 8]);
 });

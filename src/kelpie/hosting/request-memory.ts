@@ -1,19 +1,15 @@
-/** How much memory a node gives to waiting requests, unless its configuration says, and to active actors. */
+/** How much memory a node gives to waiting requests and to active actors, unless its configuration says. */
 import { getHeapStatistics } from 'node:v8';
 
-/** V8 counts its young generation into the limit of the heap, although nothing stays there. */
-const YOUNG_BYTES_MAX = 192 * 2 ** 20;
 /** The gateway and the runtime each hold a copy of an argument, and so does each depth of calls that passes it on. */
-const SHARE_OF_REQUESTS = 1 / 8;
-const SHARE_OF_ACTORS = 1 / 2;
+export const defaultWaitingBytes = (): number => Math.floor(heapBytes() / 8);
+export const defaultActorBytes = (): number => Math.floor(heapBytes() / 2);
 
-export const defaultWaitingBytes = (): number => bytesOf(SHARE_OF_REQUESTS);
-export const bytesForActors = (): number => bytesOf(SHARE_OF_ACTORS);
-
-function bytesOf(share: number): number {
-  const heapBytes = getHeapStatistics().heap_size_limit;
-  const oldBytes = Math.max(heapBytes - YOUNG_BYTES_MAX, heapBytes / 4);
-  // The limit of a container. Without one, Node returns 0 or undefined.
-  const containerBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY;
-  return Math.floor(share * Math.min(oldBytes, containerBytes / 2));
+/** V8 reports the limit together with the young generation, where nothing stays, and which may exceed a small `--max-old-space-size`. */
+function heapBytes(): number {
+  const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
+  const oldMegabytes = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
+  // Without a container, Node returns 0 or undefined.
+  const limits = [getHeapStatistics().heap_size_limit, oldMegabytes * 2 ** 20, process.constrainedMemory() / 2];
+  return Math.min(...limits.filter((bytes) => bytes > 0));
 }

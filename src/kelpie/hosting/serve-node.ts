@@ -17,7 +17,7 @@ import type { StopOutcome } from '../../real/lifecycle.js';
 import type { NodeConfig } from '../../real/node-config.js';
 import type { RealPlatform } from '../../real/platform.js';
 import { StoreCheck } from '../membership/store-check.js';
-import { bytesForActors, defaultWaitingBytes } from './request-memory.js';
+import { defaultActorBytes, defaultWaitingBytes } from './request-memory.js';
 import { thrownLog } from './thrown-log.js';
 import { homeIn } from './home.js';
 import type { OpenHttpFront } from './http-front/open-front.js';
@@ -76,7 +76,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
   const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });
   const actors = [...own, ...agents.actors, ...(sandboxes?.actors ?? [])];
   let access: NodeAccess | undefined;
-  const { stopMicrosMax, strictCalls, waitingBytesMax = defaultWaitingBytes() } = config;
+  const { stopMicrosMax, strictCalls, waitingBytesMax = defaultWaitingBytes(), actorBytesMax = defaultActorBytes() } = config;
   const front = await openFront?.(platform, waitingBytesMax);
   const peers = Object.keys(config.peers);
   const storeCheck = new StoreCheck(peers);
@@ -102,7 +102,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     home,
     stopMicrosMax,
     waitingBytesMax,
-    actorBytesMax: bytesForActors(),
+    actorBytesMax,
     strictCalls,
   });
   const counters = logCounters(platform);
@@ -119,10 +119,8 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
   if (node.phase === 'serving') {
     if (joined === false)
       log.warn('this node is not a member of the cluster yet and keeps trying to join; check the field peers, and that one of them runs');
-    log.info(
-      { address: platform.transport.address, database: config.database.kind, actors: actors.map(({ namespace }) => namespace) },
-      'serving',
-    );
+    const about = { address: platform.transport.address, database: config.database.kind, actors: actors.map(({ namespace }) => namespace) };
+    log.info({ ...about, actorBytesMax, waitingBytesMax }, 'serving');
   }
   const ended = async (): Promise<NodeEnd> => {
     // A node that no member admits stops by itself.
