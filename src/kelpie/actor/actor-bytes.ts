@@ -2,14 +2,11 @@
 import type { Clock } from '../../core/ports.js';
 
 /** Estimates for V8 without pointer compression. `activation` is all that an active actor has besides its state. */
-const BYTES = { activation: 4_000, container: 56, field: 24, slot: 8, fraction: 16, string: 16 } as const;
-const BYTES_OF_SIGN: Readonly<Record<string, number>> = {
-  '{': BYTES.container,
-  '[': BYTES.container,
-  ':': BYTES.field,
-  ',': BYTES.slot,
-  '.': BYTES.fraction,
-};
+const BYTES = { activation: 4_000, string: 16 } as const;
+/** Of what each sign stands for: a container, a field, a slot or a fraction. */
+const SIGNS: Readonly<Record<string, number>> = { '{': 56, '[': 56, ':': 24, ',': 8, '.': 16 };
+const BYTES_BY_CODE = Uint8Array.from({ length: 128 }, (_, code) => SIGNS[String.fromCharCode(code)] ?? 0);
+const QUOTE = '"'.charCodeAt(0);
 const TWO_BYTE_CHARACTER = /[\u0100-\uffff]/;
 /** What the first call of an actor may build. */
 const UNKNOWN_STATE_BYTES = 20_000_000;
@@ -20,14 +17,12 @@ const SHARE_KEPT = 3 / 4;
 export function stateBytesOf(text: string): number {
   const characterBytes = TWO_BYTE_CHARACTER.test(text) ? 2 : 1;
   let bytes = characterBytes * text.length;
-  for (let at = 0; at < text.length; at++) {
-    if (text[at] !== '"') {
-      bytes += BYTES_OF_SIGN[text.charAt(at)] ?? 0;
-      continue;
-    }
-    const start = at++;
-    while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
-    bytes += BYTES.string + characterBytes * (at - start);
+  const plain = text.includes('\\') ? text.replaceAll(/\\["\\]/g, '__') : text;
+  for (let at = 0; at < plain.length; at++) {
+    const code = plain.charCodeAt(at);
+    const end = code === QUOTE ? Math.max(at, plain.indexOf('"', at + 1)) : at;
+    bytes += end === at ? (BYTES_BY_CODE[code] ?? 0) : BYTES.string + characterBytes * (end - at);
+    at = end;
   }
   return bytes;
 }
@@ -74,11 +69,11 @@ export class ActorBytes {
     return this.#stayingBytes + this.#leavingBytes - (this.#staying.get(holder) ?? 0) <= this.#max;
   }
 
-  /** The holder has just been used. Others make room for it. `text` is a state that it is about to commit. */
-  note(holder: Holder, text?: string): void {
+  /** The holder has just been used. Others make room for it. `stateBytes` may be those of a state that it is about to commit. */
+  note(holder: Holder, stateBytes?: number): void {
     if (this.#max === Number.POSITIVE_INFINITY || this.#leaving.has(holder)) return;
     this.remove(holder);
-    const bytes = BYTES.activation + (text === undefined ? holder.stateBytes : stateBytesOf(text));
+    const bytes = BYTES.activation + (stateBytes ?? holder.stateBytes);
     this.#staying.set(holder, bytes);
     this.#stayingBytes += bytes;
     this.#makeRoom(holder);
