@@ -70,7 +70,7 @@ const PATHS: readonly (readonly [Path, readonly string[], readonly number[]])[] 
   [(call, a, b) => call(a).then(() => call(b)), ['replaced'], [2, 1]],
   [(call, a) => call(a).then(() => call(a, add, 5)), ['changed'], [2, 0]],
   [(call, a) => call(a), ['omitted'], [2, 0]],
-  [() => Promise.resolve(), [], [2, 0]],
+  [() => Promise.resolve(), ['skipped'], [2, 0]],
 ];
 
 const diverging =
@@ -94,7 +94,7 @@ const diverging =
           () => null,
         ),
       );
-      const isRejected = isStrict && mismatches.length > 0;
+      const isRejected = isStrict && mismatches.some((how) => how !== 'skipped');
       const expected = [isRejected ? MISMATCH : null, mismatches, isRejected ? [2, 0] : totals];
       rig.expect(
         'the next run, its reported differences, and the totals',

@@ -7,6 +7,7 @@ import { MISMATCH_REMEDY, mismatchText } from '../../src/kelpie/events/repeat-ev
 import { parseActorKey } from '../../src/kelpie/values/ids.js';
 
 const CHECK = 'repeats-make-the-same-calls';
+const SKIP_REMEDY = 'commit the intent with a reminder, and do the work there, so that no other operation can make a repeat skip it';
 
 export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'option' | 'caveat'>): Tracer => ({
   count: (...given) => tracer.count(...given),
@@ -14,9 +15,12 @@ export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'o
     tracer.emit(event, error);
     const body = event as KelpieEvent;
     if (body.type !== 'call.mismatch') return;
-    const fails = stage.option?.('failsOnCallMismatch');
+    const isSkipped = body.how === 'skipped';
+    // Simulations that set `failsOnCallMismatch` have always passed with a skipped call.
+    const fails = isSkipped ? false : stage.option?.('failsOnCallMismatch');
+    const advice = isSkipped ? SKIP_REMEDY : MISMATCH_REMEDY;
     if (fails === true) {
-      const seen = `${mismatchText(body)}; ${MISMATCH_REMEDY}. If the difference is harmless, set failsOnCallMismatch: false`;
+      const seen = `${mismatchText(body)}; ${advice}. If the difference is harmless, set failsOnCallMismatch: false`;
       const failure = { type: 'check.failed', check: CHECK, expected: 'an operation that runs again makes the same calls', seen } as const;
       return tracer.emit(failure);
     }
@@ -26,7 +30,7 @@ export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'o
     const remedy = fails === undefined ? ` With ${NEWEST_DEFAULTS}, such a run fails.` : '';
     stage.caveat({
       id: `call-mismatch/${actor}/${target}/${body.how}`,
-      text: `${mismatchText({ ...body, actor, target })}. Unless that is harmless, ${MISMATCH_REMEDY}.${remedy}`,
+      text: `${mismatchText({ ...body, actor, target })}. Unless that is harmless, ${advice}.${remedy}`,
     });
   },
 });

@@ -40,14 +40,14 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
   'actor.no-memory': () => ({
     level: 'warn',
     topic: 'memory for actors',
-    text: 'this node refuses new actors and larger states, because the busy ones take half of its heap; raise --max-old-space-size, or add nodes',
+    text: 'this node refuses new actors and larger states, because the busy ones have reached actorBytesMax; raise it or --max-old-space-size, half of which is its default, or add nodes',
   }),
   'deactivate.start': ({ reason }) =>
     reason === 'memory'
       ? {
           level: 'warn',
           topic: 'early deactivation',
-          text: 'this node deactivates actors early to free memory; raise --max-old-space-size, or add nodes',
+          text: 'this node deactivates actors early to free memory; raise actorBytesMax or --max-old-space-size, or add nodes',
         }
       : undefined,
   'node.other-store': ({ member, yields }) => ({
@@ -88,7 +88,10 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
   'call.mismatch': ({ actor, target, operation, how, isRejected }) => ({
     level: 'warn',
     topic: `mismatch ${String(actor).split(':')[0]} ${String(target).split(':')[0]} ${String(how)}`,
-    text: `${String(actor)} ran again and has ${String(how)} its call of ${String(operation)} of ${String(target)}, so ${isRejected === true ? 'it fails' : 'an effect may be lost or doubled'}; make the same calls in every run${isRejected === true ? '' : ', and set strictCalls on the node to enforce that'}`,
+    text:
+      how === 'skipped'
+        ? `${String(actor)} ran again and succeeded without its earlier call of ${String(operation)} of ${String(target)}, which may have taken effect; check that effect, and commit the intent with a reminder before such work`
+        : `${String(actor)} ran again and has ${String(how)} its call of ${String(operation)} of ${String(target)}, so ${isRejected === true ? 'it fails' : 'an effect may be lost or doubled'}; make the same calls in every run${isRejected === true ? '' : ', and set strictCalls on the node to enforce that'}`,
   }),
   'call.unchecked': ({ actor, target }) => ({
     level: 'warn',

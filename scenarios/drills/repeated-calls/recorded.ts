@@ -222,7 +222,7 @@ const failedRecords: Step = async (rig) => {
     [await outcomeOf(false, () => 1), await outcomeOf(true, 1)],
     [REJECTED, REJECTED],
   );
-  rig.expect('a function that rejects', await outcomeOf(true, () => Promise.reject(rejection('declined'))), REJECTED);
+  rig.expect('a function that rejects', await outcomeOf(true, () => Promise.reject(rejection('declined'))), 'unknown invalid-argument');
   rig.expect('a result for which the journal has no room', await outcomeOf(true, () => 'x'.repeat(8_000)), 'unknown too-large');
 };
 
@@ -246,7 +246,7 @@ const manyRecords: Step = async (rig) => {
   rig.expectTime('its time', rig.now - startMicros, 0, 3 * MOMENT_MICROS);
 };
 
-/** The function of a record may have acted when its run ends. Its late result belongs to no journal. */
+/** The function of a record may have acted when its run ends. A repeat gets its late result. */
 const lateRecord: Step = async (rig) => {
   const setting = await new Setting(rig, { config: { invocationMicros: SECOND } }).start();
   for (const isAwaited of [false, true]) {
@@ -260,7 +260,7 @@ const lateRecord: Step = async (rig) => {
     };
     rig.expect('a run that ends before its record', await setting.send(caller, code), isAwaited ? 'unknown timeout' : null);
     await rig.sleep(SECOND + MOMENT_MICROS);
-    rig.expect('its repeat, and the runs of the function', [await setting.send(caller, code), runs], isAwaited ? [2, 2] : [null, 1]);
+    rig.expect('its repeat, and the runs of the function', [await setting.send(caller, code), runs], isAwaited ? [1, 1] : [null, 1]);
     rig.expect('the journals that are left', (await rig.store.keys(repeatPrefixes.JOURNALS)).length, 0);
   }
 };

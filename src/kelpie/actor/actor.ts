@@ -76,10 +76,16 @@ export interface ActorContext<State> {
   /**
    * Runs work outside of Kelpie, such as a `fetch`, and stores its JSON result. A repeat of this invocation gets that result without running it.
    * It may run again after it has thrown, or after a crash. It must not call actors or change the state. Errors: `invalid-argument` without
-   * `strictCalls`, `too-large`, and what the work throws. Any error but a `KelpieError` becomes an `unsure` `actor-error`.
+   * `strictCalls`. Once the work has begun, every error is `unsure`: its own, as the `cause` of an `actor-error` unless it is a `KelpieError`,
+   * and `invalid-argument` or `too-large` for a result that cannot be stored.
    */
-  record<T>(name: string, work: () => T): Promise<Awaited<T>>;
+  record<T>(name: string, work: (() => T) & Recordable[RecordKind<Awaited<T>>]): Promise<Awaited<T>>;
 }
+
+/** Rejects results that are never JSON. A conditional type in its place would also reject the type parameter of a user's generic function. */
+type Recordable = { readonly [kind: string]: unknown; readonly lost: 'the result of a record must be plain JSON' };
+type NoJson = { readonly bodyUsed: boolean; text(): unknown } | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | ArrayBuffer;
+type RecordKind<T> = [T] extends [never] ? string : T extends { toJSON(): unknown } ? string : T extends NoJson ? 'lost' : string;
 
 export interface CallOptions {
   readonly timeoutMicros?: Micros;

@@ -1,7 +1,7 @@
 /** What the compiler accepts of typed actors and their calls. `npm run types` checks it. */
 import { expectTypeOf } from 'vitest';
 import { z } from 'zod';
-import type { ActorType } from './actor.js';
+import type { ActorContext, ActorType } from './actor.js';
 import type { ActorCalls } from '../calls/actor-proxy.js';
 import type { ClientCallOptions } from '../calls/client.js';
 import { defineActor, operation } from './define-actor.js';
@@ -76,3 +76,11 @@ void cart.label(null);
 void cart.add({ sku: 'tea', count: 1 }, { timeout: 1 });
 // @ts-expect-error the name of another actor
 void actor<typeof Cart>('card', 'c1');
+
+declare const ctx: ActorContext<null>;
+export const recorded = <T>(work: () => Promise<T>): Promise<T> => ctx.record('generic', work);
+export const fake: ActorContext<null>['record'] = async <T>(_: string, work: () => T): Promise<Awaited<T>> => await work();
+expectTypeOf(ctx.record('json', async () => new Date())).toEqualTypeOf<Promise<Date>>();
+void [ctx.record('throws', () => Promise.reject(new Error())), ctx.record('any', () => JSON.parse('')), ctx.record('void', () => {})];
+// @ts-expect-error a Response cannot be stored
+void ctx.record('charge', () => fetch('http://provider'));

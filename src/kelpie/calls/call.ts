@@ -1,7 +1,7 @@
 /** A call to an actor, and its possible results. */
 import type { Micros } from '../../core/ports.js';
 import { digestOf } from '../agents/idempotency.js';
-import type { KelpieErrorData } from '../values/errors.js';
+import { isRetriable, type KelpieErrorData } from '../values/errors.js';
 import type { ActorKey, ActorRef, RequestId } from '../values/ids.js';
 import { copyOf, type Json } from '../values/json.js';
 import type { KeyedRequest } from './keyed-request.js';
@@ -72,7 +72,7 @@ export const callPrefixOf = ({ actor, request, keyed, chosenId, reminder }: Call
 
 /**
  * `durable`: the outcome is stored with the request, so every repetition gets the same answer. Otherwise the answer holds only for the
- * attempt that got it. `isRead`: the call of an actor has stored its outcome and nothing else. Nodes of 0.7.0 do not say so,
+ * attempt that got it. `isRead`: the call of an actor has stored at most its outcome. Nodes of 0.7.0 do not say so,
  * and a repetition says so only in the work of a reminder.
  */
 export type Answer =
@@ -80,6 +80,10 @@ export type Answer =
   | { readonly ok: false; readonly error: KelpieErrorData; readonly remains?: Remains };
 
 export const failure = (error: KelpieErrorData): Answer => ({ ok: false, error });
+
+/** Whether a caller should repeat the request by itself, because it may succeed soon. */
+export const isTransient = ({ error, remains }: Extract<Answer, { readonly ok: false }>): boolean =>
+  isRetriable(error.code) && error.unserved !== true && !(error.stored === true && remains === 'final');
 
 /** The result of one attempt to deliver a call to an activation. */
 export type Delivery =

@@ -5,10 +5,10 @@
 import type { Micros } from '../../core/ports.js';
 import { digestOf } from '../agents/idempotency.js';
 import { checkedPayload } from './call-messages.js';
-import { type Answer, type Call, failure } from './call.js';
+import { type Answer, type Call, failure, isTransient } from './call.js';
 import type { CallResult } from './client.js';
 import { checkTimeout } from '../primitives/deadlines.js';
-import { isTransient, KelpieError, type KelpieErrorData } from '../values/errors.js';
+import { KelpieError, type KelpieErrorData } from '../values/errors.js';
 import { type ActorRef, operationName, requestId } from '../values/ids.js';
 import type { Json } from '../values/json.js';
 import type { KeyedRequest } from './keyed-request.js';
@@ -72,7 +72,7 @@ export class LocalCaller {
       const pause = pauseMicros(tries, random);
       const over = dispatcher.closed || clock.monotonicMicros() + pause >= call.deadlineMicros;
       // A caller learns at once that there is too much to do, so that it can slow down.
-      if (over || !isTransient(last) || last.code === 'overloaded') break;
+      if (over || !isTransient(answer) || last.code === 'overloaded') break;
       await clock.sleep(pause);
     }
     return unsure

@@ -9,10 +9,10 @@ export type CallMismatch = {
   readonly operation: string;
   /**
    * `changed`: this call has another operation or argument. `replaced`: the run calls another actor in place of this earlier call. `omitted`: it
-   * returns without this earlier call.
+   * returns without this earlier call. `skipped`: the same, but the run makes no call at all, or this one had failed after effects of its own.
    */
-  readonly how: 'changed' | 'replaced' | 'omitted';
-  /** The caller has `strictCalls`, so its run fails. */
+  readonly how: 'changed' | 'replaced' | 'omitted' | 'skipped';
+  /** The caller has `strictCalls`, so its run fails. Never with `skipped`. */
   readonly isRejected: boolean;
 };
 
@@ -24,6 +24,7 @@ export function mismatchText({ actor, target, operation, how, isRejected }: Call
     changed: `calls ${call} with another operation or argument than before${isRejected ? '' : ', and gets the result of the earlier call'}`,
     replaced: `calls another actor where it called ${call} before`,
     omitted: `returns without its earlier call of ${call}, which is not undone`,
+    skipped: `succeeds without its earlier call of ${call}, which may have taken effect`,
   }[how];
   return `${actor} runs again and ${difference}`;
 }

@@ -9,7 +9,7 @@ import type { KelpieError } from '../values/errors.js';
 import { requestId } from '../values/ids.js';
 import type { Json } from '../values/json.js';
 import type { JournalEntry } from './journal-entries.js';
-import type { Input } from './recorded-inputs.js';
+import type { RunInputs } from './recorded-inputs.js';
 
 /** The called actors may keep a result for several times `outcomeKeptMicros`. A run that found it without the journal would miss its refund. */
 export const KEPT_FACTOR = 24;
@@ -29,9 +29,9 @@ export interface CallRule {
   /** How long the journal is kept. */
   readonly keptMicros: Micros;
   /** For the time and randomness of `ctx`, if the rule repeats them. */
-  readonly input?: Input;
-  /** The run has failed, and the next one gets the inputs of an earlier run before this many calls. */
-  readonly inputsToRepeat?: number | undefined;
+  readonly inputs?: RunInputs;
+  /** The run is the first with calls, and no other actor has kept anything of them. So no repeat needs its journal. */
+  readonly leavesNothing?: boolean;
   /** Makes the next call of the run through `send`, or responds from the journal. Errors: any `KelpieError`. */
   make(call: OutgoingCall, send: Send): Promise<Json>;
   /** The run is over. Returns why it must fail, whatever its code has caught. */

@@ -93,7 +93,7 @@ const REJECTED = 'idempotency-mismatch';
 describe.each([
   ['the same calls', paying([FIVE], fail, [FIVE]), 'ok 5 0', 'ok 5 0'],
   ['a step that fails and is retried', paying([FIVE, ['ben', 1]], fail, [FIVE, ['ben', 2]]), 'ok 5 2', 'ok 5 2'],
-  ['no call at all', paying([FIVE], fail, []), 'ok 5 0', 'ok 5 0'],
+  ['no call at all', paying([FIVE], fail, []), 'ok 5 0 skipped', 'ok 5 0 skipped'],
   ['another argument', paying([FIVE], fail, [['ann', 12]]), 'ok 5 0 changed', `${REJECTED} 5 0 changed`],
   ['another argument after a crash', paying([FIVE], hang, [['ann', 12]]), 'ok 5 0 changed', `${REJECTED} 5 0 changed`],
   ['another actor', paying([FIVE], fail, [['ben', 5]]), 'ok 5 5 replaced', `${REJECTED} 5 0 replaced`],

@@ -2,10 +2,43 @@
  * An actor that rejects the repeat of a call proves nothing about its first copy, which may still be under way. Without that proof, the caller
  * could never refund. So it revokes the id: the called actor stores a marker as its outcome, without running any code.
  */
-import type { CallResponse, OutgoingCall } from '../calls/call.js';
+import type { CallResponse, OutgoingCall, Remains } from '../calls/call.js';
+import { KelpieError } from '../values/errors.js';
 import type { RequestId } from '../values/ids.js';
+import { renamed, type Send } from './call-rule.js';
+import { type JournalEntry, withNextId } from './journal-entries.js';
+
+/** A call that the journal cannot answer. */
+export interface Attempt {
+  readonly call: OutgoingCall;
+  readonly send: Send;
+  entry: JournalEntry;
+  /** An earlier run has sent it under this id, and does not know its end. */
+  readonly isOpen: boolean;
+  remains?: Remains;
+}
 
 export const revokedOutcome = (request: RequestId): string => `kelpie has revoked ${request}`;
 
-/** Otherwise the first copy was quicker, or a node of 0.8.0 has run the call, and this is its result. */
-export const isRevoked = ({ result }: CallResponse, { request }: OutgoingCall): boolean => result === revokedOutcome(request);
+/** `store` saves the entry once it has a new id. Errors: any `KelpieError`, which is `unsure` unless no copy of the call can take effect. */
+export async function sendAttempt(attempt: Attempt, store: () => Promise<void>): Promise<CallResponse> {
+  const { entry, isOpen, send } = attempt;
+  const watched: OutgoingCall = { ...attempt.call, noteRemains: (remains) => (attempt.remains = remains) };
+  const call = renamed(watched, entry);
+  if (!isOpen) return send(call);
+  let rejection: KelpieError | undefined;
+  const response = await send(call).catch((thrown: unknown) => {
+    const error = KelpieError.from(thrown);
+    if (attempt.remains === 'final') throw error;
+    // Under a new id, the called actor would make its own calls twice.
+    if (error.unsure || error.retriable || attempt.remains !== undefined || entry.hasRemains) throw error.asUnsure();
+    rejection = error;
+    return send({ ...call, revokes: true }).catch(() => Promise.reject(error.asUnsure()));
+  });
+  // The first copy was quicker, or a node of 0.8.0 has run the call.
+  if (response.result !== revokedOutcome(call.request)) return response;
+  attempt.entry = withNextId(entry, call);
+  if (rejection !== undefined) throw rejection;
+  await store();
+  return send(renamed(watched, attempt.entry));
+}

@@ -9,6 +9,7 @@ import { decodeRecord, encodeRecord } from '../storage/sealed.js';
 import { inTransaction } from '../storage/store.js';
 import { KelpieError } from '../values/errors.js';
 import { hasEffect, isLong, type JournalEntry, readEntries, shortened, wholeEntry, writeEntry } from './journal-entries.js';
+import { Records } from './records.js';
 import { dueTimeOf, repeatKeys } from './repeat-keys.js';
 import { fromStored, toStored } from './undone-calls.js';
 
@@ -39,6 +40,9 @@ export class StoredJournal {
   #longBytes: Map<number, number> | undefined;
   #saving: Promise<unknown> | undefined;
   #mayBeStored = false;
+  #records: Records | undefined;
+  /** Its request is over, so the late result of a record must not bring it back. */
+  isDeleted = false;
 
   /** @param call null for a hook, whose ids no later activation repeats. Its journal stays in memory. */
   constructor(runtime: JournalRuntime, held: HeldClaim, call: Call | null) {
@@ -50,6 +54,14 @@ export class StoredJournal {
   /** By the numbers of the calls. */
   get entries(): readonly JournalEntry[] {
     return this.#entries;
+  }
+
+  get records(): Records {
+    return (this.#records ??= new Records(this.#runtime, this));
+  }
+
+  get recordsEnded(): Promise<unknown> | undefined {
+    return this.isDeleted ? undefined : this.#records?.ended;
   }
 
   get entriesMax(): number {
@@ -113,9 +125,9 @@ export class StoredJournal {
     return fits;
   }
 
-  /** Errors: `corrupted`, and those of the database. */
+  /** Does nothing to a journal that an earlier task has handed over. Errors: `corrupted`, and those of the database. */
   async load(transaction: Transaction): Promise<void> {
-    if (this.#call === null) return;
+    if (this.#call === null || this.#mayBeStored) return;
     const { begin } = repeatKeys.journal(this.#call);
     const stored = await transaction.get(begin);
     if (stored === undefined) return;
@@ -127,7 +139,7 @@ export class StoredJournal {
     this.#mayBeStored = true;
   }
 
-  /** Saves run one at a time, so calls that begin together share a transaction. Errors: `store-unavailable`, `lease-lost`. */
+  /** Saves run one at a time, so calls that begin together share a transaction. One after `isDeleted` deletes. Errors: `store-unavailable`, `lease-lost`. */
   save(keptMicros: Micros): Promise<void> {
     const call = this.#call;
     if (call === null) return Promise.resolve();
@@ -141,7 +153,7 @@ export class StoredJournal {
     const { parts, clusterClock, capacities } = this.#runtime;
     const entries = [...this.#entries];
     const changed = [...entries.entries()].filter(([number, entry]) => entry !== this.#written[number]);
-    if (changed.length === 0) return;
+    if (changed.length === 0 && !this.isDeleted) return;
     this.#runtime.emitter.assert(
       keptMicros >= this.#runtime.config.outcomeKeptMicros,
       'a journal is kept at least as long as the results of its calls',
@@ -152,14 +164,15 @@ export class StoredJournal {
       'a journal has no gap',
       this.#held.actor.key,
     );
-    const { begin } = repeatKeys.journal(call);
+    const { begin, end } = repeatKeys.journal(call);
     await inTransaction(this.#runtime, nameOf(call), async (transaction) => {
       if ((await parts.fence(transaction, this.#held)) !== undefined) {
         throw new KelpieError('lease-lost', `${nameOf(call)}: this node no longer has the actor`);
       }
-      transaction.useReserve?.(RESERVE_SHARE.reads);
       // A save that was given up must not land after a later one, or after the deletion.
       transaction.addReadConflictRange(begin, nextKey(begin));
+      if (this.isDeleted) return transaction.clearRange(begin, end);
+      transaction.useReserve?.(RESERVE_SHARE.reads);
       transaction.set(begin, encodeRecord({ entries: entries.length, keptMicros, stamp: clusterClock.stamp() } satisfies JournalHeader));
       for (const [number, entry] of changed) writeEntry(transaction, begin, number, toStored(entry), capacities.chunkBytes);
     });

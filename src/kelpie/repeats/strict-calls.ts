@@ -3,57 +3,25 @@
  * as a replay that leaves its history does in Temporal and Restate. Each call is stored before it is sent, with what the code has learned until then.
  */
 import type { Clock, Micros } from '../../core/ports.js';
-import type { CallResponse, OutgoingCall, Remains } from '../calls/call.js';
-import { type CallMismatch, MISMATCH_REMEDY, mismatchText } from '../events/repeat-events.js';
+import type { OutgoingCall, Remains } from '../calls/call.js';
+import { MISMATCH_REMEDY, mismatchText } from '../events/repeat-events.js';
 import { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 import { CallOrder } from './call-order.js';
-import { type CallRule, KEPT_FACTOR, renamed, type ReportMismatch, reportOmission, type Send, type Throw } from './call-rule.js';
-import { hasEffect, type JournalEntry } from './journal-entries.js';
-import { callDigest } from './nested-call.js';
-import { type Input, RecordedInputs } from './recorded-inputs.js';
-import { isRevoked } from './revocation.js';
+import { type CallRule, KEPT_FACTOR, type ReportMismatch, reportOmission, type Send, type Throw } from './call-rule.js';
+import { binds, entryOf, hasEffect, isSame, type JournalEntry, withNextId } from './journal-entries.js';
+import type { RunInputs } from './recorded-inputs.js';
+import { type Attempt, sendAttempt } from './revocation.js';
+import { repeatedError, storedError } from './stored-errors.js';
 import type { StoredJournal } from './stored-journal.js';
-
-const rejectionOf = (mismatch: CallMismatch): KelpieError =>
-  new KelpieError('idempotency-mismatch', `${mismatchText(mismatch)}; ${MISMATCH_REMEDY}`, { unsure: true });
-
-/** A call that has had neither an effect nor a reaction binds no later run. */
-const binds = ({ mayHaveEffect, hasRemains, error }: JournalEntry): boolean => mayHaveEffect || hasRemains === true || error !== undefined;
-
-/** A node of 0.8.0 would send the call under its first id. The digest makes it reject the run instead. */
-const entryOf = (call: OutgoingCall, undone: number | undefined): JournalEntry => ({
-  target: call.target.key,
-  operation: call.operation,
-  digest: undone === undefined ? callDigest(call) : `${callDigest(call)}.${undone}`,
-  mayHaveEffect: true,
-  undone,
-});
-
-const withNextId = (entry: JournalEntry, call: OutgoingCall): JournalEntry => ({ ...entry, ...entryOf(call, (entry.undone ?? 0) + 1) });
-
-const isSame = ({ target, operation, digest }: JournalEntry, entry: JournalEntry): boolean =>
-  target === entry.target && operation === entry.operation && (digest ?? entry.digest) === entry.digest;
 
 export interface StrictOptions {
   readonly report: ReportMismatch;
   readonly outcomeKeptMicros: Micros;
   readonly clock: Clock;
-  /** The run gets the earlier inputs before this many calls. */
-  readonly repeatedInputs: number;
+  readonly inputs: RunInputs;
   /** Reads the journal, if the task has begun without it. Errors: any `KelpieError`. */
   readonly lookUp: () => Promise<void> | undefined;
-}
-
-/** A call that the journal cannot answer. */
-interface Attempt {
-  readonly number: number;
-  readonly call: OutgoingCall;
-  readonly send: Send;
-  entry: JournalEntry;
-  /** An earlier run has sent it under this id, and does not know its end. */
-  isOpen: boolean;
-  remains?: Remains;
 }
 
 export class StrictCalls implements CallRule {
@@ -67,33 +35,41 @@ export class StrictCalls implements CallRule {
   readonly #settled = new Map<number, 'result' | 'error'>();
   #calls = 0;
   #bound: number | undefined;
-  /** What this run has taken from `ctx` before each call. */
-  readonly #inputs: (RecordedInputs | undefined)[] = [];
-  /** The calls before this number have the inputs of this run. */
-  #inputsStored = 0;
+  /** The calls that were sent for the first time, and have left nothing in the called actor, not even their results. */
+  #traceless = 0;
+  /** Of earlier runs. */
+  readonly #recordsEnded: Promise<unknown> | undefined;
   /** Fails all further calls and the run, so that the code cannot compensate for it. */
   #fatal: KelpieError | undefined;
   #isRejected = false;
-  inputsToRepeat: number | undefined;
 
   constructor(journal: StoredJournal, options: StrictOptions) {
     this.#journal = journal;
     this.#options = options;
     this.#order = new CallOrder(options.clock);
+    this.#recordsEnded = journal.recordsEnded;
     this.keptMicros = KEPT_FACTOR * options.outcomeKeptMicros;
   }
 
-  readonly input: Input = (question, take) => {
-    const earlier = this.#calls < this.#options.repeatedInputs ? this.#journal.entries[this.#calls]?.inputs : undefined;
-    return (this.#inputs[this.#calls] ??= new RecordedInputs(earlier)).next(question, take);
-  };
+  get inputs(): RunInputs {
+    return this.#options.inputs;
+  }
+
+  get leavesNothing(): boolean {
+    return this.#traceless === this.#journal.entries.length;
+  }
 
   async make(call: OutgoingCall, send: Send): Promise<Json> {
     const number = this.#calls++;
     const after = this.#order.begin();
+    this.inputs.calls = this.#calls;
     try {
       const lookingUp = this.#options.lookUp();
       if (lookingUp !== undefined) await this.#orFatal(lookingUp);
+      if (this.#recordsEnded !== undefined) {
+        await this.#recordsEnded;
+        if (!call.isAwaited()) throw new KelpieError('actor-deactivated', 'the operation has ended while it waited for an earlier record');
+      }
       return await this.#respond(number, after, call, send);
     } finally {
       if (this.#fatal !== undefined) this.#order.abandon();
@@ -107,7 +83,7 @@ export class StrictCalls implements CallRule {
     // That is how a reminder gives up, whatever its reason.
     if (hasReturned && this.#calls === 0 && this.#journal.isOfDelivery) return undefined;
     const { entries } = this.#journal;
-    const again = entries.slice(this.#calls).some(hasEffect) ? this.#withEarlierInputs(this.#boundNow()) : undefined;
+    const again = entries.slice(this.#calls).some(hasEffect) ? this.inputs.withEarlier(this.#boundNow()) : undefined;
     return again ?? (hasReturned ? reportOmission(entries, this.#calls, (...mismatch) => this.#rejection(...mismatch)) : undefined);
   }
 
@@ -144,80 +120,67 @@ export class StrictCalls implements CallRule {
     const same = entryOf(call, found?.undone);
     this.#fatal ??= this.#refusal(number, same, earlier);
     if (this.#fatal !== undefined) throw this.#fatal;
-    if (earlier?.error !== undefined) throw KelpieError.fromData(earlier.error);
-    if (earlier?.result !== undefined) return JSON.parse(earlier.result) as Json;
+    if (earlier !== undefined && (earlier.error ?? earlier.result) !== undefined) return outcomeOf(earlier);
     // The called actor may still have the result of a read under this id.
     const isReplacing = found !== undefined && this.#journal.isOfReminder && !isSame(found, same);
     const entry: JournalEntry = {
       ...(isReplacing ? withNextId(same, call) : same),
       ...(earlier?.hasRemains && { hasRemains: true }),
-      inputs: earlier === undefined ? this.#inputs[number]?.text : earlier.inputs,
+      inputs: earlier === undefined ? this.inputs.before(number) : earlier.inputs,
       after,
     };
     const repeated = { ...call, mayRepeat: call.mayRepeat || found !== undefined };
-    return this.#attempt({ number, call: repeated, send, entry, isOpen: earlier?.mayHaveEffect === true });
+    return this.#attempt(number, { call: repeated, send, entry, isOpen: earlier?.mayHaveEffect === true });
   }
 
-  async #attempt(attempt: Attempt): Promise<Json> {
-    const { number, call } = attempt;
-    let response: CallResponse;
+  async #attempt(number: number, attempt: Attempt): Promise<Json> {
+    const journal = this.#journal;
+    const { call, entry, send } = attempt;
+    const isRecord = journal.isRecord(entry);
     try {
-      response = await this.#send(attempt);
+      if (!attempt.isOpen) await this.#storeAhead(number, entry);
+      if (!isRecord) return await this.#call(number, attempt);
+      const unsaved = await journal.records.run(number, entry, () => send(call), this.keptMicros);
+      if (unsaved !== undefined) this.#fatal ??= unsaved;
     } catch (thrown) {
-      const { entry, remains } = attempt;
+      const { remains } = attempt;
       const error = KelpieError.from(thrown);
       // Code may wait for something outside by a record that throws, and may stop waiting.
-      const mayHaveEffect = error.unsure && !this.#journal.isRecord(entry);
-      const failed: JournalEntry = { ...entry, mayHaveEffect, ...(remains !== undefined && { hasRemains: true }) };
-      if (call.isAwaited()) this.#journal.set(number, failed);
-      this.#provisional.set(number, { ...failed, error: error.toData() });
+      const failed = {
+        ...attempt.entry,
+        mayHaveEffect: error.unsure && !isRecord,
+        ...(remains !== undefined && { hasRemains: true as const }),
+      };
+      if (call.isAwaited()) journal.set(number, failed);
+      if (!call.mayRepeat && !error.unsure && remains === undefined) this.#traceless += 1;
+      this.#provisional.set(number, { ...failed, ...storedError(error) });
       if (remains === 'final') this.#settled.set(number, 'error');
       throw error;
     }
-    const { result, isRead } = response;
-    if (call.isAwaited()) await this.#keep(number, { ...attempt.entry, ...(isRead && { isRead }) }, JSON.stringify(result));
+    if (this.#fatal !== undefined) throw this.#fatal;
+    return outcomeOf(journal.entries[number] ?? entry);
+  }
+
+  async #call(number: number, attempt: Attempt): Promise<Json> {
+    const { result, isRead, durable } = await sendAttempt(attempt, () => this.#storeAhead(number, attempt.entry));
+    if (!attempt.call.isAwaited()) return result;
+    if (isRead && !durable && !attempt.call.mayRepeat) this.#traceless += 1;
+    this.#settled.set(number, 'result');
+    const entry = { ...attempt.entry, ...(isRead && { isRead }) };
+    const ended = { ...entry, result: JSON.stringify(result) };
+    // For a reminder, the called actor repeats the result of an effect, and says again whether it was a read.
+    this.#journal.set(number, this.#journal.isOfReminder ? entry : ended);
+    if (this.#journal.isOfReminder) this.#provisional.set(number, ended);
     return result;
   }
 
-  /** Errors: any `KelpieError`, which is `unsure` unless no copy of the call can take effect. */
-  async #send(attempt: Attempt): Promise<CallResponse> {
-    const { number, entry, isOpen, send } = attempt;
-    if (!isOpen) await this.#storeAhead(number, entry);
-    const call = renamed({ ...attempt.call, noteRemains: (remains) => (attempt.remains = remains) }, entry);
-    if (!isOpen || this.#journal.isRecord(entry)) return send(call);
-    let rejection: KelpieError | undefined;
-    const response = await send(call).catch((thrown: unknown) => {
-      const error = KelpieError.from(thrown);
-      if (attempt.remains === 'final') throw error;
-      // Under a new id, the called actor would make its own calls twice.
-      if (error.unsure || error.retriable || attempt.remains !== undefined || entry.hasRemains) throw error.asUnsure();
-      rejection = error;
-      return send({ ...call, revokes: true }).catch(() => Promise.reject(error.asUnsure()));
-    });
-    if (!isRevoked(response, call)) return response;
-    attempt.entry = withNextId(entry, call);
-    attempt.isOpen = false;
-    if (rejection !== undefined) throw rejection;
-    return this.#send(attempt);
-  }
-
-  /**
-   * Code may wait for a time to come, so a repeat gets the earlier inputs only if it differs without them. Returns the error that ends this run,
-   * unless it has had those before this many calls.
-   */
-  #withEarlierInputs(calls: number): KelpieError | undefined {
-    const { repeatedInputs } = this.#options;
-    const hasStored = this.#journal.entries.slice(repeatedInputs, calls).some(({ inputs }) => inputs !== undefined);
-    if (!hasStored || this.#inputs.length <= repeatedInputs) return undefined;
-    this.inputsToRepeat = calls;
-    const message = 'the operation runs again with the time and the random values of its earlier run';
-    return new KelpieError('transaction-conflict', message, { unsure: true });
-  }
-
   #rejection(...mismatch: Parameters<ReportMismatch>): KelpieError {
-    const again = this.#withEarlierInputs(this.#boundAtStart());
+    const again = this.inputs.withEarlier(this.#boundAtStart());
     this.#isRejected = again === undefined;
-    return again ?? rejectionOf(this.#options.report(...mismatch));
+    if (again !== undefined) return again;
+    return new KelpieError('idempotency-mismatch', `${mismatchText(this.#options.report(...mismatch))}; ${MISMATCH_REMEDY}`, {
+      unsure: true,
+    });
   }
 
   #refusal(number: number, entry: JournalEntry, earlier: JournalEntry | undefined): KelpieError | undefined {
@@ -231,38 +194,14 @@ export class StrictCalls implements CallRule {
     // What a recorded function does with the inputs cannot be compared. One that has thrown must get the same idempotency key too.
     const found = journal.entries[number];
     if (found === undefined || !journal.isRecord(entry) || !isSame(found, entry)) return undefined;
-    return this.#withEarlierInputs(earlier === undefined ? number + 1 : this.#boundAtStart());
-  }
-
-  async #keep(number: number, entry: JournalEntry, result: string): Promise<void> {
-    const journal = this.#journal;
-    this.#settled.set(number, 'result');
-    if (journal.isOfReminder && !journal.isRecord(entry)) {
-      // The called actor repeats the result of an effect, and says again whether it was a read.
-      journal.set(number, entry);
-      this.#provisional.set(number, { ...entry, result });
-      return;
-    }
-    journal.set(number, { ...entry, result });
-    if (!journal.isRecord(entry)) return;
-    // No actor keeps this result.
-    if (journal.entries[number]?.result !== undefined) return this.#orFatal(journal.save(this.keptMicros));
-    const message = `the result of ${entry.operation} does not fit into the ${journal.bytesMax} bytes that an operation may record; record less`;
-    throw (this.#fatal ??= new KelpieError('too-large', message, { unsure: true }));
+    return this.inputs.withEarlier(earlier === undefined ? number + 1 : this.#boundAtStart());
   }
 
   #storeAhead(number: number, entry: JournalEntry): Promise<void> {
     const journal = this.#journal;
     for (const [at, ended] of this.#provisional) journal.set(at, ended);
     this.#provisional.clear();
-    // The inputs of this run have given the same calls so far, and the argument of a new one may rest on any of them.
-    if (number >= this.#boundAtStart()) {
-      for (const before of journal.entries.slice(this.#inputsStored, number)) {
-        const at = this.#inputsStored++;
-        const inputs = this.#inputs[at]?.text;
-        if (inputs !== before.inputs) journal.set(at, { ...before, inputs });
-      }
-    }
+    if (number >= this.#boundAtStart()) this.inputs.store(number);
     journal.set(number, entry);
     return this.#orFatal(journal.save(this.keptMicros));
   }
@@ -275,4 +214,10 @@ export class StrictCalls implements CallRule {
       throw error;
     }
   }
+}
+
+function outcomeOf(entry: JournalEntry): Json {
+  const error = repeatedError(entry);
+  if (error !== undefined) throw error;
+  return JSON.parse(entry.result ?? 'null') as Json;
 }

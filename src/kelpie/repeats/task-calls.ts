@@ -5,7 +5,8 @@ import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError } from '../values/errors.js';
 import type { CallRule, ReportMismatch } from './call-rule.js';
 import type { Served } from './earlier-runs.js';
-import type { JournalEntry } from './journal-entries.js';
+import { hasEffect } from './journal-entries.js';
+import { RunInputs } from './recorded-inputs.js';
 import { type JournalRuntime, StoredJournal } from './stored-journal.js';
 import { StrictCalls } from './strict-calls.js';
 import { WatchedCalls } from './watched-calls.js';
@@ -23,22 +24,25 @@ export class TaskCalls {
   /** Present if the first call has found the outcome of the request. */
   served: Served | undefined;
 
-  constructor(runtime: JournalRuntime, held: HeldClaim, task: Task, isStrict: boolean) {
-    this.journal = new StoredJournal(runtime, held, task.call);
+  /** @param journal that of an earlier task, if it is still in memory */
+  constructor(runtime: JournalRuntime, held: HeldClaim, task: Task, isStrict: boolean, journal?: StoredJournal) {
+    this.journal = (isStrict ? journal : undefined) ?? new StoredJournal(runtime, held, task.call);
     this.#runtime = runtime;
     this.#held = held;
     this.#task = task;
     this.#isStrict = isStrict;
+    if (task.call !== null) return;
+    // A hook that has given way gets the same inputs and records. `HookCalls` keeps its calls, so they bind nothing here.
+    for (const [number, entry] of this.journal.entries.entries()) {
+      const { target, operation, inputs, undone } = entry;
+      if (!this.journal.isRecord(entry)) this.journal.set(number, { target, operation, inputs, undone, mayHaveEffect: false });
+    }
+    this.#repeatedInputs = this.journal.entries.length;
   }
 
-  /** For a hook that has given way: its next run gets the same inputs and records. `HookCalls` keeps its calls, so they bind nothing here. */
-  resume(interrupted: readonly JournalEntry[]): void {
-    if (!this.#isStrict) return;
-    for (const [number, entry] of interrupted.entries()) {
-      const { target, operation, inputs } = entry;
-      this.journal.set(number, this.journal.isRecord(entry) ? entry : { target, operation, inputs, mayHaveEffect: false });
-    }
-    this.#repeatedInputs = interrupted.length;
+  /** Whether no call has changed anything. Without the strict rule, a called actor that has stored nothing may have passed a write on. */
+  get isRead(): boolean {
+    return !this.journal.hasEffect && (this.#isStrict || this.journal.entries.every(({ isRead }) => isRead));
   }
 
   /** Under the strict rule, the first call waits for this. Most tasks make none. */
@@ -54,33 +58,40 @@ export class TaskCalls {
     return this.#lookingUp;
   }
 
+  readonly #report: ReportMismatch = (number, { target, operation }, how) => {
+    const about = { actor: this.#held.actor.key, request: `${this.#task.callPrefix}/${number}`, target, operation };
+    const event: CallMismatch = { type: 'call.mismatch', ...about, how, isRejected: this.#isStrict && how !== 'skipped' };
+    this.#runtime.emitter.count('calls.mismatched');
+    this.#runtime.emitter.emit(event);
+    return event;
+  };
+
   /** The rule for the next run. */
   nextRule(): CallRule {
-    const { emitter, config, platform } = this.#runtime;
-    const report: ReportMismatch = (number, { target, operation }, how) => {
-      const about = { actor: this.#held.actor.key, request: `${this.#task.callPrefix}/${number}`, target, operation };
-      const event: CallMismatch = { type: 'call.mismatch', ...about, how, isRejected: this.#isStrict };
-      emitter.count('calls.mismatched');
-      emitter.emit(event);
-      return event;
-    };
-    this.#repeatedInputs = this.#rule?.inputsToRepeat ?? this.#repeatedInputs;
+    const { config, platform } = this.#runtime;
     const { outcomeKeptMicros } = config;
-    this.#rule = this.#isStrict
-      ? new StrictCalls(this.journal, {
-          report,
-          outcomeKeptMicros,
-          clock: platform.clock,
-          repeatedInputs: this.#repeatedInputs,
-          lookUp: () => this.#lookUpOnce(),
-        })
-      : new WatchedCalls(this.journal, report, outcomeKeptMicros);
-    return this.#rule;
+    if (!this.#isStrict) return (this.#rule = new WatchedCalls(this.journal, this.#report, outcomeKeptMicros));
+    this.#repeatedInputs = this.#rule?.inputs?.toRepeat ?? this.#repeatedInputs;
+    const inputs = new RunInputs(this.journal, this.#repeatedInputs);
+    const options = { report: this.#report, outcomeKeptMicros, clock: platform.clock, inputs, lookUp: () => this.#lookUpOnce() };
+    return (this.#rule = new StrictCalls(this.journal, options));
   }
 
-  /** Stores the journal of a failed task that may run again. Undefined if there is nothing to store. Never rejects. */
+  /** A run succeeds after so many calls. Reports a later effect of earlier runs that `reportOmission` has let pass. */
+  reportSkipped(calls: number): void {
+    const { entries } = this.journal;
+    const number = entries.findIndex((entry, at) => at >= calls && hasEffect(entry) && !entry.isCanceled);
+    const skipped = entries[number];
+    if (skipped !== undefined && (calls === 0 || !skipped.mayHaveEffect)) this.#report(number, skipped, 'skipped');
+  }
+
+  /** Stores the journal of a failed task that may run again, or deletes one that no repeat needs. Undefined for neither. Never rejects. */
   keepAfter(done: Execution): Promise<void> | undefined {
-    if (done.kind !== 'failed' || this.#rule === undefined || !this.#isWorthKeeping(done.error)) return undefined;
+    if (this.#rule === undefined || done.kind === 'ended') return undefined;
+    const isOver = done.kind === 'done' || !done.error.retriable;
+    const deletes = isOver && !this.journal.isDeleted && this.#rule.leavesNothing === true && this.journal.keys !== undefined;
+    this.journal.isDeleted ||= deletes;
+    if (!deletes && (done.kind === 'done' || !this.#isWorthKeeping(done.error))) return undefined;
     return this.journal.save(this.#rule.keptMicros).catch((thrown: unknown) => {
       const error = KelpieError.from(thrown);
       // The actor may simply have been deactivated meanwhile.

@@ -60,7 +60,7 @@ export class UndoneCalls {
     const stored = isSame ? earlier.error : entries.find(({ error }) => error !== undefined)?.error;
     if (stored === undefined) return;
     if (earlier?.error !== undefined) this.failed(number, earlier.error, number + 1);
-    const error = KelpieError.fromData(stored);
+    const error = KelpieError.fromData({ ...stored, stored: true });
     this.#repeatedErrors.add(error);
     throw error;
   }

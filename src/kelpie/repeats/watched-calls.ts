@@ -58,7 +58,7 @@ export class WatchedCalls implements CallRule {
     try {
       const response = await send(renamed({ ...call, noteRemains: (left) => (remains = left) }, entry));
       // Only for a reminder does the called actor say again that it has only read.
-      const { durable, isRead = this.#journal.isOfReminder ? undefined : same?.isRead } = response;
+      const { durable, isRead = this.#journal.isOfReminder || !hadEffect ? undefined : same?.isRead } = response;
       note(durable, isRead && { isRead });
       this.#unsettled.delete(number);
       if (durable && !isRead && isJournaled()) await this.#mark(this.#undone.changed(number, call));

@@ -58,7 +58,11 @@ export interface KelpieErrorData {
   readonly unserved?: true;
   /** The code of the responding node is older than the state of the called actor, so the next attempt should place it elsewhere. */
   readonly outdated?: true;
+  /** A journal gives this error, or its cause, to every repeat of the request. */
+  readonly stored?: true;
 }
+
+const STORED = new WeakSet<object>();
 
 export interface KelpieErrorOptions {
   readonly cause?: unknown;
@@ -103,11 +107,14 @@ export class KelpieError extends Error {
       ...(this.chain === undefined ? {} : { chain: this.chain }),
       ...(this.unsure ? { unsure: true } : {}),
       ...(this.unserved ? { unserved: true } : {}),
+      ...(this.retriable && (STORED.has(this) || STORED.has(this.cause as object)) ? { stored: true } : {}),
     };
   }
 
   static fromData(data: KelpieErrorData): KelpieError {
-    return new KelpieError(data.code, data.message, { chain: data.chain, unsure: data.unsure, unserved: data.unserved });
+    const error = new KelpieError(data.code, data.message, { chain: data.chain, unsure: data.unsure, unserved: data.unserved });
+    if (data.stored) STORED.add(error);
+    return error;
   }
 
   /** The same error, marked as one after which the call may have taken effect. */
@@ -154,9 +161,6 @@ export const checkCallOptions: typeof checkOptions = (owner, given, known, toler
 
 /** Whether a retry with the same request id may succeed. */
 export const isRetriable = (code: KelpieErrorCode): boolean => RETRIABLE.has(code);
-
-/** Whether a caller should repeat the request by itself, because it may succeed soon. */
-export const isTransient = ({ code, unserved: nobodyServes }: KelpieErrorData): boolean => isRetriable(code) && nobodyServes !== true;
 
 /** Why a call of an actor fails whose type no node has. */
 export const unserved = (namespace: string): KelpieError =>
