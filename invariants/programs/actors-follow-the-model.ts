@@ -5,6 +5,7 @@
 import { type Checker, type Invariant, type Knobs, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { STORE_DELAYS } from '../alarms/alarm.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { firstIdOf } from './flow.js';
@@ -47,6 +48,8 @@ interface Activation {
   /** `onDeactivate` has given way to other calls, and runs again. */
   hasYielded?: true;
 }
+
+type InvocationEnd = Extract<AnyBody, { readonly type: 'invoke.end' }>;
 
 type Success = NonNullable<Expectation['success']>;
 
@@ -130,7 +133,7 @@ class ModelChecker implements Checker {
       case 'program.record':
       case 'program.work':
       case 'program.recorded':
-        return ofRecord(event, body, this.#running(body.run));
+        return ofRecord(event, body, this.#running(body.run), this.#truth.untilMicros(STORE_DELAYS));
       case 'program.begin':
         return this.#begin(event, body);
       case 'program.step':
@@ -156,6 +159,11 @@ class ModelChecker implements Checker {
     switch (body.type) {
       case 'activate.load':
         return this.#load(event, actor, body.token, body.stateVersion);
+      case 'call.mismatch': {
+        const attempt = this.#activations.get(localKey(event, actor))?.run?.attempt;
+        if (attempt !== undefined && body.how === 'skipped') attempt.mustReportSkip = false;
+        return undefined;
+      }
       case 'activate.cycle':
         this.#requests.allowForAll(body.target, 'reentrant');
         return undefined;
@@ -209,7 +217,7 @@ class ModelChecker implements Checker {
       case 'invoke.end':
         activation.isInvoking = false;
         activation.failedRequest = body.outcome === 'ok' ? null : body.request;
-        return this.#conclude(event, activation, body.outcome);
+        return this.#invocationEnded(event, activation, body);
       case 'activate.done':
         if (hasHooks && activation.run === undefined) return outOfOrder(event, activation, 'runs onActivate', 'it is active without that');
         activation.phase = 'active';
@@ -288,6 +296,8 @@ class ModelChecker implements Checker {
     const run = new Run(event, body, { before, token, send, lateMicros: this.#reminderTimes.lateMicros(event, actor, request) });
     this.#runs.set(body.run, run);
     if (body.isStrict === true) run.attempt = this.#repeats.begin(event, run.serves, run.isForReminder, run.program);
+    // The first copy of any other call may arrive after its repeats, and looks for their journal only if it makes a call.
+    if (run.attempt !== undefined) run.attempt.mustReportSkip = entry.is === 'onReminder' || send?.call.requestId !== undefined;
     if (send?.copies.length === 1) send.act?.attempt.arrived(event, send.act);
     Object.assign(activation, { run, fate: 'open', hasRunCode: true });
     if (entry.is === 'onDeactivate') activation.phase = 'deactivating';
@@ -347,6 +357,16 @@ class ModelChecker implements Checker {
     return run.attempt?.judge(event, 'ok') ?? this.#wrongRequestId(event, run) ?? success;
   }
 
+  #invocationEnded(event: TraceEvent, activation: Activation, { outcome, commit }: InvocationEnd): ViolationDetails | undefined {
+    const { run } = activation;
+    const violation = this.#conclude(event, activation, outcome);
+    if (run === undefined) return violation;
+    if (run.passesOn(outcome)) run.start.send?.request.passedOn.add(outcome);
+    const mayBeFirstCopy = !run.isForReminder && run.start.send?.call.requestId === undefined;
+    if (mayBeFirstCopy && commit === null && outcome !== 'ended' && !isRetriable(outcome)) run.attempt?.leavesNothing();
+    return violation;
+  }
+
   /** The outcome of the activation's run is decided: `ok`, `ended` or the code of an error. */
   #conclude(event: TraceEvent, activation: Activation, outcome: string): ViolationDetails | undefined {
     const { run, fate } = activation;
@@ -400,6 +420,7 @@ function ofRecord(
   event: TraceEvent,
   body: ProgramEventOf<'program.record' | 'program.work' | 'program.recorded'>,
   run: Run | undefined,
+  storeTroubleMicros: Micros,
 ): ViolationDetails | undefined {
   if (run === undefined) return undefined;
   const { attempt } = run;
@@ -411,10 +432,10 @@ function ofRecord(
       event: run.event,
     });
   }
-  if (body.type === 'program.work') return attempt.works(event, body);
-  if (body.type === 'program.recorded') return attempt.recorded(event, body, run.mayMeetDamage);
+  if (body.type === 'program.work') return attempt.works(event, body, run.start.token, storeTroubleMicros);
+  if (body.type === 'program.recorded') return run.hasEnded ? undefined : attempt.recorded(event, body, run.mayMeetDamage);
   run.calls += 1;
-  return void attempt.begins(event, `the record ${body.name}`, undefined);
+  return void attempt.begins(event, `the record ${body.name}`, run.nextStep?.awaits);
 }
 
 const titleOf = ({ begin, serves }: Run): string => `run ${begin.run}, for ${serves},`;
@@ -442,7 +463,7 @@ export const actorsFollowTheModel: Invariant<AnyBody> = {
     ...(['program.record', 'program.work', 'program.recorded'] as const),
     ...(['activate.load', 'activate.done', 'activate.cycle', 'activate.fail', 'activate.drop'] as const),
     ...(['deactivate.yield', 'deactivate.done'] as const),
-    ...(['invoke.start', 'invoke.end', 'invoke.suspected', 'commit.start', 'commit.done', 'rollback'] as const),
+    ...(['invoke.start', 'invoke.end', 'invoke.suspected', 'call.mismatch', 'commit.start', 'commit.done', 'rollback'] as const),
     ...(['reminder.write', 'reminder.find', 'reminder.fire', 'reminder.fail', 'reminder.clock'] as const),
     ...TRUTH_TYPES,
   ],

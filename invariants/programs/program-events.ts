@@ -42,16 +42,18 @@ export type ProgramEventBody =
     }
   /** The code calls `ctx.record`. */
   | { readonly type: 'program.record'; readonly actor: string; readonly run: string; readonly name: string }
-  /** The function of that record begins. `seen` and `unsure` say what the code must get from it. */
-  | { readonly type: 'program.work'; readonly actor: string; readonly run: string; readonly seen: string; readonly unsure: boolean }
+  /** The function of that record begins. The fields say what the code must get from it, and whether it `returns` instead of throwing. */
+  | ({ readonly type: 'program.work'; readonly actor: string; readonly run: string; readonly returns?: true } & RecordOutcome)
   /** That record ends, and `ctx.signal` is not aborted. */
-  | { readonly type: 'program.recorded'; readonly actor: string; readonly run: string; readonly seen: string; readonly unsure: boolean }
+  | ({ readonly type: 'program.recorded'; readonly actor: string; readonly run: string } & RecordOutcome)
   /** The next step has ended. `code` is its text. */
   | { readonly type: 'program.step'; readonly actor: string; readonly run: string; readonly code: string; readonly seen: string }
   /** The code waits for a timer or another actor until its next step ends. `micros` is null if it cannot tell for how long. */
   | { readonly type: 'program.wait'; readonly actor: string; readonly run: string; readonly micros: Micros | null }
   | { readonly type: 'program.end'; readonly actor: string; readonly run: string; readonly threw: boolean }
   | { readonly type: 'program.on-end'; readonly actor: string };
+
+type RecordOutcome = { readonly seen: string; readonly unsure: boolean; readonly cause?: string };
 
 export type ProgramEventOf<Type extends ProgramEventBody['type']> = Extract<ProgramEventBody, { readonly type: Type }>;
 

@@ -13,6 +13,7 @@ import { codeIn, shown, SKIPPED, STARTED, thrown } from './values.js';
 interface Outcome {
   readonly seen: string;
   readonly unsure: boolean;
+  readonly cause?: string;
 }
 
 /** A call or a record of one run. */
@@ -30,6 +31,8 @@ export interface Act {
   knownSince?: number;
   /** What the function of a record has given in this run. */
   work?: Outcome;
+  /** Present if that function returns: the token of its activation, and its beginning. */
+  returns?: { readonly token: number; readonly event: TraceEvent };
 }
 
 /** Binds the runs that begin after the event `since`. */
@@ -51,7 +54,8 @@ interface History {
   readonly bindings: Map<number, Binding>;
 }
 
-const textOf = ({ seen, unsure }: Outcome): string => (unsure ? `${seen}, indeterminate` : seen);
+const textOf = ({ seen, unsure, cause }: Outcome): string =>
+  `${seen}${unsure ? ', indeterminate' : ''}${cause === undefined ? '' : `, caused by ${cause}`}`;
 const hasFailed = ({ seen }: Outcome): boolean => codeIn(seen) !== undefined;
 
 /** One run of an actor with `strictCalls`. */
@@ -68,6 +72,8 @@ export class Attempt {
   #bindsOthers = true;
   /** The code with which the rule has rejected one of its calls. */
   #rejectedWith: string | undefined;
+  /** Kelpie knows that it is a repeat, and has not reported a skipped call yet. */
+  mustReportSkip = false;
 
   constructor(history: History, event: number, program: Program) {
     this.#history = history;
@@ -134,15 +140,25 @@ export class Attempt {
     return undefined;
   }
 
-  /** The function of the latest record begins, and will give this. */
-  works(event: TraceEvent, work: Outcome): ViolationDetails | undefined {
+  /**
+   * The function of the latest record begins, and will give this.
+   * @param storeTroubleMicros a result from before this time may never have reached the store.
+   */
+  works(event: TraceEvent, work: Outcome & { readonly returns?: true }, token = 0, storeTroubleMicros = -1): ViolationDetails | undefined {
     const act = this.#acts.at(-1);
     if (act === undefined) return undefined;
     const stored = this.#before(this.#history.bindings.get(act.number)?.outcome);
     if (stored !== undefined || act.work !== undefined) {
       return this.#violation(event, act, 'does not run its function again', 'the function runs', stored?.since);
     }
+    const returned = this.#history.attempts
+      .map((other) => other.#acts[act.number])
+      .find((one) => one?.content === act.content && one.returns?.token === token && one.returns.event.at > storeTroubleMicros)?.returns;
+    if (returned !== undefined) {
+      return this.#violation(event, act, 'does not run a function again that returns', 'the function runs', returned.event.index);
+    }
     act.work = work;
+    if (work.returns) act.returns = { token, event };
     this.arrived(event, act);
     return undefined;
   }
@@ -167,6 +183,12 @@ export class Attempt {
     this.received(event, act, outcome);
     if (code === undefined) this.#bindOutcome(event, act);
     return violation;
+  }
+
+  /** The run has responded for good without a commit. Unless some run has had an effect, the next may begin from scratch. */
+  leavesNothing(): void {
+    const { bindings } = this.#history;
+    if ([...bindings.values()].every(({ effectSince }) => effectSince === undefined)) bindings.clear();
   }
 
   /** A hook that gives way keeps its calls by other means, and its next run may make others. */
@@ -203,11 +225,16 @@ export class Attempt {
       }
     }
     if (this.#rejectedWith !== undefined) return mustFail(this.#rejectedWith, 'one of its calls was rejected with that');
-    // A run that has awaited no call rests on no earlier one.
-    if (outcome !== 'ok' || this.#acts.every((act) => act.outcome === undefined)) return undefined;
+    if (outcome !== 'ok') return undefined;
     const omitted = [...bindings].find(
       ([number, { effectSince = this.#event }]) => number >= this.#acts.length && effectSince < this.#event,
     );
+    if (omitted !== undefined && this.#acts.length === 0 && this.mustReportSkip) {
+      const expected = `the run for ${serves} is reported, since it skips ${omitted[1].call.content}, which has had an effect`;
+      return violationAt(event, expected, 'it succeeds in silence', undefined, [this.#event, omitted[1].effectSince]);
+    }
+    // A run that has awaited no call rests on no earlier one.
+    if (this.#acts.every((act) => act.outcome === undefined)) return undefined;
     return omitted && mustFail(MISMATCH, `it omits ${omitted[1].call.content}, which has had an effect`, omitted[1].effectSince);
   }
 

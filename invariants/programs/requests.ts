@@ -32,6 +32,8 @@ interface Request {
   readonly firstSentMicros: Micros;
   /** The responses that its runs allow, each with the event that has decided it. */
   readonly allowed: Map<string, number>;
+  /** The errors that its runs have got from their own calls. Callers need not retry a stored one. */
+  readonly passedOn: Set<string>;
   /** The commit that has changed the actor. */
   effect?: Result & { readonly copies: readonly Send[] };
   /** The first result that a client got. */
@@ -95,7 +97,11 @@ export class Requests {
       caller.calls += 1;
       name = `call ${caller.calls} of ${caller.serves}, to ${actor}`;
     }
-    const request = getOrInsert(this.#requests, name, (): Request => ({ name, firstSentMicros: event.at, allowed: new Map() }));
+    const request = getOrInsert(
+      this.#requests,
+      name,
+      (): Request => ({ name, firstSentMicros: event.at, allowed: new Map(), passedOn: new Set() }),
+    );
     const response = rejection === undefined ? responseWithoutProgram(call) : undefined;
     if (response !== undefined) request.allowed.set(response, event.index);
     const { deadlineMicros = DEADLINE_MICROS } = call;
@@ -148,7 +154,8 @@ export class Requests {
       return violation(`gets what its actor has returned or thrown: ${[...request.allowed.keys()].join(' or ') || 'nothing so far'}`);
     }
     if (code !== undefined) {
-      if (isRetriable(code) && event.at < send.retriesUntil) return violation('is retried until its deadline');
+      if (isRetriable(code) && event.at < send.retriesUntil && !request.passedOn.has(code))
+        return violation('is retried until its deadline');
       // Code compensates for a certain rejection, so with `strictCalls` that also speaks for the copies of earlier runs.
       const certain = body.unsure ? [] : isRetriable(code) ? [send] : copiesUpTo(send);
       for (const copy of certain) copy.certainError ??= { seen, event: event.index };

@@ -18,7 +18,7 @@ import { type Program, REMINDER_FAILURES_MAX, typeOf } from './program.js';
 import type { Entry, ProgramEventOf } from './program-events.js';
 import type { Attempt } from './repeats.js';
 import type { Caller, Send } from './requests.js';
-import { shown } from './values.js';
+import { shown, thrown } from './values.js';
 
 /** A difference between the run and the model, with the event that shows it. */
 interface Mismatch {
@@ -87,6 +87,12 @@ export class Run implements Caller {
 
   stepEnded(event: TraceEvent): void {
     this.#steps.push(event as TraceEvent<ProgramEventOf<'program.step'>>);
+  }
+
+  /** Whether it has ended with the error of a call or a record, which its journal may give to every repeat. */
+  passesOn(code: string): boolean {
+    const step = this.program[this.#steps.length - 1];
+    return (step?.do === 'call' || step?.do === 'record') && this.#steps.at(-1)?.body.seen === thrown(code);
   }
 
   /** Only a run that commits or responds is judged. Others may have read stale data, on a node that has lost the actor. */

@@ -239,7 +239,7 @@ export class ProgramRun {
         return this.#join();
       case 'record':
         this.#calls++;
-        this.#waits(null);
+        if (step.awaits === undefined) this.#waits(null);
         return record(step, ctx, { platform, world, run: this.#name, repeats: this.#repeats });
       case 'take':
         return take(step.from, ctx, { failures: this.#occasion.failures ?? 0, repeats: this.#repeats });

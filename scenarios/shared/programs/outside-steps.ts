@@ -24,6 +24,8 @@ export function errorOf(what: string): unknown {
   return what === 'error' ? new TypeError('a bug in the actor') : new KelpieError(what as KelpieErrorCode, 'rejected by the actor');
 }
 
+const causeOf = ({ code, cause }: KelpieError): { readonly cause?: string } => (code === 'actor-error' ? { cause: String(cause) } : {});
+
 export function take(source: Source, ctx: AnyContext, { failures, repeats }: Readonly<Record<'failures' | 'repeats', number>>): unknown {
   switch (source) {
     case 'time':
@@ -58,18 +60,19 @@ export async function record(step: Extract<Step, { readonly do: 'record' }>, ctx
   const throws = repeats < (step.runs ?? Number.POSITIVE_INFINITY) ? step.throws : undefined;
   const work = async (): Promise<unknown> => {
     const result = [world.nextName('w'), build(step.value)];
-    // Only a `KelpieError` says how far the function has come.
-    const unsure = throws !== undefined && !ERROR_CODES.includes(throws);
-    const seen = throws === undefined ? shown(result) : thrown(unsure ? 'actor-error' : throws);
-    report(platform.tracer, { type: 'program.work', ...about, seen, unsure });
+    const code = throws === undefined || ERROR_CODES.includes(throws) ? throws : 'actor-error';
+    const failure = code ?? (result[1] instanceof Map ? 'invalid-argument' : undefined);
+    const seen = failure === undefined ? shown(result) : thrown(failure);
+    const details = throws === undefined ? { returns: true as const } : causeOf(KelpieError.from(errorOf(throws)));
+    report(platform.tracer, { type: 'program.work', ...about, seen, unsure: failure !== undefined, ...details });
     // A repeat does not run the function, so this value must not take the place of one that the program takes.
     ctx.random.int(1_000);
     if (step.micros !== undefined) await platform.clock.sleep(step.micros);
     if (throws !== undefined) throw errorOf(throws);
     return result;
   };
-  const ends = (seen: string, unsure: boolean): void => {
-    if (!ctx.signal.aborted) report(platform.tracer, { type: 'program.recorded', ...about, seen, unsure });
+  const ends = (seen: string, unsure: boolean, details = {}): void => {
+    if (!ctx.signal.aborted) report(platform.tracer, { type: 'program.recorded', ...about, seen, unsure, ...details });
   };
   report(platform.tracer, { type: 'program.record', ...about, name: step.name });
   try {
@@ -77,8 +80,8 @@ export async function record(step: Extract<Step, { readonly do: 'record' }>, ctx
     ends(shown(result), false);
     return result;
   } catch (error) {
-    const { code, unsure } = KelpieError.from(error);
-    ends(thrown(code), unsure);
+    const failure = KelpieError.from(error);
+    ends(thrown(failure.code), failure.unsure, causeOf(failure));
     throw error;
   }
 }

@@ -62,6 +62,23 @@ class WorkflowGenerator {
     return { do: 'throw', what: random.pick(['overloaded', 'overloaded', 'overloaded', 'error']), runs: random.pick([1, 1, 2]) };
   }
 
+  /** A repeat may find its work gone, as when another operation has changed the state. */
+  earlyReturn(): Program {
+    if (!this.#parts.sometimes('differences', 4)) return [];
+    return [
+      { do: 'take', from: this.#random.pick(CHANGING_SOURCES) },
+      { do: 'return', value: null, when: 'odd' },
+    ];
+  }
+
+  /** The run fails while a record is running, as in `Promise.all`. It comes last, since `ctx` keeps no random values meanwhile. */
+  outlivedRecord(): Program {
+    const random = this.#random;
+    if (!random.chance(1, 4)) return [];
+    const record: Step = { do: 'record', name: 'notify', value: null, micros: random.pick([200_000, 2 * SECOND]), awaits: 'never' };
+    return [record, { do: 'sleep', micros: 100_000 }, this.failure()];
+  }
+
   #compensation(): Step {
     return { ...this.#call(), when: this.#random.pick(['failed', 'failed', 'succeeded'] as const) };
   }
@@ -90,7 +107,7 @@ class WorkflowGenerator {
     return {
       do: 'record',
       name: random.pick(['pay', 'mail']),
-      value: this.#result(),
+      value: random.chance(1, 8) ? { $js: 'map' } : this.#result(),
       ...(random.chance(1, 2) ? { micros: this.#parts.sometimes('slow', 3) ? 3 * SECOND : 20_000 } : {}),
       ...(random.chance(1, 3) ? { throws, ...(random.chance(1, 4) ? {} : { runs: random.between(1, 2) }) } : {}),
       ...(this.#parts.sometimes('scribbles', 2) ? { scribbles: true } : {}),
@@ -123,5 +140,5 @@ export function drawWorkflow(random: Random, parts: WorkflowParts, depth: number
   const generator = new WorkflowGenerator(random, parts, depth);
   const stages = Array.from({ length: random.between(1, STAGES_MAX - depth) }, () => generator.stage());
   if (random.chance(3, 4)) stages.splice(random.chance(1, 2) ? stages.length : random.between(1, stages.length), 0, [generator.failure()]);
-  return stages.flat();
+  return [...generator.earlyReturn(), ...stages.flat(), ...generator.outlivedRecord()];
 }
