@@ -127,6 +127,9 @@ class CallsTakeTheirTimeChecker implements Checker {
       case 'program.wait':
         if (run !== undefined) run.until = Math.min(run.limitAt, event.at + (body.micros ?? Number.POSITIVE_INFINITY)) + this.#stepMicros;
         return;
+      case 'program.work':
+        // A deactivation waits for the function of a record, even after its run.
+        return progress(body.micros);
       case 'program.step':
       case 'program.end':
         // The commit waits for a step that the code has started and does not await.
@@ -190,7 +193,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
       'invoke.end',
     ] as const),
     'migrate.prepare',
-    ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.step', 'program.end'] as const),
+    ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.work', 'program.step', 'program.end'] as const),
   ],
   start: (knobs = {}, messageMicros = Number.POSITIVE_INFINITY) =>
     // Where messages are slower, transactions run out of time without a fault.

@@ -42,8 +42,14 @@ export type ProgramEventBody =
     }
   /** The code calls `ctx.record`. */
   | { readonly type: 'program.record'; readonly actor: string; readonly run: string; readonly name: string }
-  /** The function of that record begins. The fields say what the code must get from it, and whether it `returns` instead of throwing. */
-  | ({ readonly type: 'program.work'; readonly actor: string; readonly run: string; readonly returns?: true } & RecordOutcome)
+  /** The function of that record begins. The fields say what the code must get from it, whether it `returns`, and how long it takes. */
+  | ({
+      readonly type: 'program.work';
+      readonly actor: string;
+      readonly run: string;
+      readonly returns?: true;
+      readonly micros?: Micros;
+    } & RecordOutcome)
   /** That record ends, and `ctx.signal` is not aborted. */
   | ({ readonly type: 'program.recorded'; readonly actor: string; readonly run: string } & RecordOutcome)
   /** The next step has ended. `code` is its text. */

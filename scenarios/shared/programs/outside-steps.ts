@@ -64,7 +64,7 @@ export async function record(step: Extract<Step, { readonly do: 'record' }>, ctx
     const failure = code ?? (result[1] instanceof Map ? 'invalid-argument' : undefined);
     const seen = failure === undefined ? shown(result) : thrown(failure);
     const details = throws === undefined ? { returns: true as const } : causeOf(KelpieError.from(errorOf(throws)));
-    report(platform.tracer, { type: 'program.work', ...about, seen, unsure: failure !== undefined, ...details });
+    report(platform.tracer, { type: 'program.work', ...about, seen, unsure: failure !== undefined, micros: step.micros ?? 0, ...details });
     // A repeat does not run the function, so this value must not take the place of one that the program takes.
     ctx.random.int(1_000);
     if (step.micros !== undefined) await platform.clock.sleep(step.micros);
