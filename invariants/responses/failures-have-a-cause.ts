@@ -35,7 +35,7 @@ class FailuresHaveACauseChecker implements Checker {
   comparisons = 0;
   /** Open calls of clients, none of whose attempts has gone unanswered. */
   readonly #certain = new Map<string, { readonly actor: string; readonly index: number }>();
-  /** Actors that have called others, which may have taken effect. */
+  /** Actors that have called others or begun a record, which may have taken effect. */
   readonly #callers = new Set<string>();
   /** The target of each actor's latest migration, and when it was prepared. A restart makes it forget that. */
   readonly #targets = new Map<string, { readonly node: string; readonly at: number }>();
@@ -52,6 +52,7 @@ class FailuresHaveACauseChecker implements Checker {
       case 'forward.fail':
         return void this.#certain.delete(body.request);
       case 'call.start':
+      case 'record.start':
         return void this.#callers.add(body.actor);
       case 'client.answer': {
         const call = this.#certain.get(body.request);
@@ -113,6 +114,7 @@ export const failuresHaveACause: Invariant<EventBody> = {
     'client.answer',
     'forward.fail',
     'call.start',
+    'record.start',
     'database',
     'commit.start',
     'commit.unknown',

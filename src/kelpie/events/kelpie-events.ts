@@ -161,6 +161,8 @@ export type RequestEvent =
   | CallMismatch
   /** The first call on this node for which neither the node nor the type of the caller sets `strictCalls`. */
   | { readonly type: 'call.unchecked'; readonly actor: ActorName; readonly target: ActorName }
+  /** The function of `ctx.record` begins. */
+  | { readonly type: 'record.start'; readonly actor: ActorName; readonly name: string }
   /** The actor has too many calls open for another. */
   | { readonly type: 'call.refuse'; readonly actor: ActorName; readonly target: ActorName }
   | { readonly type: 'call.reject'; readonly actor: ActorName; readonly target: ActorName; readonly chain: readonly ActorName[] };
@@ -176,6 +178,7 @@ const REQUEST_SENTENCES: Sentences<RequestEvent> = {
   'call.end': ({ actor, target, outcome }) => `${actor} gets the response of ${target}: ${outcome}`,
   'call.mismatch': mismatchText,
   'call.unchecked': ({ actor, target }) => `warns that ${actor} calls ${target} without strictCalls`,
+  'record.start': ({ actor, name }) => `${actor} runs the function of its record ${name}`,
   'call.refuse': ({ actor, target }) => `${actor} may not call ${target}: it has too many calls open`,
   'call.reject': ({ actor, target }) => `${actor} may not call ${target}, which waits for it`,
 };
