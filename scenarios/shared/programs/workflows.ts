@@ -103,7 +103,7 @@ class WorkflowGenerator {
 
   #record(): Step {
     const random = this.#random;
-    const throws = random.pick([...REJECTIONS, 'overloaded']);
+    const throws = random.pick([...REJECTIONS, 'error', 'overloaded']);
     return {
       do: 'record',
       name: random.pick(['pay', 'mail']),

@@ -78,9 +78,10 @@ void cart.add({ sku: 'tea', count: 1 }, { timeout: 1 });
 void actor<typeof Cart>('card', 'c1');
 
 declare const ctx: ActorContext<null>;
+declare const outside: { date(): Promise<Date>; response(): Promise<Response> };
 export const recorded = <T>(work: () => Promise<T>): Promise<T> => ctx.record('generic', work);
 export const fake: ActorContext<null>['record'] = async <T>(_: string, work: () => T): Promise<Awaited<T>> => await work();
-expectTypeOf(ctx.record('json', async () => new Date())).toEqualTypeOf<Promise<Date>>();
+expectTypeOf(ctx.record('json', () => outside.date())).toEqualTypeOf<Promise<Date>>();
 void [ctx.record('throws', () => Promise.reject(new Error())), ctx.record('any', () => JSON.parse('')), ctx.record('void', () => {})];
 // @ts-expect-error a Response cannot be stored
-void ctx.record('charge', () => fetch('http://provider'));
+void ctx.record('charge', () => outside.response());
