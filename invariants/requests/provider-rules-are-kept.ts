@@ -10,11 +10,15 @@ type Body = ProviderEvent | Extract<AgentEvent, { readonly type: 'peer.call' | '
 
 const FAILED_REQUEST = /^model-(?:status-\d+|reset)$/;
 
+const messageOf = (step: string): string => step.split('/', 3).join('/');
+
 class ProviderRules implements Checker {
   comparisons = 0;
   readonly #attempts = new Map<string, number>();
   /** Steps whose latest request had too much history. */
   readonly #overflowing = new Set<string>();
+  /** Messages for which the provider has refused a request as too long. A failure by a rate limit or a lost connection says nothing about length. */
+  readonly #refused = new Set<string>();
   /** By the first step of a message. An end may be rolled back, so all ends of the message before must agree. */
   readonly #followsFailure = new Map<string, boolean>();
 
@@ -23,7 +27,8 @@ class ProviderRules implements Checker {
     if (body.type === 'peer.call') return void this.#attempts.set(localKey(event, body.key), body.attempt);
     if (body.type === 'message.end') {
       const next = stepKeyOf({ ...body, message: body.message + 1, step: 1 });
-      return void this.#followsFailure.set(next, FAILED_REQUEST.test(body.code ?? '') && this.#followsFailure.get(next) !== false);
+      const wasRefused = FAILED_REQUEST.test(body.code ?? '') && this.#refused.has(messageOf(stepKeyOf({ ...body, step: 1 })));
+      return void this.#followsFailure.set(next, wasRefused && this.#followsFailure.get(next) !== false);
     }
     if (body.type === 'peer.fail') {
       // The answer to a shorter conversation may be unusable too.
@@ -34,6 +39,7 @@ class ProviderRules implements Checker {
     this.comparisons++;
     const { actor, step, unmet, earlyMicros, hasTooMuchHistory } = body;
     this.#overflowing[hasTooMuchHistory === true ? 'add' : 'delete'](localKey(event, stepNameOf(step)));
+    if (hasTooMuchHistory === true) this.#refused.add(messageOf(step));
     if (unmet !== null)
       return violationAt(event, `the provider accepts the request of ${actor}`, `it rejects it, and demands that ${unmet}`);
     // The wait is not stored, so a step that is handed out again begins without it.

@@ -144,6 +144,8 @@ const delayedModels: Step = async (rig) => {
   const untilMicros = rig.now + 50 * SECOND;
   const quota: Model = (messages) => (rig.now < untilMicros ? overflowing(failure(429)) : counting)(messages);
   rig.expect('two steps while the rest of a quota suffices only for short requests', await steps.several(2, quota), [['failed'], WHOLE]);
+  for (const reply of [failure(403), failure(504)]) await steps.next(overflowing(reply));
+  rig.expect('a second refusal, with a timeout between the two', await steps.next(overflowing(failure(403))), SHORTENED);
 };
 
 const declaredSize: Step = async (rig) => {

@@ -4,7 +4,7 @@ import { checkNesting, utf8 } from '../values/json.js';
 import { AGENT_TEXT_BYTES_MAX, type Fields } from './agent-state.js';
 import { described } from './built-in-tools.js';
 import { bytesOf, shortened } from './conversation.js';
-import { type Attempt, attempt, type Send } from './shortening.js';
+import { type Attempt, attempt, kindOf, type Send } from './shortening.js';
 import type { ModelRequest, Outcome } from './steps.js';
 import { objectOf } from './peer-responses.js';
 import { ask, type Failure, headersOf, type PeerAccess, reported } from './peers.js';
@@ -20,16 +20,20 @@ const RATE_WINDOW_MICROS: Micros = 60_000_000;
 export async function askModel(access: PeerAccess, request: ModelRequest): Promise<Outcome> {
   const { services, emitter, options, actor, key, idempotencyKey } = access;
   const tools = request.tools.map(described);
-  const chat: Send = (messages, halvings, timeoutMicros) => {
+  // A delay says nothing about length, so it neither raises a doubt nor ends one.
+  let doubt = request.doubt && { ...request.doubt, halvings: 0 };
+  const chat: Send = async (messages, halvings, timeoutMicros) => {
     const headers = headersOf(halvings === 0 ? idempotencyKey : `${idempotencyKey}/${halvings}`);
     const body = utf8(JSON.stringify({ messages, tools }));
-    return services.call({ ...CHAT, body, headers, timeoutMicros, responseBytesMax: RESPONSE_BYTES_MAX });
+    const response = await services.call({ ...CHAT, body, headers, timeoutMicros, responseBytesMax: RESPONSE_BYTES_MAX });
+    if (kindOf(response, access) !== 'delay') doubt ??= { halvings: 0 };
+    return response;
   };
   let latest: Attempt | undefined;
   const send = async (isLast: boolean): Promise<ServiceResponse> => (latest = await attempt(access, request, chat, isLast)).response;
   const advice = `; if the model cannot take a conversation of ${bytesOf(request.messages)} bytes, lower agents.conversationBytesMax`;
   const asked = await ask(access, { ...CHAT, repeatable: true, send, advice: shortened(request.messages) === undefined ? '' : advice });
-  const { findings = {}, shortening } = latest ?? {};
+  const { findings = doubt && { doubt }, shortening } = latest ?? {};
   if (shortening?.status === 429 && request.doubt?.isProved !== true) {
     const askedMicros = Math.min(RATE_WINDOW_MICROS, Math.floor(options.takeOverMicros / 3));
     emitter.emit({ type: 'peer.wait', actor, key, askedMicros, isTooLong: false });

@@ -19,12 +19,13 @@ export type Send = (messages: readonly Turn[], halvings: number, timeoutMicros: 
 /** `shortening` is present if the response answers a shorter conversation, and has the provider's response to the whole one. */
 export interface Attempt {
   readonly response: ServiceResponse;
-  readonly findings: Findings;
+  /** Absent without an answer. */
+  readonly findings?: Findings;
   readonly shortening?: { readonly turns: number; readonly status: number; readonly reason: string };
 }
 
 /** `no-room`: the answer was cut before its first word, as when a conversation just fits into the context. */
-function kindOf(response: ServiceResponse, { clock }: PeerAccess): 'answer' | 'rejection' | 'no-room' | 'refusal' | 'delay' {
+export function kindOf(response: ServiceResponse, { clock }: PeerAccess): 'answer' | 'rejection' | 'no-room' | 'refusal' | 'delay' {
   if (TIMEOUTS.includes(response.status)) return 'delay';
   if (REJECTIONS.includes(response.status)) return 'rejection';
   const { type, text } = (response.status < 300 && objectOf(response.body)) || {};
@@ -47,10 +48,10 @@ export async function attempt(access: PeerAccess, { messages, doubt }: ModelRequ
   const isLasting = doubt !== undefined && (doubt.isProved === true || isLast || (first.status !== 429 && first.status < 500));
   let [sent, response, halvings] = [whole, first, 0];
   for (let kind = kindOf(first, access); kind !== 'answer'; kind = kindOf(response, access)) {
-    if (kind === 'delay') return { response, findings: {} };
+    if (kind === 'delay') return { response };
     // An empty answer costs tokens, and its cause may be the model's own limit.
     const shorter = isLasting || kind === 'rejection' || (kind === 'no-room' && halvings === 0) ? shortened(sent) : undefined;
-    if (shorter === undefined) return { response, findings: { doubt: { halvings: 0 } } };
+    if (shorter === undefined) return { response };
     [sent, response] = [shorter, await send(shorter, ++halvings, leftMicros())];
   }
   if (halvings === 0) return answered(first);
@@ -60,7 +61,7 @@ export async function attempt(access: PeerAccess, { messages, doubt }: ModelRequ
     isRejected && error instanceof ServiceError ? first : Promise.reject(error),
   );
   if (kindOf(again, access) === 'answer') return answered(again);
-  if (kindOf(again, access) === 'delay' && !isRejected) return { response: again, findings: {} };
+  if (kindOf(again, access) === 'delay' && !isRejected) return { response: again };
   const reason = `status ${first.status}: ${reasonIn(first.body)}`;
   const warning = warningOf(messages, sent, `the whole conversation failed with ${reason}`);
   const findings: Findings = isRejected ? warning : { ...warning, doubt: { halvings: 0, isProved: true } };
