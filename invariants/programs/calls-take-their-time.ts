@@ -55,6 +55,7 @@ class CallsTakeTheirTimeChecker implements Checker {
   /** Nothing is judged before then. Nodes start during the setup. */
   #quietSince: Micros = Number.POSITIVE_INFINITY;
   #conflictUntil: Micros = 0;
+  #takeoverUntil: Micros = 0;
   /** By client and node. */
   readonly #lastAttempts = new Map<string, TraceEvent>();
 
@@ -81,6 +82,8 @@ class CallsTakeTheirTimeChecker implements Checker {
     if (body.type === 'database') {
       if (body.outcome !== 'committed') this.#conflictUntil = event.at + PAUSE_MICROS + this.#stepMicros;
     }
+    // A cluster without a majority first waits for a lease to take over, and only then begins the failover.
+    if (body.type === 'primary.takeover') this.#takeoverUntil = event.at + this.#recoveryMicros;
     if (body.type === 'client.attempt') {
       this.#lastAttempts.set(`${event.node} ${body.to}`, event);
       if (this.#truth.stateOf(body.to) === 'down') this.#forgetCallsOf(event.node);
@@ -160,7 +163,7 @@ class CallsTakeTheirTimeChecker implements Checker {
   }
 
   #judge(event: TraceEvent, actor: string, time: ActorTime): ViolationDetails | undefined {
-    const shared = Math.max(this.#quietSince + this.#stepMicros, this.#conflictUntil);
+    const shared = Math.max(this.#quietSince + this.#stepMicros, this.#conflictUntil, this.#takeoverUntil);
     if (event.at <= shared) return undefined;
     const busyUntil = Math.max(time.until, ...[...time.runs.values()].map(({ until }) => until));
     for (const [name, { event: sent, deadlineAt }] of time.calls) {
@@ -193,6 +196,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
       'invoke.end',
     ] as const),
     'migrate.prepare',
+    'primary.takeover',
     ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.work', 'program.step', 'program.end'] as const),
   ],
   start: (knobs = {}, messageMicros = Number.POSITIVE_INFINITY) =>
