@@ -44,7 +44,7 @@ async function recorded(drawn: Case, most: number): Promise<Recorded> {
     step = [];
   };
   const listeners = [({ index }: { readonly index: number }) => void step.push(index)];
-  const { run, trace = [] } = await simulated(drawn, most, { record: true, listeners, onProgress: endStep });
+  const { run, trace } = await simulated(drawn, most, { record: true, listeners, onProgress: endStep });
   return { run, trace, lastStep: lastStep ?? step };
 }
 
