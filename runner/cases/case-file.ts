@@ -66,6 +66,7 @@ export const CASE_SCHEMA = z.strictObject({
   fastMachines: z.literal(true).optional(),
   timeOfDayMicros: MICROS.optional(),
   lateMicros: MICROS.optional(),
+  lateFailingMicros: MICROS.optional(),
   randomLabel: z.string().optional(),
   quietMicros: MICROS.optional(),
   rollout: ROLLOUT.optional(),

@@ -67,14 +67,21 @@ test.each<[string, (options: SimulationOptions) => ReturnType<typeof simulation>
   ['a function as a condition', (options) => simulation('one', options, (sim) => sim.assert(Math.abs, 'exists'))],
   ['an error after the end', (options) => simulation('one', options, throwsLate)],
 ])('the caveat for %s names the defaults that fail the run', async (_what, make, turnedOff) => {
-  const remedy = "defaults: '0.8'";
+  const remedy = "defaults: '0.10'";
   expect(await outcomeOf(make({}))).toEqual({ passes: true, caveats: expect.stringContaining(remedy) });
-  expect(await outcomeOf(make({ defaults: '0.8' }))).toMatchObject({ passes: false });
+  expect(await outcomeOf(make({ defaults: '0.10' }))).toMatchObject({ passes: false });
   if (turnedOff !== undefined)
-    expect(await outcomeOf(make({ defaults: '0.8', ...turnedOff }))).toEqual({
+    expect(await outcomeOf(make({ defaults: '0.10', ...turnedOff }))).toEqual({
       passes: true,
       caveats: expect.not.stringContaining(remedy),
     });
+});
+
+test("with '0.8', an error after two seconds is a caveat, except in a case that 0.9.0 has saved", async () => {
+  const scenario = simulation('one', { defaults: '0.8' }, () => void setTimeout(() => JSON.parse('{'), 2_000));
+  expect(await outcomeOf(scenario)).toEqual({ passes: true, caveats: expect.stringContaining("defaults: '0.10'") });
+  const { lateFailingMicros: _new, ...saved } = CASE_SCHEMA.parse(draw(1, scenario));
+  expect((await simulate(saved, { scenario })).run.verdict).toBe('crash');
 });
 
 test('a case runs with the defaults that it was made with', async () => {

@@ -35,7 +35,7 @@ export function drawTestWorld(
   random: Random,
   scenario: DrawableScenario,
   chaosMicros: Micros,
-): Pick<Case, 'lateMicros' | 'timeOfDayMicros' | 'pausesInCallbacks'> {
+): Pick<Case, 'lateMicros' | 'lateFailingMicros' | 'timeOfDayMicros' | 'pausesInCallbacks'> {
   if (scenario.auditBaseline === undefined) return {};
   if (!behaves(scenario, 'variesClocks')) return lateTurnOf(scenario);
   return {

@@ -3,7 +3,7 @@ import assert from 'node:assert';
 import { writeFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { simulation } from '../../src/node/simulation.js';
-import type { SimulationOptions, SimulationProgram } from '../../src/simulation-api/sim.js';
+import type { Sim, SimulationOptions, SimulationProgram } from '../../src/simulation-api/sim.js';
 import { checkSeeds } from './check-seeds.js';
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -103,12 +103,37 @@ describe('what the test leaves pending', () => {
 
   test.each([
     ['0.7', 1_000, /^pass$/],
-    ['0.8', 3_900, /Error: late/],
+    ['0.8', 90, /Error: late/],
+    ['0.8', 3_900, /^pass fails-later$/],
+    ['0.10', 3_900, /Error: late/],
+    ['0.10', 4_200, /^pass fails-later$/],
     ['0.8', 4_200, /^pass fails-later$/],
     ['0.8', 59_000, /^pass fails-later$/],
     ['0.8', 61_000, /^pass$/],
   ] as const)('with defaults %s, an error after %i ms', async (defaults, ms, outcome) => {
     expect(await outcomeOf({ defaults, timeoutMs: 1_000 }, after(ms, throws))).toMatch(outcome);
+  });
+
+  test.each<[string, (sim: Sim) => unknown]>([
+    ['an error', throws],
+    ['a failed assertion', () => assert.fail('late')],
+    ['a failed sim.assert', (sim) => sim.assert(false, 'late')],
+    ['an error of the work that it starts', () => sleep(1).then(() => writeFile('/missing/late', ''))],
+  ])('of an unreferenced timer, %s is only a caveat', async (_what, callback) => {
+    const leaving =
+      (isReferenced: boolean): SimulationProgram =>
+      (sim) => {
+        // Another unreferenced timer excuses nothing.
+        setTimeout(() => undefined, 5).unref();
+        setTimeout(callback, 20, sim)[isReferenced ? 'ref' : 'unref']();
+      };
+    for (const defaults of ['0.7', '0.8', '0.10'] as const) expect(await outcomeOf({ defaults }, leaving(false))).toBe('pass fails-later');
+    expect(await outcomeOf({ defaults: '0.10' }, leaving(true))).toContain('late');
+  });
+
+  test('an unreferenced timer still fails a test that is running', async () => {
+    const program = (): Promise<unknown> => (setTimeout(throws, 5).unref(), sleep(20));
+    expect(await outcomeOf({ defaults: '0.10' }, program)).toContain('late');
   });
 
   test('has a bound on its events', async () => {

@@ -1,15 +1,16 @@
 /**
  * The option `defaults`. A better default would fail programs that pass today, so a program chooses the release whose defaults it wants, as with
  * the editions of Rust. The two tables list all that depends on that choice. Code reads them only through `optionOf` and `behaves`.
+ * A released set keeps its meaning: a stricter rule is a row of the next one.
  */
 import { type Ignored, ignoredField } from './ignored-input.js';
 import { UsageError } from './usage-error.js';
 
 /** A release whose defaults apply. Without the option `defaults`, it is `0.6`. */
-export type Defaults = '0.6' | '0.7' | '0.8';
+export type Defaults = '0.6' | '0.7' | '0.8' | '0.10';
 
 /** The oldest first. */
-export const RELEASES: readonly Defaults[] = ['0.6', '0.7', '0.8'];
+export const RELEASES: readonly Defaults[] = ['0.6', '0.7', '0.8', '0.10'];
 
 /** Each option with the release from which it is on. `docs/reference/defaults.md` has the same rows. */
 export const ON_SINCE = {
@@ -62,6 +63,10 @@ const BEHAVIOURS = {
   checksSpecProperties: '0.8',
   /** The `state` of a step may name only variables of the spec. */
   rejectsForeignState: '0.8',
+  /** An error of a callback that a test has not awaited fails the run for 4 s instead of a moment. */
+  failsOnLaterError: '0.10',
+  /** A logged `{}`, `$fn` or `Map` stands for a function with these keys and no others. */
+  logsWholeFunctions: '0.10',
 } as const satisfies Record<string, Defaults>;
 
 type Switch = keyof typeof ON_SINCE;

@@ -124,6 +124,8 @@ export interface Case {
   readonly timeOfDayMicros?: Micros;
   /** For how long the timers and I/O that the function of a simulation has left pending go on. When absent, they are dropped. */
   readonly lateMicros?: Micros;
+  /** For how long an error of those fails the run. A later one is a caveat. When absent, 4 s. */
+  readonly lateFailingMicros?: Micros;
   /** Gives `Math.random` and `crypto` other values than the same seed has in another test, with which this one shares modules. */
   readonly randomLabel?: string;
   readonly faults: readonly FaultDraw[];

@@ -54,8 +54,11 @@ const LATE_MICROS: Micros = 60_000_000;
 const SHORT_LATE_MICROS: Micros = 100_000;
 
 /** The function of a workload leaves its work to the clients. */
-export const lateTurnOf = (scenario: Pick<Scenario, 'leadsPhases' | 'defaults'>): Pick<Case, 'lateMicros'> =>
-  scenario.leadsPhases === true ? {} : { lateMicros: behaves(scenario, 'waitsForLateCallbacks') ? LATE_MICROS : SHORT_LATE_MICROS };
+export function lateTurnOf(scenario: Pick<Scenario, 'leadsPhases' | 'defaults'>): Pick<Case, 'lateMicros' | 'lateFailingMicros'> {
+  if (scenario.leadsPhases === true) return {};
+  if (!behaves(scenario, 'waitsForLateCallbacks')) return { lateMicros: SHORT_LATE_MICROS };
+  return { lateMicros: LATE_MICROS, ...(!behaves(scenario, 'failsOnLaterError') && { lateFailingMicros: SHORT_LATE_MICROS }) };
+}
 
 /** That of the user's options, if they fix one. */
 export const firstLatencyOf = ({ network }: Pick<Scenario, 'network'>): Micros => network?.latencyMicrosMin ?? LATENCY_MICROS;

@@ -52,7 +52,6 @@ export function delayMillis(ambient: Ambient, given: unknown): number {
 /** Node 20 and current browsers have it, but not all TypeScript libraries for their versions declare it. */
 const DISPOSE: symbol = (Symbol as { dispose?: symbol }).dispose ?? Symbol.for('nodejs.dispose');
 
-/** Only processes of entry modules end when nothing is left to wait for, so `ref` and `unref` matter only there. */
 abstract class Handle {
   protected pending: ProcessTimer | undefined;
   #isHeld = true;

@@ -62,7 +62,7 @@ export class ProcessTimers {
 
   /** See `Ambient.after`. A process that ends when it is idle keeps running while it waits. */
   wait(micros: Micros, callback: () => void, kind: WaitKind | undefined): ProcessTimer {
-    if (this.#process.idle === undefined) return handleOf(this.#start(micros, callback, kind));
+    if (this.#process.idle === undefined) return this.#waitInFunction(micros, callback, kind);
     const resource = kind === 'timers' ? 'Timeout' : kind === 'check' ? 'Immediate' : '';
     let release: (() => void) | undefined = this.#process.hold(resource);
     const letGo = (): void => {
@@ -87,6 +87,17 @@ export class ProcessTimers {
         else letGo();
       },
     };
+  }
+
+  /** The process of a function does not end when it is idle, so `unref` matters only after the function has returned. */
+  #waitInFunction(micros: Micros, callback: () => void, kind: WaitKind | undefined): ProcessTimer {
+    let isReferenced = true;
+    const fire = (): void => {
+      if (!isReferenced && this.#process.hasReturned) this.#kernel.isUnreferenced = true;
+      callback();
+    };
+    const timer = this.#start(micros, fire, kind);
+    return { cancel: () => timer.cancel(), keepsRunning: (isHeld) => void (isReferenced = isHeld) };
   }
 
   #start(micros: Micros, callback: () => void, kind: WaitKind | undefined): Timer {

@@ -23,6 +23,7 @@ export const queuedEvent = (
   canceller,
   priority: -1,
   delayed: false,
+  isUnreferenced: false,
   deadline: undefined,
   askedMicros: 0,
   phase: 'poll',

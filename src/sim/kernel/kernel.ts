@@ -45,6 +45,8 @@ export class Kernel implements Host {
    * arriving message, sets it first.
    */
   cause = -1;
+  /** Whether the running event follows from an unreferenced timer of a function that has returned. Node would not have waited for it. */
+  isUnreferenced = false;
   /** The calendar raises it. */
   simMicrosMax: Micros;
 
@@ -425,6 +427,7 @@ export class Kernel implements Host {
       event.callback = undefined;
       this.#hash.step(this.#now, event.sequence);
       this.cause = event.cause;
+      this.isUnreferenced = event.isUnreferenced;
       this.current = process;
       this.calls?.enters?.(event, this.#now);
       if (this.#onProgress !== undefined) {
@@ -531,6 +534,7 @@ export class Kernel implements Host {
   #schedule(at: Micros, owner: Process | undefined, what: string, callback: () => void, line?: object): QueuedEvent | undefined {
     if (owner !== undefined && !owner.alive) return undefined;
     const event = queuedEvent(at, ++this.#sequence, owner, what, this.cause, callback, this);
+    event.isUnreferenced = this.isUnreferenced;
     if (this.calls !== undefined && owner !== undefined && owner === this.current) this.calls.scheduled(event);
     if (this.#explorer !== undefined) this.#explorer.scheduled(event, this.#now, line);
     if (at <= this.#now) this.#ready.push(event);

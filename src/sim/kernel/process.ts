@@ -139,6 +139,8 @@ export interface QueuedEvent {
   priority: number;
   /** A fault has delayed it once. Faults do not judge it again, or they could delay it as long as they last. */
   delayed: boolean;
+  /** See `Kernel.isUnreferenced`. */
+  isUnreferenced: boolean;
   /** Of a timer: the `runningMicros` of its owner's clock before which it must not fire. */
   deadline: Micros | undefined;
   /** Of a timer whose step has not been announced yet: the time that the program asked for. Otherwise 0. */

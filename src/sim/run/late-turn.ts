@@ -2,14 +2,14 @@
  * A test runner fails a file for an error in a callback that a test has not awaited. So the process of a simulation's function outlives that
  * function, and what it has left pending gets a turn after the last phase. Other hosts respond meanwhile, but only the test is judged.
  */
-import { NEWEST_DEFAULTS } from '../../core/defaults.js';
+import { behaves, NEWEST_DEFAULTS } from '../../core/defaults.js';
 import type { Micros } from '../../core/ports.js';
 import type { TraceEvent } from '../../core/trace.js';
 import type { Thrown } from '../hosts/failures.js';
 import type { Machine } from '../hosts/machine.js';
 import type { Ending, Kernel } from '../kernel/kernel.js';
 import type { Process } from '../kernel/process.js';
-import type { Caveat } from '../../core/run.js';
+import type { Case, Caveat } from '../../core/run.js';
 
 /** Bounds the cost of a loop that never ends, and of busy hosts. */
 const EVENTS_MAX = 2_000;
@@ -20,7 +20,7 @@ const LOOK_MICROS_MIN: Micros = 100;
 /** From here on, the rate of events says something about the rest of the turn. */
 const STEADY_MICROS: Micros = 100_000;
 
-const lateError = (micros: Micros, error: string, remedy = ''): Caveat => ({
+const lateError = (micros: Micros, error: string, remedy: string): Caveat => ({
   id: 'fails-later',
   text: `What the test has left behind fails ${micros < 1_000_000 ? 'within a second' : `about ${Math.round(micros / 1_000_000)} s`} after its end: ${error}. Await it, or cancel it.${remedy}`,
 });
@@ -30,17 +30,19 @@ export class LateTurn {
   hasBegun = false;
   readonly #kernel: Kernel;
   readonly #micros: Micros | undefined;
+  readonly #failingMicros: Micros;
+  /** Otherwise only failed assertions count. */
   readonly #countsAllErrors: boolean;
   readonly #caveat: (caveat: Caveat) => void;
   #begunMicros: Micros = 0;
   #kept: { readonly machine: Machine; readonly process: Process } | undefined;
 
-  /** @param countsAllErrors otherwise only failed assertions count. */
-  constructor(kernel: Kernel, micros: Micros | undefined, countsAllErrors: boolean, caveat: (caveat: Caveat) => void) {
+  constructor(kernel: Kernel, run: Pick<Case, 'lateMicros' | 'lateFailingMicros' | 'defaults'>, caveat: (caveat: Caveat) => void) {
     this.#caveat = caveat;
     this.#kernel = kernel;
-    this.#micros = micros;
-    this.#countsAllErrors = countsAllErrors;
+    this.#micros = run.lateMicros;
+    this.#failingMicros = run.lateFailingMicros ?? FAILING_MICROS;
+    this.#countsAllErrors = behaves(run, 'failsOnLateError');
   }
 
   /** Call it when the function has returned. The result never resolves if the process must go on. */
@@ -58,15 +60,15 @@ export class LateTurn {
     if (this.#canFail() && (this.#countsAllErrors || thrown?.assertion !== undefined)) return false;
     const [line = ''] = reason.split('\n');
     const error = thrown?.assertion?.summary ?? line.replace(`${this.#kept.machine.node} crashed: `, '');
-    this.#caveat(lateError(this.#elapsed(), error, this.#canFail() ? ` With ${NEWEST_DEFAULTS}, that fails the run.` : ''));
+    this.#warn(error);
     return true;
   }
 
   /** Whether invariants and specs get the event. */
   shows({ node, body }: TraceEvent): boolean {
-    if (!this.hasBegun) return true;
-    if (node !== this.#kept?.machine.node || body.type !== 'check.failed' || !('check' in body) || body.check !== 'assert') return false;
-    if (!this.#canFail()) this.#caveat(lateError(this.#elapsed(), 'seen' in body ? String(body.seen) : 'sim.assert'));
+    if (node !== this.#kept?.machine.node || body.type !== 'check.failed' || !('check' in body) || body.check !== 'assert')
+      return !this.hasBegun;
+    if (!this.#canFail()) this.#warn('seen' in body ? String(body.seen) : 'sim.assert');
     return this.#canFail();
   }
 
@@ -112,7 +114,12 @@ export class LateTurn {
   }
 
   #canFail(): boolean {
-    return this.#elapsed() <= FAILING_MICROS;
+    return !this.#kernel.isUnreferenced && this.#elapsed() <= this.#failingMicros;
+  }
+
+  #warn(error: string): void {
+    const wouldFail = !this.#kernel.isUnreferenced && this.#elapsed() <= FAILING_MICROS;
+    this.#caveat(lateError(this.#elapsed(), error, wouldFail ? ` With ${NEWEST_DEFAULTS}, that fails the run.` : ''));
   }
 
   /** Sockets are among its holds. Callbacks that wait for the end of a computation are no events. */

@@ -45,7 +45,7 @@ import { listenForIgnored } from '../../core/ignored-input.js';
 import { listenForSearches } from '../../core/search-progress.js';
 import { hostsOf, modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
 import { checkIdentity, type FailedCheck, placeIdentity, wentPast } from '../../core/failure-identity.js';
-import { behaves, hasDefaultsOf, ON_SINCE, optionOf, switchesIn } from '../../core/defaults.js';
+import { hasDefaultsOf, ON_SINCE, optionOf, switchesIn } from '../../core/defaults.js';
 import { Deployer, idleRollout, versionsRunBy } from '../hosts/deployer.js';
 
 export class Simulation<Parts> {
@@ -146,7 +146,7 @@ export class Simulation<Parts> {
       onKill: (process) => this.#machines.get(process.node)?.died(process, 'machine'),
       ...(scenario.settled === undefined ? {} : { settled: () => scenario.settled?.(this.#stage) }),
     });
-    this.#late = new LateTurn(this.#kernel, run.lateMicros, behaves(run, 'failsOnLateError'), (caveat) => {
+    this.#late = new LateTurn(this.#kernel, run, (caveat) => {
       if (!this.#caveats.has(caveat.id)) this.#caveats.set(caveat.id, caveat);
     });
     this.#calendar = new SimCalendar(this.#kernel);
