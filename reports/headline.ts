@@ -34,9 +34,9 @@ function violationHeadline({ invariant, statement, seen, assertion, sentence: of
 const VERBS = { lost: 'lacks', duplicated: 'repeats', unexpected: 'has' } as const;
 
 /** What was seen. The finding of a history knows no nodes, so this adds the one of its first value. */
-export function seenText({ invariant, seen, history, sentence, formerSeen, wrongValues: [wrong] = [] }: Violation): string {
+export function seenText({ invariant, seen, history, sentence, wrongValues: [wrong] = [] }: Violation): string {
   // The headline has the sentence.
-  if (sentence !== undefined) return formerSeen ?? seen;
+  if (sentence !== undefined) return seen.replace(`${sentence}: `, '');
   if (history === undefined || wrong?.node === undefined) return plainFinding(invariant, seen);
   return `${wrong.node} ${VERBS[wrong.kind]} ${wrong.value} (${seen})`;
 }

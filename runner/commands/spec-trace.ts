@@ -32,6 +32,7 @@ import { printError, printJson, printText } from '../output/print.js';
 import type { Model } from '../../src/core/tla.js';
 import { DEFAULT_SCENARIO, loadBuiltIn } from '../cases/built-in.js';
 import { onlyScenario, openProject, type Project } from '../cases/project.js';
+import { readWith } from '../spec-checking/some-keys.js';
 import { mappingsOf, projectWithSpecs, specsOfMappings } from '../cases/spec-names.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Invariant } from '../../src/core/invariant.js';
@@ -230,7 +231,8 @@ async function sourceOf(file: string, args: Arguments, signal: AbortSignal): Pro
     printError(
       `'${file}' is a run of '${traced}', which is unknown here, so it is judged as '${scenario.id}'. Name its simulation with --scenario.`,
     );
-  const mappings = mappingsOf(catalogue, scenario.id);
+  const switches = saved?.file.case ?? defaultsIn(scenario);
+  const mappings = mappingsOf(catalogue, scenario.id).map((mapping) => readWith(mapping, switches));
   const isOwn = ({ spec }: Invariant): boolean =>
     mappings.some(({ module: name, model }) => model !== undefined && spec?.startsWith(`${name}!`));
   const ofUser = scenario.invariants.filter(isOwn);
@@ -243,7 +245,7 @@ async function sourceOf(file: string, args: Arguments, signal: AbortSignal): Pro
   };
   return {
     scenario,
-    switches: saved?.file.case ?? defaultsIn(scenario),
+    switches,
     secrets,
     invariants: [...builtIn, ...ofUser],
     mappings,

@@ -2,6 +2,7 @@
 import type { Instances, LoggedStep, SpecMapping } from '../../src/core/mapping.js';
 import { type TraceEvent, WORLD_SENTENCES } from '../../src/core/trace.js';
 import { isObject } from '../../src/core/values.js';
+import type { Definitions } from './follow/definitions.js';
 import { stepText } from './follow/follow.js';
 
 type Logged = LoggedStep & { readonly instance?: unknown; readonly spec?: unknown };
@@ -9,9 +10,12 @@ type Logged = LoggedStep & { readonly instance?: unknown; readonly spec?: unknow
 /** Of the steps that name none. */
 const ONLY_INSTANCE = 'the run';
 
-/** In broken JSON, or as `console.log` prints an object. */
-const STEP_FIELD = /[{,]\s*["']?(?:action["']?\s*(?::|$)|state["']?\s*:\s*\{)|^\s*\{\s*state: /;
+/** These read broken JSON, and objects as `console.log` prints them. */
+const BEGINS_LIKE_STEP = /^\s*\{\s*["']?(?:action|args|state|instance|spec)["']?\s*:/;
 const NAMED_ACTION = /\baction\W{1,6}([\w!]+)/;
+const NAMED_VARIABLE = /\bstate["']?\s*:\s*\{\s*["']?(\w+)/;
+/** Whatever its action is, the whole line would have been a step. */
+const BEGINS_AS_STEP = /^\s*\{\s*"action"/;
 const STEP_FIELDS: ReadonlySet<string> = new Set(['args', 'instance', 'spec']);
 
 /** The fields of a printed line of JSON, or of an event that a program has emitted. */
@@ -21,7 +25,6 @@ function fieldsOf({ body, text = '' }: TraceEvent): Logged | undefined {
   try {
     return JSON.parse(text) as Logged;
   } catch {
-    if (STEP_FIELD.test(text)) throw new RangeError('it is not JSON; print a step with JSON.stringify');
     return undefined;
   }
 }
@@ -29,27 +32,34 @@ function fieldsOf({ body, text = '' }: TraceEvent): Logged | undefined {
 const isStep = (fields: Logged | undefined): fields is Logged =>
   fields !== undefined && (fields.action !== undefined || isObject(fields.state));
 
-/** The field `spec` of a step. A line that cannot be read is left to the mapping, which reports it. */
+/** The field `spec` of a step. */
 export function specNamedBy(event: TraceEvent): unknown {
   if (event.body.type === 'log' && event.text?.includes('"spec"') !== true) return undefined;
-  try {
-    const fields = fieldsOf(event);
-    return isStep(fields) ? fields.spec : undefined;
-  } catch {
-    return undefined;
-  }
+  const fields = fieldsOf(event);
+  return isStep(fields) ? fields.spec : undefined;
+}
+
+type Names = Pick<Definitions, 'byName' | 'variables'>;
+
+/** Throws RangeError for a broken step: a line that is not JSON, begins with a field of a step, and has a name from the spec. */
+function resemblesStep(text: string, fields: Logged | undefined, { byName, variables }: Names): boolean {
+  // `JSON.stringify` leaves out an undefined action.
+  const names = Object.keys(fields ?? {});
+  if (names.includes('args') && names.every((name) => STEP_FIELDS.has(name))) return true;
+  const hasName = byName.has(NAMED_ACTION.exec(text)?.[1] ?? '') || variables.includes(NAMED_VARIABLE.exec(text)?.[1] ?? '');
+  if (fields === undefined && (BEGINS_AS_STEP.test(text) || (hasName && BEGINS_LIKE_STEP.test(text))))
+    throw new RangeError('it is not JSON; print a step with JSON.stringify');
+  // It may be a step behind a prefix, or only quote a request.
+  return hasName;
 }
 
 /** The mapping of a `LoggedSpec`. */
-export const loggedSteps = (module: string, isAction: (name: string) => boolean): SpecMapping => ({
+export const loggedSteps = (module: string, names: Names): SpecMapping => ({
   start: (instances: WatchfulInstances) => ({
     observe(event) {
       const fields = fieldsOf(event);
       if (!isStep(fields)) {
-        // Such a line may be a step behind a prefix, or only quote a request. `JSON.stringify` leaves out an undefined action.
-        const names = Object.keys(fields ?? {});
-        const lacksAction = names.includes('args') && names.every((name) => STEP_FIELDS.has(name));
-        if (lacksAction || isAction(NAMED_ACTION.exec(event.text ?? '')?.[1] ?? '')) instances.unreadLine?.();
+        if (resemblesStep(event.text ?? '', fields, names)) instances.unreadLine?.();
         return;
       }
       const { action, args, state, instance = ONLY_INSTANCE, spec = module } = fields;

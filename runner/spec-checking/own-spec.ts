@@ -13,6 +13,7 @@ import type { RunConformance } from '../../src/sim/simulate-options.js';
 import type { Model } from '../../src/core/tla.js';
 import { isSimulating, loading } from '../../src/sim/guard/gate.js';
 import { loadedMappings, mappingOf } from './spec-mapping.js';
+import { readWith } from './some-keys.js';
 import { reportIgnored } from '../../src/core/ignored-input.js';
 import { ignoredInSpec } from '../../src/simulation-api/given-specs.js';
 
@@ -58,7 +59,7 @@ export async function loadSpec<Body extends ProgramEvent = ProgramEvent>(options
   if (known !== undefined) return known;
   const ways = await waysOf([complete], {});
   await requireTlc(ways);
-  const spec = checkerOf(complete, ways);
+  const spec = checkerOf({ ...readWith(complete, {}), model: complete.model }, ways);
   loaded.set(digest, spec);
   loadedMappings.set(spec, complete);
   return spec;

@@ -30,8 +30,8 @@ function doorWith(name, config, options = {}) {
   return mappingOf('the test', { module: join(folder, 'Door.tla'), config: join(folder, name), ...options });
 }
 
-async function concluded(all, lines, { ended = { verdict: 'pass' }, tlc = false } = {}) {
-  const specs = new RunSpecs(await waysOf(all, {}), { tlc });
+async function concluded(all, lines, { ended = { verdict: 'pass' }, tlc = false, defaults } = {}) {
+  const specs = new RunSpecs(await waysOf(all, { defaults }), { tlc, defaults });
   for (const [index, text] of lines.entries()) specs.observe({ index, at: index, node: 'n1', body: { type: 'log' }, text });
   const violations = specs.violations();
   return specs.conclude({ violations, spec: specs.report(), ...(violations.length > 0 ? { verdict: 'spec-divergence' } : ended) });
@@ -39,21 +39,82 @@ async function concluded(all, lines, { ended = { verdict: 'pass' }, tlc = false 
 
 const OPEN = '{"action":"Open"}';
 
-test.for(['{"action":"Open"', '{"args":[NaN],"action":"Open"}', "{'action': 'Open'}", OPEN + OPEN, '{"state":{"state":undefined}}'])(
-  'the broken step %s fails the run',
-  async (line) => expect((await concluded([doorWith('plain.cfg', '')], [line])).violations[0]?.seen).toContain('it is not JSON'),
+test.for([
+  '{"action":"Op',
+  '{"action":"Open"',
+  '{"args":[NaN],"action":"Open"}',
+  "{'action': 'Open'}",
+  OPEN + OPEN,
+  '{"state":{"state":undefined}}',
+])('the broken step %s fails the run', async (line) =>
+  expect((await concluded([doorWith('plain.cfg', '')], [line])).violations[0]?.seen).toContain('it is not JSON'),
 );
+
+const ORDINARY_LINES = ["{ user: 'ann', action: 'login' }", "{ action: 'login' }", "{ state: 'up' }", '{ id: 1, state: { up: true } }'];
 
 test('a line that only resembles a step, and a property that no run can violate, get a caveat', async () => {
   const caveatsOf = async (line, config = '') =>
     (await concluded([doorWith(`caveat${config.length}.cfg`, config)], [OPEN, line])).caveats?.map(({ id }) => id);
-  for (const line of [`step ${OPEN}`, '  "action": "Open",', `[${OPEN}]`, '{"args":[]}'])
+  for (const line of [`step ${OPEN}`, '  "action": "Open",', `[${OPEN}]`, '{"args":[]}', "{ user: 'ann', action: 'Open' }"])
     expect(await caveatsOf(line)).toEqual(['spec/Door/unread']);
-  for (const line of ['{ not: json', 'action: none', '{"state":"up"}']) expect(await caveatsOf(line)).toBeUndefined();
+  for (const line of ['{ not: json', 'action: none', '{"state":"up"}', ...ORDINARY_LINES]) expect(await caveatsOf(line)).toBeUndefined();
   expect(await caveatsOf('', 'PROPERTY Opens')).toEqual(['spec/Door/dropped']);
 });
 
+function specOf(module, source, config, options = {}) {
+  writeFileSync(join(folder, `${module}.tla`), `---- MODULE ${module} ----\nEXTENDS Naturals\n${source}\n====`);
+  writeFileSync(join(folder, `${module}.cfg`), `INIT Init\nNEXT Next\n${config}\n`);
+  return mappingOf('the test', { module: join(folder, `${module}.tla`), ...options });
+}
+
+const logOf = (...steps) => steps.map((one) => JSON.stringify(one));
+
+describe.for([false, ...(tlcPlace === undefined ? [] : [true])])('logged values, with TLC: %s', (tlc) => {
+  test.for([{}, { $fn: [['ann', 0]] }])('%j is a whole function only with the defaults of 0.10', async (cash) => {
+    const bank = specOf('Bank', 'VARIABLE cash\nInit == cash = [ann |-> 0, ben |-> 0]\nLook == UNCHANGED cash\nNext == Look', '');
+    const lines = logOf({ action: 'Look', state: { cash } });
+    expect(await concluded([bank], lines, { tlc, defaults: '0.8' })).toMatchObject({
+      verdict: 'pass',
+      caveats: [{ id: 'spec/Bank/keys', text: expect.stringContaining("defaults: '0.10'") }],
+    });
+    expect((await concluded([bank], lines, { tlc, defaults: '0.10' })).verdict).toBe('spec-divergence');
+  });
+
+  test('null stands for the only model value that can be at its place', async () => {
+    const source = String.raw`CONSTANTS Follower, Leader, Nil
+VARIABLE node
+Init == node = [role |-> Follower, vote |-> Nil]
+Become(role) == node' = [node EXCEPT !.role = role]
+Next == \E role \in {Follower, Leader} : Become(role)`;
+    const election = specOf('Election', source, 'CONSTANTS Follower = Follower Leader = Leader Nil = Nil');
+    const after = (step) => concluded([election], logOf({ action: 'Become', ...step }), { tlc });
+    expect((await after({ state: { node: { role: 'Leader', vote: null } } })).verdict).toBe('pass');
+    for (const step of [{ state: { node: { role: null } } }, { args: [null] }])
+      expect((await after(step)).violations[0].seen).toContain('is ambiguous, since it could be Follower or Leader;');
+  });
+});
+
 describe.skipIf(tlcPlace === undefined)('with TLC', () => {
+  const TICKETS = String.raw`VARIABLE last
+Init == last = 0
+Issue(n) == n > last /\ n # 2 /\ last' = n
+Close == last > 5 /\ last' = 0
+Next == Close \/ \E more \in 1..3 : Issue(last + more)`;
+
+  test('arguments that Next does not offer get the reason that they had in 0.8.0', async () => {
+    const tickets = specOf('Tickets', TICKETS, '');
+    const seenAfter = async (ticket) => (await concluded([tickets], logOf({ action: 'Issue', args: [ticket] }))).violations[0].seen;
+    expect(await seenAfter(0)).toContain('because n > last is false');
+    expect(await seenAfter(9)).toContain('because Next has no such step');
+  });
+
+  test('a step with alternatives keeps the message from which 0.8.0 made its id', async () => {
+    const steps = [{ action: 'Issue', args: [2] }, { action: 'Close' }];
+    const mapping = { start: (instances) => ({ observe: () => instances.see('it', { key: 'either', steps }) }) };
+    const [violation] = (await concluded([specOf('Tickets', TICKETS, '', { mapping })], [''])).violations;
+    expect(violation).toMatchObject({ seen: expect.stringContaining('n # 2'), formerSeen: expect.stringContaining('last > 5') });
+  });
+
   test('a forbidden step counts before the hang or the error that follows it', async () => {
     const door = doorWith('invariant.cfg', 'INVARIANT Movable');
     for (const verdict of ['liveness', 'crash', 'hang']) {

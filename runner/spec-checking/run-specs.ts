@@ -12,6 +12,7 @@ import { awaitsTlc, type SpecSteps } from './follow/follow.js';
 import { followerOf, hasValues } from './follow/followers.js';
 import type { EventFinder, JudgeOptions } from './follow/judge.js';
 import { StepRecorder } from './follow/step-recorder.js';
+import type { StateGraph } from './model-checkers/state-graph.js';
 import { PathRecorder } from './path-recorder.js';
 import type { SpecWay } from './spec-ways.js';
 
@@ -33,6 +34,8 @@ interface Recorded {
   readonly recorder: StepRecorder;
 }
 
+const graphOf = ({ tracker }: SpecWay): StateGraph | undefined => (tracker !== undefined && 'graph' in tracker ? tracker.graph : undefined);
+
 /** What TLC needs of a run, and may change. */
 export type Concluded = Pick<Run, 'verdict' | 'violations' | 'reason' | 'spec' | 'caveats' | 'thrown' | 'assertion'>;
 
@@ -52,7 +55,7 @@ export class RunSpecs implements RunConformance {
     // Only a run shows whether a user's steps are all in the graph.
     this.#recorded = ways
       .filter(({ mapping }) => mapping.written !== undefined || (this.#isAsked && hasValues(mapping)))
-      .map((way) => ({ way, recorder: new StepRecorder(way.mapping, behaves(options, 'rejectsForeignState')) }));
+      .map((way) => ({ way, recorder: new StepRecorder(way.mapping, behaves(options, 'rejectsForeignState'), graphOf(way)) }));
     this.#paths = ways
       .filter(({ mapping }) => this.#isAsked && mapping.withValues === undefined && (hasValues(mapping) || options.skipsPaths !== true))
       .map((way) => ({ way, recorder: new PathRecorder(way.mapping), plain: this.#recorded.find((one) => one.way === way)?.recorder }));
@@ -182,7 +185,7 @@ function withReasons(violations: readonly Violation[], ofTlc: readonly Violation
     return {
       ...violation,
       ...(same.sentence && { sentence: same.sentence }),
-      expected: `${violation.expected}. ${same.formerSeen ?? same.seen}`,
+      expected: `${violation.expected}. ${same.seen.replace(`${same.sentence}: `, '')}`,
     };
   });
   return [...explained, ...ofTlc.filter(({ invariant }) => violations.every((one) => one.invariant !== invariant))];
@@ -198,6 +201,11 @@ function caveatsOf({ way, recorder }: Recorded, isFollowed: boolean): readonly C
     add('dropped', `Runs are checked against ${module} without ${dropped.join(', ')}. 'spec check' uses the whole configuration.`);
   if (recorder.foreign !== undefined)
     add('state', `A state is not compared with ${module}: ${recorder.foreign}. With ${NEWEST_DEFAULTS}, that is an error.`);
+  if (recorder.hasSomeKeys)
+    add(
+      'keys',
+      `A logged {}, $fn or Map matches a function of ${module} that has further keys, so a lost key goes unnoticed. With ${NEWEST_DEFAULTS}, it must have all keys.`,
+    );
   if (recorder.hasUnreadLine)
     add('unread', `A line resembles a step of ${module}, and is not judged. Print each step as one whole line of JSON, with its action.`);
   if (isFollowed) return caveats;

@@ -36,7 +36,7 @@ export function mappingOf<Body extends ProgramEvent>(
     const { byName, variables } = definitionsOf(written);
     const mapping =
       options.mapping === undefined
-        ? { ...loggedSteps(model.module, (name) => byName.has(name)), hidden: options.hidden ?? [], readsLog: true }
+        ? { ...loggedSteps(model.module, { byName, variables }), hidden: options.hidden ?? [], readsLog: true }
         : withoutForeignState(options.mapping, variables);
     return { module: model.module, hidden: [], ...mapping, model, written, invariants, mustObserve: !allowEmptyRuns };
   } catch (error) {

@@ -9,6 +9,7 @@ import { followerOf } from './follow/followers.js';
 import { type Follower, shapedStep } from './follow/shapes.js';
 import { cachedFinding } from './model-checkers/graph-cache.js';
 import { ModelCheckError } from './model-checkers/model-check-error.js';
+import { readWith } from './some-keys.js';
 
 export interface SpecWay {
   readonly mapping: Mapping;
@@ -26,7 +27,7 @@ export async function waysOf(mappings: readonly Mapping[], switches: Pick<Switch
   const isStrict = behaves(switches, 'checksSpecProperties');
   const cache = known[isStrict ? 1 : 0];
   const ways: SpecWay[] = [];
-  for (const mapping of mappings) {
+  for (const mapping of mappings.map((one) => readWith(one, switches))) {
     if (ways.some((way) => way.mapping.module === mapping.module))
       throw new UsageError(`a scenario has the spec ${mapping.module} twice; name it only once, in the simulation, its test or the config`);
     const way = cache.get(mapping) ?? wayOf(mapping, isStrict);

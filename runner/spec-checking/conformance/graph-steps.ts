@@ -1,7 +1,7 @@
 /** Finds the steps of a state graph that an observation stands for. Logged values match as they do for TLC, see `follow/logged-values.ts`. */
 import type { LoggedStep, Mapping, Observation, SpecState } from '../../../src/core/mapping.js';
 import { isObject } from '../../../src/core/values.js';
-import { lineOf, stepsOf, stepText } from '../follow/follow.js';
+import { lineOf, type ReadStep, stepsOf, stepText } from '../follow/follow.js';
 import { followerOf } from '../follow/followers.js';
 import { isWhole, itemsOf, pairsOf, scalarText } from '../follow/logged-values.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
@@ -17,35 +17,53 @@ export interface GraphSteps {
 /** The graph names only the actions that `Next` calls itself. */
 export class BeyondGraph extends RangeError {}
 
-/** Whether a value of the spec matches what was logged of it. @param nulls the model values that `null` stands for */
-function matches(value: unknown, logged: unknown, nulls: readonly unknown[]): boolean {
-  const fits = (part: unknown, item: unknown): boolean => matches(part, item, nulls);
-  if (logged === null) return nulls.includes(value);
+/** Whether each item can have a member of its own, by Kuhn's algorithm. @param fitting the members that each item matches */
+function pairsUp(fitting: readonly (readonly unknown[])[]): boolean {
+  const owners = new Map<unknown, readonly unknown[]>();
+  const assign = (item: readonly unknown[], seen: Set<unknown>): boolean => {
+    const canMove = (member: unknown): boolean => !seen.has(member) && assign(owners.get(member) ?? [], seen.add(member));
+    const member = item.find((one) => !owners.has(one)) ?? item.find(canMove);
+    if (member !== undefined) owners.set(member, item);
+    return member !== undefined;
+  };
+  return fitting.every((item) => assign(item, new Set()));
+}
+
+interface Reading {
+  /** The model values that `null` may stand for. `logged-nulls.ts` refuses a step in which several are possible. */
+  readonly nulls: readonly unknown[];
+  readonly hasSomeKeys: boolean;
+}
+
+/** Whether a value of the spec matches what was logged of it. */
+function matches(value: unknown, logged: unknown, reading: Reading): boolean {
+  const fits = (part: unknown, item: unknown): boolean => matches(part, item, reading);
+  if (logged === null) return reading.nulls.includes(value);
   if (!isObject(logged) || !isObject(value)) return !isObject(logged) && !isObject(value) && scalarText(value) === scalarText(logged);
   const items = Array.isArray(logged) ? logged : itemsOf(logged, '$set');
   const members = itemsOf(value, '$set');
   if (members !== undefined)
-    return (
-      items?.every((item) => members.some((one) => fits(one, item))) === true &&
-      members.every((one) => items.some((item) => fits(one, item)))
-    );
+    return items?.length === members.length && pairsUp(items.map((item) => members.filter((one) => fits(one, item))));
   const pairs = Array.isArray(value) ? value.map((item: unknown, at) => [at + 1, item] as const) : pairsOf(value);
   if (items !== undefined)
     return pairs.length === items.length && pairs.every(([key, part], at) => key === at + 1 && fits(part, items[at]));
   const fields = pairsOf(logged);
-  if (isWhole(logged) && !pairs.every(([key]) => fields.some(([name]) => fits(key, name)))) return false;
+  if (isWhole(logged) && !reading.hasSomeKeys && !pairs.every(([key]) => fields.some(([name]) => fits(key, name)))) return false;
   return fields.every(([name, field]) => pairs.some(([key, part]) => fits(key, name) && fits(part, field)));
 }
 
-const nullsOf = (mapping: Mapping): readonly string[] => (mapping.written === undefined ? [] : followerOf(mapping).spec.nulls);
+const readingOf = ({ hasSomeKeys }: ReadStep, mapping: Mapping): Reading => ({
+  nulls: mapping.written === undefined ? [] : followerOf(mapping).spec.nulls,
+  hasSomeKeys: hasSomeKeys === true,
+});
 
 /** Throws RangeError for a hidden step, and for one that the module does not have. */
-function actionsOf(step: LoggedStep, graph: StateGraph, mapping: Mapping): readonly number[] {
+function actionsOf(step: ReadStep, graph: StateGraph, mapping: Mapping): readonly number[] {
   const { module, hidden } = mapping;
   const { action, args = [] } = step;
   if (action === undefined) return [...graph.actions.keys()];
   const named = [...graph.actions.entries()].filter(([, { name }]) => name === action);
-  const fitting = named.filter(([, call]) => matches(call.args.slice(0, args.length), args, nullsOf(mapping)));
+  const fitting = named.filter(([, call]) => matches(call.args.slice(0, args.length), args, readingOf(step, mapping)));
   if (fitting.length === 0) {
     const message = `the mapping of ${module} reports the step ${stepText([{ action, args }])}, which the module does not have`;
     throw named.length === 0 ? new BeyondGraph(message) : new RangeError(message);
@@ -59,12 +77,12 @@ export function graphStepsOf(observation: Observation<LoggedStep>, graph: StateG
   const steps = stepsOf(lineOf(observation.steps)).map((step) => ({ ...step, ids: actionsOf(step, graph, mapping) }));
   const actions = [...new Set(steps.flatMap(({ ids }) => ids))];
   if (steps.every(({ state }) => state === undefined)) return { actions, still: observation.still };
-  const has = (state: SpecState, logged: LoggedStep['state'] = {}): boolean =>
-    Object.entries(logged).every(([name, value]) => name in state && matches(state[name], value, nullsOf(mapping)));
+  const has = (state: SpecState, step: ReadStep): boolean =>
+    Object.entries(step.state ?? {}).every(([name, value]) => name in state && matches(state[name], value, readingOf(step, mapping)));
   const stutters = steps.filter(({ action }) => action === undefined);
   return {
     actions,
-    allows: (action, target) => steps.some(({ ids, state }) => ids.includes(action) && has(graph.state(target), state)),
-    still: (state) => observation.still?.(state) === true || stutters.some((step) => has(state, step.state)),
+    allows: (action, target) => steps.some((step) => step.ids.includes(action) && has(graph.state(target), step)),
+    still: (state) => observation.still?.(state) === true || stutters.some((step) => has(state, step)),
   };
 }

@@ -43,7 +43,7 @@ class Probes implements Probe {
     const notOffered: Part = (_, line) => {
       const args = argsOf(action, line);
       const isExact = args.length === definition?.parameters.length && !args.some(isObject);
-      return isExact ? noStep : { why: `${next} offers ${action} no such arguments` };
+      return isExact ? { ...noStep, isNotOffered: true } : { why: `${next} offers ${action} no such arguments` };
     };
     this.#depth = 0;
     return [
@@ -126,24 +126,51 @@ export async function explainAll(
   names: readonly string[],
   tlc: Tlc,
 ): Promise<readonly (Reason | undefined)[]> {
+  const reasons = await probed(follower, instances, names, tlc);
+  const notOffered = instances.filter((_, at) => reasons[at]?.isNotOffered === true);
+  if (notOffered.length === 0 || follower.avoidsCopies) return reasons;
+  // With the logged arguments themselves, a conjunct may say what is wrong with them. The ids of 0.8.0 derive from that reason too.
+  const closer = await probed({ ...follower, avoidsCopies: true }, notOffered, names, tlc);
+  return instances.map((lines, at) => closer[notOffered.indexOf(lines)] ?? reasons[at]);
+}
+
+async function probed(
+  follower: Follower,
+  instances: readonly string[],
+  names: readonly string[],
+  tlc: Tlc,
+): Promise<readonly (Reason | undefined)[]> {
   const probe = new Probes(follower);
   const module = followModule(follower, instances, names, { hiddenMax: HIDDEN_MAX, showsProgress: false, probe });
   const result = await runModule(module, tlc).catch((error: unknown) => {
     if (error instanceof ModelCheckError) return undefined;
     throw error;
   });
-  const found = instances.map(() => ({ state: '', isProbed: false, depth: -1, best: -1, shown: '', bestState: '' }));
+  const found = instances.map(() => ({
+    state: '',
+    isProbed: false,
+    depth: -1,
+    best: -1,
+    shown: '',
+    bestState: '',
+    last: -1,
+    lastShown: '',
+  }));
   for (const { instance, what, rest } of result?.error === undefined ? (result?.printed ?? []) : []) {
     const own = found[instance];
     if (own === undefined) continue;
     // What was printed for the first states is no reason, if TLC gets to the step.
-    if (what === 'state') Object.assign(own, { state: rest }, own.isProbed ? {} : { isProbed: true, depth: -1 });
+    if (what === 'state') Object.assign(own, { state: rest }, own.isProbed ? {} : { isProbed: true, depth: -1, last: -1 });
     const [, number, shown = ''] = (what === 'reached' && /^(\d+), (.*)$/.exec(rest)) || [];
     const { depth = -1 } = probe.parts[Number(number)] ?? {};
     if (depth > own.depth) Object.assign(own, { depth, best: Number(number), shown, bestState: own.state });
+    if (Number(number) > own.last) Object.assign(own, { last: Number(number), lastShown: shown });
   }
-  return found.map(({ best, shown, bestState }, at) => {
-    const reason = probe.parts[best]?.part(shown, instances[at]?.split('\n').at(-1) ?? '');
-    return reason && { ...reason, ...(bestState !== '' && { state: cut(bestState, STATE_LENGTH_MAX) }) };
+  return found.map(({ best, shown, bestState, last, lastShown }, at) => {
+    const line = instances[at]?.split('\n').at(-1) ?? '';
+    const reason = probe.parts[best]?.part(shown, line);
+    const former = last === best ? undefined : probe.parts[last]?.part(lastShown, line);
+    const state = bestState === '' ? {} : { state: cut(bestState, STATE_LENGTH_MAX) };
+    return reason && { ...reason, ...state, ...(former && { formerWhy: former.why }), ...(former?.isNotOffered && { isNotOffered: true }) };
   });
 }

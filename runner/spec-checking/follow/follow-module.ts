@@ -147,6 +147,7 @@ export function followModule(follower: Follower, instances: readonly string[], n
   const source = `---- MODULE $${spec.model.module} ----
 EXTENDS ${spec.model.module}, Integers
 $Seq == INSTANCE Sequences
+$Sets == INSTANCE FiniteSets
 $TLC == INSTANCE TLC
 ${modelValues.length === 0 ? '' : `CONSTANTS ${modelValues.join(', ')}`}
 VARIABLES

@@ -6,6 +6,12 @@
 import type { LoggedStep } from '../../../src/core/mapping.js';
 import type { Verdict } from '../../../src/core/run.js';
 
+/** A logged step with the way in which its values are read. */
+export interface ReadStep extends LoggedStep {
+  /** Its `{}` and `$fn` name only some keys of a function, as other objects do. */
+  readonly hasSomeKeys?: true | undefined;
+}
+
 /** What a run shows of one instance, as little data that is quick to send to another thread. */
 export interface StepList {
   readonly instance: string;
@@ -40,6 +46,10 @@ export interface Reason {
   readonly state?: string;
   /** The invariant or property, if one is violated. */
   readonly violated?: string;
+  /** `Next` does not offer the arguments, so the conjuncts of the action were not evaluated. */
+  readonly isNotOffered?: true;
+  /** Of a step with alternatives: why the last one fails. The id that 0.8.0 gave the failure derives from this. */
+  readonly formerWhy?: string;
 }
 
 export type Outcome =
@@ -60,13 +70,13 @@ function plain(_key: string, value: unknown): unknown {
   return value instanceof Map ? { $fn: [...value] } : value;
 }
 
-export const lineOf = (steps: readonly LoggedStep[]): string =>
+export const lineOf = (steps: readonly ReadStep[]): string =>
   JSON.stringify(
-    steps.map(({ action, args, state }) => ({ action, args, state })),
+    steps.map(({ action, args, state, hasSomeKeys }) => ({ action, args, state, hasSomeKeys })),
     plain,
   );
 
-export const stepsOf = (line: string): readonly LoggedStep[] => JSON.parse(line) as readonly LoggedStep[];
+export const stepsOf = (line: string): readonly ReadStep[] => JSON.parse(line) as readonly ReadStep[];
 
 /** `Grant("ann")`, or `Earn with {"cash":1}`. */
 export const stepText = (steps: readonly LoggedStep[]): string =>

@@ -21,7 +21,7 @@ export interface FollowedSpec extends Scope {
   readonly constants: readonly string[];
   /** The names that a logged string stands for. One that the spec also has as a string is not among them. */
   readonly modelValues: ReadonlySet<string>;
-  /** The model values that a logged `null` stands for: those that are in no set of the configuration, such as `None`. */
+  /** The model values that a logged `null` may stand for: those that are in no set of the configuration, such as `None`. */
   readonly nulls: readonly string[];
   /** Definitions that the formulas of the requirements use. */
   readonly operators: readonly string[];
@@ -81,7 +81,7 @@ export function followedSpec(model: Model): FollowedSpec {
       : behaviourOf(conjuncts(config.specification), config.specification, model)),
     constants: config.constants,
     modelValues: new Set(modelValues.filter((name) => !strings.has(`"${name}"`))),
-    nulls: modelValues.filter((name) => !members.has(name)),
+    nulls: [...new Set(modelValues)].filter((name) => !members.has(name)),
     initially: ofKind('initially'),
     invariants: [...config.invariants.map((name) => ({ name, formula: name })), ...ofKind('always')],
     actionProperties: ofKind('steps'),

@@ -13,6 +13,12 @@ import { judgeAll } from './judge.js';
 
 const $fn = (...pairs) => ({ $fn: pairs });
 
+/** One item too many for `a` would take a search of all orders for ever. */
+const manyRecords = (last) => [
+  ...Array.from({ length: 9 }, (_, at) => [{ a: at + 1 }, { a: at + 1 }, { a: at + 1, b: 2 }]).flat(),
+  ...[{ a: 10, b: 1 }, { a: 10 }, last],
+];
+
 /** A value of the spec, what matches it, and what does not. */
 const EXAMPLES: [string, unknown[], unknown[]][] = [
   ['3', [3, '3'], [4, '03', 3.5, [3], {}, null, true]],
@@ -26,7 +32,7 @@ const EXAMPLES: [string, unknown[], unknown[]][] = [
   ['Leader', ['ann'], [null, 'ben']],
   ['<<1, 2>>', [[1, 2], { 2: 2 }, $fn([2, 2], [1, 1])], [[2, 1], [1], [1, 2, 3], {}, $fn([1, 1]), { 3: 1 }]],
   ['<<>>', [[], {}, $fn(), new Map()], [[1], { a: 1 }]],
-  ['{1, 2}', [[2, 1], new Set([1, 2]), ['1', 2]], [[1], [1, 2, 3], [], {}, new Set([1])]],
+  ['{1, 2}', [[2, 1], new Set([1, 2]), ['1', 2]], [[1], [1, 2, 3], [1, 2, 2], [], {}, new Set([1])]],
   ['1..2', [[1, 2]], [[1], '1']],
   ['{}', [[], new Set()], [[1], {}]],
   ['[a |-> 1, b |-> {2}]', [{ a: 1 }, { b: [2] }, $fn(['a', 1], ['b', [2]])], [{}, { a: 2 }, { c: 1 }, { b: [] }, [], $fn(['a', 1])]],
@@ -37,6 +43,22 @@ const EXAMPLES: [string, unknown[], unknown[]][] = [
   ],
   ['[n \\in {0, 5} |-> n]', [{ 5: 5 }, $fn([0, 0], [5, 5])], [[0, 5], $fn([5, 5])]],
   ['{[id |-> 1, to |-> None]}', [[{ id: 1 }], [{ to: null }]], [[{ id: 2 }], [{}]]],
+  [
+    '{[a |-> 1, b |-> 1], [a |-> 1, b |-> 2], [a |-> 2, b |-> 2]}',
+    [
+      [{ a: 1 }, { a: 1 }, { a: 2 }],
+      [{ a: 1 }, { b: 2 }, { b: 1 }],
+      [{ b: 1 }, { a: 1 }, { b: 2 }],
+      [{ a: 2 }, { b: 2 }, { a: 1 }],
+    ],
+    [
+      [{ a: 1 }, { a: 2 }],
+      [{ a: 1 }, { a: 2 }, { a: 2 }],
+      [{ b: 1 }, { b: 2 }, { b: 1 }],
+      [{ a: 1 }, { a: 1 }, { a: 2 }, { a: 2 }],
+    ],
+  ],
+  ['{[a |-> x, b |-> y] : x \\in 1..10, y \\in 1..3}', [manyRecords({ a: 10 })], [manyRecords({ a: 1 })]],
 ];
 const names = EXAMPLES.map((_, at) => `v${at}`);
 const SOURCE = `---- MODULE Values ----

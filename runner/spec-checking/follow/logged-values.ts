@@ -52,20 +52,47 @@ export function literalOf(value: unknown, named: (name: string | null) => string
  * A tuple whose first item is its kind: `is` with the text of a scalar and, for an integer, its value; `null`; `items` for an array or set; and
  * `fields` or `whole` with the pairs of an object. Throws RangeError.
  */
-export function patternOf(value: unknown): string {
+export function patternOf(value: unknown, hasSomeKeys: boolean): string {
+  const patterns = (values: readonly unknown[]): string => patternsOf(values, hasSomeKeys);
   if (value === null) return '<<"null">>';
   const items = Array.isArray(value) ? value : itemsOf(value, '$set');
-  if (items !== undefined) return `<<"items", ${patternsOf(items)}>>`;
-  if (isObject(value)) return `<<"${isWhole(value) ? 'whole' : 'fields'}", <<${pairsOf(value).map(patternsOf).join(', ')}>>>>`;
+  if (items !== undefined) return `<<"items", ${patterns(items)}>>`;
+  if (isObject(value))
+    return `<<"${isWhole(value) && !hasSomeKeys ? 'whole' : 'fields'}", <<${pairsOf(value).map(patterns).join(', ')}>>>>`;
   const text = scalarText(value);
   return `<<"is", ${stringOf(text)}${isInteger(text) ? `, ${text}` : ''}>>`;
 }
 
-export const patternsOf = (values: readonly unknown[]): string => `<<${values.map(patternOf).join(', ')}>>`;
+export const patternsOf = (values: readonly unknown[], hasSomeKeys: boolean): string =>
+  `<<${values.map((value) => patternOf(value, hasSomeKeys)).join(', ')}>>`;
 
 /** The operators that patterns and literals need. They compare what TLC prints, since `=` is an error for values of different types. */
 export const VALUE_OPERATORS = String.raw`
 $Function($pairs) == [$x \in {$pairs[$i][1] : $i \in DOMAIN $pairs} |-> $pairs[CHOOSE $i \in DOMAIN $pairs : $pairs[$i][1] = $x][2]]
+
+\* Kuhn's search for a free member. $search has the owner of each member, and the members that it has seen. A set binds a value once.
+RECURSIVE $Assign(_, _, _)
+$Assign($fitting, $item, $search) ==
+    LET $open == $fitting[$item] \ $search.seen
+        $free == {$member \in $open : $search.owner[$member] = 0}
+        $Taking($member, $after) == [$after EXCEPT !.owner[$member] = $item, !.isFound = TRUE]
+        $Moving($member) == {IF $after.isFound THEN $Taking($member, $after) ELSE $Assign($fitting, $item, $after) : $after \in
+            UNION {{$Assign($fitting, $search.owner[$member], $next)} : $next \in {[$search EXCEPT !.seen = @ \cup {$member}]}}}
+    IN  IF $open = {} THEN $search
+        ELSE IF $free # {} THEN $Taking(CHOOSE $member \in $free : TRUE, $search)
+        ELSE CHOOSE $result \in $Moving(CHOOSE $member \in $open : TRUE) : TRUE
+
+RECURSIVE $AssignsUpTo(_, _, _)
+$AssignsUpTo($fitting, $item, $owner) == IF $item = 0 THEN TRUE ELSE
+    \E $after \in {$Assign($fitting, $item, [owner |-> $owner, seen |-> {}, isFound |-> FALSE])} :
+        $after.isFound /\ $AssignsUpTo($fitting, $item - 1, $after.owner)
+
+\* Whether each item has a member of its own, and none is left. $fitting has the members that each item matches.
+$PairsUp($members, $fitting) ==
+    /\ $Sets!Cardinality($members) = $Sets!Cardinality(DOMAIN $fitting)
+    /\ \A $member \in $members : \E $i \in DOMAIN $fitting : $member \in $fitting[$i]
+    /\ \/ \A $i \in DOMAIN $fitting : $Sets!Cardinality($fitting[$i]) = $Sets!Cardinality({$j \in DOMAIN $fitting : $fitting[$j] = $fitting[$i]})
+       \/ $AssignsUpTo($fitting, $Sets!Cardinality($members), [$member \in $members |-> 0])
 
 \* Whether a value matches what was logged of it.
 RECURSIVE $Fits(_, _)
@@ -86,8 +113,7 @@ $Fits($value, $logged) ==
             /\ \A $i \in DOMAIN $parts : $Fits($value[$i], $parts[$i])
         ELSE
             /\ $isSet
-            /\ \A $i \in DOMAIN $parts : \E $member \in $value : $Fits($member, $parts[$i])
-            /\ \A $member \in $value : \E $i \in DOMAIN $parts : $Fits($member, $parts[$i])
+            /\ \E $fitting \in {$TLC!TLCEval([$i \in DOMAIN $parts |-> {$member \in $value : $Fits($member, $parts[$i])}])} : $PairsUp($value, $fitting)
 
 \* As a condition, in which TLC does not branch.
 $AllFit($values, $logged) == IF \A $i \in DOMAIN $logged : $Fits($values[$i], $logged[$i]) THEN TRUE ELSE FALSE

@@ -3,8 +3,10 @@ import type { LoggedStep, Mapping, Observation, ValueSteps } from '../../../src/
 import type { SpecReport, Violation } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { mistakeOf } from '../conformance/conformance-check.js';
+import { whyAmbiguous } from '../logged-nulls.js';
 import type { WatchfulInstances } from '../logged-steps.js';
-import { lineOf, type SpecSteps, stepsOf } from './follow.js';
+import type { StateGraph } from '../model-checkers/state-graph.js';
+import { lineOf, type ReadStep, type SpecSteps, stepsOf } from './follow.js';
 import { followerOf } from './followers.js';
 import { shapedStep } from './shapes.js';
 
@@ -25,23 +27,28 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
   foreign: string | undefined;
   /** Whether a line names an action, and is no step. */
   hasUnreadLine = false;
+  /** See `ReadStep.hasSomeKeys`. */
+  hasSomeKeys = false;
   /** Whether an event has had the testimony of the mapping's witness. Traces from before 0.8.0 have none. */
   isWitnessed = false;
   readonly #isStrict: boolean;
+  readonly #graph: StateGraph | undefined;
   readonly #types: ReadonlySet<string> | undefined;
   readonly #observer: { observe(event: TraceEvent): void };
   readonly #instances = new Map<string, Recording>();
   readonly #names = new Set<string>();
   readonly #fitting = new Set<string>();
   #event: TraceEvent | undefined;
+  #isAmbiguous = false;
   #actions = 0;
   #steps = 0;
 
   /** @param isStrict whether a foreign `state` is a mistake */
-  constructor(mapping: Mapping, isStrict: boolean) {
+  constructor(mapping: Mapping, isStrict: boolean, graph?: StateGraph) {
     const source = mapping.withValues ?? mapping;
     this.mapping = mapping;
     this.#isStrict = isStrict;
+    this.#graph = graph;
     this.#types = source.eventTypes && new Set(source.eventTypes);
     this.#observer = source.start(this);
   }
@@ -57,16 +64,18 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
     }
   }
 
-  see(instance: string, { key, steps, still }: Observation<LoggedStep>): void {
+  see(instance: string, { key, steps, still }: Observation<ReadStep>): void {
+    const line = lineOf(steps);
+    if (line.includes('null') && !this.#fitting.has(line)) this.#refuseAmbiguous(line);
     if (still !== undefined && this.#event !== undefined) {
       const error = `TLC cannot evaluate the function still of '${key}'; give the step a state instead, as in { state: { cash: 1 } }`;
       this.unreadable ??= mistakeOf(this.mapping.module, this.#event, error);
       return;
     }
-    const line = lineOf(steps);
     if (steps.length === 0) throw new RangeError(`the observation '${key}' has neither steps nor a condition`);
     if (!this.#fitting.has(line)) for (const step of stepsOf(line)) shapedStep(step, followerOf(this.mapping));
     this.#fitting.add(line);
+    this.hasSomeKeys ||= steps.some((step) => step.hasSomeKeys);
     this.#add(instance, line, steps);
   }
 
@@ -100,7 +109,7 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
 
   /** A graph does not notice that mistake. */
   get isMistakeOfState(): boolean {
-    return this.#isStrict && this.foreign !== undefined;
+    return this.#isAmbiguous || (this.#isStrict && this.foreign !== undefined);
   }
 
   steps(): SpecSteps {
@@ -129,6 +138,13 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
     const conditions = this.#steps - this.#actions;
     const instances = this.#instances.size;
     return { steps: this.#actions, ...(conditions > 0 && { conditions }), states: 0, divergences: 0, instances, walks: instances, left };
+  }
+
+  #refuseAmbiguous(line: string): void {
+    const { nulls } = followerOf(this.mapping).spec;
+    const [why] = stepsOf(line).flatMap((step) => whyAmbiguous(step, nulls, this.#graph) ?? []);
+    this.#isAmbiguous = why !== undefined;
+    if (why !== undefined) throw new RangeError(why);
   }
 
   #add(instance: string, line: string, steps: readonly LoggedStep[]): void {
