@@ -58,9 +58,15 @@ expectTypeOf<Parameters<Sim['host']>[1]>().toEqualTypeOf<string>();
 expectTypeOf<Parameters<typeof defineRaces>[0]>().toExtend<RacesDefinition>();
 
 // Programs of 0.7.0 read specs and fake `Instances`. Those of 0.8.0 leave out mappings, and give their steps a state.
-expectTypeOf<Scenario['specs']>().toEqualTypeOf<readonly SpecOptions[] | undefined>();
-const fake: Instances = { see: (_name, { steps }) => expectTypeOf(steps).toEqualTypeOf<readonly Step[]>(), leave: () => undefined };
+expectTypeOf<Scenario['specs']>().toExtend<readonly SpecOptions[] | undefined>();
+expectTypeOf<readonly SpecOptions[]>().toExtend<Scenario['specs']>();
+expectTypeOf<NonNullable<Scenario['specs']>[number]['hidden']>().toEqualTypeOf<readonly string[] | undefined>();
+const fake: Instances = { see: (_name, { steps }) => expectTypeOf(steps).toExtend<readonly Step[]>(), leave: () => undefined };
 const annotated: SpecMapping = { start: (instances: Instances) => ({ observe: () => instances.see('one', { key: 'a', steps: [] }) }) };
 const logged: SpecMapping = { start: (instances) => ({ observe: () => instances.see('one', { key: 'a', steps: [{ state: { n: 1 } }] }) }) };
-for (const mapping of [annotated, logged]) mapping.start(fake);
+fake.see('one', { key: 'a', steps: [{ action: 'Set', state: { n: 1 } }] });
+const wrapping: SpecMapping = {
+  start: (instances) => annotated.start({ ...fake, see: (name, observation) => instances.see(name, observation) } satisfies Instances),
+};
+for (const mapping of [annotated, logged, wrapping]) mapping.start(fake);
 defineScenario({ id: 'logged', client: async () => undefined, specs: [{ module: './Lock.tla', hidden: ['Timeout'] }] });

@@ -18,7 +18,8 @@ export interface Step {
 
 /**
  * A step with values. Whatever it leaves out may be anything that the spec allows. An object matches a record or function that has these
- * fields, a `Map` or `{}` one that has no others, an array matches a sequence or set of these items, and a string or `null` a model value.
+ * fields, an array a sequence or set of these items, and a string or `null` a model value. With the defaults of 0.10, a `Map` or `{}` matches
+ * only a function without further keys.
  */
 export interface LoggedStep {
   /** Without it, the spec takes any one step, or none. */
@@ -42,8 +43,9 @@ export interface Observation<Taken = Step> {
   readonly still?: (state: SpecState) => boolean;
 }
 
-/** Receives the observations of a mapping. `start` gets `Instances<LoggedStep>`, whose steps may also have a state. */
-export interface Instances<Taken = Step> {
+/** Receives the observations of a mapping. `start` gets `Instances<LoggedStep>`, whose steps may also lack an action, or have objects as arguments. */
+// oxlint-disable-next-line typescript/no-explicit-any -- before 0.8.0, a step could have a `state` of any type, and it must still be a `LoggedStep`
+export interface Instances<Taken = Step & { readonly state?: any }> {
   /** Adds an observation to an instance. The first one starts the instance. */
   see(instance: string, observation: Observation<Taken>): void;
   /** Stops judging an instance that the model cannot represent, such as a fourth node where it has three. The report counts the reasons. */
