@@ -6,8 +6,9 @@ import { UsageError } from '../../src/core/usage-error.js';
 /** The largest range that `crypto.randomInt` takes. */
 const FRESH_SEEDS = 2 ** 48 - 1;
 
-/** Reads a seed: a decimal integer from 0 to 2^53 - 1, or the 40 hex digits of a git commit. Throws UsageError for anything else. */
-export function parseSeed(text: string): Seed {
+/** Reads a seed: a decimal integer from 0 to 2^53 - 1, or the 40 hex digits of a git commit, with any white space around it. Throws UsageError for anything else. */
+export function parseSeed(given: string): Seed {
+  const text = given.trim();
   // First, because the forty digits of a commit may all be decimal.
   if (/^[0-9a-f]{40}$/.test(text)) return text;
   if (/^(0|[1-9][0-9]*)$/.test(text)) {
@@ -25,7 +26,7 @@ export function parseSeed(text: string): Seed {
  * Whether an argument is meant as a seed and not as a file. True for a number that is too large as well: `parseSeed` then explains the
  * error.
  */
-export const isWrittenAsSeed = (text: string): boolean => /^(\d+|[0-9a-f]{40})$/.test(text);
+export const isWrittenAsSeed = (text: string): boolean => /^(\d+|[0-9a-f]{40})$/.test(text.trim());
 
 /** A random seed. */
 export function freshSeed(): Seed {

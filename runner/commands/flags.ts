@@ -20,7 +20,7 @@ export function once(flag: string): (value: string | readonly string[] | undefin
 
 /** Throws UsageError when the text is not an integer within these bounds. */
 export function wholeNumber(flag: string, text: string, min: number, max: number): number {
-  const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
+  const value = /^\d+$/.test(text.trim()) ? Number(text) : Number.NaN;
   if (!(value >= min && value <= max)) throw new UsageError(`--${flag} '${text}' is not valid; give an integer from ${min} to ${max}`);
   return value;
 }

@@ -100,13 +100,13 @@ function isSeed(text: string): boolean {
 
 /** The variable that selects a single seed. Other tools read DST_SEED too, so its value need not be one of our seeds. */
 function seedVariableOf({ KELPIE_SEED: own = '', DST_SEED: common = '' }: Environment): string | undefined {
-  if (own !== '') return 'KELPIE_SEED';
+  if (own.trim() !== '') return 'KELPIE_SEED';
   return common !== '' && isSeed(common) ? 'DST_SEED' : undefined;
 }
 
 /** What a test says about DST_SEED. It may be set for another tool, and would then reduce every test to one run unnoticed. */
 export function seedNotice(environment: Environment): string | undefined {
-  const { DST_SEED: seed = '' } = environment;
+  const seed = environment['DST_SEED']?.trim() ?? '';
   const variable = seedVariableOf(environment);
   if (seed === '' || variable === 'KELPIE_SEED') return undefined;
   return variable === undefined
@@ -114,21 +114,28 @@ export function seedNotice(environment: Environment): string | undefined {
     : `only seed ${seed} runs, because the environment variable DST_SEED selects it. Unset it to run all seeds.`;
 }
 
-function firstSeedOf({ KELPIE_FROM: from = '' }: Environment): Seed {
+function firstSeedOf(environment: Environment): Seed {
+  const from = environment['KELPIE_FROM']?.trim() ?? '';
   if (from !== 'git') return from === '' ? 0 : seedFrom("KELPIE_FROM takes 'git' or a seed", from);
   const { commit } = currentOrigin();
   if (commit === undefined) throw new UsageError('KELPIE_FROM=git needs a Git repository with a commit; set it to a number instead');
   return seedFrom('KELPIE_FROM', commit);
 }
 
+/** `1.000` is a thousand in many countries, and one in JavaScript. */
+function countIn(text: string): number {
+  if (!/^[1-9]\d{0,2}(?:\.\d{3})+$/.test(text)) return Number(text);
+  throw new UsageError(`KELPIE_SEEDS is ambiguous as '${text}'; write it without a separator, as in ${text.replaceAll('.', '')}`);
+}
+
 /** The seeds and case files that the environment asks for, or those of the options. Never empty. Throws UsageError. */
 export function seedsOf({ seeds = SEEDS_DEFAULT, keep = [] }: SeedOptions, environment: Environment): readonly Seed[] {
-  const { KELPIE_SEEDS: many = '' } = environment;
+  const many = environment['KELPIE_SEEDS']?.trim() ?? '';
   if (!Array.isArray(keep)) throw new UsageError(`keep must be an array of seeds and case files, not ${JSON.stringify(keep)}`);
   const kept = (keep as readonly Seed[]).map((entry) => (isCaseFile(entry) ? entry : seedFrom('keep', String(entry))));
   const variable = seedVariableOf(environment);
   if (variable !== undefined) return [seedFrom(variable, environment[variable] ?? '')];
-  const count = many === '' ? seeds : Number(many);
+  const count = many === '' ? seeds : countIn(many);
   if (!Number.isSafeInteger(count) || count < 1 || count > SEEDS_MAX) {
     const [where, value] = many === '' ? ['seeds', String(seeds)] : ['KELPIE_SEEDS', many];
     throw new UsageError(`${where} must be a whole number from 1 to ${SEEDS_MAX}, not '${value}'`);
