@@ -23,6 +23,17 @@ test('keeps for each route the success that writes most', () => {
   ]);
 });
 
+test('a request on real rows, and one of another caller, are spares before many with the same mock', () => {
+  const mocked = Array.from({ length: 9 }, () => sent('/notes?mocked'));
+  const all = [
+    ...mocked,
+    sent('/notes?caller', { headers: { cookie: 'a=b' }, writes: 0 }),
+    sent('/notes?rows', { state: { ...state, bytes: 99 } }),
+  ];
+  const { spares } = examplesOf(all, []);
+  expect(spares.get('POST /notes')?.map(([one]) => one?.url)).toEqual(['/notes?rows', '/notes?caller', '/notes?mocked', '/notes?mocked']);
+});
+
 const ann = { cookie: 'sid=ann' };
 const ben = { cookie: 'sid=ben' };
 const later = { ...state, rows: 'b.sql' };

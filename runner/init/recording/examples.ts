@@ -13,6 +13,8 @@ export type Example = Exchange & { readonly name: string; readonly state: State;
 export interface Examples {
   /** In the order of their paths. */
   readonly used: readonly Example[];
+  /** By route: other requests to try if the chosen one does not work, each perhaps with that of a second user. */
+  readonly spares: ReadonlyMap<string, readonly (readonly Example[])[]>;
   /** How many routes they have. */
   readonly routes: number;
   /** How many of the routes write as a user, and have no request of a second one. */
@@ -20,6 +22,9 @@ export interface Examples {
   readonly unusable: readonly (readonly [route: string, reason: string])[];
   readonly dateMs: number;
 }
+
+/** The name of a second user's request. */
+export const ofOtherUser = (route: string): string => `${route} as another user`;
 
 /** The routes that the source shows. */
 type Routes = readonly (readonly [method: string, pattern: string])[];
@@ -77,6 +82,19 @@ const schemaOf = ({ state }: Example): string => (state.database.maker === 'mong
 const byMerit = (a: Example, b: Example): number => Number(a.overlaps) - Number(b.overlaps) || b.writes - a.writes;
 const bySize = (a: Example, b: Example): number => a.state.bytes - b.state.bytes || b.atMs - a.atMs;
 
+/** Each takes another start of the simulator. */
+const SPARES_MAX = 4;
+
+/** Only the simulator shows that a request has relied on a mock. Tests with mocks need few rows, and tend to send the same credentials. */
+function sparesAmong([best, ...others]: readonly Example[]): readonly Example[] {
+  const callerOf = (one: Example): string => JSON.stringify([userOf(one), Object.keys(one.headers).sort()]);
+  const mostRowsFirst = others.toSorted((a, b) => b.state.bytes - a.state.bytes);
+  const ofOtherCallers = [...groupedBy(mostRowsFirst, callerOf)].flatMap(([caller, [first]]) =>
+    best !== undefined && caller === callerOf(best) ? [] : first,
+  );
+  return [...new Set([...mostRowsFirst.slice(0, 1), ...ofOtherCallers, ...others])].slice(0, SPARES_MAX);
+}
+
 /** Whether a response of GraphQL or JSON-RPC reports an error. Undefined if the recorder has not seen all of it as JSON. */
 export function failsInBody({ reply = '' }: Pick<Exchange, 'reply'>): boolean | undefined {
   try {
@@ -112,12 +130,19 @@ export function examplesOf(exchanges: readonly Exchange[], known: Routes): Examp
 
   const others = new Map([...otherUsersOf(named)].filter(([, other]) => isValid(other, dateMs)));
   const byUsers = (a: Example, b: Example): number => Number(others.has(b)) - Number(others.has(a));
+  const withOtherUser = (one: Example): readonly Example[] => {
+    const other = others.get(one);
+    return other === undefined ? [one] : [one, { ...other, name: ofOtherUser(one.name), state: one.state, isOfOtherUser: true }];
+  };
   const chosen: Example[] = [];
+  const spares = new Map<string, readonly (readonly Example[])[]>();
   const unusable: (readonly [string, string])[] = [];
   const pathFirst = (name: string): string => name.replace(/^(\S+) (.*)/s, '$2 $1');
   for (const [name, all] of [...groupedBy(named, (one) => one.name)].sort(([a], [b]) => (pathFirst(a) < pathFirst(b) ? -1 : 1))) {
     const own = fitting.filter((one) => one.name === name);
-    const [best] = own.filter((one) => isValid(one, dateMs)).sort((a, b) => byMerit(a, b) || byUsers(a, b) || bySize(a, b));
+    const ranked = own.filter((one) => isValid(one, dateMs)).sort((a, b) => byMerit(a, b) || byUsers(a, b) || bySize(a, b));
+    const [best] = ranked;
+    spares.set(name, sparesAmong(ranked).map(withOtherUser));
     if (best !== undefined) chosen.push(best);
     else if (own.length > 0) unusable.push([name, 'its token is not valid for long enough at the date of the other requests']);
     else unusable.push([name, complete.some((one) => one.name === name) ? 'it ran on other tables than most routes' : reasonOf(all)]);
@@ -126,10 +151,7 @@ export function examplesOf(exchanges: readonly Exchange[], known: Routes): Examp
   const isReached = ([method, pattern]: Routes[number]): boolean =>
     named.some((one) => one.method === method && endsLike(pattern, pathOf(one)));
   const unreached = known.filter((route) => !isReached(route)).map((route) => [route.join(' '), 'no test requests it'] as const);
-  const used = chosen.flatMap((one) => {
-    const other = others.get(one);
-    return other === undefined ? [one] : [one, { ...other, name: `${one.name} as another user`, state: one.state, isOfOtherUser: true }];
-  });
+  const used = chosen.flatMap(withOtherUser);
   const routesOfOneUser = chosen.filter((one) => one.writes > 0 && userOf(one) !== '' && !others.has(one)).length;
-  return { used, routes: chosen.length, routesOfOneUser, unusable: [...unusable, ...unreached], dateMs };
+  return { used, spares, routes: chosen.length, routesOfOneUser, unusable: [...unusable, ...unreached], dateMs };
 }

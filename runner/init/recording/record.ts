@@ -92,7 +92,7 @@ async function uninstalled(project: string, servers: readonly Server[]): Promise
 
 /** Leaves no description behind. */
 async function tried(recording: Recording, path: string, signal: AbortSignal): Promise<Attempt> {
-  const { project, used } = recording;
+  const { project } = recording;
   const missing = await uninstalled(project, describe(recording).servers);
   if (missing.length > 0) {
     const proof = { obstacle: `it needs ${missing.join(' and ')}; install that as shown above`, mismatches: [], unreached: [] };
@@ -104,7 +104,7 @@ async function tried(recording: Recording, path: string, signal: AbortSignal): P
     return await bestAttempt(recording, (one) => {
       const { text, files } = describe(one);
       writeFiles(one, [...files, [path, text]]);
-      return prove(project, path, used, signal);
+      return prove(project, path, one.used, signal);
     });
   } finally {
     rmSync(join(project, path), { force: true });
@@ -142,7 +142,7 @@ export async function record(project: string, entry: string, command: string, si
     return {
       path,
       text,
-      proof: proofText(proof, examples.used),
+      proof: proofText(proof, recording.used),
       isProved: isProved(proof),
       entry: `./${relative(project, app.path).replaceAll(sep, '/')}`,
       pathInClone: firstName(descriptionName(app), (one) => !exists(one) || ignoredIn(project).includes(ignoreLineOf(one))),

@@ -46,6 +46,21 @@ test.each([
   expect(recording).toMatchObject({ app: { path: join(project, entry) }, startsOnRows });
 });
 
+test('replaces only the requests for which another one works', async () => {
+  const project = projectWith(SOURCE);
+  const sent = (name, url) => ({ name, url, state: { database: { maker: 'mongodb' } } });
+  const used = [sent('a', 'mocked'), sent('a as another user', 'mocked'), sent('b', 'mocked'), sent('c', 'real')];
+  const spares = new Map(Object.entries({ a: [[sent('a', 'mocked too')], [sent('a', 'real')]], b: [[sent('b', 'mocked too')]] }));
+  const recorded = { project, app: { path: join(project, 'src/main.ts') }, peers: [], used, spares };
+  const { recording, proof, notes } = await bestAttempt(recorded, async (one) => ({
+    mismatches: one.used.filter(({ url }) => url !== 'real').map(({ name, url }) => ({ name, reason: url })),
+    unreached: [],
+  }));
+  expect(recording.used).toEqual([sent('a', 'real'), sent('b', 'mocked'), sent('c', 'real')]);
+  expect(proof.mismatches).toEqual([{ name: 'b', reason: 'mocked' }]);
+  expect(notes).toEqual([expect.stringContaining('for a did not work')]);
+});
+
 test('names the command that makes a missing build', () => {
   const project = projectWith(SOURCE);
   expect(buildAdviceFor(join(project, 'src/main.ts'), project)).toContain("run 'npm run compile'");

@@ -5,7 +5,8 @@ import { isDatabase, serversOf } from '../../draft-servers.js';
 import { sourcesOfProgram } from '../../project-sources.js';
 import { servicePackages } from '../../service-packages.js';
 import type { Recording } from '../description.js';
-import type { Proof } from './contract.js';
+import { ofOtherUser } from '../examples.js';
+import type { Mismatch, Proof } from './contract.js';
 import { prefixesIn } from './prefixes.js';
 import { isProved } from './prove.js';
 
@@ -88,5 +89,30 @@ export async function bestAttempt(recorded: Recording, tryOut: (recording: Recor
     if (isBetter(next, best)) best = next;
     else unhelpful.push(repair);
   }
-  return best;
+  return withSpares(best, tryOut);
+}
+
+/** Replaces each request that does not work with another of its route that does. */
+async function withSpares(first: Attempt, tryOut: (recording: Recording) => Promise<Proof>): Promise<Attempt> {
+  let { recording, proof } = first;
+  const replaced: string[] = [];
+  for (let nth = 0; ; nth++) {
+    const routes = proof.mismatches.map(({ name }) => name).filter((name) => recording.spares.get(name)?.[nth] !== undefined);
+    if (routes.length === 0) break;
+    const tried = await tryOut(withSpare(recording, routes, nth));
+    const working = routes.filter((route) => tried.obstacle === undefined && tried.mismatches.every(({ name }) => name !== route));
+    const isOfWorking = ({ name }: Mismatch): boolean => working.some((route) => name === route || name === ofOtherUser(route));
+    recording = withSpare(recording, working, nth);
+    proof = { ...proof, mismatches: [...proof.mismatches.filter((one) => !isOfWorking(one)), ...tried.mismatches.filter(isOfWorking)] };
+    replaced.push(...working);
+  }
+  const note = `The first choice for ${replaced.join(', ')} did not work in the simulator, perhaps because its test has mocks. The description has the request of another test.`;
+  return { recording, proof, notes: replaced.length === 0 ? first.notes : [...first.notes, note] };
+}
+
+function withSpare(recording: Recording, routes: readonly string[], nth: number): Recording {
+  const used = recording.used
+    .filter(({ name }) => !routes.map(ofOtherUser).includes(name))
+    .flatMap((one) => (routes.includes(one.name) ? (recording.spares.get(one.name)?.[nth] ?? one) : one));
+  return { ...recording, used };
 }
