@@ -64,6 +64,7 @@ export const CASE_SCHEMA = z.strictObject({
   clockReadMicros: MICROS.optional(),
   pausesInCallbacks: z.literal(true).optional(),
   fastMachines: z.literal(true).optional(),
+  slowImports: z.literal(true).optional(),
   timeOfDayMicros: MICROS.optional(),
   lateMicros: MICROS.optional(),
   lateFailingMicros: MICROS.optional(),

@@ -35,11 +35,12 @@ export function drawTestWorld(
   random: Random,
   scenario: DrawableScenario,
   chaosMicros: Micros,
-): Pick<Case, 'lateMicros' | 'lateFailingMicros' | 'timeOfDayMicros' | 'pausesInCallbacks'> {
+): Pick<Case, 'lateMicros' | 'lateFailingMicros' | 'timeOfDayMicros' | 'pausesInCallbacks' | 'slowImports'> {
   if (scenario.auditBaseline === undefined) return {};
-  if (!behaves(scenario, 'variesClocks')) return lateTurnOf(scenario);
+  const always = { ...lateTurnOf(scenario), ...(random.fork('imports').chance(1, 2) && { slowImports: true as const }) };
+  if (!behaves(scenario, 'variesClocks')) return always;
   return {
-    ...lateTurnOf(scenario),
+    ...always,
     timeOfDayMicros: drawTimeOfDay(random.fork('time of day'), chaosMicros),
     ...(random.fork('pauses').chance(1, 2) && { pausesInCallbacks: true }),
   };

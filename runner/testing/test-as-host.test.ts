@@ -122,7 +122,8 @@ describe('what the test leaves pending', () => {
   ])('of an unreferenced timer, %s is only a caveat', async (_what, callback) => {
     const leaving =
       (isReferenced: boolean): SimulationProgram =>
-      (sim) => {
+      async (sim) => {
+        await sleep(1);
         // Another unreferenced timer excuses nothing.
         setTimeout(() => undefined, 5).unref();
         setTimeout(callback, 20, sim)[isReferenced ? 'ref' : 'unref']();

@@ -4,6 +4,7 @@ import type http from 'node:http';
 import type net from 'node:net';
 import type tls from 'node:tls';
 import { promisify } from 'node:util';
+import { Worker } from 'node:worker_threads';
 import type { Caveat } from '../core/run.js';
 import { Attached } from '../core/attached.js';
 import type { EntryProgram, Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
@@ -18,7 +19,7 @@ import { NEW_KEYS } from './crypto/new-keys.js';
 import { type EntryFile, entryFile } from './loader/entry-file.js';
 import { sharedPackages } from './loader/shared-packages.js';
 import type { TestFiles } from './fs/test-files.js';
-import { filesOf } from './fs/files.js';
+import { filesOf, usualSurroundings } from './fs/files.js';
 import { Agents, HTTP_REQUEST, limitRequests, logged, RequestLog, storeHeader, withAgent } from './http/http.js';
 import { FIGURES } from './process/machine-figures.js';
 import { peerOf } from './net/addresses.js';
@@ -33,6 +34,8 @@ import { checkedDefault, CONNECT_DEFAULTS, connect, type ConnectDefaults, setSoc
 import { NONCES } from './crypto/nonces.js';
 import { ATOMICS } from './children/atomics.js';
 import { SimulatedBroadcastChannel } from './children/broadcast-channel.js';
+import { receiveMessageOnPort, SimulatedWorker, type WorkerOptions } from './children/worker-threads.js';
+import { FunctionThreads } from './function-threads.js';
 import { bindSocket, createSocket, socketMethod } from './net/dgram.js';
 import { OWN_VIEW } from './process/own-view.js';
 import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fetch.js';
@@ -69,6 +72,7 @@ class NodeProcess {
   leftOpenInTest: LeftOpen | undefined;
   #web: OwnWeb | undefined;
   #sockets: WebFetch | undefined;
+  #threads: FunctionThreads | undefined;
   #files: typeof fs | undefined;
   readonly #dispatchers = new Map<symbol, object>();
 
@@ -115,6 +119,12 @@ class NodeProcess {
         print: (_stream, bytes) => void this.process.ambient.print?.(Buffer.from(bytes).toString()),
       });
     return this.#files;
+  }
+
+  /** A program has its own module `worker_threads`. */
+  get threads(): FunctionThreads {
+    this.#threads ??= new FunctionThreads(this.process, this.testFiles?.showTo(this.process) ?? usualSurroundings(), agentsWith({}));
+    return this.#threads;
   }
 
   get sockets(): WebFetch {
@@ -264,6 +274,10 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
       ({ process }, { args }) => new SimulatedBroadcastChannel(process, args),
     ),
   ),
+  'worker_threads.Worker': replacing('Worker', Worker, SimulatedWorker, ({ threads }, { args }) =>
+    threads.start(args[0], args[1] as WorkerOptions | undefined),
+  ),
+  'worker_threads.receiveMessageOnPort': (_own, { args }) => receiveMessageOnPort(args[0]),
   'tls.TLSSocket': (_own, call) => wrapSecurely(call),
   'tls.connect': (_own, { args }) => secureConnect(args),
   'http.request': request(({ http: agent }) => agent),
@@ -331,13 +345,17 @@ function ownOf(process: RunningProcess): NodeProcess {
   return own;
 }
 
+function agentsWith(options: ProgramOptions): Program['agentsOf'] {
+  return (process) => Object.assign(ownOf(process), { program: options }).agents;
+}
+
 const entries = new Attached<EntryProgram, EntryFile>();
 
 const programStarter =
   (pinned: Pick<Program, 'version'>): Environment['program'] =>
   (path, options, called) => {
     const file = entryFile(path, options, called);
-    const agentsOf = (process: RunningProcess): Agents => Object.assign(ownOf(process), { program: options }).agents;
+    const agentsOf = agentsWith(options);
     const run: EntryProgram = (process, watch) => runProgram({ entry: file, options, agentsOf, watch, ...pinned }, process);
     const sharedWith = (current: EntryProgram): readonly string[] => sharedPackages(file, entries.get(current) ?? file);
     entries.set(run, file);

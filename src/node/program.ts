@@ -41,6 +41,8 @@ export interface Program {
   readonly options: ProgramOptions & Pick<HostOptions, 'callable'>;
   /** Replaces `process.version`. */
   readonly version?: string;
+  /** It belongs to a function, which names modules by their paths on the real machine. */
+  readonly takesRealPaths?: true;
   readonly watch?: LoadWatch | undefined;
   /** Called once for each process and thread. */
   readonly agentsOf: (running: RunningProcess) => Agents;
@@ -55,16 +57,13 @@ function addonOf({ project }: EntryFile, path: string, allowed: readonly string[
   return loadAddon(real, owner, running.ambient);
 }
 
-function familyOf(program: Program, own: OwnProcess): Family {
-  return {
-    own,
-    start(kind, script, launch, modules) {
-      const running = own.running.spawn(kind, () => run(program, child, script, modules));
-      const child: OwnProcess = new OwnProcess(running, launch(running));
-      return child;
-    },
+export const starterOf =
+  (program: Program, parent: RunningProcess): Family['start'] =>
+  (kind, script, launch, modules) => {
+    const running = parent.spawn(kind, () => run(program, child, script, modules));
+    const child: OwnProcess = new OwnProcess(running, launch(running));
+    return child;
   };
-}
 
 function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loader {
   const { entry, options } = program;
@@ -75,7 +74,7 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
   const facts = (): PlatformFacts => factsForCaller(project, options.addons ?? []);
   showPlatform(process, facts);
   if (program.version !== undefined) Object.assign(process, { version: program.version });
-  const family = familyOf(program, own);
+  const family: Family = { own, start: starterOf(program, running) };
   const given = modules(family);
   const children = {
     child_process: () => childProcessModule(family),
@@ -91,6 +90,7 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
     installed: new Set(Object.keys(options.files ?? {}).map((name) => posix.resolve(WORKING_DIRECTORY, name))),
     replaced,
     aliases,
+    takesRealPaths: program.takesRealPaths,
     searched: (process.env['NODE_PATH'] ?? '').split(':').flatMap((one) => (one === '' ? [] : posix.resolve(process.cwd(), one))),
     provides: (name) => STAND_INS.includes(name),
     provided: builtinModules({
@@ -118,6 +118,7 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
       countModule();
       patches.expectMore();
     },
+    readsModule: running.readsModule,
     refuse: (api) => refuse(running, api),
     caveat: (caveat) => running.caveat(caveat),
   });

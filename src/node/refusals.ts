@@ -21,6 +21,7 @@ const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
   [/^process\.kill/, 'send the signal to each process by its pid'],
   [/^Atomics\./, 'a simulated thread cannot block until another one has acted; use Atomics.waitAsync or a message'],
   [/^worker_threads\./, 'send messages through parentPort or a MessageChannel'],
+  [/^SHARE_ENV /, "pass the variables in the option 'env', or start the program as a module, as in sim.host(name, './main.js')"],
   [/^a transfer of/, 'send its chunks as messages'],
   [/node:test$/, 'call node:assert directly in the program, and run the simulation from a test with check()'],
   [/^dgram\./, 'bind a port, and use unicast, or broadcast and multicast of IPv4 from any source'],

@@ -8,7 +8,10 @@ import { UserProject } from '../../fixtures/user-project.js';
 const project = new UserProject({
   'kelpie-dst.config.js': "export default { defaults: '0.8' };",
   'imports.test.js': readFileSync(new URL('./fixtures/imports.js', import.meta.url), 'utf8'),
-  'counter.js': 'let count = 0; export const loadedAt = Date.now(); export const next = () => ++count;',
+  'counter.js': 'let count = 0; export const next = () => ++count;',
+  'clock.js': 'export const loadedAt = Date.now(); export const age = () => Date.now() - loadedAt;',
+  'last-seen.js': 'let last; export function sinceLast() { const before = last; last = Date.now(); return last - (before ?? last); }',
+  'lazy.js': 'export {};',
   'waits.js': 'const begun = Date.now(); await new Promise((done) => setTimeout(done, 20)); export const waitedMs = Date.now() - begun;',
   'twice.js': 'export {};',
   'throws.js': "throw new Error('at the top');",
@@ -43,8 +46,14 @@ const project = new UserProject({
     test('check', () => check(simulation('check', async () => expect((await import('./counter.js')).next()).toBe(1)), { seeds: 3 }));
     simTest.fails('a run ends during an import', async (sim) => {
       void import('./waits.js?cut');
-      await sim.sleep(5);
+      await sim.sleep(sim.random.pick([0, 19]));
       sim.assert(false, 'cut');
+    });
+    simTest('a host is killed during an import', async (sim) => {
+      const first = sim.host('first', () => import('./lazy.js'));
+      await sim.sleep(sim.random.int(60));
+      first.crash();
+      await sim.host('second', () => import('./lazy.js')).finished;
     });
     simTest('that import again', async () => expect((await import('./waits.js?cut')).waitedMs).toBeGreaterThan(0));
     simTest.fails('an import that is not awaited', () => void import('./throws.js'));
@@ -58,7 +67,7 @@ test.each([
 ])('%s passes', (command) => {
   const { code, output } = project.shell(command);
   expect(code, output).toBe(0);
-  expect(output).toContain('19 passed');
+  expect(output).toContain('24 passed');
   expect(output).not.toContain('caveat');
 });
 

@@ -3,11 +3,12 @@ import { EventEmitter } from 'node:events';
 import { posix } from 'node:path';
 import type { Writable } from 'node:stream';
 import nodes from 'node:worker_threads';
+import type { RunningProcess } from '../../core/environment.js';
 import { SimulatedPort } from '../../sim/guard/channel.js';
 import { unguarded } from '../../sim/guard/gate.js';
 import { pathOf } from '../fs/arguments.js';
 import { typeError, wrongType } from '../fs/errors.js';
-import type { OwnProcess } from '../process/own-process.js';
+import type { Launch, OwnProcess } from '../process/own-process.js';
 import { Input } from '../process/standard-streams.js';
 import { locksOf } from '../process/web-locks.js';
 import { refuse } from '../refusals.js';
@@ -16,7 +17,7 @@ import { pipeTo, sinkTo } from './child.js';
 import { commandLineOf } from './command-line.js';
 import { type Family, Hold, Line, type Script } from './family.js';
 
-interface WorkerOptions {
+export interface WorkerOptions {
   readonly argv?: readonly unknown[];
   readonly env?: Readonly<Record<string, unknown>> | symbol;
   readonly eval?: boolean;
@@ -31,7 +32,7 @@ interface WorkerOptions {
 }
 
 /** What differs between the threads of a process. */
-interface Thread {
+export interface Thread {
   readonly threadId: number;
   readonly parentPort: SimulatedPort | null;
   readonly workerData: unknown;
@@ -46,7 +47,21 @@ const WITHOUT_BLOCKING = { PISCINA_DISABLE_ATOMICS: '1' } as const;
 
 const MEASUREMENTS = ['cpuUsage', 'getHeapSnapshot', 'getHeapStatistics', 'startCpuProfile', 'startHeapProfile'] as const;
 
-function mainOf({ running, launch }: OwnProcess, given: unknown, isCode: boolean): Script['main'] {
+/** What a thread takes from the process that starts it. */
+export interface ThreadParent extends Pick<Family, 'start'> {
+  readonly running: RunningProcess;
+  readonly launch: Pick<Launch, 'surroundings' | 'stdout' | 'stderr'>;
+  readonly object: Pick<NodeJS.Process, 'execArgv' | 'env' | 'ppid'>;
+  /** The owner of the variables for `SHARE_ENV`. */
+  sharesEnv(): OwnProcess;
+}
+
+const asParent = (family: Family): ThreadParent => {
+  const { running, launch, object } = family.own;
+  return { running, launch, object, sharesEnv: () => family.own, start: (...args) => family.start(...args) };
+};
+
+function mainOf({ running, launch }: ThreadParent, given: unknown, isCode: boolean): Script['main'] {
   if (isCode) return { source: String(given), name: '[worker eval]' };
   if (given instanceof URL && given.protocol === 'data:') refuse(running, 'import of a data URL');
   const path = pathOf(given, 'filename');
@@ -55,8 +70,9 @@ function mainOf({ running, launch }: OwnProcess, given: unknown, isCode: boolean
   throw typeError('ERR_WORKER_PATH', message);
 }
 
-class SimulatedWorker extends EventEmitter {
+export class SimulatedWorker extends EventEmitter {
   threadId: number;
+  readonly threadName: string;
   readonly resourceLimits: object;
   readonly stdin: Writable | null;
   readonly stdout: Input;
@@ -67,9 +83,8 @@ class SimulatedWorker extends EventEmitter {
   /** Set when this thread has learnt of the end. */
   #exitCode: number | undefined;
 
-  constructor(family: Family, parent: Thread, file: unknown, options: WorkerOptions) {
+  constructor(own: ThreadParent, parent: Thread, file: unknown, options: WorkerOptions) {
     super();
-    const { own } = family;
     const { running, launch } = own;
     const main = mainOf(own, file, options.eval === true);
     const { execArgv, preloads } = commandLineOf(running, options.execArgv ?? own.object.execArgv);
@@ -77,7 +92,9 @@ class SimulatedWorker extends EventEmitter {
     const [down, up] = [new Line(), new Line()];
     const threadId = ++parent.ids.last;
     const { env = own.object.env, resourceLimits = {} } = options;
+    const variables = typeof env === 'symbol' ? own.sharesEnv() : { ...WITHOUT_BLOCKING, ...env };
     this.threadId = threadId;
+    this.threadName = options.name ?? '';
     this.resourceLimits = resourceLimits;
     this.stdin = options.stdin === true ? pipeTo(() => this.#thread.launch.stdin, down) : null;
     [this.stdout, this.stderr] = [new Input(running).unref(), new Input(running).unref()];
@@ -85,13 +102,13 @@ class SimulatedWorker extends EventEmitter {
     const performance = { eventLoopUtilization: refused('performance.eventLoopUtilization') };
     Object.assign(this, Object.fromEntries(MEASUREMENTS.map((name) => [name, refused(name)])), { performance });
     const failures: unknown[] = [];
-    this.#thread = family.start(
+    this.#thread = own.start(
       'thread',
       { main, preloads },
       (started) => ({
         args: ['path' in main ? main.path : main.name, ...(options.argv ?? []).map(String)],
         execArgv,
-        env: typeof env === 'symbol' ? own : { ...WITHOUT_BLOCKING, ...env },
+        env: variables,
         surroundings: launch.surroundings,
         stdin: this.stdin === null ? Input.of(started) : new Input(started),
         stdout: options.stdout === true ? sinkTo(this.stdout, up) : launch.stdout,
@@ -166,7 +183,7 @@ class SimulatedWorker extends EventEmitter {
   }
 }
 
-const mainThread = (): Thread => ({
+export const mainThread = (): Thread => ({
   threadId: 0,
   parentPort: null,
   workerData: null,
@@ -174,6 +191,12 @@ const mainThread = (): Thread => ({
   environmentData: new Map(),
   ids: { last: 0 },
 });
+
+export function receiveMessageOnPort(port: unknown): unknown {
+  if (port instanceof SimulatedPort) return SimulatedPort.receive(port);
+  if (port instanceof SimulatedBroadcastChannel) return SimulatedBroadcastChannel.receive(port);
+  throw wrongType('port', 'a MessagePort instance', port);
+}
 
 export function workerThreadsModule(family: Family, thread: Thread = mainThread()): object {
   const { threadId, parentPort, workerData, resourceLimits, environmentData } = thread;
@@ -183,14 +206,10 @@ export function workerThreadsModule(family: Family, thread: Thread = mainThread(
     ...('locks' in nodes && { locks: locksOf(family.own.running, threadId) }),
     Worker: class Worker extends SimulatedWorker {
       constructor(file: unknown, options: WorkerOptions = {}) {
-        super(family, thread, file, options);
+        super(asParent(family), thread, file, options);
       }
     },
-    receiveMessageOnPort(port: unknown): unknown {
-      if (port instanceof SimulatedPort) return SimulatedPort.receive(port);
-      if (port instanceof SimulatedBroadcastChannel) return SimulatedBroadcastChannel.receive(port);
-      throw wrongType('port', 'a MessagePort instance', port);
-    },
+    receiveMessageOnPort,
     getEnvironmentData: (key: unknown) => environmentData.get(key),
     setEnvironmentData: (key: unknown, value: unknown) =>
       void (value === undefined ? environmentData.delete(key) : environmentData.set(key, value)),

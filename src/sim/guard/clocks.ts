@@ -3,6 +3,7 @@
  * process has its own marks and measures. The platform has one timeline for the whole thread, where a run would see the entries of an
  * earlier one.
  */
+import { readsClock } from './clock-reads.js';
 import { Attached } from '../../core/attached.js';
 import type { Random } from '../../core/ports.js';
 import { builtin, classPrototype, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
@@ -43,7 +44,7 @@ function timelineOf(ambient: Ambient): Timeline {
 }
 
 function nowMillis(ambient: Ambient): number {
-  ambient.readsClock?.();
+  readsClock(ambient);
   return sinceOrigin(ambient) / 1000;
 }
 
@@ -177,7 +178,7 @@ const hrtimeBigint: Rule = {
   api: 'process.hrtime.bigint',
   remedy: MONOTONIC,
   serve: ({ ambient }) => {
-    ambient.readsClock?.();
+    readsClock(ambient);
     return BigInt(ambient.monotonicMicros()) * NANOS_PER_MICRO;
   },
 };
@@ -190,7 +191,7 @@ const hrtime: Rule = {
   // Node itself rejects an invalid earlier time.
   passes: ([since]) => since !== undefined && !(Array.isArray(since) && since.length === 2),
   serve: ({ ambient, args: [since] }) => {
-    ambient.readsClock?.();
+    readsClock(ambient);
     const micros = ambient.monotonicMicros();
     const now: [number, number] = [Math.floor(micros / 1e6), (micros % 1e6) * 1000];
     if (since === undefined) return now;
@@ -207,7 +208,7 @@ function uptime(api: string): Rule {
     api,
     remedy: MONOTONIC,
     serve({ ambient }) {
-      ambient.readsClock?.();
+      readsClock(ambient);
       return ambient.monotonicMicros() / 1e6;
     },
   };

@@ -4,6 +4,7 @@
  * has set `TZ`, so a run does not depend on the machine. Strict mode refuses everything that reads the clock or the local time zone. The rest of `Date` (an
  * instant given in numbers, UTC getters, ISO texts) is arithmetic and stays allowed.
  */
+import { readsClock } from './clock-reads.js';
 import { asObject, globalObject, globalValue, memberOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
 import { instantOf, offsetMillis, zoneOf as zoneOfProcess, zoneText } from './zones.js';
@@ -13,7 +14,7 @@ const READ_CLOCK = 'use platform.clock.wallMicros()';
 
 /** The clock of a process in whole milliseconds, as `Date` counts. */
 export function wallMillis(ambient: Ambient): number {
-  ambient.readsClock?.();
+  readsClock(ambient);
   return Math.floor(ambient.wallMicros() / 1000);
 }
 

@@ -93,7 +93,8 @@ const outsideModules: readonly OutsideModule[] = [
   { name: 'cluster', remedy: PROCESSES, harmless: [] },
   {
     name: 'worker_threads',
-    remedy: "start the program as a module, as in sim.host(name, './main.js'): a function has one thread",
+    remedy:
+      "start the program as a module, as in sim.host(name, './main.js'): a function can only create a Worker and exchange messages with it",
     // MessageChannel has its own rule.
     harmless: [
       'MessageChannel',
