@@ -1,7 +1,7 @@
 import { defineRaces, mysql } from 'kelpie-dst';
 
 export default defineRaces({
-  defaults: '0.8',
+  defaults: '0.10',
   app: './server.js',
   env: { DATABASE_URL: 'mysql://app:password@db/school', BUG: process.env.BUG ?? '' },
   hosts: { db: mysql({ schema: { files: './schema.sql' } }) },

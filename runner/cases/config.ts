@@ -86,7 +86,7 @@ export const definedConfigs = new WeakSet<object>();
 /**
  * The config of a project, with its type checked. Throws UsageError for an unknown option if `strict` is set.
  * @example
- * export default defineConfig({ defaults: '0.8', scenarios: ['./sim/bank.sim.ts'] });
+ * export default defineConfig({ defaults: '0.10', scenarios: ['./sim/bank.sim.ts'] });
  */
 export function defineConfig(config: Config): Config {
   checkShape('defineConfig', config, CONFIG_OPTIONS);

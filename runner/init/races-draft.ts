@@ -121,7 +121,7 @@ export function openingLines(project: string, app: ScriptProgram, servers: reado
     'export default defineRaces({',
     `  app: ${near(relative(project, app.path))},`,
     ...(app.args.length === 0 ? [] : [`  args: ${listOf(app.args)},`]),
-    "  defaults: '0.8',",
+    "  defaults: '0.10',",
   ];
 }
 

@@ -265,7 +265,7 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
  * Describes a service for `kelpie-dst races`. Returns its argument, with types. Throws UsageError for a wrong option.
  * @example
  * export default defineRaces({
- *   defaults: '0.8',
+ *   defaults: '0.10',
  *   app: './server.js',
  *   hosts: { db: postgres() },
  *   requests: { order: ['POST', '/orders', { sku: 'mug' }] },
