@@ -223,6 +223,12 @@ export function singleInstanceFirst(suspicions: readonly TrialResult[], comparer
   return [...new Set(suspicions.flatMap((one) => (one.planned.trial.instances === 1 ? [one] : [single.get(keys.get(one)) ?? one, one])))];
 }
 
+/** The beginning of the id of a finding that any route can show, which is named after the first that does. Undefined for one of a single route. */
+export function sharedIdOf(suspicion: TrialResult, comparer: Comparer): string | undefined {
+  const { kind, scope } = causeOf(suspicion, comparer);
+  return scope === 'service' || scope === 'dependency' ? `${kind.replaceAll(' ', '-')}/` : undefined;
+}
+
 export const keyOf = ({ trial, faults = [] }: PlannedTrial): string => canonical([trial, faults]);
 
 /** Those that a declaration would make errors come first, then those that name one request. They explain the others. */

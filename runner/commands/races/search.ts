@@ -43,7 +43,13 @@ export class Search {
       journal,
       execute: (order, onBegin) => this.#threads.execute(order, onBegin),
     });
-    this.#explorer = new Explorer(this.#runs, { ...settings, spent, share: shard ?? queued, onFinding: (found) => this.#keep(found) });
+    this.#explorer = new Explorer(this.#runs, {
+      ...settings,
+      spent,
+      accepted: [...opened.reporting.accepted.keys()],
+      share: shard ?? queued,
+      onFinding: (found) => this.#keep(found),
+    });
     this.#progress = showProgress(this.#explorer, this.#runs, process.stderr, args.json);
   }
 

@@ -4,6 +4,8 @@
  */
 import { unique } from '../../../../src/races/judge/paths.js';
 import { planFor } from '../../../../src/races/plan.js';
+import { isWriter } from '../../../../src/races/profile.js';
+import { likeliestOfEachRoute } from '../../../../src/races/trials/concurrent/likelihood.js';
 import { FIRST_RACES, PAIRS, ROUNDS } from '../../../../src/races/trials/lookup.js';
 import type { PlannedTrial, TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import { copiesNotTried } from '../../../../src/races/worker-instances.js';
@@ -18,6 +20,7 @@ import { studyGroups } from '../study/groups.js';
 import type { Confirming } from './confirming.js';
 import { tryRulesAtRest } from './declared-rules.js';
 import { FirstTurn, needsGlance } from './first-turn.js';
+import { type Candidate, Samples } from './samples.js';
 import { chunksOf, runAll, Scopes } from './scopes.js';
 import { type Explored, Tally } from './tally.js';
 import { TrialRunner, type TrialSummary } from './trial-runner.js';
@@ -35,6 +38,8 @@ const LATE = 0.7;
 const LATE_FOR_STUDY = LATE / 4;
 /** To confirm what a glance has shown takes about as long as the glances. */
 const LATE_FOR_GLANCE = 0.5;
+/** Samples of the later rounds are taken so much sooner than it is late. */
+const EARLY_FOR_SAMPLES = 0.4;
 
 export interface ExplorerOptions {
   readonly seed: number;
@@ -46,6 +51,8 @@ export interface ExplorerOptions {
   readonly isCold: boolean;
   /** The part of the budget that has passed, if there is one. */
   readonly spent?: (() => number) | undefined;
+  /** The ids of accepted findings. */
+  readonly accepted?: readonly string[];
   /** If other machines play a part of the trials. */
   readonly share?: Share | undefined;
   /** Called with each error as soon as it is certain, and with the warnings at the end. */
@@ -67,6 +74,8 @@ interface Plan {
 /** A round, over the data of all requests. */
 interface Stage {
   readonly option?: string | undefined;
+  /** Its place in `ROUNDS`, if it has one. */
+  readonly round?: number;
   readonly estimate: number;
   plan(): Promise<Plan>;
 }
@@ -82,6 +91,9 @@ export class Explorer {
   readonly #scopes: Scopes;
   readonly #first: FirstTurn;
   readonly #tally = new Tally();
+  readonly #samples: Samples;
+  /** The places in `ROUNDS` of those that have not begun, except the first races. */
+  #roundsLeft: readonly number[] = [];
   readonly #leads: PlannedTrial[] = [];
   readonly #unconfirmed = new Set<TrialResult>();
   #requests: number | undefined;
@@ -98,6 +110,15 @@ export class Explorer {
     this.#options = options;
     this.#scopes = new Scopes(this.#lane, this.findings, options.onFinding);
     this.#first = new FirstTurn(this.#lane, this.#scopes, () => this.#confirmAfter(LATE));
+    this.#samples = new Samples(this.#lane, this.#scopes, {
+      spent: () => options.spent?.() ?? 0,
+      accepted: options.accepted ?? [],
+      random: randomOf(options.seed),
+      triples: Math.min(1, options.triples),
+      onTrial: (summary) => {
+        for (const tally of [this.#tally, this.#first.tally]) tally.add(summary);
+      },
+    });
     this.findings.observer = options.share?.observer;
     if (options.isCold) this.#lane.memory.makeCold(EVERY_REQUEST, 'of --cold');
   }
@@ -121,6 +142,8 @@ export class Explorer {
     const { only, share } = this.#options;
     const surveyed = await lane.checked(() => surveyOf(lane, only));
     this.#named = only.length > 0 ? unique(only) : surveyed.idle.survey.requests.map(({ name }) => name);
+    const { skip } = surveyed.idle.survey.options;
+    this.#roundsLeft = ROUNDS.flatMap(({ option = '' }, round) => (round === FIRST_RACES || skip.includes(option) ? [] : round));
     // A result of the survey may have been dropped since, with all warm ones.
     const basics = async (group: Group): Promise<Basics> => basicsOf(lane, await surveyOf(lane, only), group);
     const known = await this.#firstTurn(surveyed, basics);
@@ -157,7 +180,9 @@ export class Explorer {
     const first = this.#first;
     const tally = first.scopes.length > 0 || this.#studied.length === 0 ? first.tally : this.#tally;
     const explored = tally.report(this.#lane, this.#studied.length > 0 ? this.#studied : first.scopes);
-    const waiting = [...this.#unconfirmed, ...this.findings.waiting].flatMap(({ planned }) => planned.profiles.map(({ name }) => name));
+    const waiting = [...this.#unconfirmed, ...this.#samples.suspicions, ...this.findings.waiting].flatMap(({ planned }) =>
+      planned.profiles.map(({ name }) => name),
+    );
     const suspects = unique([...first.suspects, ...waiting]);
     const notTried = [
       ...(first.unraced.length === 0 ? [] : [`any race of ${first.unraced.join(', ')}`]),
@@ -199,11 +224,28 @@ export class Explorer {
     return known;
   }
 
-  /** Confirms all that waits, once this part of the budget has passed. */
+  /** Confirms all that waits, once this part of the budget has passed. Samples come a while before that. */
   async #confirmAfter(part: number): Promise<void> {
-    if ((this.#options.spent?.() ?? 0) < part) return;
-    await this.#first.confirmSuspects();
-    await this.#scopes.confirmWarnings();
+    const { spent = () => 0, share } = this.#options;
+    const now = spent();
+    if (now >= part) {
+      await this.#first.confirmSuspects();
+      await this.#samples.confirm();
+      await this.#scopes.confirmWarnings();
+    }
+    // Every machine of a shared search would take the same ones.
+    if (now < part * EARLY_FOR_SAMPLES || this.#samples.hasBegun || share !== undefined) return;
+    const candidates = this.#candidates();
+    if (candidates.length === 0) return;
+    await this.#samples.take(candidates, this.#roundsLeft);
+    await this.#confirmAfter(part);
+  }
+
+  #candidates(): readonly Candidate[] {
+    if (this.#studied.length === 0) return this.#first.candidates;
+    return this.#studied.flatMap((scope) =>
+      likeliestOfEachRoute(scope.study.profiles.filter(isWriter)).map(({ name, result }) => ({ name, result, scope: async () => scope })),
+    );
   }
 
   /** @param observes false for an estimate, which plays nothing */
@@ -233,8 +275,9 @@ export class Explorer {
   }
 
   async #stages(skip: readonly string[], visits: Visits): Promise<readonly Stage[]> {
-    const stageOf = async (round: (typeof ROUNDS)[number]): Promise<Stage> => ({
+    const stageOf = async (round: (typeof ROUNDS)[number], place: number): Promise<Stage> => ({
       option: round.option,
+      round: place,
       estimate: Math.ceil((await this.#plan(round, false)).plannedTrials.length * (this.#options.share?.fraction ?? 1)),
       plan: () => this.#lane.checked(() => this.#plan(round, true)),
     });
@@ -257,6 +300,7 @@ export class Explorer {
     this.#total = stages.reduce((sum, { estimate }) => sum + estimate, 0);
     for (const [nth, stage] of stages.entries()) {
       await this.#confirmAfter(LATE);
+      this.#roundsLeft = this.#roundsLeft.filter((round) => round !== stage.round);
       const { plannedTrials, notes } = await stage.plan();
       this.#tally.add(notes);
       const doneBefore = this.#done;
@@ -264,26 +308,29 @@ export class Explorer {
       this.#total += this.#done - doneBefore + own.length - stage.estimate;
       this.findings.round = nth;
       await this.#round(own);
+      if (stage.round !== undefined) this.#samples.end(stage.round);
       if (nth === FIRST_RACES) this.#first.end();
       if (stage.option !== undefined) this.#tally.count(stage.option, 0);
     }
   }
 
-  #count(summary: TrialSummary, isBorrowed = false): void {
+  #count(summary: TrialSummary, isCounted = false): void {
     this.#done++;
-    if (!isBorrowed) this.#tally.add(summary);
+    if (!isCounted) this.#tally.add(summary);
   }
 
   async #round(plannedTrials: readonly PlannedTrial[]): Promise<void> {
     const lastOfPair = new Map(plannedTrials.map((planned) => [pairOf(planned), planned]));
     const waiting = new Map<string, readonly TrialResult[]>();
-    let at = 0;
-    for await (const summary of this.#results(plannedTrials)) {
-      const planned = plannedTrials[at++] as PlannedTrial;
+    const sampled = plannedTrials.map((planned) => this.#samples.summaryOf(planned));
+    const results = this.#results(plannedTrials.filter((_, at) => sampled[at] === undefined));
+    for (const [at, planned] of plannedTrials.entries()) {
+      const summary = sampled[at] ?? ((await results.next()).value as TrialSummary);
+      const isSampled = this.#samples.has(planned);
       const confirming = this.#scopes.of(planned);
       this.#options.share?.onResult?.(planned, summary);
-      this.#count(summary, this.#options.share?.isBorrowed?.(planned));
-      if (this.findings.round <= FIRST_RACES) this.#first.note(planned, summary);
+      this.#count(summary, isSampled || this.#options.share?.isBorrowed?.(planned));
+      if (this.findings.round <= FIRST_RACES && !isSampled) this.#first.note(planned, summary);
       this.#leads.push(...summary.leads);
       if (summary.suspicions.length === 0 && this.#options.share?.isSuspected?.(planned) === true) await confirming.considerCold(planned);
 

@@ -18,6 +18,7 @@ import { type Basics, basicsOf, type Group, type Surveyed } from '../study/basic
 import { hasEffects, study, type Study } from '../study/study.js';
 import type { Alone } from '../study/studying.js';
 import type { Confirming } from './confirming.js';
+import type { Candidate } from './samples.js';
 import type { Scopes } from './scopes.js';
 import { Tally } from './tally.js';
 import { type Knowledge, TrialRunner, type TrialSummary } from './trial-runner.js';
@@ -103,6 +104,8 @@ export class FirstTurn {
   /** By the name of the request. */
   readonly #known = new Map<string, Alone>();
   readonly #waiting: Route[] = [];
+  /** All that it has come to know, by their names. */
+  readonly #routes = new Map<string, Route>();
   /** Those with a suspicion that it could not confirm. */
   #suspected: Route[] = [];
   /** The requests that may write, and have not failed alone. */
@@ -118,6 +121,13 @@ export class FirstTurn {
 
   get suspects(): readonly string[] {
     return this.#suspected.flatMap(({ requests }) => requests[0]?.request.name ?? []);
+  }
+
+  get candidates(): readonly Candidate[] {
+    return [...this.#routes.values()].map((route) => {
+      const { request, result } = route.requests[0] as Alone;
+      return { name: request.name, result, scope: () => this.#studiedAlone(route) };
+    });
   }
 
   /** The requests whose route has not met itself. */
@@ -150,6 +160,7 @@ export class FirstTurn {
     await this.#lane.rest();
     const lane = new Lane(this.#lane.runs).learnFrom(this.#lane);
     const wrong: Route[] = [];
+    let hasPausedLate = false;
     const studyWrong = async (): Promise<void> => {
       await lane.rest();
       while (wrong.length > 0) await this.#confirmErrors(wrong.splice(0, isLate() ? 1 : FEW_REQUESTS));
@@ -167,12 +178,15 @@ export class FirstTurn {
         };
         const known = await unlessRefused(lane.checked(() => study(lane, route.basics, route.requests)));
         if (known === undefined) continue;
+        this.#routes.set(routeOf(route), route);
         if (needsNoRecords(await this.#takeTurn(lane, route, this.#open(known)))) wrong.push(route);
         this.#glancedRoutes.add(routeOf(route));
         // The last few glances take less than a confirmation, which could use up the budget.
         const { done, total } = this.progress;
         const isDue = total - done > FEW_REQUESTS && (isLate() || done % GLANCES_MAX === 0);
-        if (wrong.length === 0 || !isDue) continue;
+        // The first late pause is also for the other kinds of trial.
+        if (!isDue || (wrong.length === 0 && (hasPausedLate || !isLate()))) continue;
+        hasPausedLate = isLate();
         await studyWrong();
         await this.#lane.rest();
       }
@@ -187,6 +201,7 @@ export class FirstTurn {
     this.#learn(basics);
     if (hasGroups || othersThanReads(basics).length > FEW_REQUESTS)
       this.#waiting.push(...routesIn(basics).filter((route) => !this.#glancedRoutes.has(routeOf(route))));
+    for (const route of this.#waiting) this.#routes.set(routeOf(route), route);
     while (this.#waiting.length >= this.#batchSize) await this.raceBatch();
     if (this.#glancedRoutes.size > 0) await this.#afterRoute();
   }
@@ -206,16 +221,12 @@ export class FirstTurn {
     }
   }
 
-  /** For a budget that may end before the rounds come to these routes. Each gets the study that `--only` would make. */
+  /** For a budget that may end before the rounds come to these routes. */
   async confirmSuspects(): Promise<void> {
-    const lane = this.#lane;
     for (const suspect of [...this.#suspected]) {
-      for (const { basics, requests } of await this.#inFull(suspect)) {
-        const scope = this.#open(
-          await lane.checked(() => study(lane, { ...basics, requests, elsewhere: [...this.#known.values()], isPartial: true })),
-        );
-        for (const suspicion of (await this.#race(lane, scope, scope.knowledge)).suspicions) await scope.consider(suspicion);
-      }
+      const scope = await this.#studiedAlone(suspect);
+      if (scope !== undefined)
+        for (const suspicion of (await this.#race(this.#lane, scope, scope.knowledge)).suspicions) await scope.consider(suspicion);
       await this.#scopes.confirmWarnings();
       this.#suspected.shift();
     }
@@ -247,6 +258,15 @@ export class FirstTurn {
   #studiesOf(routes: readonly Route[]): Promise<readonly Study[]> {
     const lane = this.#lane;
     return lane.checked(() => Promise.all(routes.map(({ basics, requests }) => study(lane, basics, requests))));
+  }
+
+  /** With the study that `--only` would make. Undefined if its request then fails. */
+  async #studiedAlone(route: Route): Promise<Confirming | undefined> {
+    const lane = this.#lane;
+    const [full] = await this.#inFull(route);
+    if (full === undefined) return undefined;
+    const basics = { ...full.basics, requests: full.requests, elsewhere: [...this.#known.values()], isPartial: true };
+    return this.#open(await lane.checked(() => study(lane, basics)));
   }
 
   /** Empty if its request then fails. */

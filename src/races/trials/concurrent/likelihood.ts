@@ -13,7 +13,7 @@ function rankOf({ verb, isGuarded }: Message): number {
   return isGuarded === true ? 1 : 3;
 }
 
-function likelihoodOf({ result: { messages } }: Candidate): number {
+export function likelihoodOf({ result: { messages } }: Pick<Candidate, 'result'>): number {
   const lockAt = messages.findIndex(({ verb }) => verb === 'lock');
   const ranks = messages.map((message, at) => {
     const unlocked = consultedBy(messages.slice(0, lockAt === -1 ? at : Math.min(at, lockAt)));
