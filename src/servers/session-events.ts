@@ -53,7 +53,15 @@ interface AbandonedEvent extends Origin {
 }
 
 export const cut = (text: string, length = TEXT_MAX): string => (text.length <= length ? text : `${text.slice(0, length)}...`);
-const oneLine = (text: string): string => cut(text.replace(/\s+/g, ' ').trim());
+
+/** Statements can be long, so it reads only the words that an event keeps. */
+function oneLine(text: string): string {
+  const start = text
+    .slice(0, 4 * TEXT_MAX)
+    .replace(/\s+/g, ' ')
+    .trim();
+  return cut(start.length > TEXT_MAX ? start : text.replace(/\s+/g, ' ').trim());
+}
 
 export const tuple = (values: Shown): string => `(${values.map((value) => value ?? 'null').join(', ')})`;
 const nameOf = ({ from, transaction }: Origin): string => (transaction === 0 ? from : `${from} in transaction ${transaction}`);

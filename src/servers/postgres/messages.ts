@@ -85,7 +85,9 @@ export class Fields {
   }
 
   list<T>(read: () => T): T[] {
-    return Array.from({ length: this.integer(2) & 0xffff }, read);
+    const items: T[] = [];
+    for (let left = this.integer(2) & 0xffff; left > 0; left--) items.push(read());
+    return items;
   }
 
   /** The columns of a row, or the parameters of a statement. */

@@ -2,16 +2,17 @@
  * Makes WebAssembly code record which pages of memory it writes to, as a processor does for an operating system. To switch between processes then
  * costs time for the changed pages only.
  *
- * After each store, the code sets the byte of the page in a map. It looks at the address before the store's small offset is added, so a mark means
- * "this page, or the first bytes of the next one".
+ * After each store, the code sets a byte in a map, the mark of a quarter of a page. It looks at the address before the store's small offset is added,
+ * so a mark means "this quarter, or the first bytes of the next one".
  *
  * The code also finds that the memory has the size 0. Only `sbrk` reads that, and so it calls the host whenever the heap grows.
  */
 import { type FunctionBody, i32Const, Reader, unsigned } from './wasm-module.js';
 
-export const PAGE_SHIFT = 12;
-export const PAGE_BYTES = 1 << PAGE_SHIFT;
-/** How far a store may reach into the page after its mark. Most offsets are smaller, and so few bytes are quick to compare. */
+export const PAGE_BYTES = 4_096;
+export const MARK_SHIFT = 10;
+export const MARK_BYTES = 1 << MARK_SHIFT;
+/** How far a store may reach into the quarter after its mark. Most offsets are smaller, and so few bytes are quick to compare. */
 export const OVERHANG_BYTES = 64;
 const STORE_BYTES_MAX = 8;
 const SMALL_OFFSET_MAX = OVERHANG_BYTES - STORE_BYTES_MAX;
@@ -40,7 +41,7 @@ let scratch = Buffer.alloc(0);
 
 /**
  * The body with the barrier. Throws for an instruction that it does not know, since that might write.
- * @param map the address of the map, which has one byte for each page.
+ * @param map the address of the map, which has one byte for each quarter of a page.
  */
 export function withWriteBarrier({ parameters, bytes }: FunctionBody, map: number): Uint8Array {
   if (scratch.length < (bytes.length + 2) * GROWTH_MAX) scratch = Buffer.allocUnsafeSlow((bytes.length + 2) * GROWTH_MAX);
@@ -113,7 +114,7 @@ interface Sequences {
   /** Keeps the address of a store, and leaves the stack as it was. */
   readonly beforeStore: readonly (readonly number[])[];
   readonly address: readonly number[];
-  /** Marks the page of the address on the stack. */
+  /** Marks the quarter of the address on the stack. */
   readonly mark: readonly number[];
   readonly beforeRange: readonly number[];
   readonly markRange: readonly number[];
@@ -127,15 +128,15 @@ function sequences(first: number, map: number): Sequences {
   if (found !== undefined) return found;
   const local = (instruction: number, nth: number): number[] => [instruction, ...unsigned(first + nth)];
   const [address, size] = [local(LOCAL_GET, 0), local(LOCAL_GET, 2)];
-  const toPage = [...i32Const(PAGE_SHIFT), SHIFT_RIGHT];
+  const toMark = [...i32Const(MARK_SHIFT), SHIFT_RIGHT];
   const keep = (value: number): number[] => [...local(LOCAL_SET, value), ...local(LOCAL_TEE, 0), ...local(LOCAL_GET, value)];
-  const pageCount = [...address, ...size, ADD, ...toPage, ...address, ...toPage, SUBTRACT, ...i32Const(1), ADD];
+  const markCount = [...address, ...size, ADD, ...toMark, ...address, ...toMark, SUBTRACT, ...i32Const(1), ADD];
   const made = {
     beforeStore: VALUE_LOCAL.map(keep),
     address,
-    mark: [...toPage, ...i32Const(1), STORE_BYTE, 0, ...unsigned(map)],
+    mark: [...toMark, ...i32Const(1), STORE_BYTE, 0, ...unsigned(map)],
     beforeRange: [...local(LOCAL_SET, 2), ...keep(1), ...size],
-    markRange: [...address, ...toPage, ...i32Const(map), ADD, ...i32Const(1), ...pageCount, PREFIX, MEMORY_FILL, 0],
+    markRange: [...address, ...toMark, ...i32Const(map), ADD, ...i32Const(1), ...markCount, PREFIX, MEMORY_FILL, 0],
   };
   known.set(`${first} ${map}`, made);
   return made;

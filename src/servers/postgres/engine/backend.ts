@@ -8,7 +8,7 @@ import { EMSCRIPTEN_PID } from '../binary/edits.js';
 import { sync, terminate } from '../messages.js';
 import { CallLog, RECORDED_BYTES_MAX, WAKES_MAX } from './call-log.js';
 import type { Machine, ProcessImage } from './machine.js';
-import type { Image } from './memory.js';
+import type { Image } from './image.js';
 import { EXIT_AFTER_ERROR } from './postmaster.js';
 import { Exit, type Range } from './system-calls.js';
 import { type Client, SOCKET_SETTINGS, type SocketSettings, type World } from './world.js';
@@ -32,6 +32,7 @@ const FMGR_INFO_BYTES = 64;
 const NAME_BYTES = 64;
 /** Offsets in an `ArrayType` with one dimension. */
 const ARRAY = { dimensions: 4, length: 16, elements: 24 } as const;
+const SETTING_NAMES = SOCKET_SETTINGS.map((name) => [name, Buffer.from(`${name}\0`)] as const);
 const NO_INPUT: Buffer = Buffer.alloc(0);
 
 /** Thrown through WebAssembly. They are made once, because a stack trace costs more than the switch. */
@@ -306,9 +307,9 @@ export class Backend {
     const stack = exports.emscripten_stack_get_current();
     const at = stack - NAME_BYTES;
     exports._emscripten_stack_restore(at);
-    const entries = SOCKET_SETTINGS.map((name) => {
-      memory.write(at, Buffer.from(`${name}\0`));
-      return [name, Number(memory.string(exports.GetConfigOption(at, 0, 0)))];
+    const entries = SETTING_NAMES.map(([name, bytes]) => {
+      memory.write(at, bytes);
+      return [name, memory.decimal(exports.GetConfigOption(at, 0, 0))];
     });
     exports._emscripten_stack_restore(stack);
     this.#settings = Object.fromEntries(entries) as SocketSettings;

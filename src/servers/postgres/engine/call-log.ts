@@ -3,7 +3,8 @@
  * memory is put back as it was when the call began, and the call runs again with the recorded results of its effects. Where it waited, it finds the
  * shared memory of the moment at which it was woken.
  */
-import type { Image, Memory } from './memory.js';
+import type { Image } from './image.js';
+import type { Memory } from './memory.js';
 import type { Range } from './system-calls.js';
 
 /** Each wake replays all earlier ones, so the time grows with their square. */

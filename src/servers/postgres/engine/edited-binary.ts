@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { type Build, cacheOf } from '../binary/builds.js';
 import { type Addresses, editPostgres } from '../binary/edits.js';
 import { WasmModule } from '../binary/wasm-module.js';
-import { OVERHANG_BYTES, withWriteBarrier } from '../binary/write-barrier.js';
+import { MARK_SHIFT, OVERHANG_BYTES, withWriteBarrier } from '../binary/write-barrier.js';
 import { cachedData } from '../../schema/data-cache.js';
 import { LAYOUT } from './memory.js';
 
 export async function editedBinary(build: Build): Promise<{ readonly code: Uint8Array; readonly addresses: Addresses }> {
-  const inputs = [build.version, String(editPostgres), String(withWriteBarrier), String([LAYOUT.dirtyMap, OVERHANG_BYTES])];
+  const inputs = [build.version, String(editPostgres), String(withWriteBarrier), String([LAYOUT.dirtyMap, MARK_SHIFT, OVERHANG_BYTES])];
   const tree = await cachedData(cacheOf(build), inputs, async () => {
     const binary = new WasmModule(readFileSync(join(build.directory, 'pglite.wasm')));
     const addresses = Buffer.from(JSON.stringify(editPostgres(binary)));

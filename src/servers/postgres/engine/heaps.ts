@@ -5,7 +5,9 @@
  * A heap that outgrows its slot enters the next ones, even those of other backends. Each process has its own image of every slot that it has
  * entered, so sharing a slot only costs time.
  */
-import { EMPTY_IMAGE, type Image, LAYOUT, type Memory, Region } from './memory.js';
+import { EMPTY_IMAGE, type Image } from './image.js';
+import { LAYOUT, type Memory } from './memory.js';
+import { Region } from './region.js';
 
 export const SLOT_BYTES = 4 << 20;
 /** Further backends share slots. A heap in the last one has 256 MB less room to grow. */

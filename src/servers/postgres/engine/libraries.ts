@@ -78,7 +78,7 @@ export class Libraries {
     const { dataBytes, slots } = sizesOf(module);
     const base = this.#next;
     this.#next += Math.ceil(dataBytes / PAGE_BYTES) * PAGE_BYTES;
-    if (this.#next > LAYOUT.shared) throw new Error(`postgres() has no address space left for the library ${name}`);
+    if (this.#next > LAYOUT.dirtyMap) throw new Error(`postgres() has no address space left for the library ${name}`);
     const firstSlot = main.table.grow(slots);
 
     let own: Exports = {};

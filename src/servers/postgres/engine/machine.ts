@@ -10,7 +10,9 @@ import { extensionFiles } from './extensions.js';
 import { type EmscriptenFiles, Files, inherit, type OpenFiles } from './files.js';
 import { type HeapImage, Heaps } from './heaps.js';
 import { Libraries } from './libraries.js';
-import { EMPTY_IMAGE, type Image, LAYOUT, Memory, Region } from './memory.js';
+import { EMPTY_IMAGE, type Image } from './image.js';
+import { LAYOUT, Memory } from './memory.js';
+import { Region } from './region.js';
 import { type CallContext, type System, takeOverImports } from './system-calls.js';
 import { type CompiledModule, type Table, WASM_PAGE_BYTES, Wasm } from './web-assembly.js';
 
@@ -205,10 +207,10 @@ export class Machine implements CallContext {
     this.#stackTop = exports.emscripten_stack_get_current();
     const staticsEnd = Math.ceil((this.#stackTop - STACK_BYTES) / PAGE_BYTES) * PAGE_BYTES;
     const isAsExpected = this.#stackTop === exports.__heap_base.value && memory.word(heapEnd) === this.#stackTop && heapEnd < staticsEnd;
-    if (!isAsExpected || this.#stackTop > LAYOUT.dirtyMap)
+    if (!isAsExpected || this.#stackTop > LAYOUT.libraries)
       throw new Error("PGlite's memory is not static data, a stack of 8 MB, and the heap");
     this.heaps = new Heaps(memory, heapEnd);
-    this.#private = [new Region(memory, 0, staticsEnd), new Region(memory, LAYOUT.libraries, LAYOUT.shared)];
+    this.#private = [new Region(memory, 0, staticsEnd), new Region(memory, LAYOUT.libraries, LAYOUT.dirtyMap)];
   }
 
   #linker(imports: Imports): Libraries {

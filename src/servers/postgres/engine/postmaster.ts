@@ -4,7 +4,7 @@
  */
 import { suspendOptimising } from './compiler-flags.js';
 import { DATA_DIRECTORY, fork, type Machine, type ProcessImage } from './machine.js';
-import { EMPTY_IMAGE } from './memory.js';
+import { EMPTY_IMAGE } from './image.js';
 import { Exit } from './system-calls.js';
 
 /** Connections of clients. Two more serve `query()` and the creation of users. */
