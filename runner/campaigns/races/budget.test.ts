@@ -16,14 +16,14 @@ function search(routes: number, budget: { runs: number; accepted?: string[] }) {
 }
 
 test('the route with two commits is killed before all routes are raced', async () => {
-  const { tried, findings, notTried } = await search(8, { runs: 60 });
+  const { tried, findings, notTried } = await search(18, { runs: 110 });
   expect(notTried[0]).toContain('any race of');
   expect(tried.crashPoints * tried.lostResponses * tried.kinds.sigterm).toBeGreaterThan(0);
   expect(findings.map(({ id }) => id)).toEqual(['partial-write/transfer', 'request-dropped-at-shutdown/transfer']);
 });
 
 test('a finding of the whole service that may be accepted under another route stays a suspicion', { tags: 'full' }, async () => {
-  const { findings, notTried } = await search(8, { runs: 60, accepted: ['request-dropped-at-shutdown/count0'] });
+  const { findings, notTried } = await search(18, { runs: 110, accepted: ['request-dropped-at-shutdown/count0'] });
   expect(findings.map(({ id }) => id)).toEqual(['partial-write/transfer']);
   expect(notTried.join()).toContain('suspicions about transfer');
 });
