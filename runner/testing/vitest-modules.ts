@@ -185,9 +185,19 @@ class ClockReads {
   };
 }
 
+const unloaded = new WeakSet<Mocker>();
+
+/** Whether an earlier test of this file has left modules that the present one does not get. */
+export function hasUnloadedModules(): boolean {
+  const mocker = currentMocker();
+  return mocker !== undefined && unloaded.has(mocker);
+}
+
 /** All of them, since they refer to each other. */
 function unloadEarlier(mocker: Mocker): void {
-  for (const node of nodesOf(mocker)) if (isOfEarlierRun(node)) Object.assign(node, NOT_EVALUATED);
+  const nodes = nodesOf(mocker).filter(isOfEarlierRun);
+  if (nodes.length > 0) unloaded.add(mocker);
+  for (const node of nodes) Object.assign(node, NOT_EVALUATED);
 }
 
 /** Those before the latest run, if its changes are still in place. */

@@ -11,6 +11,10 @@ const project = new UserProject({
   'counter.js': 'let count = 0; export const next = () => ++count;',
   'clock.js': 'export const loadedAt = Date.now(); export const age = () => Date.now() - loadedAt;',
   'last-seen.js': 'let last; export function sinceLast() { const before = last; last = Date.now(); return last - (before ?? last); }',
+  'ordered.test.js': `import { simTest } from 'kelpie-dst/vitest';
+    let first;
+    simTest('first', async () => void (first = await import('./clock.js')));
+    simTest('second', async (sim) => sim.assert(first === (await import('./clock.js')), 'it is the same module'));`,
   'lazy.js': 'export {};',
   'waits.js': 'const begun = Date.now(); await new Promise((done) => setTimeout(done, 20)); export const waitedMs = Date.now() - begun;',
   'twice.js': 'export {};',
@@ -70,6 +74,10 @@ test.each([
   expect(output).toContain('24 passed');
   expect(output).not.toContain('caveat');
 });
+
+test('a test that misses the module of an earlier one learns why', { tags: 'full' }, () =>
+  expect(project.shell('KELPIE_SEEDS=1 vitest run ordered').output).toContain('were loaded again, since one of them reads a clock'),
+);
 
 test('a seed gives the same run alone and after others', () => {
   for (const variable of ['KELPIE_SEEDS=4', 'KELPIE_SEED=3']) {

@@ -69,7 +69,7 @@ export class KeptState {
     return () => {
       // Each in its own callback, since a listener may throw.
       for (const one of open) running()?.after(0, () => one.abandon());
-      for (const timer of due) timer.rearm(1_000);
+      for (const timer of due) timer.fireAfter(1_000);
     };
   }
 

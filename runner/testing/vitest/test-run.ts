@@ -1,7 +1,9 @@
 /** One run of a simulation as one test of Vitest: it calls the hooks, and takes over what Vitest collects for the whole test. */
 import type { TestContext } from 'vitest';
+import type { Ambient } from '../../../src/core/ambient.js';
 import type { Clock } from '../../../src/core/ports.js';
 import { assertionOf } from '../../../src/node/assertions/failed-assertions.js';
+import { running } from '../../../src/sim/guard/gate.js';
 import { NotReadyError, type Sim } from '../../../src/simulation-api/sim.js';
 import type { AssertionCounts } from './assertion-counts.js';
 import type { Task } from './internals.js';
@@ -51,6 +53,10 @@ export class TestRun {
   readonly #errorsBefore: number;
   readonly #hadFailed: boolean;
   #cancelTimeout: (() => void) | undefined;
+  /** The process of the test, once it has passed. */
+  #passed: Ambient | undefined;
+  /** Soft assertions that have failed since, until they are thrown. */
+  readonly #late: SoftError[] = [];
 
   /** @param hooks those that run inside the simulation */
   constructor(task: Task, counts: AssertionCounts, hooks: RunHooks | undefined) {
@@ -99,6 +105,27 @@ export class TestRun {
     if (errors.length > 0) throw errors[0];
     const soft = this.softErrors.shift();
     if (soft !== undefined) throw thrownAgain(soft);
+    this.#passed = running();
+  }
+
+  /** Call it after each event. A soft assertion in a callback that the test has left behind is judged like any other error of one. */
+  throwLateSoftErrors(): void {
+    if (this.#passed === undefined || (this.#task.result?.errors?.length ?? 0) <= this.#errorsBefore) return;
+    this.takeSoftErrors();
+    for (const soft of this.softErrors.splice(0)) {
+      this.#late.push(soft);
+      this.#passed.after(0, () => {
+        throw thrownAgain(this.#late.shift() ?? soft);
+      });
+    }
+  }
+
+  /** Gives Vitest those that the run has ended too soon to throw. */
+  restoreLateSoftErrors(): void {
+    const { result } = this.#task;
+    if (result === undefined || this.#late.length === 0) return;
+    result.errors = [...(result.errors ?? []), ...this.#late.splice(0)];
+    result.state = 'fail';
   }
 
   #limited<T>(work: Promise<T>): Promise<T> {

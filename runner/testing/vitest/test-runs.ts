@@ -30,10 +30,12 @@ import { listeningServers, serveInRun } from './real-servers.js';
 import { usersFrames } from '../simulation-failure.js';
 import { readRealSnapshots, type Task } from './internals.js';
 import { progressReported } from '../vitest-imports.js';
-import { keepImports, withImports } from '../vitest-modules.js';
+import { hasUnloadedModules, keepImports, withImports } from '../vitest-modules.js';
 import { HiddenEffects } from './hidden-effects.js';
 
 const HOOKS_RAN_ONCE = `The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or ${NEWEST_DEFAULTS}.`;
+const LOADED_AGAIN =
+  'The modules that an earlier test has imported were loaded again, since one of them reads a clock. If this test needs their state, set it up in the test.';
 
 /** By test file. */
 const earlierFiles = new WeakMap<object, EarlierFiles>();
@@ -106,8 +108,12 @@ export class TestRuns {
       serveInRun(servers);
       return body && this.#current?.start(sim, body);
     };
+    const settled: Scenario['settled'] = (stage) => {
+      scenario.settled?.(stage);
+      this.#current?.throwLateSoftErrors();
+    };
     const changed = {
-      ...(modeOf(scenario).isDiscovered && { client }),
+      ...(modeOf(scenario).isDiscovered && { client, settled }),
       ...(body && { environment: testEnvironment(this.#files, this.#kept.open), parts: { program } }),
     };
     // Descriptors, because a simulation has getters for what its first run finds out.
@@ -138,9 +144,10 @@ export class TestRuns {
 
   reported(run: Run, isFirst: boolean, trace: readonly TraceEvent[]): readonly string[] {
     this.#current = this.#failed.get(run) ?? (isFirst ? this.#first : this.#current);
+    const ofModules = hasUnloadedModules() ? ['', LOADED_AGAIN] : [];
     const advice = this.#files && earlierFiles.get(this.#task.file)?.adviceFor(trace, this.#files.written);
-    if (advice !== undefined) return ['', advice];
-    return hasOwnHooks(this.#task) || this.#suites.length === 0 ? [] : ['', HOOKS_RAN_ONCE];
+    if (advice !== undefined) return ['', advice, ...ofModules];
+    return hasOwnHooks(this.#task) || this.#suites.length === 0 ? ofModules : ['', HOOKS_RAN_ONCE, ...ofModules];
   }
 
   /** Runs all seeds. The test is skipped if each of them has skipped itself. */
@@ -195,6 +202,7 @@ export class TestRuns {
       const result = await work();
       this.#hasUsedRandomness = this.#kept.hasUsedRandomness;
       hasReturned = run.isOver;
+      run.restoreLateSoftErrors();
       if (result?.run.verdict !== 'pass') {
         isDiscarded = true;
         // Assertions that the run has left unfinished would never settle.

@@ -156,6 +156,12 @@ export class Timeout extends Handle {
     this.#arm(micros);
   }
 
+  /** As `rearm`, and this one firing counts as referenced. */
+  fireAfter(micros: number): void {
+    this.rearm(micros);
+    this.pending?.keepsRunning?.(true);
+  }
+
   get _destroyed(): boolean {
     return this.pending === undefined;
   }
