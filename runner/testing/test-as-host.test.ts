@@ -133,7 +133,10 @@ describe('what the test leaves pending', () => {
   });
 
   test('an unreferenced timer still fails a test that is running', async () => {
-    const program = (): Promise<unknown> => (setTimeout(throws, 5).unref(), sleep(20));
+    const program = async (): Promise<void> => {
+      setTimeout(throws, 5).unref();
+      await sleep(20);
+    };
     expect(await outcomeOf({ defaults: '0.10' }, program)).toContain('late');
   });
 

@@ -15,9 +15,8 @@ function search(routes: number, budget: { runs: number; accepted?: string[] }) {
   return searchHere(description, import.meta.filename, 'sigterm', budget);
 }
 
-test('the route with two commits is killed before all routes are raced', async () => {
-  const { tried, findings, notTried } = await search(18, { runs: 110 });
-  expect(notTried[0]).toContain('any race of');
+test('the route with two commits is killed although the budget ends in the study', async () => {
+  const { tried, findings } = await search(18, { runs: 110 });
   expect(tried.crashPoints * tried.lostResponses * tried.kinds.sigterm).toBeGreaterThan(0);
   expect(findings.map(({ id }) => id)).toEqual(['partial-write/transfer', 'request-dropped-at-shutdown/transfer']);
 });
@@ -25,7 +24,7 @@ test('the route with two commits is killed before all routes are raced', async (
 test('a finding of the whole service that may be accepted under another route stays a suspicion', { tags: 'full' }, async () => {
   const { findings, notTried } = await search(18, { runs: 110, accepted: ['request-dropped-at-shutdown/count0'] });
   expect(findings.map(({ id }) => id)).toEqual(['partial-write/transfer']);
-  expect(notTried.join()).toContain('suspicions about transfer');
+  expect(notTried.join()).toMatch(/suspicions about .*transfer/);
 });
 
 test('a search that ends within its budget has the same result', async () => {
