@@ -61,12 +61,8 @@ expectTypeOf<Parameters<typeof defineRaces>[0]>().toExtend<RacesDefinition>();
 expectTypeOf<Scenario['specs']>().toExtend<readonly SpecOptions[] | undefined>();
 expectTypeOf<readonly SpecOptions[]>().toExtend<Scenario['specs']>();
 expectTypeOf<NonNullable<Scenario['specs']>[number]['hidden']>().toEqualTypeOf<readonly string[] | undefined>();
-const fake: Instances = { see: (_name, { steps }) => expectTypeOf(steps).toExtend<readonly Step[]>(), leave: () => undefined };
+const fake: Instances = { see: (_name, { steps }) => expectTypeOf(steps).toEqualTypeOf<readonly Step[]>(), leave: () => undefined };
 const annotated: SpecMapping = { start: (instances: Instances) => ({ observe: () => instances.see('one', { key: 'a', steps: [] }) }) };
 const logged: SpecMapping = { start: (instances) => ({ observe: () => instances.see('one', { key: 'a', steps: [{ state: { n: 1 } }] }) }) };
-fake.see('one', { key: 'a', steps: [{ action: 'Set', state: { n: 1 } }] });
-const wrapping: SpecMapping = {
-  start: (instances) => annotated.start({ ...fake, see: (name, observation) => instances.see(name, observation) } satisfies Instances),
-};
-for (const mapping of [annotated, logged, wrapping]) mapping.start(fake);
+for (const mapping of [annotated, logged]) mapping.start(fake);
 defineScenario({ id: 'logged', client: async () => undefined, specs: [{ module: './Lock.tla', hidden: ['Timeout'] }] });

@@ -43,9 +43,8 @@ export interface Observation<Taken = Step> {
   readonly still?: (state: SpecState) => boolean;
 }
 
-/** Receives the observations of a mapping. `start` gets `Instances<LoggedStep>`, whose steps may also lack an action, or have objects as arguments. */
-// oxlint-disable-next-line typescript/no-explicit-any -- before 0.8.0, a step could have a `state` of any type, and it must still be a `LoggedStep`
-export interface Instances<Taken = Step & { readonly state?: any }> {
+/** Receives the observations of a mapping. `start` gets `Instances<LoggedStep>`, whose steps may also have a state. */
+export interface Instances<Taken = Step> {
   /** Adds an observation to an instance. The first one starts the instance. */
   see(instance: string, observation: Observation<Taken>): void;
   /** Stops judging an instance that the model cannot represent, such as a fourth node where it has three. The report counts the reasons. */
