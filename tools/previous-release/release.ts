@@ -21,11 +21,14 @@ const AS_BEFORE = 'A scenario without rounds has one, as before.';
 
 /** The exports and members whose declaration or description has changed, each with the reason why that breaks no program. */
 export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
+  Defaults: 'It has one more release.',
   DrawableScenario: 'It has two more optional fields.',
+  LoggedStep: "A `Map` or `{}` matches what it did in 0.8.0 again, unless the defaults are '0.10'.",
   'RunnableScenario.budget': GETS_ROUND,
   'RunnableScenario.client': AS_BEFORE,
   'RunnableScenario.verify': AS_BEFORE,
   'Scenario.draw': GETS_ROUND,
+  'Scenario.specs': 'Each has one more optional field.',
   'ScenarioInput.budget': GETS_ROUND,
   WorldEvent: 'The event of a phase has one more optional field.',
 };
