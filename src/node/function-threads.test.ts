@@ -7,7 +7,7 @@ import { SHARE_ENV, Worker } from 'node:worker_threads';
 import { Tinypool } from 'tinypool';
 import { expect, test } from 'vitest';
 import { checkSeeds } from '../../runner/testing/check-seeds.js';
-import { resultOf } from './fixtures/result-of.js';
+import { resultOf, resultOfOneRun } from './fixtures/result-of.js';
 import { projectWith } from './loader/fixtures/projects.js';
 import { simulation } from './simulation.js';
 
@@ -53,4 +53,4 @@ test('a pool finds its module by the real path, and each seed repeats', async ()
 });
 
 test('shared variables are refused by name', () =>
-  resultOf(async () => expect(() => new Worker('', { eval: true, env: SHARE_ENV })).toThrow('SHARE_ENV')));
+  resultOfOneRun(async () => void expect(() => new Worker('', { eval: true, env: SHARE_ENV })).toThrow('SHARE_ENV')));
