@@ -18,7 +18,7 @@ export function parseSeed(given: string): Seed {
   }
   const hint = /^[0-9a-fA-F]{40}$/.test(text) ? ` (write it in lower case: ${text.toLowerCase()})` : '';
   throw new UsageError(
-    `'${text}' is not a seed${hint}; a seed is an integer from 0 to ${Number.MAX_SAFE_INTEGER}, or the 40 lower-case hex digits of a git commit`,
+    `'${given}' is not a seed${hint}; a seed is an integer from 0 to ${Number.MAX_SAFE_INTEGER}, or the 40 lower-case hex digits of a git commit`,
   );
 }
 
