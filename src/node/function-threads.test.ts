@@ -53,4 +53,6 @@ test('a pool finds its module by the real path, and each seed repeats', async ()
 });
 
 test('shared variables are refused by name', () =>
-  resultOfOneRun(async () => void expect(() => new Worker('', { eval: true, env: SHARE_ENV })).toThrow('SHARE_ENV')));
+  resultOfOneRun(async () => {
+    expect(() => new Worker('', { eval: true, env: SHARE_ENV })).toThrow('SHARE_ENV');
+  }));
