@@ -6,7 +6,10 @@ import { runHere } from '../../runner/testing/run-here.js';
 import { defineActor } from '../../src/kelpie/actor/define-actor.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 
-test('a repeat that skips a record is a caveat, even with failsOnCallMismatch', { tags: 'slow' }, async () => {
+test.each([
+  ['0.8', 'pass'],
+  ['0.10', 'violation'],
+])('a repeat that skips its record has, with the defaults %s, the verdict %s', async (defaults, verdict) => {
   const refunded = new Set();
   async function cancel(ctx) {
     if (refunded.has(ctx.request)) return;
@@ -18,10 +21,12 @@ test('a repeat that skips a record is a caveat, even with failsOnCallMismatch', 
   const scenario = kelpieSimulation('orders', {
     actors: [Order],
     strictCalls: true,
-    failsOnCallMismatch: true,
+    defaults,
     faults: 'none',
     operations,
   });
   const { run } = await runHere(draw(0, scenario, { faults }), { scenario, faults });
-  expect([run.verdict, run.caveats?.map(({ id }) => id)]).toEqual(['pass', expect.arrayContaining(['call-mismatch/order/order/skipped'])]);
+  expect(run.verdict).toBe(verdict);
+  const [found] = verdict === 'pass' ? run.caveats.filter(({ id }) => id === 'call-mismatch/order/order/skipped') : run.violations;
+  expect(found.text ?? found.seen).toContain('commit the intent with a reminder');
 });

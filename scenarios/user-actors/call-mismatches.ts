@@ -1,5 +1,5 @@
 /** What a real node logs about an operation that runs again with other calls is a failure in a simulation, or a caveat. */
-import { NEWEST_DEFAULTS } from '../../src/core/defaults.js';
+import { NEWEST_DEFAULTS, stageBehaves } from '../../src/core/defaults.js';
 import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
 import type { Stage } from '../../src/core/scenario.js';
 import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
@@ -9,15 +9,15 @@ import { parseActorKey } from '../../src/kelpie/values/ids.js';
 const CHECK = 'repeats-make-the-same-calls';
 const SKIP_REMEDY = 'commit the intent with a reminder, and do the work there, so that no other operation can make a repeat skip it';
 
-export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'option' | 'caveat'>): Tracer => ({
+export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'option' | 'caveat' | 'hasDefaultsOf'>): Tracer => ({
   count: (...given) => tracer.count(...given),
   emit(event: ProgramEvent, error) {
     tracer.emit(event, error);
     const body = event as KelpieEvent;
     if (body.type !== 'call.mismatch') return;
     const isSkipped = body.how === 'skipped';
-    // Simulations that set `failsOnCallMismatch` have always passed with a skipped call.
-    const fails = isSkipped ? false : stage.option?.('failsOnCallMismatch');
+    const option = stage.option?.('failsOnCallMismatch');
+    const fails = isSkipped && option === true && !stageBehaves(stage, 'failsOnSkippedCalls') ? undefined : option;
     const advice = isSkipped ? SKIP_REMEDY : MISMATCH_REMEDY;
     if (fails === true) {
       const seen = `${mismatchText(body)}; ${advice}. If the difference is harmless, set failsOnCallMismatch: false`;

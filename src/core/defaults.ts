@@ -67,6 +67,8 @@ const BEHAVIOURS = {
   failsOnLaterError: '0.10',
   /** A logged `{}`, `$fn` or `Map` stands for a function with these keys and no others. */
   logsWholeFunctions: '0.10',
+  /** `failsOnCallMismatch` also applies to a repeat that succeeds without the calls of its earlier run. */
+  failsOnSkippedCalls: '0.10',
 } as const satisfies Record<string, Defaults>;
 
 type Switch = keyof typeof ON_SINCE;
