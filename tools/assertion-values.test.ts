@@ -1,3 +1,4 @@
+import { compileFunction } from 'node:vm';
 import { expect, test } from 'vitest';
 import { comparedValues } from '../src/kelpie/values/compared.js';
 import { withAssertionValues } from './assertion-values.js';
@@ -12,7 +13,7 @@ function told(condition: string, values: Readonly<Record<string, unknown>>): rea
   const source = `emitter.assert(\n${condition},\n'it holds');`;
   const built = withAssertionValues('example.ts', source);
   expect(built.split('\n')).toHaveLength(3);
-  new Function('emitter', ...Object.keys(values), built)(emitter, ...Object.values(values));
+  compileFunction(built, ['emitter', ...Object.keys(values)])(emitter, ...Object.values(values));
   return calls;
 }
 

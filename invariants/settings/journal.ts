@@ -29,7 +29,10 @@ const filesGo: Rule = {
   start(facts) {
     const logs = new PerProcess((): Log => ({ newest: 0, closedBy: new Map() }));
     const logOf = (event: TraceEvent): Log => logs.of(event);
-    const ends = (_: unknown, event: TraceEvent): undefined => void logs.observe(event);
+    const ends = (_: unknown, event: TraceEvent): undefined => {
+      logOf(event).closedBy.clear();
+      logs.observe(event);
+    };
     const judge = (begin: TraceEvent, now: TraceEvent): Verdict => {
       const setting = keptSettingOf(facts, begin);
       const of = (name: string): number => facts.settings.of(begin, name);
@@ -41,7 +44,7 @@ const filesGo: Rule = {
     return {
       on: {
         ...Object.fromEntries(PROCESS_ENDS.map((type) => [type, ends])),
-        'journal.unusable': (_, event) => void logOf(event).closedBy.clear(),
+        'journal.unusable': ends,
         disk({ operation, path }, event) {
           const index = operation === 'sync' ? SEGMENT_FILE.exec(path)?.[1] : undefined;
           if (index !== undefined) logOf(event).newest = Number(index);

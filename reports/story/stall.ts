@@ -45,7 +45,7 @@ export function loopsOf(all: readonly Happening[], endMicros: Micros, operations
   for (const one of work) {
     const pattern = patternOf(one);
     // A pattern ignores digits, even in the names of hosts.
-    const key = `${one.host} ${one.peer ?? fieldOf(one.event, 'to')} ${pattern}`;
+    const key = `${one.host} ${one.peer ?? hostIn(one.event, 'to')} ${pattern}`;
     const isRead = clients.has(one.peer ?? one.host) && !isTrouble(one);
     if (patterns.has(pattern) && !isRead && one.index > (progress.at(-1)?.index ?? -1))
       latest.set(key, [one, (latest.get(key)?.[1] ?? 0) + 1]);

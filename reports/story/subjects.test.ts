@@ -75,8 +75,8 @@ describe('the events that led to another one', () => {
   });
 
   test('fill a short story with the last steps of the host, each kind once', () => {
-    const changes = Array.from({ length: 30 }, (): Line => ['n1', 'claim.read', -1, b]);
-    const trace = traceOf(['n2', 'claim.read', -1, b], ...changes, ['n1', 'claim.commit', -1, a]);
+    const changes = Array.from({ length: 30 }, (): Line => ['n1', 'node.list', -1]);
+    const trace = traceOf(['n1', 'claim.read', -1, b], ...changes, ['n1', 'claim.commit', -1, a]);
     expect(storyOf(trace, failing(31)).map(({ index }) => index)).toEqual([30, 31]);
   });
 

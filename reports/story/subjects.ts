@@ -162,6 +162,7 @@ export class Subjects {
             .slice(0, 1),
     );
 
+    const isNear = (event: TraceEvent): boolean => named.length === 0 || subjectOf(event) === undefined || this.#isOwn(event);
     for (const chain of causes) {
       for (const [steps, event] of chain.entries())
         if (subjectOf(event) === undefined || this.#isOwn(event))
@@ -172,8 +173,13 @@ export class Subjects {
     const own = before.filter((event) => this.#isOwn(event) || (named.length === 0 && linksOf(event).some((link) => links.has(link))));
     const distanceOf = (nth: number): number => ((own[nth]?.index ?? 0) < since ? DISTANCE.earlier : DISTANCE.subject);
     this.#score(own, (importance, nth) => importance - distanceOf(nth));
-    if (this.#subjects.size === 0) this.#scoreWithoutSubjects(before, last, hosts);
+    const decisions = before.filter((event) => hasTrait(event, 'about-host') && hosts.has(event.meaning?.host ?? event.node));
+    if (this.#subjects.size === 0) this.#score(decisions, (importance) => importance - DISTANCE.host);
     this.#scoreWorld(before, since, hosts);
+    // All of a drill's step concerns its expectation, and a system without subjects or links gives no better lead.
+    const isUnlinked = this.#subjects.size === 0 && !this.#trace.some((event) => linksOf(event).length > 0);
+    const telling = before.filter((event) => importanceOf(event) >= IMPORTANCE.telling).slice(-STEPS_BACK_MAX);
+    if (this.#firstIndex > 0 || isUnlinked) this.#context.push(...withoutRepetitions(telling).slice(-CORE_MAX).toReversed());
     this.#context.push(...this.#surroundings(before, last), ...this.#work(before, last));
     const devices = before.filter(
       (event) => isOfDevice(event) && event.body.type !== 'service' && (event.index > since || hosts.has(event.node)),
@@ -182,8 +188,8 @@ export class Subjects {
     const next =
       failed && devices.find(({ node, index, body }) => index > failed.index && node === failed.node && body.type === failed.body.type);
     this.#suspects.push(...this.#trouble(before, hosts), ...[failed, next].flatMap((event) => event ?? []));
-    const latest = before.filter((event) => hosts.has(event.node) && importanceOf(event) > IMPORTANCE.firstStart).slice(-STEPS_BACK_MAX);
-    this.#filling = withoutRepetitions(latest).slice(-CORE_MAX);
+    const latest = before.filter((event) => hosts.has(event.node) && isNear(event) && importanceOf(event) > IMPORTANCE.firstStart);
+    this.#filling = withoutRepetitions(latest.slice(-STEPS_BACK_MAX)).slice(-CORE_MAX);
   }
 
   /** Of the subjects since the first write that the story shows, each with the start of its work. Without subjects, that of the hosts. */
@@ -201,15 +207,6 @@ export class Subjects {
           event.index < trouble.index && hasTrait(event, 'begins-work') && linksOf(event).some((link) => linksOf(trouble).includes(link));
         return [trouble, own.findLast(isStart) ?? []].flat();
       });
-  }
-
-  /** What was decided about the hosts. In a system without links, also what happened last. */
-  #scoreWithoutSubjects(before: readonly TraceEvent[], last: TraceEvent, hosts: ReadonlySet<NodeId>): void {
-    const decisions = before.filter((event) => hasTrait(event, 'about-host') && hosts.has(event.meaning?.host ?? event.node));
-    this.#score(decisions, (importance) => importance - DISTANCE.host);
-    if (this.#firstIndex === 0 && this.#trace.some((event) => linksOf(event).length > 0)) return;
-    const latest = before.filter(({ node }) => last.body.type !== 'crash' || node === last.node).slice(-STEPS_BACK_MAX);
-    this.#score(latest.toReversed(), (importance, age) => importance - age / 2);
   }
 
   /** What the world did to the hosts between the two halves of the contradiction, and the last time before. */

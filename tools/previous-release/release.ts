@@ -23,13 +23,20 @@ const AS_BEFORE = 'A scenario without rounds has one, as before.';
 export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   Defaults: 'It has one more release.',
   DrawableScenario: 'It has two more optional fields.',
+  EventTrait: 'It has one more trait, which no event had.',
+  'invariants:reminders': 'The group reads one more type of event.',
+  'kelpie:ActorContext.record':
+    'Its types reject results that always failed. An error after the function has begun was wrongly reported as certain.',
+  'kelpie-simulation:KelpieEvent': 'It has further events.',
   LoggedStep: "A `Map` or `{}` matches what it did in 0.8.0 again, unless the defaults are '0.10'.",
+  'RaceFinding.how': 'Its wording is not promised.',
   'RunnableScenario.budget': GETS_ROUND,
   'RunnableScenario.client': AS_BEFORE,
   'RunnableScenario.verify': AS_BEFORE,
   'Scenario.draw': GETS_ROUND,
   'Scenario.specs': 'Each has one more optional field.',
   'ScenarioInput.budget': GETS_ROUND,
+  ViolationDetails: 'It has more optional fields.',
   WorldEvent: 'The event of a phase has one more optional field.',
 };
 
