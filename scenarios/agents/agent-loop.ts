@@ -49,6 +49,7 @@ const looping = agentScenario({
     'agents.journalKeptMicros': { min: 0, max: 60 * SECOND, normal: 10 * SECOND },
     'agents.journalSegmentBytes': { min: 1_000, max: 1_500, normal: 1_000 },
     'agents.journalBytesMax': { min: 1_500, max: 20_000, normal: 2_500 },
+    'agents.conversationBytesMax': { min: 1_000, max: 4_000, normal: 1_000 },
   },
   permanent: AGENTS,
   draw(random, chaosMicros) {
