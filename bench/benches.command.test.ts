@@ -8,9 +8,6 @@ const rowsOf = (...names: readonly string[]) => node('--expose-gc', 'dist/bench/
 
 beforeAll(() => void node('tools/build.js', 'tsconfig.bench.json'), 600_000);
 
-test('one benchmark runs by its name', () => expect(rowsOf('kernel-async')).toEqual(['kernel-async']));
+test('one benchmark runs by its name', () => expect(rowsOf('http')).toEqual(['http', 'fetch']));
 
-test('all short benchmarks run', () =>
-  expect(rowsOf()).toEqual(
-    expect.arrayContaining(['kernel-async', 'peers-time', 'invocations', 'process-start', 'conformance', 'start:']),
-  ));
+test('all short benchmarks run', () => expect(rowsOf()).toEqual(expect.arrayContaining(['http', 'fetch', 'start:'])));

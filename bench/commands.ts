@@ -1,10 +1,9 @@
 /** The CPU time of whole commands, with all their threads and child processes. */
-import { cpSync, existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
 import { UsageError } from '../src/core/usage-error.js';
-import { type BenchRow, isOnce, median, nodeCpuMs, sideBySide } from './bench.js';
-import { inUserProject } from './wallet/user-project.js';
+import { type BenchRow, isOnce, median, nodeCpuMs } from './bench.js';
 
 export const CLI = join('dist', 'runner', 'cli.js');
 const STARTS = isOnce ? 1 : 9;
@@ -38,28 +37,6 @@ export function otherCheckout(): string {
     throw new UsageError(`KELPIE_BEFORE is ${before ?? 'not set'}; set it to the directory of another checkout, after npm ci there`);
   }
   return before;
-}
-
-const ONE_REQUEST = `import { simulation } from 'kelpie-dst';
-export default simulation('start', async (sim) => {
-  sim.host('server', './express.js');
-  await sim.sleep(1_000);
-  await sim.host('client', async () => (await fetch('http://server:8080')).text()).finished;
-});
-`;
-
-/** The first run of an express server in a new project, here and in the other checkout. Wall time, since nobody waits for esbuild's process. */
-export async function coldStart(): Promise<BenchRow> {
-  const firstRunMs = (checkout: string) => (): Promise<number> =>
-    inUserProject(async (project) => {
-      cpSync(join(packageRoot(), 'bench', 'servers', 'express.js'), join(project, 'express.js'));
-      writeFileSync(join(project, 'start.sim.js'), ONE_REQUEST);
-      const begun = performance.now();
-      nodeCpuMs(project, [join('node_modules', 'kelpie-dst', CLI), ...'run --scenario ./start.sim.js --seed 1'.split(' ')]);
-      return performance.now() - begun;
-    }, checkout);
-  const times = await sideBySide(STARTS, firstRunMs(packageRoot()), firstRunMs(otherCheckout()));
-  return { bench: 'cold-start', unit: 'ms', against: 'the other checkout', goal: 1, lessIsBetter: true, ...times };
 }
 
 /** Default storms here and in the other checkout, in turn and with the same seeds. */

@@ -4,60 +4,40 @@
  */
 import { UsageError } from '../src/core/usage-error.js';
 import { type BenchRow, ONCE } from './bench.js';
-import { coldStart, start, storms, stormWithTlc } from './commands.js';
-import { conformance } from './conformance.js';
+import { start, storms, stormWithTlc } from './commands.js';
 import { explaining } from './explaining.js';
-import { growth } from './growth.js';
 import { guided } from './guided.js';
-import { invocations } from './kelpie.js';
 import { manyActors } from './many-actors.js';
-import { memory } from './memory.js';
-import { httpRequests, processStarts } from './node-programs.js';
+import { httpRequests } from './node-programs.js';
 import { postgresCosts } from './postgres.js';
 import { realFailover } from './real-failover.js';
-import { firstFinding, service, serviceGrowth } from './service.js';
+import { service } from './service.js';
 import { largeData, stores } from './stores/stores.js';
-import { kernelAsync, peersTime } from './kernel.js';
 
 const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRow[]>>> = {
-  'kernel-async': kernelAsync,
-  'peers-time': peersTime,
-  invocations,
   'real-failover': realFailover,
   'many-actors': manyActors,
   http: httpRequests,
-  'process-start': processStarts,
-  'cold-start': coldStart,
   postgres: postgresCosts,
   stores,
   'large-data': largeData,
-  conformance,
   start,
   service,
-  'first-finding': firstFinding,
-  'service-growth': serviceGrowth,
   storms,
   tlc: stormWithTlc,
   explaining,
-  growth,
-  memory,
   guided,
 };
 
 const ONLY_BY_NAME: ReadonlySet<string> = new Set([
   'real-failover',
   'many-actors',
-  'cold-start',
   'stores',
   'large-data',
   'service',
-  'first-finding',
-  'service-growth',
   'storms',
   'tlc',
   'explaining',
-  'growth',
-  'memory',
   'guided',
 ]);
 
@@ -65,11 +45,6 @@ const wanted = process.argv.slice(2).filter((name) => name !== ONCE);
 const unknown = wanted.filter((name) => !(name in benches));
 if (unknown.length > 0) {
   console.error(`no benchmark is called ${unknown.join(', ')}; choose from ${Object.keys(benches).join(', ')}`);
-  process.exit(2);
-}
-
-if (wanted.includes('memory') && wanted.length > 1) {
-  console.error('memory measures the whole process, which the other benchmarks would fill; run it alone');
   process.exit(2);
 }
 

@@ -1,4 +1,4 @@
-/** Unmodified Node programs: simulated requests beside real ones, and the start of a process with its modules. */
+/** Unmodified Node programs: simulated requests beside real ones. */
 import { once } from 'node:events';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -7,16 +7,13 @@ import { faults } from '../faults/index.js';
 import { draw } from '../runner/cases/draw.js';
 import { prepareHere, runHere } from '../runner/testing/run-here.js';
 import { simulation } from '../src/node/simulation.js';
-import type { Sim, SimulationProgram } from '../src/simulation-api/sim.js';
-import { type BenchRow, perSecond, processorMs, sideBySide } from './bench.js';
-import { bundleProgram, programModules } from '../runner/cases/program-bundle.js';
-import type { HostHandle } from '../src/core/hosts.js';
+import type { SimulationProgram } from '../src/simulation-api/sim.js';
+import { type BenchRow, perSecond, sideBySide } from './bench.js';
 
 const ROUNDS = 5;
 /** Enough for V8 to compile what each run loads anew. */
 const REQUESTS = 10_000;
 const FETCHES = 2_000;
-const STARTS = 15;
 const FIXTURES = join(import.meta.dirname, '..', '..', 'src', 'node', 'fixtures');
 /** More than a process takes to start. */
 const STARTED_MS = 100;
@@ -74,46 +71,5 @@ export async function httpRequests(): Promise<readonly BenchRow[]> {
   }
   server.close();
   server.closeAllConnections();
-  return rows;
-}
-
-/** A run in which a server starts and handles one request. */
-const oneRequest =
-  (start: (sim: Sim) => HostHandle<unknown>) =>
-  async (sim: Sim): Promise<void> => {
-    await start(sim).listening();
-    await sim.host('client', () => byHttp('http://server:8080')).finished;
-  };
-
-/** The peer is the same program as one bundle, which is how the modules of a host function are loaded. */
-export async function processStarts(): Promise<readonly BenchRow[]> {
-  const rows: BenchRow[] = [];
-  for (const program of ['plain', 'express']) {
-    const path = join(import.meta.dirname, '..', '..', 'bench', 'servers', `${program}.js`);
-    const bundle = await programModules(path, (await bundleProgram(path)) as string);
-    const loaded = await speedOf(
-      1,
-      oneRequest((sim) => sim.host('server', path)),
-    );
-    const bundled = await speedOf(
-      1,
-      oneRequest((sim) => sim.host('server', () => bundle.exports())),
-    );
-    const micros = (run: () => Promise<number>) => async (): Promise<number> => {
-      const ms = await processorMs(async () => {
-        for (let nth = 0; nth < STARTS; nth++) await run();
-      });
-      return (ms * 1_000) / STARTS;
-    };
-    const beside = await sideBySide(ROUNDS, micros(loaded), micros(bundled));
-    rows.push({
-      bench: 'process-start',
-      unit: 'us',
-      against: `a bundle of the ${program} server`,
-      goal: 1.3,
-      lessIsBetter: true,
-      ...beside,
-    });
-  }
   return rows;
 }

@@ -29,7 +29,6 @@ const BENCH_ENTRIES = [
   'bench/main.ts',
   'bench/node-process.ts',
   'bench/postgres-process.ts',
-  'bench/races/main.ts',
   'bench/search/main.ts',
   'bench/versions/main.ts',
   'bench/wallet/real-stack.ts',

@@ -6,7 +6,7 @@ import { packageRoot } from '../../runner/spec-checking/model-checkers/package-r
 import { UsageError } from '../../src/core/usage-error.js';
 import { type BenchRow, isOnce, median } from '../bench.js';
 import { CLI } from '../commands.js';
-import { measure } from '../races/measure.js';
+import { measure } from '../measure.js';
 
 const CPU_SECONDS_MAX = 600;
 const SEARCHES = isOnce ? 1 : 3;

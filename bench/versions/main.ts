@@ -11,7 +11,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { messageOf } from '../../src/core/values.js';
 import { median } from '../bench.js';
 import { CLI } from '../commands.js';
-import { measure, type Measured } from '../races/measure.js';
+import { measure, type Measured } from '../measure.js';
 import { WarmSeeds } from './warm-seeds.js';
 
 const USAGE = 'npm run bench:versions -- SIMULATION_FILE PROJECT_BEFORE PROJECT_AFTER [--rounds N]';

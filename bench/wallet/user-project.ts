@@ -1,19 +1,14 @@
-/** The wallet as a user's project, with a test for Vitest. It has its own caches, which begin empty. */
+/** The wallet as a user's project. It has its own caches, which begin empty. */
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '../../runner/spec-checking/model-checkers/package-root.js';
 
-const TEST = `import { simTest } from 'kelpie-dst/vitest';
-import wallet from './wallet.sim.js';
-
-simTest(wallet);
-`;
 /** Its caches lie beside its real path. */
 const COPIED = '@electric-sql';
 
-/** @param root the built checkout that is installed in it. */
-export async function inUserProject<T>(work: (directory: string) => Promise<T>, root = packageRoot()): Promise<T> {
+export async function inUserProject<T>(work: (directory: string) => Promise<T>): Promise<T> {
+  const root = packageRoot();
   const directory = mkdtempSync(join(tmpdir(), 'kelpie-dst-bench-'));
   const packages = join(directory, 'node_modules');
   try {
@@ -24,9 +19,8 @@ export async function inUserProject<T>(work: (directory: string) => Promise<T>, 
     }
     for (const name of ['package.json', 'dist', 'specs']) cpSync(join(root, name), join(packages, 'kelpie-dst', name), { recursive: true });
     for (const name of ['app.js', 'workload.ts', 'wallet.sim.ts'])
-      cpSync(join(packageRoot(), 'bench', 'wallet', name), join(directory, name));
+      cpSync(join(root, 'bench', 'wallet', name), join(directory, name));
     writeFileSync(join(directory, 'package.json'), JSON.stringify({ name: 'wallet', type: 'module' }));
-    writeFileSync(join(directory, 'wallet.test.ts'), TEST);
     return await work(directory);
   } finally {
     rmSync(directory, { recursive: true });

@@ -9,7 +9,7 @@ const env = {
 };
 
 /** @param app the path of `app.js` */
-export const walletOf = (sizes: Sizes, app: string): Scenario =>
+const walletOf = (sizes: Sizes, app: string): Scenario =>
   simulation('every deposit counts once', { faults: 'swarm', timeoutMs: 3_600_000 }, async (sim) => {
     sim.host('database', postgres({ schema: schemaOf(sizes) }), { restart: 'always' });
     sim.host('cache', redis(), { restart: 'always' });
