@@ -1,4 +1,7 @@
-/** `npm run bench:search [-- NAME...]` prints the rows of the table in docs/reports/search.md. Exit code 1: a repaired system has failed. */
+/**
+ * `npm run bench:search [-- NAME...]` prints the rows of "Seeds per find" in docs/reports/speed.md. Exit code 1: a repaired system has failed.
+ * The search was tuned on all systems but those of `held-out.ts`, so only these are published.
+ */
 import { rareSteps } from '../../faults/crash/rare-steps.js';
 import { draw, type Fault, faults, type Simulation, simulate, simulation } from '../../runner/entries/index.js';
 import { keepStandIns } from '../../src/sim/guard/guard.js';
