@@ -18,8 +18,7 @@ export async function inUserProject<T>(work: (directory: string) => Promise<T>):
       else symlinkSync(join(root, 'node_modules', name), join(packages, name));
     }
     for (const name of ['package.json', 'dist', 'specs']) cpSync(join(root, name), join(packages, 'kelpie-dst', name), { recursive: true });
-    for (const name of ['app.js', 'workload.ts', 'wallet.sim.ts'])
-      cpSync(join(root, 'bench', 'wallet', name), join(directory, name));
+    for (const name of ['app.js', 'workload.ts', 'wallet.sim.ts']) cpSync(join(root, 'bench', 'wallet', name), join(directory, name));
     writeFileSync(join(directory, 'package.json'), JSON.stringify({ name: 'wallet', type: 'module' }));
     return await work(directory);
   } finally {
