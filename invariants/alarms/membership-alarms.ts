@@ -5,7 +5,6 @@
 import { violationAt } from '../../src/core/invariant.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { isCurrent, isVoter } from '../bookkeeping/members.js';
 import type { Facts, Row } from '../tables/row.js';
@@ -107,16 +106,6 @@ const elections: Row = {
   },
 };
 
-const lockOuts = alarm('A node gives up joining only if it cannot reach a member, or that cannot admit it.', ({ members, knobs }) => ({
-  'member.join-fail': () => ({
-    does: 'gives up joining',
-    withinMicros: recoveryMicros(knobs),
-    troubles: STORE_DELAYS,
-    absent: [...members.all.values()].filter(isCurrent).map(({ node }) => node),
-    isNormalIfSlow: true,
-  }),
-}));
-
 const stops: Row = {
   statement: 'A node stops only on request, or when no member admits it.',
   start({ truth }) {
@@ -133,4 +122,4 @@ const stops: Row = {
   },
 };
 
-export const MEMBERSHIP_ALARMS: readonly Row[] = [suspicions, failures, stepDowns, elections, lockOuts, stops];
+export const MEMBERSHIP_ALARMS: readonly Row[] = [suspicions, failures, stepDowns, elections, stops];

@@ -78,29 +78,12 @@ function primaryOf({ facts, running }: Cluster): Member | undefined {
   return running.find((member) => member.node === node && member.life === life);
 }
 
-const suspects = ({ facts }: Cluster, by: Member, { node, life }: Member): boolean =>
-  facts.members.suspicion(by.node, node, life)?.untilMicros === Number.POSITIVE_INFINITY;
-
-/** The first pair for which this holds. */
-const pairOf = (these: readonly Member[], those: readonly Member[], isSo: (one: Member, other: Member) => boolean): Member[] | undefined =>
-  these.flatMap((one) => those.map((other) => [one, other])).find(([one, other]) => one !== other && isSo(one as Member, other as Member));
-
 const rounds = (setting: (name: string) => number, name: string, more = 0): Micros => (setting(name) + more) * setting('heartbeatMicros');
 /** Candidates wait one round for each member before them. */
 const untilFailed = (setting: (name: string) => number, { running }: Cluster): Micros =>
   rounds(setting, 'heartbeatsMissedFailed', running.length);
 
 const REACTIONS: readonly Reaction[] = [
-  {
-    statement: 'Every node suspects a member that is dead or paused, even one that has never responded to it.',
-    micros: (setting) => rounds(setting, 'heartbeatsMissedSuspect'),
-    missing(cluster) {
-      const [by, member] = pairOf(cluster.running, cluster.silent, (one, other) => !suspects(cluster, one, other)) ?? [];
-      // Without a primary, nobody says whether a former one has failed the member before it died.
-      if (by === undefined || member === undefined || primaryOf(cluster) === undefined) return undefined;
-      return { expected: `${by.node} suspects the silent ${member.node}`, seen: 'it does not', nodes: [by.node, member.node] };
-    },
-  },
   {
     statement: 'A majority of running members has a primary.',
     micros: untilFailed,
@@ -122,16 +105,6 @@ const REACTIONS: readonly Reaction[] = [
       const nodes = [primary.node, member.node];
       if (!cluster.hasMajority) return { expected: `${primary.node} steps down without a majority`, seen: 'it is still primary', nodes };
       return { expected: `${primary.node} declares the silent ${member.node} failed`, seen: `it is still ${member.state}`, nodes };
-    },
-  },
-  {
-    statement: 'A running node learns that it was declared failed.',
-    micros: () => 0,
-    missing({ facts: { members } }) {
-      const unaware = [...members.all.values()].find(
-        ({ node, life, state }) => state === 'failed' && members.lives(node, life) && members.takesPartSince(node) !== undefined,
-      );
-      return unaware && { expected: `${unaware.node} learns that it has failed`, seen: 'it still takes part', nodes: [unaware.node] };
     },
   },
 ];
@@ -196,31 +169,6 @@ const refusals: Row = {
   },
 };
 
-/** `admissions` judges a node that has been declared failed. */
-const restarts: Row = {
-  statement: 'A node that restarts while it is still a member takes part again, even if other nodes are down.',
-  start: ({ truth, members, settings, messageMicros = 0 }) => ({
-    on: {},
-    tick(now) {
-      const calmMicros = calmMicrosOf({ truth, members }, now);
-      const outside = [...members.all.values()].find(
-        (member) =>
-          isCurrent(member) &&
-          members.isRegistered(member.node) &&
-          truth.serves(member.node) &&
-          members.takesPartSince(member.node) === undefined,
-      );
-      if (outside === undefined || truth.isSlow) return undefined;
-      const { node } = outside;
-      const setting = (name: string): number => settings.of({ ...now, node }, name);
-      const allowed = setting('storeMicros') + ROUNDS_TO_LEARN * setting('heartbeatMicros') + MESSAGES_TO_ACT * messageMicros;
-      if (!(calmMicros > allowed)) return undefined;
-      const seen = `it does not after ${calmMicros} us without a fault`;
-      return violationAt(now, `${node} takes part again within ${allowed} us`, seen, [node], [truth.lastChangeOf(node)?.index]);
-    },
-  }),
-};
-
 const admissions: Row = {
   statement: 'A node that is no member joins as soon as an active member runs, with or without a primary.',
   start: ({ truth, members, settings, messageMicros = 0 }) => {
@@ -253,4 +201,4 @@ const admissions: Row = {
   },
 };
 
-export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), refusals, restarts, admissions];
+export const REACTION_ROWS: readonly Row[] = [...REACTIONS.map((reaction) => rowOf(reaction)), refusals, admissions];

@@ -92,13 +92,26 @@ const filesAreFilled = count(undefined, 'bytes in a file of its journal when it 
 
 /** The limit leaves out the records of steps that are under way, and the headers of a new one. */
 const UNCOUNTED_BYTES = 2_000;
+/** A new step counts with the id of its agent. */
+const PAYLOAD_BYTES = 200;
 
 const journalIsBounded = count(undefined, 'bytes in its journal, besides those of the latest steps', (facts) =>
   ofFiles(facts, DIRECTORY, (files) => ({ 'wal.append': (_, event) => files.total(event) - UNCOUNTED_BYTES })),
 );
 
+const journalIsFilled = count(undefined, 'bytes in its journal when it leaves a step out', (facts) => {
+  /** A file counts until its removal is durable. */
+  const removing = new Set<NodeId>();
+  return ofFiles(facts, DIRECTORY, (files) => ({
+    'probe.removed': ({ path }, { node }) => void (files.holds(path) && removing.add(node)),
+    'wal.cleanup': (_, { node }) => void removing.delete(node),
+    'journal.unusable': ({ code }, event) =>
+      code === 'overloaded' && !removing.has(event.node) ? files.total(event) + PAYLOAD_BYTES : undefined,
+  }));
+});
+
 export const JOURNAL_PROMISES = {
   'agents.journalKeptMicros': { atMost: [filesGo], atLeast: RETIRED },
   'agents.journalSegmentBytes': { atMost: [fullFilesEnd], atLeast: [filesAreFilled] },
-  'agents.journalBytesMax': { atMost: [journalIsBounded], atLeast: RETIRED },
+  'agents.journalBytesMax': { atMost: [journalIsBounded], atLeast: [journalIsFilled] },
 } satisfies Promises;
