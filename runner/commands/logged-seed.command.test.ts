@@ -83,7 +83,7 @@ test('the examples with a known bug show what the help promises', () => {
   const { code, output } = kelpie(example('run'));
   expect(code).toBe(1);
   expect(output).toContain('Violated: An actor is active in one place.');
-  const owners = [...output.matchAll(/^> .* (n\d) +takes (\S+) with token (\d+)$/gm)];
+  const owners = [...output.matchAll(/^> .* (n\d) +takes (\S+) with token (\d+) /gm)];
   expect(new Set(owners.map(([, node]) => node)).size).toBe(2);
   expect(new Set(owners.map(([, , actor]) => actor)).size).toBe(1);
   expect(kelpie(`${example('shrink')} --runs 1 --workers 1`).code).toBe(1);
