@@ -1,5 +1,5 @@
 /**
- * The one record of what has happened to a cluster: which processes run, and until when each cause of `causes.ts` was at work. Only
+ * What has happened to a cluster: which processes run, and until when each cause of `causes.ts` was at work. Only
  * `cluster-down` and lost leases rest on events of the runtime. A fault counts for all hosts, since its events do not name them.
  */
 import type { Micros, NodeId } from '../../src/core/ports.js';

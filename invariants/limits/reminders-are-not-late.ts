@@ -25,8 +25,8 @@ class RemindersAreNotLateChecker implements Checker {
   readonly #delays = new Map<string, Micros>();
   /** By reminder and the commit that has planned it. */
   readonly #waiting = new Map<string, { readonly event: number; dueMicros: Micros; queuedMicros: Micros }>();
-  /** The last event of the node that keeps the clock of reminders. */
-  #keeper: TraceEvent | undefined;
+  /** The node that keeps the clock of reminders, and whether its process may have ended without handing the clock over. */
+  #keeper = { node: '', isDead: false };
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -58,7 +58,7 @@ class RemindersAreNotLateChecker implements Checker {
         return violationAt(event, expected, seen, undefined, [set.event]);
       }
       case 'reminder.clock':
-        this.#keeper = event;
+        this.#keeper = { node: event.node, isDead: false };
         return undefined;
       default:
         return this.#learn(event, at);
@@ -68,13 +68,15 @@ class RemindersAreNotLateChecker implements Checker {
   #learn(event: TraceEvent, at: Micros): undefined {
     const truth = this.#truth;
     const down = truth.untilMicros(['cluster-down']) > event.at ? truth.latest('cluster-down') : undefined;
+    const { type } = event.body;
+    const isTroubledStop = type === 'exit' && truth.untilMicros(['fault']) >= (truth.stopOf(event) ?? event).at;
+    if (event.node === this.#keeper.node && (type === 'kill' || type === 'crash' || isTroubledStop)) this.#keeper.isDead = true;
     truth.observe(event);
     // Time in which all nodes were stopped does not count.
-    if (down !== undefined && event.body.type === 'node.register')
+    if (down !== undefined && type === 'node.register')
       for (const set of this.#waiting.values()) set.dueMicros += Math.max(0, Math.min(at - set.dueMicros, event.at - down.at));
     // The successor of a dead keeper first watches its silence, and begins again after each restart.
-    const isKeeperDead = this.#keeper !== undefined && truth.untilMicros(['kill', 'crash'], this.#keeper.node) >= this.#keeper.at;
-    if (truth.untilMicros(['fault', 'kill', 'crash', 'pause', ...(isKeeperDead ? (['start'] as const) : [])]) < event.at) return;
+    if (truth.untilMicros(['fault', 'kill', 'crash', 'pause', ...(this.#keeper.isDead ? (['start'] as const) : [])]) < event.at) return;
     this.#delays.clear();
     this.#waiting.clear();
   }
