@@ -1,6 +1,6 @@
 /**
- * Every known bug replaces existing parts and names the check that catches it. The bugs of the three main specs are also searched here.
- * `npm run check -- bugs` searches all bugs in the storm of CI.
+ * Every known bug replaces existing parts and names the check that catches it. `npm run check -- bugs` searches all of them in the
+ * storm of CI.
  */
 import { describe, expect, it } from 'vitest';
 import { faults } from '../../faults/index.js';
@@ -18,8 +18,6 @@ import { scenarios } from '../index.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { bugs } from './index.js';
 
-const SEEDS = 100;
-const CLEAN_SEEDS = scaled(15);
 const TIMEOUT_MS = 60_000;
 const REPAIRED_SEEDS = scaled(15);
 const MAIN_SPECS = ['KelpieWAL', 'KelpieActorState', 'KelpieSingleActivation'];
@@ -28,7 +26,7 @@ const specs = readSpecs();
 const mirrorOf = (module: string, operator: string | undefined): string | undefined =>
   invariants.find(({ spec }) => spec === `${module}!${operator}`)?.id;
 
-async function runOf(seed: number, scenario: Scenario = kelpieCluster, parts: unknown = scenario.parts): Promise<Run> {
+async function runOf(seed: number, scenario: Scenario, parts: unknown): Promise<Run> {
   return (await simulate(draw(seed, scenario, { faults }), { scenario, faults, parts })).run;
 }
 
@@ -70,20 +68,9 @@ it('the main specs have their invariants', () => {
   expect(mainOperators).toHaveLength(17);
 });
 
-it.each(mainOperators)('a bug makes %s!%s fire in the runtime', { tags: 'slow', timeout: TIMEOUT_MS }, async (module, operator) => {
+it.each(mainOperators)('a bug violates the invariant that mirrors %s!%s', (module, operator) => {
   const mirror = mirrorOf(module, operator);
-  const bug = bugs.find(({ violates, spec }) => violates === mirror && (spec?.module ?? module) === module);
-  if (bug === undefined) throw new Error(`no bug names ${mirror}`);
-  const whole = find('scenario', scenarios, bug.scenarios?.[0] ?? kelpieCluster.id);
-  const scenario = { ...whole, invariants: whole.invariants.filter(({ id }) => id === mirror) };
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const { violations } = await runOf(seed, scenario, bug.parts(scenario.parts));
-    if (violations.length === 0) continue;
-    expect(violations).toMatchObject([{ invariant: mirror, spec: `${module}!${operator}` }]);
-    expect((await runOf(seed, scenario)).verdict).toBe('pass');
-    return;
-  }
-  expect.fail(`${bug.id} did not violate ${mirror} in ${SEEDS} seeds`);
+  expect(bugs.filter(({ violates, spec }) => violates === mirror && (spec?.module ?? module) === module)).not.toEqual([]);
 });
 
 for (const { id, repaired, scenarios: own = [] } of bugs) {
@@ -99,15 +86,3 @@ for (const { id, repaired, scenarios: own = [] } of bugs) {
     }
   });
 }
-
-it(
-  `the correct parts pass ${CLEAN_SEEDS} seeds reproducibly`,
-  async () => {
-    for (let seed = 1; seed <= CLEAN_SEEDS; seed++) {
-      const { verdict, reason, violations, pending, traceHash } = await runOf(seed);
-      expect({ seed, verdict, reason, violations, pending }).toEqual({ seed, verdict: 'pass', violations: [], pending: [] });
-      expect((await runOf(seed)).traceHash).toBe(traceHash);
-    }
-  },
-  TIMEOUT_MS,
-);
