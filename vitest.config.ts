@@ -1,6 +1,7 @@
 import { defineConfig, type TestProjectConfiguration } from 'vitest/config';
 import { BUSY_PROCESS_FLAGS, YOUNG_MB } from './runner/runs/engine-flags.js';
 import { WITHOUT_CALL_COUNTS } from './src/servers/postgres/engine/compiler-flags.js';
+import { CostliestFiles } from './tools/suite/costliest-files.js';
 import { NoSkips } from './tools/suite/skips.js';
 import { mayHaveTests, needsOwnProcess, testFiles, type Tier, tierOfFile } from './tools/suite/tiers.js';
 import { writerThreadPlugin } from './tools/suite/writer-thread-plugin.js';
@@ -32,7 +33,9 @@ const MODES: Readonly<Record<string, { tier?: Tier; tagsFilter: string[] }>> = {
   quick: { tier: 'quick', tagsFilter: ['!slow && !full'] },
   samples: { tier: 'slow', tagsFilter: ['slow && !full'] },
   packed: { tagsFilter: ['!full'] },
+  tagged: { tagsFilter: ['full'] },
 };
+const isFull = (mode: string): boolean => mode === 'full' || mode === 'tagged';
 
 const ENGINE_FLAGS = [...BUSY_PROCESS_FLAGS, `--max-semi-space-size=${YOUNG_MB / 3}`];
 const COMMON = {
@@ -53,6 +56,7 @@ const COMMON = {
 /** Tests start a thousand processes, and each would parse these certificates, for 50 ms. Only npm needs them. */
 const CERTIFICATES = { NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: process.env['NODE_EXTRA_CA_CERTS'] ?? '' };
 const SHARED_PROCESS = './tools/suite/shared-process.ts';
+const CPU_TIME = './tools/suite/cpu-time.ts';
 const SEEDED = './tools/suite/seeded-properties.ts';
 const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000, hookTimeout: 600_000 };
 const SHARING = { isolate: false, setupFiles: [SHARED_PROCESS] };
@@ -61,7 +65,7 @@ const REAL = { execArgv: ENGINE_FLAGS };
 
 /** In the full suite, their files are in `built` and `isolated`, where each has a process of its own. */
 function sharingProjectsOf(mode: string) {
-  if (mode === 'full') return [];
+  if (isFull(mode)) return [];
   // In CI, `long` also takes the slow tests of `shared`, so that no further process has to warm up.
   const long = mode === 'samples' ? SOURCE_FILES : SOURCE_FILES.filter((path) => SLOW_FILES.includes(path));
   return [
@@ -89,18 +93,20 @@ function configurationsOf(mode: string): TestProjectConfiguration[] {
   const env = {
     ...CERTIFICATES,
     KELPIE_DST_PROGRESS: '0',
-    KELPIE_DST_FULL: mode === 'full' ? '1' : '',
-    KELPIE_DST_TIER: mode in MODES ? mode : '',
+    KELPIE_DST_FULL: isFull(mode) ? '1' : '',
+    KELPIE_DST_TIER: mode in MODES && !isFull(mode) ? mode : '',
   };
   const projects = projectsOf(mode);
   return projects.map((project, nth) => {
     const taken = projects.slice(0, nth).flatMap(({ include }) => include);
     const exclude = ['**/node_modules/**', 'dist/**', ...otherTiers, ...taken];
-    return { plugins: [writerThreadPlugin()], test: { ...COMMON, ...project, ...selection, env, exclude } };
+    const setupFiles = [CPU_TIME, ...('setupFiles' in project ? project.setupFiles : [])];
+    return { plugins: [writerThreadPlugin()], test: { ...COMMON, ...project, ...selection, env, exclude, setupFiles } };
   });
 }
 
-const forbidsSkips = process.env['KELPIE_DST_NO_SKIPS'] === '1';
+const isInCi = process.env['KELPIE_DST_NO_SKIPS'] === '1';
+const reportersOfCi = (mode: string) => [new NoSkips(mode === 'tagged' ? 'full' : MODES[mode]?.tier), new CostliestFiles()];
 
 export default defineConfig(({ mode }) => ({
   test: {
@@ -108,7 +114,7 @@ export default defineConfig(({ mode }) => ({
     maxWorkers: '100%',
     tags: COMMON.tags,
     experimental: COMMON.experimental,
-    reporters: ['default', ...(forbidsSkips ? [new NoSkips(MODES[mode]?.tier)] : []), './tools/suite/closing-line.ts'],
+    reporters: ['default', ...(isInCi ? reportersOfCi(mode) : []), './tools/suite/closing-line.ts'],
     projects: configurationsOf(mode),
   },
 }));

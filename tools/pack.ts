@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 
-/** Returns the path of the archive. `.ci/run` packs once for all its steps, and names the result in KELPIE_DST_ARCHIVE. */
+/** Returns the path of the archive. CI packs once for all its steps, and names the result in KELPIE_DST_ARCHIVE. */
 export function pack(root: string, destination: string): string {
   const packed = process.env['KELPIE_DST_ARCHIVE'];
   if (packed !== undefined) return packed;

@@ -93,7 +93,8 @@ function runTests(tests: readonly string[]): readonly TestResult[] {
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${output}`];
   const { NODE_EXTRA_CA_CERTS: certificates = '' } = process.env;
   // As in the release's own config.
-  const variables = { KELPIE_DST_TIER: isSample ? 'packed' : '', NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: certificates };
+  const effort = isSample ? { KELPIE_DST_TIER: 'packed' } : { KELPIE_DST_TIER: '', KELPIE_DST_FULL: '1' };
+  const variables = { ...effort, NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: certificates };
   const filters = [...(isSample ? ['--tagsFilter=!full'] : []), ...(flags.name === undefined ? [] : ['-t', flags.name])];
   const shard = flags.shard === undefined ? [] : [`--shard=${flags.shard}`];
   spawnSync(process.execPath, [...vitest, ...reporters, ...filters, ...shard, ...tests], {

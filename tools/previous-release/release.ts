@@ -4,7 +4,7 @@ import type { Difference } from './differences.js';
 /** 0.9.0. */
 export const COMMIT = 'a4085a10';
 
-/** What `.ci/run` has time for, without the tests that have the tag `full`. */
+/** What runs without `--all`, except for the tests that have the tag `full`. */
 export const SAMPLE: readonly string[] = [
   'examples/counter/counter.test.ts',
   'examples/job-queue/job-queue.test.ts',
@@ -13,7 +13,7 @@ export const SAMPLE: readonly string[] = [
   'runner/commands/check-history.command.test.ts',
 ];
 
-/** The scenarios for which `.ci/run` tries the commands of the manual. `--all` tries every one. */
+/** The scenarios in which the commands of the manual are tried without `--all`. */
 export const SAMPLED_SCENARIOS: readonly string[] = ['kelpie-node', 'without-lease-check', 'wal-model', 'quiet-cluster'];
 
 const GETS_ROUND = 'It gets one more optional argument.';

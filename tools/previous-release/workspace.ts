@@ -8,7 +8,7 @@ import { join, posix } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
 import { modulesOf, writeModules, writtenPages } from '../reference/manual.js';
 import { type Meanings, meaningsIn } from './meanings.js';
-import { publicTests } from './public-tests.js';
+import { entriesIn, publicTests } from './public-tests.js';
 
 export const TSCONFIG = 'tsconfig.previous.json';
 export const VITEST_CONFIG = 'vitest.previous.js';
@@ -83,9 +83,7 @@ export function makeWorkspace(options: WorkspaceOptions): Released {
   const sources = extract(options)
     .filter((path) => path.endsWith('.ts'))
     .map((path) => ({ path, text: read(path) }));
-  const { exports } = JSON.parse(read('package.json')) as { readonly exports: Readonly<Record<string, { readonly default?: string }>> };
-  const builtEntries = Object.values(exports).flatMap((entry) => entry.default ?? []);
-  const entries = new Map(builtEntries.map((built) => [built.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts'), built]));
+  const entries = entriesIn(read('package.json'));
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   const meanings = releasedMeanings(options, [...entries.keys()]);
   const pages = ['README.md', ...writtenPages(directory)];
