@@ -35,12 +35,13 @@ class FailuresHaveACauseChecker implements Checker {
   comparisons = 0;
   /** Open calls of clients, none of whose attempts has gone unanswered. */
   readonly #certain = new Map<string, { readonly actor: string; readonly index: number }>();
-  /** Actors that have called others or begun a record, which may have taken effect. */
-  readonly #callers = new Set<string>();
   /** The target of each actor's latest migration, and when it was prepared. A restart makes it forget that. */
   readonly #targets = new Map<string, { readonly node: string; readonly at: number }>();
 
-  constructor(private readonly truth: Truth) {}
+  constructor(
+    private readonly truth: Truth,
+    private readonly callers: ReadonlySet<string>,
+  ) {}
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -51,14 +52,11 @@ class FailuresHaveACauseChecker implements Checker {
         return body.attempt > 1 ? void this.#certain.delete(body.request) : undefined;
       case 'forward.fail':
         return void this.#certain.delete(body.request);
-      case 'call.start':
-      case 'record.start':
-        return void this.#callers.add(body.actor);
       case 'client.answer': {
         const call = this.#certain.get(body.request);
         this.#certain.delete(body.request);
         if (call !== undefined && CERTAIN_CODES.has(body.code)) this.comparisons++;
-        if (call === undefined || body.outcome !== 'unknown' || !CERTAIN_CODES.has(body.code) || this.#callers.has(call.actor))
+        if (call === undefined || body.outcome !== 'unknown' || !CERTAIN_CODES.has(body.code) || this.callers.has(call.actor))
           return undefined;
         const expected = `${event.node} learns that its only attempt at ${call.actor} had no effect`;
         return violationAt(event, expected, `the error '${body.code}' leaves that indeterminate`, undefined, [call.index]);
@@ -123,7 +121,13 @@ export const failuresHaveACause: Invariant<EventBody> = {
   ],
   start(knobs = {}, messageMicros) {
     const always = unknownCommits();
-    const undisturbed = whileUndisturbed(knobs, messageMicros, (truth) => new FailuresHaveACauseChecker(truth));
-    return new JoinedChecker([undisturbed, always], (event) => always.observe(event) ?? undisturbed.observe(event));
+    // Actors that have called others or begun a record, which may have taken effect. A later round may repeat that request.
+    const callers = new Set<string>();
+    const undisturbed = whileUndisturbed(knobs, messageMicros, (truth) => new FailuresHaveACauseChecker(truth, callers));
+    return new JoinedChecker([undisturbed, always], (event) => {
+      const body = bodyOf(event);
+      if (body.type === 'call.start' || body.type === 'record.start') callers.add(body.actor);
+      return always.observe(event) ?? undisturbed.observe(event);
+    });
   },
 };
