@@ -37,7 +37,7 @@ const usual: UsualCoverage = {
 writeFileSync(
   path,
   `/** Written by \`npm run generate -- coverage\`, from the default storm that begins at seed ${report.from}. */
-import type { UsualCoverage } from '../../src/core/catalogue.js';
+import type { UsualCoverage } from '../../../src/core/catalogue.js';
 
 export const usualCoverage: UsualCoverage = ${JSON.stringify(usual, undefined, 2)};
 `,

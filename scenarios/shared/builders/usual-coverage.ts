@@ -1,5 +1,5 @@
 /** Written by `npm run generate -- coverage`, from the default storm that begins at seed 6100000. */
-import type { UsualCoverage } from '../../src/core/catalogue.js';
+import type { UsualCoverage } from '../../../src/core/catalogue.js';
 
 export const usualCoverage: UsualCoverage = {
   runs: 3000,
