@@ -68,15 +68,15 @@ describe.each(scenarios.map((scenario) => [scenario.id, scenario] as const))('%s
 /** Whether a fault that needs the capability fires within a few seeds that draw only such faults. */
 async function canFire(scenario: Scenario, capability: Capability): Promise<boolean> {
   for (const seed of seeds(SEEDS_OF_CAPABILITY_MAX)) {
-    const { workload, chaosMicros } = drawn(seed, scenario);
-    const budget = scenario.budget(workload, chaosMicros);
+    const { workload, chaosMicros, rounds = 0 } = drawn(seed, scenario);
+    const budgets = [undefined, ...seeds(rounds).map((nth) => nth + 1)].map((round) => scenario.budget(workload, chaosMicros, round));
     const only = faults.filter(
       ({ needs, allowed, beyondBudget, scripted }) =>
         scripted !== true &&
         needs.includes(capability) &&
         needs.every((need) => scenario.offers.includes(need)) &&
         beyondBudget !== true &&
-        allowed?.(budget) !== false,
+        budgets.every((budget) => allowed?.(budget) !== false),
     );
     const run = await runOf(draw(seed, scenario, { faults, only: only.map(({ id }) => id) }), scenario);
     expect({ seed, verdict: run.verdict, violations: run.violations }).toEqual({ seed, verdict: 'pass', violations: [] });

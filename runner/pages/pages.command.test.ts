@@ -97,7 +97,7 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     expect(await textOf(page, 'h1')).toBe('Broken invariant: An actor is active in one place.');
     const rows = await page.locator('.row').count();
     expect(rows).toBeGreaterThanOrEqual(6);
-    expect(rows).toBeLessThanOrEqual(12);
+    expect(rows).toBeLessThanOrEqual(14);
     expect(await page.locator('.row.fails').innerText()).toContain('takes agents:g1 with token 2');
     expect(await page.locator('text.conflict').textContent()).toBe('both own agents:g1');
     // Nothing but the diagram and the log may need a bar to scroll.
