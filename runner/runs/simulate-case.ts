@@ -48,6 +48,8 @@ export type Watching = Pick<
     readonly judged?: boolean;
     /** Checks invariants in batches, which is faster. A run that fails is then simulated again, to end where it must. */
     readonly batched?: boolean;
+    /** Called before each of those simulations. The first goes on past its failure, so its observers must not be used again. */
+    readonly newObservers?: () => Pick<SimulateOptions, 'listeners' | 'onStep'>;
     /** In place of the trackers that all runs of this thread share. */
     readonly trackers?: readonly LateTracker[];
     /** What is wanted of TLC, if the run needs it. With `later`, the caller gets the `steps`, to have those of many runs judged at once. */
@@ -73,7 +75,7 @@ export interface SimulatedCase extends Simulated {
 export async function simulateCase(
   run: Case,
   catalogue: Catalogue,
-  { judged = true, batched = false, trackers: own, tlc = 'reasons', skipsPaths = false, ...watching }: Watching,
+  { judged = true, batched = false, newObservers, trackers: own, tlc = 'reasons', skipsPaths = false, ...watching }: Watching,
 ): Promise<SimulatedCase | Refusal> {
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   if (scenario === undefined) return `there is no scenario '${run.scenario}'`;
@@ -97,6 +99,7 @@ export async function simulateCase(
       // Otherwise a scenario that keeps no logs would print in every rerun.
       ...(watching.prints !== true && { onOutput: () => undefined }),
       ...watching,
+      ...newObservers?.(),
       conformance: specs.conformance,
       witnesses: specs.witnesses(watching.record === true),
       invariantBatch,

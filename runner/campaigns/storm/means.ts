@@ -28,7 +28,7 @@ export class MeansWatch {
 
   readonly listener: TraceListener = (event) => {
     const body = event.body as WorldEvent;
-    // A failing run is simulated twice, and may have ended during an episode.
+    // Healing ends every episode.
     if (body.type === 'phase') this.#active.clear();
     if (body.type === 'fault' && body.action === 'heals') this.#active.delete(body.label);
     if (body.type === 'fault' && body.action === 'begins') {

@@ -74,13 +74,19 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
     batchProgress.begin(nth);
     const run = order.cases?.get(position) ?? caseAt(order.plan, position, catalogue);
     const scenario = find('scenario', catalogue.scenarios, run.scenario);
-    const means = new MeansWatch(scenario);
-    const atSteps = stepWatch.observersOf(run, scenario);
-    const observers =
-      atSteps === undefined ? { listeners: [means.listener] } : { onStep: atSteps.onStep, listeners: [means.listener, atSteps.listener] };
-    const guide = order.plan.guided === undefined ? undefined : new SignalWatch(scenario, run);
+    let means: MeansWatch | undefined;
+    let guide: SignalWatch | undefined;
     const simulated = await simulateCase(order.tlc === true ? { ...run, tlc: true } : run, catalogue, {
-      ...(guide?.beside(observers) ?? observers),
+      newObservers() {
+        means = new MeansWatch(scenario);
+        guide = order.plan.guided === undefined ? undefined : new SignalWatch(scenario, run);
+        const atSteps = stepWatch.observersOf(run, scenario);
+        const observers =
+          atSteps === undefined
+            ? { listeners: [means.listener] }
+            : { onStep: atSteps.onStep, listeners: [means.listener, atSteps.listener] };
+        return guide?.beside(observers) ?? observers;
+      },
       onProgress,
       keepAlive,
       batched: !failed,
@@ -105,7 +111,7 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
       // With the faults that it placed at steps, so that they shrink one by one.
       ...(order.cases?.has(position) === true ? { case: own } : {}),
       ...(steps === undefined ? {} : { steps }),
-      tried: means.tried(simulated.run),
+      tried: means?.tried(simulated.run) ?? [],
     });
   }
   return {
