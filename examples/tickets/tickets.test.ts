@@ -10,7 +10,7 @@ simTest(tickets, { seeds: 20 });
 test('200 seeds find the bug, and its line', { tags: 'full' }, () => {
   const storm = stormWithBug('tickets');
   expect(storm).toContain('but the model returns');
-  const [, seed = ''] = /--seed (\d+)/.exec(storm) ?? [];
+  const [, seed = ''] = /but the model returns[^]*?--seed (\d+)/.exec(storm) ?? [];
   expect(runWithBug('tickets', seed)).toMatch(/uses the state of show:hamlet {2}\(examples\/tickets\/tickets\.ts:\d+\)/);
 });
 
