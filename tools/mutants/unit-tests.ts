@@ -7,7 +7,7 @@ import { join, posix } from 'node:path';
 import type { Mutant } from './mutant.js';
 
 const COPIED = ['faults', 'invariants', 'reports', 'runner', 'scenarios', 'specs', 'src', 'tools'];
-const CONFIGURATION = ['package.json', 'tsconfig.json', 'vitest.config.ts'];
+const CONFIGURATION = ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'vitest.config.ts'];
 const LINKED = ['node_modules', 'dist'];
 const VITEST = ['node_modules/vitest/vitest.mjs', 'run', '--mode=quick', '--bail=1', '--maxWorkers=1', '--passWithNoTests'];
 /** Tests that take so many times as long as without a mutant have hung. */
