@@ -63,3 +63,9 @@ test('a stored cause keeps its data, without cycles and sockets', () => {
   expect([cause instanceof TypeError, cause.response, cause.self, cause.socket]).toEqual([true, response, undefined, undefined]);
   expect([String(cause), String(cause.cause)]).toEqual(['TypeError: failed', 'TimeoutError: late']);
 });
+
+test('a stored cause loses its deepest levels until it fits', () => {
+  const rows = Array.from({ length: 100 }, () => ({ text: 'x'.repeat(1_000) }));
+  const { cause } = repeatedError(storedError(KelpieError.from(Object.assign(new Error('failed'), { status: 402, rows }))));
+  expect([cause.status, cause.rows]).toEqual([402, Array(100).fill(null)]);
+});
