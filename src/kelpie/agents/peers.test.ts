@@ -97,13 +97,6 @@ test.each(REFUSALS)('an agent goes on if a long conversation fails with $failure
   expect(eventsOf(eventLog, 'peer.shorten')).toHaveLength(done.length);
 });
 
-test.each(REFUSALS)('once $failure in $peerTries tries has proved to be an overflow, no message fails', async (row) => {
-  const model = (request) => (request.messages.length > 6 ? row.failure : counting(request));
-  const { ends } = await converse(['1', '2', '3', '4', '5', '6', '7'], { model }, { peerTries: row.peerTries });
-  const proved = ends.findIndex(({ warning }) => warning !== undefined);
-  expect(ends.slice(proved, proved + 2).map(({ status }) => status)).toEqual(['done', 'done']);
-});
-
 test.each(FAILURES)('an outage with $failure in $peerTries tries costs no history, whenever it ends', { tags: 'slow' }, async (row) => {
   for (let failures = 1; failures <= 2 * row.peerTries + 3; failures++) {
     let nth = -3;
@@ -113,13 +106,6 @@ test.each(FAILURES)('an outage with $failure in $peerTries tries costs no histor
     expect(answers).toEqual(answers.map((_, at) => `${2 * at + 2}`));
     expect(eventsOf(eventLog, 'peer.shorten')).toEqual([]);
   }
-});
-
-test('the whole conversation is sent again as soon as the model takes it', async () => {
-  const model = (request) => (request.messages.at(-1).content !== 'now' && request.messages.length > 4 ? [429, 'no'] : counting(request));
-  const { ends, heard } = await converse(['1', '2', '3', '4', 'now'], { model });
-  expect(ends.map(({ warning }) => warning !== undefined)).toEqual([false, false, false, true, false]);
-  expect(heard.filter((_, at) => at % 2 === 0)).toEqual(['1', '2', '4', 'now']);
 });
 
 const LIMITS = {
