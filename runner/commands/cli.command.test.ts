@@ -210,7 +210,7 @@ describe('a known bug', () => {
     expect(violations[0]?.invariant).toMatch(/^[a-z][a-z-]+$/);
     const verbose = kelpie('run', '--seed', String(seed), '--bug', 'racy-claim', '--verbose').stdout;
     expect(verbose).toContain(documentOf(json).traceHash);
-    expect(verbose).toMatch(/^> +\d+\.\d+ m?s {2}.+ {2}\(kelpie-dst\/src\/kelpie\/[\w./-]+\.ts:\d+, event \d+\)$/m);
+    expect(verbose).toMatch(/^> +\d+\.\d+ m?s {2}.+ {2}\(src\/kelpie\/[\w./-]+\.ts:\d+, event \d+\)$/m);
     expect(verbose).toContain('The events that led to the failure:');
     expect(verbose).toContain('Faults active at that time:');
     expect(verbose).toMatch(/^State of .+ in the spec Kelpie\w+, /m);

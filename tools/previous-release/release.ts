@@ -42,6 +42,24 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
 
 export const DIFFERENCES: readonly Difference[] = [
   {
+    file: 'runner/campaigns/guided/guided.command.test.ts',
+    released: 'wal-reused-id',
+    today: 'wal-no-fsync',
+    unpromised: 'Which seeds fail. Every seed now finds that bug, which leaves no run to continue.',
+  },
+  {
+    file: 'runner/commands/cli.command.test.ts',
+    released: String.raw`kelpie-dst\/src\/kelpie`,
+    today: String.raw`src\/kelpie`,
+    unpromised: "The text of a report. Kelpie's own scenarios name its files as a user's own code.",
+  },
+  {
+    file: 'examples/tickets/tickets.test.ts',
+    released: '/--seed',
+    today: '/but the model returns[^]*?--seed',
+    unpromised: 'Which seeds fail. An earlier seed now shows another symptom of the same bug.',
+  },
+  {
     file: 'runner/real-node/kelpie-nodes.sim.ts',
     released: "'../kelpie-node.ts'",
     today: "'../../dist/runner/kelpie-node.js'",

@@ -13,7 +13,7 @@ const kelpie = (line: string) => spawnSync(process.execPath, [bin, ...line.split
 const reportOf = (line: string) => ({ ...JSON.parse(kelpie(`${line} --json`).stdout), wallMs: 0, seedsPerSecond: 0 });
 
 test('a guided storm does not depend on its workers, and its failures replay from their files', { tags: 'full' }, () => {
-  const storm = 'storm --scenario wal-recovery --bug wal-reused-id --seeds 72 --no-shrink';
+  const storm = 'storm --scenario wal-recovery --bug wal-no-fsync --seeds 72 --no-shrink';
   const report = reportOf(`${storm} --guided 80 --workers 1 --out one`);
   expect(report.guidedRuns).toBeGreaterThan(20);
   expect(report.untried.api).toContain('kv.clear');
