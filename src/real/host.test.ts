@@ -10,7 +10,7 @@ import { simulation } from '../simulation-api/simulation.js';
 import { realHost } from '../../runner/entries/real.js';
 import { freePort } from '../fixtures/free-ports.js';
 
-async function bank(host: HostContext): Promise<void> {
+async function bank(host: HostContext) {
   const file = await host.disk.open('deposits', 'create');
   let deposits = 0;
   host.handle(async () => {
@@ -18,6 +18,7 @@ async function bank(host: HostContext): Promise<void> {
     await file.sync();
     return deposits;
   });
+  return file;
 }
 
 async function client(host: HostContext): Promise<unknown> {
@@ -30,7 +31,7 @@ const silent = { write: () => undefined };
 
 test('in a simulation', async () => {
   const scenario = simulation('bank', async (sim) => {
-    sim.host('bank', bank);
+    sim.host('bank', async (host) => void (await bank(host)));
     sim.assert((await sim.host('client', client).finished) === 2, 'a deposit is missing');
   });
   expect(await checkSeeds(scenario, { seeds: 10 }, {})).toBeUndefined();
@@ -52,8 +53,9 @@ test('on a real machine', async () => {
     );
   const [server, asking] = await Promise.all([open('bank', 'client'), open('client', 'bank')]);
   try {
-    await bank(server);
+    const file = await bank(server);
     expect(await client(asking)).toBe(2);
+    await file.close();
     await expect(asking.request('nobody', 1)).rejects.toMatchObject({ code: 'refused' });
   } finally {
     await Promise.all([server.close(), asking.close()]);
