@@ -124,6 +124,8 @@ async function smallDisk(megabytes: number) {
 const refusals = (log: readonly string[]): string[] =>
   log.map((line) => (JSON.parse(line) as { msg: string }).msg).filter((text) => text.startsWith('the store refuses commits'));
 const FULL = /the disk of the store in \S+store is full/;
+/** The status is 504 if the deadline comes during the last attempt, and not between two. */
+const REFUSAL = { status: expect.toBeOneOf([503, 504]), text: expect.stringMatching(FULL) };
 
 /** Only root may mount. */
 const canMount = process.getuid?.() === 0 && spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()]).status === 0;
@@ -141,7 +143,7 @@ describe.skipIf(!canMount)('on a small disk', { timeout: 180_000 }, () => {
     disk.fill();
 
     const { written, ...refusal } = await node.writeUntilRefused('late');
-    expect(refusal).toEqual({ status: 503, text: expect.stringMatching(FULL) });
+    expect(refusal).toEqual(REFUSAL);
     await Promise.all(Array.from({ length: 70 }, (_, key) => node.call(`later${key}`, 'put', [key], REFUSED_SECONDS)));
     for (let i = 0; i < 300; i++)
       expect(await node.call(`s${i % 80}`, 'has', 20 * (i % 80))).toEqual({ status: 200, text: '{"result":true}' });
@@ -152,7 +154,7 @@ describe.skipIf(!canMount)('on a small disk', { timeout: 180_000 }, () => {
     running = disk.run(`${node.command} >>log`);
     await node.ready();
     expect(await node.call('s1', 'has', 20)).toEqual({ status: 200, text: '{"result":true}' });
-    expect(await node.call('restarted', 'put', [1, 2, 3, 4], REFUSED_SECONDS)).toEqual({ status: 503, text: expect.stringMatching(FULL) });
+    expect(await node.call('restarted', 'put', [1, 2, 3, 4], REFUSED_SECONDS)).toEqual(REFUSAL);
 
     // The disk stays full, but the store can use its own pages again.
     for (let shelf = 0; shelf < 40; shelf++) expect(await node.call(`s${shelf}`, 'clear')).toMatchObject({ status: 200 });
@@ -173,7 +175,7 @@ describe.skipIf(!canMount)('on a small disk', { timeout: 180_000 }, () => {
     const running = disk.run(`${node.command} >>log`);
     await node.ready();
     const { written, ...refusal } = await node.writeUntilRefused('a');
-    expect(refusal).toEqual({ status: 503, text: expect.stringMatching(FULL) });
+    expect(refusal).toEqual(REFUSAL);
     expect(written).toBeGreaterThan(80);
     expect(disk.freeBytes()).toBeGreaterThan(MB / 2);
     expect(refusals(disk.log())).toEqual([expect.stringMatching(FULL)]);

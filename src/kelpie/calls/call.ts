@@ -85,6 +85,16 @@ export const failure = (error: KelpieErrorData): Answer => ({ ok: false, error }
 export const isTransient = ({ error, remains }: Extract<Answer, { readonly ok: false }>): boolean =>
   isRetriable(error.code) && error.unserved !== true && !(error.stored === true && remains === 'final');
 
+/**
+ * The error that ends the attempts of a request. The deadline may cut the last attempt short, so a timeout also gives the reason for the
+ * repetitions, such as a full disk.
+ * @param reason the latest error of an attempt that was no timeout.
+ */
+export const finalError = (last: KelpieErrorData, reason: KelpieErrorData | undefined): KelpieErrorData =>
+  last.code === 'timeout' && reason !== undefined
+    ? { ...last, message: `${last.message}; an earlier attempt failed: ${reason.message}` }
+    : last;
+
 /** The result of one attempt to deliver a call to an activation. */
 export type Delivery =
   | { readonly kind: 'answer'; readonly answer: Answer }

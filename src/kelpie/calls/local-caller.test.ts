@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CallResult } from './client.js';
 import { lab, labActor, type LabOperation, type LabStage } from '../fixtures/lab.js';
+import { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 import { LocalCaller } from './local-caller.js';
 import type { NodeService } from '../node-service.js';
@@ -101,4 +102,26 @@ test('a call that repeats the id of a running one keeps its own deadline', async
     },
   });
   expect(result).toEqual(['unknown timeout', 'done']);
+});
+
+test.each(['a node', 'a client'])('a timeout of the last attempt of %s gives the error of the one before', async (from) => {
+  let caller: LocalCaller | undefined;
+  let runs = 0;
+  const save: LabOperation = () => {
+    if (++runs === 1) throw new KelpieError('store-unavailable', 'the disk is full');
+    return new Promise(() => undefined);
+  };
+  const { result } = await lab({
+    nodes: 1,
+    operations: { save },
+    services: () => [{ name: 'caller', start: (access) => void (caller = new LocalCaller(access)) }],
+    async script({ call }) {
+      const options = { deadlineMicros: 2_000_000 };
+      return from === 'a client' ? call('a', 'save', null, options) : caller?.invoke(labActor('a'), 'save', null, options);
+    },
+  });
+  expect(runs).toBe(2);
+  expect(result).toMatchObject({
+    error: { code: 'timeout', message: expect.stringMatching(/ in time.*; an earlier attempt failed: the disk is full$/) },
+  });
 });

@@ -5,7 +5,7 @@
 import type { Micros } from '../../core/ports.js';
 import { digestOf } from '../agents/idempotency.js';
 import { checkedPayload } from './call-messages.js';
-import { type Answer, type Call, failure, isTransient } from './call.js';
+import { type Answer, type Call, failure, finalError, isTransient } from './call.js';
 import type { CallResult } from './client.js';
 import { checkTimeout } from '../primitives/deadlines.js';
 import { KelpieError, type KelpieErrorData } from '../values/errors.js';
@@ -63,10 +63,12 @@ export class LocalCaller {
     const mayRepeat = keyed !== undefined || given !== undefined;
     let unsure = false;
     let last: KelpieErrorData;
+    let reason: KelpieErrorData | undefined;
     for (let tries = 1; ; tries++) {
       const answer = await this.#attempt({ mayRepeat: mayRepeat || tries > 1, ...(tries > 1 && { isRetry: true }), ...call });
       if (answer.ok) return { kind: 'ok', result: answer.result };
       last = answer.error;
+      if (last.code !== 'timeout') reason = last;
       // An attempt without a certain answer may take effect later, whatever later attempts return.
       unsure ||= last.unsure === true;
       const pause = pauseMicros(tries, random);
@@ -75,9 +77,8 @@ export class LocalCaller {
       if (over || !isTransient(answer) || last.code === 'overloaded') break;
       await clock.sleep(pause);
     }
-    return unsure
-      ? { kind: 'unknown', error: KelpieError.fromData(last).asUnsure() }
-      : { kind: 'error', error: KelpieError.fromData(last) };
+    const error = KelpieError.fromData(finalError(last, reason));
+    return unsure ? { kind: 'unknown', error: error.asUnsure() } : { kind: 'error', error };
   }
 
   /** A call with a chosen id may join an open call with that id, and would then wait until that call's deadline. */
