@@ -73,7 +73,7 @@ test.each([
   ['least-loaded', 'n1'],
   ['affinity', 'n1'],
 ] as const)('with placement %s, a call through %s reaches the only node with newer code', async (placement, via) => {
-  const { result } = await simulateCluster({
+  const { result, eventLog } = await simulateCluster({
     nodes: 0,
     serve: (platform) => {
       const actors = [platform.node === 'n3' ? second : first] as readonly ActorType[];
@@ -92,6 +92,13 @@ test.each([
     },
   });
   expect(result).toEqual({ kind: 'ok', result: [2] });
+  const choices = eventsOf(eventLog, 'place.newer');
+  expect(choices.length).toBeGreaterThan(0);
+  for (const { outdated, candidates, chosen } of choices) {
+    expect([...outdated, ...candidates].sort()).toEqual(['n1', 'n2', 'n3']);
+    expect(candidates).toContain('n3');
+    expect(candidates).toContain(chosen);
+  }
 });
 
 test.each([10_000_000, 500_000])(

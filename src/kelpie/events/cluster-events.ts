@@ -26,6 +26,14 @@ export type NodeEvent =
   | { readonly type: 'node.avoid' | 'node.trust'; readonly member: NodeId }
   /** That incarnation has announced its graceful stop, so placement no longer chooses it. */
   | { readonly type: 'node.hear-stop'; readonly member: NodeId; readonly nodeLife: number }
+  /** The code of the `outdated` nodes is too old for the actor's state, so placement has chosen among the other `candidates`. */
+  | {
+      readonly type: 'place.newer';
+      readonly actor: string;
+      readonly outdated: readonly NodeId[];
+      readonly candidates: readonly NodeId[];
+      readonly chosen: NodeId | null;
+    }
   | {
       readonly type: 'node.register';
       readonly nodeLife: number;
@@ -223,6 +231,8 @@ export const NODE_SENTENCES: Sentences<NodeEvent> = {
     `has in memory: ${collections.map(({ name, entries }) => `${entries} ${name}`).join(', ') || 'nothing'}`,
   'node.list': ({ nodes }) => `knows of ${nodes} nodes for new actors`,
   'node.hear-stop': ({ member }) => `learns that ${member} stops`,
+  'place.newer': ({ actor, outdated, candidates, chosen }) =>
+    `chooses ${chosen ?? 'no node'} for ${actor}, since the code of ${outdated.join(', ')} is too old; other candidates: ${candidates.join(', ') || 'none'}`,
   'node.avoid': ({ member }) => `places no actors on ${member} for a while`,
   'node.trust': ({ member }) => `places actors on ${member} again`,
   'node.register': ({ capacity }) => `registers with capacity for ${capacity} actors`,

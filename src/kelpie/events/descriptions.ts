@@ -30,6 +30,7 @@ const IMPORTANCE: Readonly<Record<string, number>> = {
   'activate.load': 38,
   'activate.done': 18,
   'activate.drop': 50,
+  'place.newer': 64,
   'claim.read': 43,
   'claim.commit': 64,
   'claim.release': 56,

@@ -53,7 +53,8 @@ export const PROBE_SENTENCES: Sentences<ProbeEvent> = {
     `assumes that ${trials === 'none' ? `no earlier owner of ${actor} has` : `an earlier owner of ${actor} may have`} crashed`,
   'probe.renewing': ({ actor }) => `begins to renew its lease of ${actor}`,
   'probe.renewed': ({ actor, outcome }) => `ends the renewal of its lease of ${actor}: ${outcome}`,
-  'probe.placed': ({ actor, chosen, strategy }) => `chooses ${chosen ?? 'no node'} for ${actor}, by ${strategy}`,
+  'probe.placed': ({ actor, chosen, strategy, candidates }) =>
+    `chooses ${chosen ?? 'no node'} for ${actor}, by ${strategy}; candidates: ${candidates.map(({ node }) => node).join(', ') || 'none'}`,
   'probe.file': ({ path, bytes }) => `has ${bytes} bytes in ${path}`,
   'probe.removed': ({ path }) => `has removed ${path}`,
   'probe.stopped': ({ files, timers }) => `has stopped, with ${files.length} open files and ${timers} timers`,
