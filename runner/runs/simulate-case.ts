@@ -48,7 +48,10 @@ export type Watching = Pick<
     readonly judged?: boolean;
     /** Checks invariants in batches, which is faster. A run that fails is then simulated again, to end where it must. */
     readonly batched?: boolean;
-    /** Called before each of those simulations. The first goes on past its failure, so its observers must not be used again. */
+    /**
+     * Replaces `listeners` and `onStep`, before each of those simulations. The first goes on past its failure, so its observers must not be
+     * used again.
+     */
     readonly newObservers?: () => Pick<SimulateOptions, 'listeners' | 'onStep'>;
     /** In place of the trackers that all runs of this thread share. */
     readonly trackers?: readonly LateTracker[];
