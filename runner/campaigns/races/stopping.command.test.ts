@@ -58,7 +58,9 @@ test('a budget that ends with the study leaves each route raced, and the warning
 });
 
 test('Ctrl-C leaves a report, after a line of progress for each phase', async () => {
-  const { child, output, ended } = start(project, `${SEARCH.replace('triples 6', 'triples 500')} --accept-all`);
+  // The command then looks at its progress every 10 ms. A fast machine may end a whole phase within the usual interval.
+  const env = { NODE_OPTIONS: '--require ./jump.cjs' };
+  const { child, output, ended } = start(project, `${SEARCH.replace('triples 6', 'triples 500')} --accept-all`, env);
   await vi.waitUntil(() => output.stderr.includes('racing') && output.stdout.includes('lost update'), { interval: 10, timeout: 120_000 });
   child.kill('SIGINT');
   const { code, stdout, stderr } = await ended;
