@@ -32,8 +32,20 @@ test('two runs that differ are nondeterminism, and the reason names both', async
   expect(outcome.run.reason).toContain('first trace hash aaaa and verdict violation, then trace hash bbbb and verdict pass');
   expect(outcome.trace).toEqual([event]);
 
-  const died = { ...failed, run: { ...run, traceHash: '', verdict: 'hang' as const }, completed: false };
-  expect((await withTrace(failed, () => Promise.resolve(died))).run.reason).toContain('then no trace hash and verdict hang');
+  const died = { ...failed, run: { ...run, traceHash: '', verdict: 'crash' as const }, completed: false };
+  expect((await withTrace(failed, () => Promise.resolve(died))).run.reason).toContain('then no trace hash and verdict crash');
+});
+
+test('a failure stays what it is if the watchdog stops its recording, and has the reason for that', async () => {
+  const stopped = {
+    ...failed,
+    run: { ...run, traceHash: '', verdict: 'hang' as const, reason: 'stuck\n  it keeps sending' },
+    completed: false,
+  };
+  expect((await withTrace(failed, () => Promise.resolve(stopped))).run).toEqual({
+    ...run,
+    caveats: [{ id: 'not-recorded', text: expect.stringMatching(/--hang-timeout.*stuck; it keeps sending$/) }],
+  });
 });
 
 test('a failure is no pass if its second run passes after the same events', async () => {

@@ -19,6 +19,7 @@ export async function withTrace(first: CaseOutcome, again: () => Promise<CaseOut
  */
 export function compared(first: CaseOutcome, second: CaseOutcome): CaseOutcome {
   if (!first.completed) return first;
+  if (!second.completed && second.run.verdict === 'hang' && first.trace.length === 0) return unrecorded(first, second);
   const recorded = first.trace.length > 0 ? first : second;
   const isEqual = second.completed && differenceOf(first.run, second.run) === undefined;
   // A run that differed in another process is still nondeterministic when it repeats here.
@@ -29,6 +30,13 @@ export function compared(first: CaseOutcome, second: CaseOutcome): CaseOutcome {
   // A check that reads state outside the simulation can judge equal events in two ways.
   if (isEqual && second.run.verdict !== 'pass') return recorded;
   return { ...first, run: nondeterministic(first, second), trace: recorded.trace };
+}
+
+/** Recording is slow, so it is no difference if the watchdog stops only that run. Its reason may name a call that repeats. */
+function unrecorded(first: CaseOutcome, stopped: CaseOutcome): CaseOutcome {
+  const reason = stopped.run.reason?.replaceAll(/\n\s*/g, '; ');
+  const text = `This report has no story, because the slower run that records it was stopped. 'kelpie-dst run --hang-timeout' allows more time. That run: ${reason}`;
+  return { ...first, run: { ...first.run, caveats: [...(first.run.caveats ?? []), { id: 'not-recorded', text }] } };
 }
 
 function nondeterministic(first: CaseOutcome, second: CaseOutcome): Run {
