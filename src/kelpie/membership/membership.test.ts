@@ -20,7 +20,7 @@ import { inTransaction } from '../storage/store.js';
 import { countVotes, type ElectPrimary } from './changes.js';
 import { changeView, currentView, MEMBER_CHANGES, MEMBER_STATES } from './view.js';
 import { SECOND } from '../../core/time.js';
-import { memberKeys } from '../storage/keys.js';
+import { memberKeys, registryKeys } from '../storage/keys.js';
 
 /** A slow machine needs more than the default for tens of cluster runs. */
 vi.setConfig({ testTimeout: 20_000 });
@@ -469,6 +469,29 @@ test('a damaged view is reported with its key and left as it is, and nodes serve
   expect(new Set(blocked.map(({ node }) => node))).toEqual(new Set(names(3)));
   for (const { code, reason } of blocked) expect([code, reason]).toEqual(['corrupted', expect.stringContaining('kelpie/registry/cluster')]);
   expect(blocked).toHaveLength(3);
+});
+
+test('a node that was declared failed waits while its own record is damaged, and joins again when that is restored', async () => {
+  const key = registryKeys.node('n1');
+  const { eventLog, result } = await play(async ({ platform, judges, sleep, eventLog }) => {
+    await sleep(4);
+    judges.packet = (event) => (event.from === 'n1' || event.to === 'n1' ? { kind: 'drop' } : undefined);
+    await sleep(15);
+    const stored = await transact(platform.database, async (transaction) => {
+      const before = await transaction.get(key);
+      transaction.set(key, new Uint8Array([1]));
+      return before;
+    });
+    delete judges.packet;
+    await sleep(15);
+    const during = clusterAfter(eventLog).states;
+    await transact(platform.database, async (transaction) => transaction.set(key, stored ?? new Uint8Array()));
+    await sleep(10);
+    return during;
+  });
+  expect(result).toEqual({ ...allActive(3), n1: 'failed' });
+  expect(eventsOf(eventLog, 'member.blocked')).toContainEqual(expect.objectContaining({ node: 'n1', code: 'corrupted' }));
+  expect(clusterAfter(eventLog).states).toEqual(allActive(3));
 });
 
 test('every member state is reachable, and only a new incarnation follows left and failed', () => {
