@@ -31,7 +31,7 @@ export interface Owner {
   use?(user: User): Promise<void>;
   /** Completes what visits have left open. */
   settle?(user: User): Promise<void>;
-  /** Whether its reminders have done their work, for a run that cannot wait for days. */
+  /** Whether its reminders and repeated orders have done their work, for a run that cannot wait for days. */
   isAtRest?(user: User): Promise<boolean>;
   /** Called days later. Says how the rule is broken. */
   audit(user: User): Promise<string | undefined>;

@@ -45,13 +45,17 @@ export const transfers: Application = {
   owner() {
     /** The amounts of the orders that have not succeeded, by key. */
     const open = new Map<string, number>();
+    /** Those of them whose last result was indeterminate. */
+    const unsure = new Map<string, number>();
     const send = async ({ actor }: User, requestId: string, amount: number): Promise<void> => {
       open.set(requestId, amount);
-      if ((await failureOf(actor<ReturnType<typeof cashierOn>>('cashier', 'c').transfer(amount, { requestId }))) === undefined)
-        open.delete(requestId);
+      const failure = await failureOf(actor<ReturnType<typeof cashierOn>>('cashier', 'c').transfer(amount, { requestId }));
+      if (failure === undefined) open.delete(requestId);
+      if (failure?.unsure === true) unsure.set(requestId, amount);
+      else unsure.delete(requestId);
     };
-    const repeatAll = async (user: User): Promise<void> => {
-      for (const [key, amount] of [...open]) await send(user, key, amount);
+    const repeatAll = async (user: User, orders = open): Promise<void> => {
+      for (const [key, amount] of [...orders]) await send(user, key, amount);
     };
     return {
       async use(user) {
@@ -61,6 +65,11 @@ export const transfers: Application = {
       async settle(user) {
         await user.actor(Wallet, 'ben').freeze(false);
         await repeatAll(user);
+      },
+      // A call is rejected for a while if a node has died during it.
+      async isAtRest(user) {
+        await repeatAll(user, unsure);
+        return unsure.size === 0;
       },
       async audit(user) {
         // A call that its customer gave up may have frozen the wallet again.
