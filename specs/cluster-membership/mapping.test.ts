@@ -260,6 +260,10 @@ describe('events of three members that the spec allows:', () => {
       ],
     ],
     [
+      'a takeover by a node whose earlier process died as it left',
+      () => [...trio(), change('C', 'C', 'active', 'leaving'), kill('C'), kill('A'), kill('B'), ...takeOver('C', ['A', 'B'], 2, 2)],
+    ],
+    [
       'a takeover without an event',
       () => [
         ...boots('A', 'B', 'C'),

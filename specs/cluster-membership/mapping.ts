@@ -352,8 +352,8 @@ class Trio {
       for (const member of taken) this.#reach(member, 'failed');
       return;
     }
+    // The node itself is no member either, although an earlier process of it may have left without an event.
     for (const other of this.#places.keys()) {
-      if (other === node) continue;
       if (!taken.has(other)) this.#end(other);
       else if (ENDED.has(this.#state(other))) this.#reach(other, 'joining');
     }
