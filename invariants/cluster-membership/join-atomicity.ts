@@ -45,7 +45,11 @@ export const joinAtomicity: CountingInvariant<EventBody> = {
     /** Versions at which the cluster was founded. */
     const foundings: { readonly node: string; readonly version: number }[] = [];
     /** Registrations that took part without evidence of their admission so far. */
-    const unproven = new Map<string, ViolationDetails>();
+    const unproven = new Map<Registration, ViolationDetails>();
+    const prove = (record: Registration): void => {
+      record.wasActive = true;
+      unproven.delete(record);
+    };
     /** Another node that was certainly a member at this version: it was active before and changed later. */
     const memberAt = (version: number, founder: string): Registration | undefined =>
       [...records.values()].find(
@@ -64,10 +68,10 @@ export const joinAtomicity: CountingInvariant<EventBody> = {
             const record = recordOf(member, nodeLife);
             record.changes.push({ to, version, event: event.index });
             // The state before the change is evidence too.
-            if (to === 'active' || from === 'active' || from === 'leaving') {
-              record.wasActive = true;
-              unproven.delete(`${member} ${nodeLife}`);
-            }
+            if (to === 'active' || from === 'active' || from === 'leaving') prove(record);
+            // An admitted registration that was replaced without an event may have become active without one too.
+            for (const other of unproven.keys())
+              if (other !== record && other.node === member && other.changes.at(-1)?.to === 'joining') unproven.delete(other);
             this.comparisons++;
             if (!CHANGES[from].includes(to))
               return violationAt(event, `${member} changes from ${from} to ${CHANGES[from].join(' or ')}`, `it changes to ${to}`);
@@ -90,16 +94,13 @@ export const joinAtomicity: CountingInvariant<EventBody> = {
             this.comparisons++;
             if (record.wasActive) return undefined;
             const expected = `registration ${body.nodeLife} of ${event.node} takes part only after it was admitted`;
-            unproven.set(`${event.node} ${body.nodeLife}`, violationAt(event, expected, 'no event shows its admission'));
+            unproven.set(record, violationAt(event, expected, 'no event shows its admission'));
             return undefined;
           }
           case 'primary.view':
             // The view also shows changes whose author died before it could emit an event.
-            for (const { node, nodeLife, state } of body.members) {
-              if (state !== 'active' && state !== 'leaving') continue;
-              recordOf(node, nodeLife).wasActive = true;
-              unproven.delete(`${node} ${nodeLife}`);
-            }
+            for (const { node, nodeLife, state } of body.members)
+              if (state === 'active' || state === 'leaving') prove(recordOf(node, nodeLife));
             return undefined;
           default:
             return undefined;

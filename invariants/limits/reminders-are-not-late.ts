@@ -16,6 +16,8 @@ import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 const LATE_MICROS_MAX: Micros = (SILENT_POLLS + 2) * SECOND + 2 * KNOB_MAXIMA.storeMicros;
 /** A node delivers only so many reminders at once. Each keeps its place for some time, and then the node searches for the next. */
 const TURN_MICROS_MAX: Micros = PLACE_MICROS + SECOND;
+/** If buggify makes a node give the clock up, one poll passes until a node continues it, and its writes take up to another. */
+const HANDOVER_MICROS_MAX: Micros = 2 * SECOND;
 
 class RemindersAreNotLateChecker implements Checker {
   comparisons = 0;
@@ -49,7 +51,7 @@ class RemindersAreNotLateChecker implements Checker {
         const key = `${body.actor} ${body.name} ${body.plannedBy}`;
         const set = this.#waiting.get(key);
         this.#waiting.delete(key);
-        for (const other of this.#waiting.values()) if (other.dueMicros <= at) other.queuedMicros += TURN_MICROS_MAX;
+        this.#holdUp(at, TURN_MICROS_MAX);
         if (set === undefined) return undefined;
         this.comparisons++;
         if (at - set.dueMicros <= LATE_MICROS_MAX + set.queuedMicros) return undefined;
@@ -57,12 +59,19 @@ class RemindersAreNotLateChecker implements Checker {
         const seen = `it is ${at - set.dueMicros} us late, without a fault since it was set`;
         return violationAt(event, expected, seen, undefined, [set.event]);
       }
+      case 'choice':
+        if (body.site === 'reminder/hand-over') this.#holdUp(at, HANDOVER_MICROS_MAX);
+        return this.#learn(event, at);
       case 'reminder.clock':
         this.#keeper = { node: event.node, isDead: false };
         return undefined;
       default:
         return this.#learn(event, at);
     }
+  }
+
+  #holdUp(at: Micros, micros: Micros): void {
+    for (const set of this.#waiting.values()) if (set.dueMicros <= at) set.queuedMicros += micros;
   }
 
   #learn(event: TraceEvent, at: Micros): undefined {

@@ -15,9 +15,9 @@ const MESSAGES = {
   'the first attempt': 0,
   // A sender that does not know the incarnation of the receiver learns it and sends again.
   'the delivery': 3,
-  // A repeated call looks for its outcome, the chunks of that, and its digest.
-  'the start of the next call': 8,
-  // The same reads, or those of reminders, and the commit.
+  // A repeated call reads its journal: the header, the entries, a long entry, and the chunks of that.
+  'the start of the next call': 10,
+  // The reads of its outcome, with chunks and digest, or those of reminders, and the commit.
   'the commit': 10,
   'the response': 0,
   'the way back': 1,

@@ -56,6 +56,7 @@ class CallsTakeTheirTimeChecker implements Checker {
   #quietSince: Micros = Number.POSITIVE_INFINITY;
   #conflictUntil: Micros = 0;
   #takeoverUntil: Micros = 0;
+  #term = 0;
   /** By client and node. */
   readonly #lastAttempts = new Map<string, TraceEvent>();
 
@@ -82,8 +83,10 @@ class CallsTakeTheirTimeChecker implements Checker {
     if (body.type === 'database') {
       if (body.outcome !== 'committed') this.#conflictUntil = event.at + PAUSE_MICROS + this.#stepMicros;
     }
-    // A cluster without a majority first waits for a lease to take over, and only then begins the failover.
-    if (body.type === 'primary.takeover') this.#takeoverUntil = event.at + this.#recoveryMicros;
+    // A failover begins only after a takeover, which waits for a lease. A new primary that inherits one watches the leases from scratch.
+    const inheritsFailover = body.type === 'primary.view' && body.term > this.#term && body.failovers.length > 0;
+    if (body.type === 'primary.view') this.#term = Math.max(this.#term, body.term);
+    if (body.type === 'primary.takeover' || inheritsFailover) this.#takeoverUntil = event.at + this.#recoveryMicros;
     if (body.type === 'client.attempt') {
       this.#lastAttempts.set(`${event.node} ${body.to}`, event);
       if (this.#truth.stateOf(body.to) === 'down') this.#forgetCallsOf(event.node);
@@ -197,6 +200,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
     ] as const),
     'migrate.prepare',
     'primary.takeover',
+    'primary.view',
     ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.work', 'program.step', 'program.end'] as const),
   ],
   start: (knobs = {}, messageMicros = Number.POSITIVE_INFINITY) =>

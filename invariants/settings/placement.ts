@@ -62,7 +62,7 @@ const spreadsActors: Rule = {
   start(facts) {
     const strategy = facts.knobs['placement'];
     /** How many nodes each one knows of, and its last choice if that was itself. */
-    const choosers = new Map<NodeId, { readonly nodes: number; kept?: number | undefined }>();
+    const choosers = new Map<NodeId, { readonly nodes: number; kept?: number | undefined; isLearning?: boolean }>();
     /** Actors with the node that another one has chosen for them. */
     const placed = new Set<string>();
     /** Actors whose state was too new for some node. They go to the others. */
@@ -80,8 +80,8 @@ const spreadsActors: Rule = {
       const chooser = choosers.get(event.node);
       if (strategy !== ROUND_ROBIN || isNarrowed || chooser === undefined || chooser.nodes < 2) return undefined;
       const before = chooser.kept;
-      chooser.kept = event.index;
-      if (before === undefined) return undefined;
+      chooser.kept = chooser.isLearning === true ? undefined : event.index;
+      if (before === undefined || chooser.kept === undefined) return undefined;
       const expected = `${event.node} passes ${actor} to another of its ${chooser.nodes} nodes, since its placement is round-robin`;
       return violationAt(event, expected, 'it ignores placement: it chooses itself twice in a row', undefined, [before]);
     };
@@ -93,6 +93,12 @@ const spreadsActors: Rule = {
         'node.avoid': () => narrow(),
         'node.stop': () => narrow(),
         'node.list': ({ nodes }, { node }) => void (choosers.get(node)?.nodes !== nodes && choosers.set(node, { nodes })),
+        // Only members get actors, and a node learns of a new one some rounds later.
+        'probe.placed'({ candidates }, event): undefined {
+          const chooser = choosers.get(event.node);
+          const knowsAt = facts.members.changedMicros + ROUNDS_TO_LEARN * facts.settings.of(event, 'heartbeatMicros');
+          if (chooser !== undefined) chooser.isLearning = candidates.length < chooser.nodes && event.at <= knowsAt;
+        },
         forward: ({ place, actor, to }) => void (place && placed.add(`${actor} ${to}`)),
         'claim.read'({ decision, actor }, event) {
           if (!facts.isUndisturbed) return undefined;
