@@ -20,7 +20,7 @@ export class StoredValues {
   readonly #possible = new Map<string, Set<Value>>();
   readonly #open = new Map<string, OpenCommit>();
   #isNew = true;
-  /** The newest applied commit: its token, and its version in the database. */
+  /** The newest applied commit: its token, and its version in the database, or 0 if that is unknown. */
   #newest = { token: 0, version: 0 };
 
   /** Commits from before the run have written it. */
@@ -36,7 +36,7 @@ export class StoredValues {
   applied(commit: string, token: number, version: number): boolean {
     const found = this.#open.get(commit);
     this.#open.delete(commit);
-    if (token < this.#newest.token) return version <= this.#newest.version;
+    if (token < this.#newest.token) return this.#newest.version === 0 || version <= this.#newest.version;
     if (found === undefined) return true;
     this.#newest = { token, version: Math.max(version, token === this.#newest.token ? this.#newest.version : 0) };
     // Whether commits of earlier holders were applied no longer shows, and they cannot follow.

@@ -49,6 +49,20 @@ describe('events of an actor that the spec allows:', () => {
   test.each<[string, Line[]]>([
     ['a commit', [load(), ready(), start(), send('1.1'), done('1.1'), end('ok', '1.1')]],
     [
+      'a late event of a commit, after one of the next holder whose version is unknown',
+      [
+        load(),
+        ready(),
+        start(),
+        send('1.1'),
+        ...[load(2, 7), ready(2), start('r2', 2), send('2.1', 2, 'r2'), unknown('2.1', 2), resolved('2.1', true, 2)].map(
+          ([, body]): Line => ['n2', body],
+        ),
+        ['n2', { type: 'commit.done', actor, commit: '2.1', token: 2, stateVersion: 2, version: -1 }],
+        late,
+      ],
+    ],
+    [
       'a conflict whose event follows the next activation',
       [load(), ready(), start(), send('1.1'), drop(), load(2), ready(2), start('r2', 2), conflict('1.1')],
     ],

@@ -27,6 +27,7 @@ describe('events of checkpoints that the spec allows:', () => {
       'two damaged checkpoints',
       [rot, save(1), save(2), save(3), kill, damaged(3), damaged(2), restore(1), kill, damaged(3), damaged(2), restore(1)],
     ],
+    ['a checkpoint that is damaged between two restores', [save(1), save(2), kill, restore(2), rot, damaged(2), restore(1), save(3)]],
     ['a wiped disk', [save(1), save(2), kill, wipe, save(1)]],
   ])('%s', (_, eventLog) => {
     expect(judge(eventLog)).toBe('accepted');

@@ -123,6 +123,8 @@ class Checkpoints implements Projection<Type> {
     const disk = this.#disk(node);
     const { instance, newest, damaged } = disk;
     if (disk.restored === sequence) return;
+    // The checkpoint was damaged between two attempts, so the node begins again, as after a crash.
+    if (disk.restored !== undefined && damaged.has(disk.restored)) this.#instances.see(instance, crash);
     if (newest < 0 && !disk.down) {
       // An earlier incarnation published the checkpoint and died before its event.
       this.#instances.see(instance, publish);
