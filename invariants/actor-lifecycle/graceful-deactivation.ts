@@ -51,8 +51,8 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
   start() {
     const deactivations = new Map<string, Deactivation>();
     const running = new Map<string, { readonly request: string; readonly event: number }>();
-    /** The latest delivery. One that fails keeps its turn until that is stored, even if a node that stops has answered it meanwhile. */
-    const reminders = new Map<string, string>();
+    /** The latest call that was answered with `shutting-down`. A node that runs out of time also answers the one that still has its turn. */
+    const abandoned = new Map<string, string>();
     const returned = new Map<string, ReturnedCalls>();
     return {
       comparisons: 0,
@@ -70,7 +70,6 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
         switch (body.type) {
           case 'invoke.start':
             running.set(key, { request: body.request, event: event.index });
-            if (body.operation === 'onReminder') reminders.set(key, body.request);
             return undefined;
           case 'invoke.end':
             if (running.get(key)?.request === body.request) running.delete(key);
@@ -89,7 +88,7 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
           case 'request.answer':
             deactivation?.settled.add(body.request);
             if (calls.open.delete(body.request) && body.outcome === 'ok') calls.answered.add(body.request);
-            if (reminders.get(key) === body.request && body.outcome === 'shutting-down') calls.answered.add(body.request);
+            if (body.outcome === 'shutting-down') abandoned.set(key, body.request);
             return undefined;
           case 'forward':
             leaveQueue(calls, body.request);
@@ -97,9 +96,12 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
           case 'forward.fail':
             if (body.why === 'timeout') calls.open.add(body.request);
             return undefined;
-          case 'deactivate.start':
-            deactivations.set(key, { waiting: body.pending, settled: new Set(calls.answered), violation: undefined });
-            return undefined;
+          case 'deactivate.start': {
+            const last = body.reason === 'shutdown' ? abandoned.get(key) : undefined;
+            const settled = new Set([...calls.answered, ...(last === undefined ? [] : [last])]);
+            abandoned.delete(key);
+            return void deactivations.set(key, { waiting: body.pending, settled, violation: undefined });
+          }
           case 'activate.fail':
             calls.answered.clear();
             return undefined;

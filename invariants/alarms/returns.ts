@@ -13,6 +13,8 @@ export const stopsReturnAll: Row = {
     'A node that has stopped holds no lease, step of an agent, sandbox, open file or timer, unless a trouble or code that hangs is in the way.',
   start({ truth, settings }) {
     const processes = new PerProcess((): Holdings => new Map());
+    /** Actors whose code the node no longer waits for. Each may wait for one timer. */
+    const hanging = new PerProcess(() => new Set<string>());
     const of = (event: TraceEvent): Holdings => processes.of(event);
     const lease = (actor: string): string => `the lease of ${actor}`;
     const takes = ({ actor }: { readonly actor: string }, event: TraceEvent): undefined => void of(event).set(lease(actor), event);
@@ -36,6 +38,8 @@ export const stopsReturnAll: Row = {
         'deactivate.done': takes,
         rollback: (undone, event) => (undone.request === null && undone.reason === 'ended' ? gives(undone, event) : undefined),
         'activate.drop': (drop, event) => (drop.codeRuns === true || drop.reason === 'lease-lost' ? gives(drop, event) : undefined),
+        'invoke.overrun': ({ actor }, event) => void hanging.of(event).add(actor),
+        'invoke.code-end': ({ actor }, event) => void hanging.of(event).delete(actor),
         'peer.call': ({ actor }, event) => begins(actor, event),
         'wal.append': ({ key, operation }, event) => (operation === 'step' ? begins(`agents:${key.split('/')[0]}`, event) : undefined),
         'invoke.start'({ actor, operation }) {
@@ -58,7 +62,7 @@ export const stopsReturnAll: Row = {
           if (hasGivenUp && (truth.isSlow || troubledMicros >= stopMicros)) return undefined;
           // A stop does not wait for what a stalled disk or host has in progress.
           const isStalled = truth.had(['disk', 'sandbox', 'timers', 'pause'], event.node);
-          const hasTimers = timers > 0 && truth.untilMicros(['heartbeat/late-answer']) < 0;
+          const hasTimers = timers > hanging.of(event).size && truth.untilMicros(['heartbeat/late-answer']) < 0;
           const ofPlatform = [...files.map((path) => `${path} open`), ...(hasTimers ? [`${timers} timers`] : [])];
           const held = [...of(event).keys(), ...(isStalled ? [] : ofPlatform)];
           if (held.length === 0) return undefined;

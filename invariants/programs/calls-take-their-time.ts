@@ -34,12 +34,14 @@ const ALLOWED: readonly Cause[] = [...DISTURBANCES, 'rollout'];
 
 interface ActorTime {
   /** The calls that wait for it, by name. */
-  readonly calls: Map<string, { readonly event: TraceEvent; readonly deadlineAt: Micros }>;
+  readonly calls: Map<string, { readonly event: TraceEvent; readonly sentAt: Micros; readonly deadlineAt: Micros }>;
   /** Until when each run explains the time, and when it must have been given up. */
   readonly runs: Map<string, { until: Micros; readonly limitAt: Micros }>;
   /** Until when its last progress does. */
   until: Micros;
   progress: number;
+  /** The calls of a repeat are sent only when the records of earlier runs have ended. */
+  recordsUntil?: Micros;
   /** The process to which it is moving. */
   target?: { readonly node: NodeId; hasExited: boolean } | undefined;
 }
@@ -123,8 +125,11 @@ class CallsTakeTheirTimeChecker implements Checker {
     };
     const run = 'run' in body && typeof body.run === 'string' ? time.runs.get(body.run) : undefined;
     switch (body.type) {
-      case 'program.send':
-        return void time.calls.set(body.send, { event, deadlineAt: event.at + (body.call.deadlineMicros ?? DEADLINE_MICROS) });
+      case 'program.send': {
+        const caller = [...this.#actors.values()].find(({ runs }) => runs.has(body.by));
+        const sentAt = Math.max(event.at, caller?.recordsUntil ?? 0);
+        return void time.calls.set(body.send, { event, sentAt, deadlineAt: event.at + (body.call.deadlineMicros ?? DEADLINE_MICROS) });
+      }
       case 'program.receive':
         return void time.calls.delete(body.send);
       case 'program.begin':
@@ -134,6 +139,7 @@ class CallsTakeTheirTimeChecker implements Checker {
         if (run !== undefined) run.until = Math.min(run.limitAt, event.at + (body.micros ?? Number.POSITIVE_INFINITY)) + this.#stepMicros;
         return;
       case 'program.work':
+        time.recordsUntil = Math.max(time.recordsUntil ?? 0, event.at + (body.micros ?? 0));
         // A deactivation waits for the function of a record, even after its run.
         return progress(body.micros);
       case 'program.step':
@@ -169,8 +175,8 @@ class CallsTakeTheirTimeChecker implements Checker {
     const shared = Math.max(this.#quietSince + this.#stepMicros, this.#conflictUntil, this.#takeoverUntil);
     if (event.at <= shared) return undefined;
     const busyUntil = Math.max(time.until, ...[...time.runs.values()].map(({ until }) => until));
-    for (const [name, { event: sent, deadlineAt }] of time.calls) {
-      const explainedUntil = Math.max(shared, sent.at + this.#stepMicros, Math.min(busyUntil, deadlineAt + this.#stepMicros));
+    for (const [name, { event: sent, sentAt, deadlineAt }] of time.calls) {
+      const explainedUntil = Math.max(shared, sentAt + this.#stepMicros, Math.min(busyUntil, deadlineAt + this.#stepMicros));
       this.comparisons++;
       if (event.at <= explainedUntil) continue;
       const cause = event.at > busyUntil ? `in which ${actor} did no work` : 'after its deadline';
