@@ -7,6 +7,7 @@ import { violationAt, type CountingInvariant } from '../../src/core/invariant.js
 interface Served {
   readonly dueMicros: Micros;
   readonly commit: string;
+  readonly stateVersion: number;
   readonly event: number;
 }
 
@@ -40,8 +41,10 @@ export const remindersFireOnce: CountingInvariant<EventBody> = {
         const { reminder, dueMicros } = served;
         const last = lastServed.get(reminder);
         if (last?.commit === commit.commit) return undefined;
-        lastServed.set(reminder, { dueMicros, commit: commit.commit, event: event.index });
         this.comparisons++;
+        // A commit with an unknown result may be resolved after later ones.
+        if (last !== undefined && commit.stateVersion < last.stateVersion && dueMicros !== last.dueMicros) return undefined;
+        lastServed.set(reminder, { dueMicros, commit: commit.commit, stateVersion: commit.stateVersion, event: event.index });
         if (last === undefined || last.dueMicros < dueMicros) return undefined;
         return violationAt(
           event,
