@@ -491,6 +491,9 @@ test('a node that was declared failed waits while its own record is damaged, and
   });
   expect(result).toEqual({ ...allActive(3), n1: 'failed' });
   expect(eventsOf(eventLog, 'member.blocked')).toContainEqual(expect.objectContaining({ node: 'n1', code: 'corrupted' }));
+  // It pauses for a heartbeat of 0.3 s after each failure, in the 15 s of the damage.
+  const failures = eventsOf(eventLog, 'work.fail').filter(({ node, work }) => node === 'n1' && work === 'membership');
+  expect(failures.length).toBeLessThanOrEqual(15 / 0.3);
   expect(clusterAfter(eventLog).states).toEqual(allActive(3));
 });
 
