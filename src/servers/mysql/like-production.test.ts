@@ -11,6 +11,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { PrivateServer, until } from '../lockstep/private-server.js';
 import { MYSQLD, requireProgram } from '../lockstep/programs.js';
 import { answer, connect, hasServer, inApp, resultIn } from './fixtures/clients.js';
+import { KEY_FLAGS } from './relay/catalog.js';
 import { rewrite } from './relay/rewriting.js';
 
 const SCHEMA = `create table t (k int primary key, v int); insert into t values (1, 0), (2, 0);
@@ -74,15 +75,18 @@ const UUID = /[\da-f]{8}-[\da-f]{4}-1[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}/g;
 const INCIDENTAL =
   /dir$|_file$|^(?:socket|port|server_uuid|timestamp|pseudo_thread_id|statement_id|back_log|open_files_limit|gtid_executed)$|^(?:mysqlx|performance_schema|log_bin|relay_log|innodb_(?:doublewrite|log)|ssl|have)_|cache(?:_size)?$|^innodb_open_files$/;
 
-function columnsOf(fields: unknown): unknown {
-  if (Array.isArray(fields)) return fields.map(columnsOf);
+/** @param hidden flags that are not compared */
+function columnsOf(fields: unknown, hidden = 0): unknown {
+  if (Array.isArray(fields)) return fields.map((one) => columnsOf(one, hidden));
   const { name, columnType, columnLength, characterSet, flags, decimals } = (fields ?? {}) as FieldPacket;
-  return fields && [name, columnType, characterSet, decimals, ...(WAITING.test(name) ? [] : [columnLength, flags])].join(' ');
+  return (
+    fields && [name, columnType, characterSet, decimals, ...(WAITING.test(name) ? [] : [columnLength, Number(flags) & ~hidden])].join(' ')
+  );
 }
 
 async function shown(client: Connection, sql: string): Promise<string> {
   const result = await client.query(sql).then(
-    ([rows, fields]) => [rows, columnsOf(fields)],
+    ([rows, fields]) => [rows, columnsOf(fields, sql.includes('information_schema') ? KEY_FLAGS : 0)],
     ({ errno, sqlState, message }) => [errno, sqlState, message],
   );
   return JSON.stringify([result, await answer(client, 'show warnings')]).replace(UUID, 'a UUID');

@@ -3,10 +3,11 @@ import type { Caveat } from '../../../core/run.js';
 import type { Moment } from '../../lockstep/relay.js';
 import { encodedString } from '../packets.js';
 import { codeOf, replaceInCode, standardSql, withoutComments } from '../sql-text.js';
+import { catalogPinning } from './catalog.js';
 import { OWN_PREFIX } from './functions.js';
-import type { Response, Table } from './results.js';
+import type { Response, Result } from './results.js';
 import { UNLIKE_PRODUCTION } from './settings.js';
-import { atNameOf, columnIn, textValuesIn } from './values.js';
+import { atNameOf } from './values.js';
 
 const SEED_RANGE = 2 ** 30;
 /** In units of 100 ns, from the beginning of the Gregorian calendar to 1970. */
@@ -50,9 +51,6 @@ const READS_STATUS =
   /\bshow\s+(?:\w+\s+)?(?:(?<!table\s+)status|processlist|engine\s|open\s+tables|variables\s*;?\s*$)|\b(?:performance_schema|sys)\s*\.|\bmysql\s*\.\s*time_zone|information_schema\W+(?:innodb_|processlist)|\bis_used_lock\s*\(|\bexplain\s+analyze\b|@@(?:\w+\.)?(?:hostname|datadir|socket|server_uuid|tmpdir|pid_file)\b/i;
 const NAME_LENGTH_MAX = 255;
 const ENDS_EXPRESSION = /[(),;]|\b(?:from|where|union|order|limit)\b|$/gi;
-const READS_CATALOG = /\binformation_schema\b|\bshow\s+table\s+status\b/i;
-/** In the catalog, these come from the real clock and disk. */
-const UNPINNED_COLUMN = /^(?:update_time|check_time|data_free)$/i;
 
 const CAVEATS: readonly (readonly [RegExp, Caveat])[] = [
   [
@@ -155,15 +153,6 @@ function uncut(name: string, sql: string): string {
   return name;
 }
 
-/** The order of the catalog depends on what earlier runs have created. */
-function pinnedCatalog(table: Table, isOrdered: boolean): Table {
-  const isUnpinned = table.columns.map((column) => UNPINNED_COLUMN.test(columnIn(column).name));
-  const rows = table.rows.map((row) =>
-    Buffer.concat(textValuesIn(row).map((value, at) => encodedString(isUnpinned[at] === true ? null : value))),
-  );
-  return { ...table, rows: isOrdered ? rows : rows.sort((a, b) => a.compare(b)) };
-}
-
 /** Throws for what cannot be pinned. */
 export function rewrite(original: string): Rewritten {
   const code = codeOf(original);
@@ -194,11 +183,9 @@ export function rewrite(original: string): Rewritten {
   );
 
   const nameOf = (name: string): string => uncut(name, sql).replaceAll(UUID, spelling).replaceAll(OWN_PREFIX, '').slice(0, NAME_LENGTH_MAX);
-  const readsCatalog = READS_CATALOG.test(original);
-  const restored = (table: Table, isText: boolean): Table => {
-    const named = sql === original ? table : { ...table, columns: table.columns.map((column) => renamed(column, nameOf)) };
-    return readsCatalog && isText ? pinnedCatalog(named, /\border\s+by\b|^\s*show\b/i.test(code)) : named;
-  };
+  const named = (one: Result): Result =>
+    one.kind === 'table' && sql !== original ? { ...one, columns: one.columns.map((column) => renamed(column, nameOf)) } : one;
+  const pinCatalog = catalogPinning(original, code);
   return {
     sql,
     limitMs,
@@ -208,9 +195,9 @@ export function rewrite(original: string): Rewritten {
       ...(hasInnerTimeout ? [INNER_TIMEOUT] : []),
       ...(hasCallInString(original, code) ? [UNPINNED_PREPARE] : []),
     ],
-    restore: (response, isText) => ({
-      ...response,
-      results: response.results.map((one) => (one.kind === 'table' ? restored(one, isText) : one)),
-    }),
+    restore(real, isText) {
+      const response = { ...real, results: real.results.map(named) };
+      return pinCatalog?.(response, isText) ?? response;
+    },
   };
 }

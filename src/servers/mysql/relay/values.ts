@@ -1,15 +1,15 @@
 /** The values in rows and parameters, in the text protocol and in the binary one. */
 import type { JsonValue } from '../../../simulation-api/sim.js';
 import type { Row } from '../contract.js';
-import { Fields } from '../packets.js';
+import { encodedString, Fields } from '../packets.js';
 import { literalOf } from '../sql-text.js';
 import type { Table } from './results.js';
 
 /** By the number of the type. */
 const INTEGER_BYTES: Readonly<Record<number, number>> = { 1: 1, 2: 2, 3: 4, 8: 8, 9: 4, 13: 2 };
 const TYPE = { float: 4, double: 5, timestamp: 7, date: 10, time: 11, dateTime: 12, bit: 16, json: 245, decimal: 246 } as const;
-const DATE_TYPES: readonly number[] = [TYPE.timestamp, TYPE.date, TYPE.dateTime];
-const BINARY_CHARSET = 63;
+export const DATE_TYPES: readonly number[] = [TYPE.timestamp, TYPE.date, TYPE.dateTime];
+export const BINARY_CHARSET = 63;
 const UNSIGNED_COLUMN = 0x20;
 const UNSIGNED_PARAMETER = 0x80;
 /** Catalog, database, table and original table. */
@@ -50,7 +50,7 @@ export function columnIn(payload: Buffer): Column {
   };
 }
 
-export function textValuesIn(row: Buffer): readonly (Buffer | null)[] {
+function textValuesIn(row: Buffer): readonly (Buffer | null)[] {
   const fields = new Fields(row);
   const values: (Buffer | null)[] = [];
   while (!fields.isAtEnd) values.push(fields.nullable());
@@ -125,6 +125,25 @@ export function shownRow(row: Buffer, columns: readonly Column[], isBinary: bool
   const fields = new Fields(row, 1);
   const nulls = fields.bytes(Math.ceil((columns.length + RESERVED_BITS) / 8));
   return columns.map((column, at) => (hasBit(nulls, at + RESERVED_BITS) ? null : String(binaryValue(fields, column))));
+}
+
+/** The row with NULL in each column that `isCleared` chooses. */
+export function withNulls(row: Buffer, columns: readonly Column[], isBinary: boolean, isCleared: (column: Column) => boolean): Buffer {
+  const cleared = columns.map(isCleared);
+  if (!isBinary) return Buffer.concat(textValuesIn(row).map((value, at) => encodedString(cleared[at] === true ? null : value)));
+
+  const fields = new Fields(row, 1);
+  const nulls = Buffer.from(fields.bytes(Math.ceil((columns.length + RESERVED_BITS) / 8)));
+  const kept: Buffer[] = [];
+  for (const [at, column] of columns.entries()) {
+    const bit = at + RESERVED_BITS;
+    if (hasBit(nulls, bit)) continue;
+    const rest = fields.rest();
+    binaryValue(fields, column);
+    if (cleared[at] === true) nulls.writeUInt8(nulls.readUInt8(bit >> 3) | (1 << (bit & 7)), bit >> 3);
+    else kept.push(rest.subarray(0, rest.length - fields.rest().length));
+  }
+  return Buffer.concat([row.subarray(0, 1), nulls, ...kept]);
 }
 
 /** The parameters of one prepared statement. */
