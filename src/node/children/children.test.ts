@@ -89,8 +89,9 @@ const PROGRAMS: Readonly<Record<string, Files>> = {
   'a thread gets data, ports and shared memory': project(
     `const { port1, port2 } = new MessageChannel(); const shared = new Int32Array(new SharedArrayBuffer(4)); const moved = new ArrayBuffer(8);
     threads.setEnvironmentData('key', 'value'); const worker = new Worker('./child.cjs', { workerData: { shared, port: port2, moved }, transferList: [port2, moved], argv: [1] });
-    worker.on('online', () => log('online')).on('message', log); const [code] = await once(worker, 'exit');
-    log(code, shared[0], moved.byteLength, threads.receiveMessageOnPort(port1), worker.threadId, threads.isMainThread);`,
+    // Node sends 'online' and messages through separate ports, so either may come first.
+    const [online, message, [code]] = await Promise.all(['online', 'message', 'exit'].map((event) => once(worker, event)));
+    log(online, message, code, shared[0], moved.byteLength, threads.receiveMessageOnPort(port1), worker.threadId, threads.isMainThread);`,
     `workerData.shared[0] = 9; workerData.port.postMessage(workerData.moved.byteLength);
     parentPort.postMessage([threads.isMainThread, threads.threadId, threads.getEnvironmentData('key'), process.argv.slice(2)]); process.exit(4);`,
   ),
