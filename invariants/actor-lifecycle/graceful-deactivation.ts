@@ -53,6 +53,8 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
     const running = new Map<string, { readonly request: string; readonly event: number }>();
     /** The latest call that was answered with `shutting-down`. A node that runs out of time also answers the one that still has its turn. */
     const abandoned = new Map<string, string>();
+    /** These wait for another node, and not for the actor on this one. */
+    const forwarded = new Set<string>();
     const returned = new Map<string, ReturnedCalls>();
     return {
       comparisons: 0,
@@ -88,12 +90,14 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
           case 'request.answer':
             deactivation?.settled.add(body.request);
             if (calls.open.delete(body.request) && body.outcome === 'ok') calls.answered.add(body.request);
-            if (body.outcome === 'shutting-down') abandoned.set(key, body.request);
+            if (!forwarded.delete(`${key} ${body.request}`) && body.outcome === 'shutting-down') abandoned.set(key, body.request);
             return undefined;
           case 'forward':
+            forwarded.add(`${key} ${body.request}`);
             leaveQueue(calls, body.request);
             return undefined;
           case 'forward.fail':
+            forwarded.delete(`${key} ${body.request}`);
             if (body.why === 'timeout') calls.open.add(body.request);
             return undefined;
           case 'deactivate.start': {

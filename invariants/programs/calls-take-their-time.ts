@@ -53,6 +53,8 @@ class CallsTakeTheirTimeChecker implements Checker {
   readonly #stepMicros: Micros;
   readonly #recoveryMicros: Micros;
   readonly #actors = new Map<string, ActorTime>();
+  /** The actor of each run that repeats an earlier one. */
+  readonly #repeats = new Map<string, ActorTime>();
   readonly #truth = new Truth();
   /** Nothing is judged before then. Nodes start during the setup. */
   #quietSince: Micros = Number.POSITIVE_INFINITY;
@@ -126,13 +128,13 @@ class CallsTakeTheirTimeChecker implements Checker {
     const run = 'run' in body && typeof body.run === 'string' ? time.runs.get(body.run) : undefined;
     switch (body.type) {
       case 'program.send': {
-        const caller = [...this.#actors.values()].find(({ runs }) => runs.has(body.by));
-        const sentAt = Math.max(event.at, caller?.recordsUntil ?? 0);
+        const sentAt = Math.max(event.at, this.#repeats.get(body.by)?.recordsUntil ?? 0);
         return void time.calls.set(body.send, { event, sentAt, deadlineAt: event.at + (body.call.deadlineMicros ?? DEADLINE_MICROS) });
       }
       case 'program.receive':
         return void time.calls.delete(body.send);
       case 'program.begin':
+        if (body.repeats !== undefined) this.#repeats.set(body.run, time);
         time.runs.set(body.run, { until: 0, limitAt: event.at + invocationMicros + drainMicros });
         return progress();
       case 'program.wait':
