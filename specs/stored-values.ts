@@ -5,7 +5,7 @@
 
 export type Value = number | null;
 
-/** What one commit writes. `cleared`: all other keys are deleted. */
+/** What one commit writes. `cleared`: all other keys are deleted, but not the state. */
 export interface CommitWrites {
   readonly values: ReadonlyMap<string, Value>;
   readonly cleared: boolean;
@@ -43,7 +43,7 @@ export class StoredValues {
     for (const [name, earlier] of this.#open) {
       if (earlier.token >= token) continue;
       this.#open.delete(name);
-      if (earlier.cleared) for (const values of this.#possible.values()) values.add(null);
+      if (earlier.cleared) for (const [key, values] of this.#possible) if (key !== STATE) values.add(null);
       for (const [key, value] of earlier.values) this.#valuesOf(key).add(value);
     }
     if (found.cleared) {
@@ -62,7 +62,7 @@ export class StoredValues {
   mayHold(key: string, value: Value): boolean {
     const possible = this.#possible.get(key);
     const known = possible === undefined ? !this.#isNew || value === null : possible.has(value);
-    const writing = [...this.#open].filter(([, { values, cleared }]) => values.has(key) || cleared);
+    const writing = [...this.#open].filter(([, { values, cleared }]) => values.has(key) || (cleared && key !== STATE));
     const [only] = writing;
     if (only === undefined) return known;
     const written = (commit: OpenCommit): Value => commit.values.get(key) ?? null;

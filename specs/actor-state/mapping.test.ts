@@ -49,6 +49,16 @@ describe('events of an actor that the spec allows:', () => {
   test.each<[string, Line[]]>([
     ['a commit', [load(), ready(), start(), send('1.1'), done('1.1'), end('ok', '1.1')]],
     [
+      'a commit that clears the keys and loses its node, and keeps the state',
+      [
+        ...[load(), ready(), start(), send('1.1'), done('1.1'), end('ok', '1.1'), start('r2')],
+        ['n1', { type: 'kv.clear', actor, token: 1 }],
+        write('a', 5),
+        ['n1', { ...sendKeys('1.2', 'a')[1], request: 'r2', stateVersion: 2, state: null }],
+        ...[kill, boot, load(2, 7), ready(2), start('r3', 2), read('a', 5, 2)],
+      ],
+    ],
+    [
       'a late event of a commit, after one of the next holder whose version is unknown',
       [
         load(),
