@@ -85,7 +85,8 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
   },
   // These restart a node with settings that only simulated nodes read.
   withoutFaults: faults.filter(({ variant }) => variant !== undefined).map(({ id }) => id),
-  convergenceMicros: KELPIE_CONVERGENCE_MICROS,
+  // A client sends its requests in a row, and on the slowest network an agent takes most of a minute for one message.
+  convergenceMicros: 2 * KELPIE_CONVERGENCE_MICROS,
   ambient: 'adopt',
   startsHosts: true,
   environment: {
