@@ -6,7 +6,7 @@ import { bodyOf, type CollectionSize, type EventBody } from '../../src/kelpie/ev
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { incarnationOf } from '../bookkeeping/event-keys.js';
-import { endsProcess } from '../bookkeeping/processes.js';
+import { endsProcess, PerProcess } from '../bookkeeping/processes.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 
@@ -26,6 +26,10 @@ interface Excess {
   readonly event: TraceEvent;
   /** Its work may wait for the database. */
   readonly isCutOff: boolean;
+  /** Each report has come while the node served a call, as it may for ever with reminders that repeat. */
+  readonly isBusy: boolean;
+  /** The calls of the first report that still have no answer. */
+  readonly oldCalls: readonly string[];
   /** The node has reported only once, so its work may have been about to end. */
   readonly isFirst: boolean;
   /** Collections that were above their base line in every report of the node. */
@@ -36,13 +40,15 @@ export const memoryReturns: CountingInvariant<EventBody> = {
   id: 'memory-returns',
   statement: 'After healing, the collections in the memory of a node return to their baseline: none grows with the number of calls.',
   kind: 'eventually',
-  eventTypes: [...TRUTH_TYPES, 'node.settings', 'request.accept', 'message.step', 'database', 'node.sizes'],
+  eventTypes: [...TRUTH_TYPES, 'node.settings', 'request.accept', 'request.answer', 'message.step', 'database', 'node.sizes'],
   start() {
     const actors = new Set<string>();
     let processes = 0;
     let workUntil: Micros = 0;
     const excesses = new Map<string, Excess>();
     const answeredAt = new Map<NodeId, Micros>();
+    /** Those that have no answer yet. */
+    const calls = new PerProcess(() => new Set<string>());
     const nodes = new Set<NodeId>();
     const truth = new Truth();
     const gone = (): number => [...nodes].filter((node) => truth.stateOf(node) === 'down').length;
@@ -57,22 +63,30 @@ export const memoryReturns: CountingInvariant<EventBody> = {
         if (body.type === 'boot') processes += 1;
         else if (body.type === 'node.settings') nodes.add(event.node);
         else if (body.type === 'database') answeredAt.set(event.node, event.at);
-        else if (body.type === 'request.accept') actors.add(body.actor);
+        else if (body.type === 'request.accept') {
+          actors.add(body.actor);
+          calls.of(event).add(body.request);
+        } else if (body.type === 'request.answer') calls.of(event).delete(body.request);
         else if (body.type === 'message.step') workUntil = body.how === 'new' ? event.at + STEP_MICROS : workUntil;
         else if (body.type === 'node.sizes') {
-          const before = excesses.get(incarnationOf(event))?.collections ?? body.collections;
+          const last = excesses.get(incarnationOf(event));
+          const before = last?.collections ?? body.collections;
           const collections = body.collections.filter((one) => one.entries > baseLine(one) && before.some(({ name }) => name === one.name));
           const isCutOff = event.at - (answeredAt.get(event.node) ?? event.at) > SILENCE_MICROS;
-          excesses.set(incarnationOf(event), { event, isCutOff, isFirst: !excesses.has(incarnationOf(event)), collections });
+          const open = calls.of(event);
+          const isBusy = open.size > 0 && last?.isBusy !== false;
+          const oldCalls = last?.oldCalls.filter((request) => open.has(request)) ?? [...open];
+          excesses.set(incarnationOf(event), { event, isCutOff, isBusy, oldCalls, isFirst: last === undefined, collections });
         } else if (endsProcess(event)) {
           const excess = excesses.get(incarnationOf(event));
           if (excess?.isFirst === true) excess.collections = excess.collections.filter(({ per }) => per !== 'work');
         }
       },
       finish() {
-        for (const { event, isCutOff, collections } of excesses.values()) {
+        for (const { event, isCutOff, isBusy, oldCalls, collections } of excesses.values()) {
           this.comparisons++;
-          const first = collections.find(({ per }) => per !== 'work' || (event.at >= workUntil && !isCutOff));
+          const hasNewWork = isBusy && oldCalls.length === 0;
+          const first = collections.find(({ per }) => per !== 'work' || (event.at >= workUntil && !isCutOff && !hasNewWork));
           if (first === undefined) continue;
           const expected = `${event.node} has at most ${baseLine(first)} ${first.name} in memory, since ${REASONS[first.per]}`;
           return violationAt(event, expected, `it keeps ${first.entries} ${first.name}`);

@@ -7,6 +7,7 @@
  */
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { KEPT_LEASES } from '../../src/kelpie/tuning.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { PerProcess } from '../bookkeeping/processes.js';
@@ -70,7 +71,10 @@ class LeasesAreTakenOverChecker implements Checker {
   #judge(event: TraceEvent, { actor, owner, token, leaseVersion, leaseMicros }: ClaimRead): ViolationDetails | undefined {
     const observed = this.#observed.of(event);
     const first = observed.get(actor);
-    if (first === undefined || first.token !== token || first.leaseVersion !== leaseVersion) {
+    // A node that is short of room forgets the leases that nobody has wanted for long.
+    const isOld = first !== undefined && event.at - first.at >= KEPT_LEASES * leaseMicros - this.#differenceMicros;
+    const mayBeForgotten = isOld && this.#watched.of(event).size > this.#watchedMax;
+    if (first === undefined || first.token !== token || first.leaseVersion !== leaseVersion || mayBeForgotten) {
       const watched = this.#watched.of(event).add(actor);
       if (watched.size > this.#watchedMax) observed.delete(actor);
       else observed.set(actor, { token, leaseVersion, at: event.at, event: event.index });

@@ -13,8 +13,8 @@ import { type ViolationDetails, violationAt, type Checker, type Knobs, type Inva
 import { type Cause } from '../bookkeeping/causes.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
-/** A scenario may also kill a process itself. */
-const FAULTS: readonly Cause[] = ['fault', 'kill'];
+/** A scenario may also kill or pause a process itself. */
+const FAULTS: readonly Cause[] = ['fault', 'kill', 'pause'];
 
 /** Operations under way at once from which nearly every batch of messages has a late one, which holds up all behind it. */
 const CROWD = 20;

@@ -58,7 +58,7 @@ class CallsTakeTheirTimeChecker implements Checker {
   readonly #truth = new Truth();
   /** Nothing is judged before then. Nodes start during the setup. */
   #quietSince: Micros = Number.POSITIVE_INFINITY;
-  #conflictUntil: Micros = 0;
+  #pauseUntil: Micros = 0;
   #takeoverUntil: Micros = 0;
   #term = 0;
   /** By client and node. */
@@ -85,7 +85,7 @@ class CallsTakeTheirTimeChecker implements Checker {
 
   #ofWorld(event: TraceEvent, body: AnyBody): undefined {
     if (body.type === 'database') {
-      if (body.outcome !== 'committed') this.#conflictUntil = event.at + PAUSE_MICROS + this.#stepMicros;
+      if (body.outcome !== 'committed') this.#pause(event);
     }
     // A failover begins only after a takeover, which waits for a lease. A new primary that inherits one watches the leases from scratch.
     const inheritsFailover = body.type === 'primary.view' && body.term > this.#term && body.failovers.length > 0;
@@ -94,6 +94,8 @@ class CallsTakeTheirTimeChecker implements Checker {
     if (body.type === 'client.attempt') {
       this.#lastAttempts.set(`${event.node} ${body.to}`, event);
       if (this.#truth.stateOf(body.to) === 'down') this.#forgetCallsOf(event.node);
+      // A node that is still starting rejects the call without an event.
+      if (event.at - this.#truth.untilMicros(['start'], body.to) <= this.#stepMicros) this.#pause(event);
     }
     if (body.type === 'exit') {
       for (const time of this.#actors.values()) {
@@ -112,6 +114,10 @@ class CallsTakeTheirTimeChecker implements Checker {
     // Any caller may have died with a killed process, and nobody gets the responses to one that has ended.
     for (const { calls } of this.#actors.values())
       for (const [name, call] of calls) if (body.type === 'kill' || isSameProcess(call.event, event)) calls.delete(name);
+  }
+
+  #pause({ at }: TraceEvent): void {
+    this.#pauseUntil = at + PAUSE_MICROS + this.#stepMicros;
   }
 
   /** A client that tries a node that has stopped gets no response, and waits for the time of the attempt. */
@@ -174,7 +180,7 @@ class CallsTakeTheirTimeChecker implements Checker {
   }
 
   #judge(event: TraceEvent, actor: string, time: ActorTime): ViolationDetails | undefined {
-    const shared = Math.max(this.#quietSince + this.#stepMicros, this.#conflictUntil, this.#takeoverUntil);
+    const shared = Math.max(this.#quietSince + this.#stepMicros, this.#pauseUntil, this.#takeoverUntil);
     if (event.at <= shared) return undefined;
     const busyUntil = Math.max(time.until, ...[...time.runs.values()].map(({ until }) => until));
     for (const [name, { event: sent, sentAt, deadlineAt }] of time.calls) {

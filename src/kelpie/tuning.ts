@@ -11,6 +11,7 @@ export { ATTEMPT_MICROS_DEFAULT } from './calls/client.js';
 export { WORKING_MICROS } from './calls/rpc.js';
 export { REFRESH_ROUNDS } from './membership/membership.js';
 export { STORE_CHECK_PAUSE_MICROS } from './membership/store-check.js';
+export { KEPT_LEASES } from './ownership/lease-judge.js';
 export { DEADLINE_GRAIN_MICROS } from './primitives/deadlines.js';
 export { RETRY_PAUSE } from './primitives/retry.js';
 export { SILENT_POLLS } from './reminders/count-time.js';

@@ -76,7 +76,7 @@ interface Observed {
 }
 
 /** A remembered lease may be forgotten after this many lengths of a lease. Until then, a node that wants the actor can come back and take it. */
-const KEPT_LEASES = 2;
+export const KEPT_LEASES = 2;
 
 export class ObservingLeaseJudge implements LeaseJudge {
   readonly #clock: Clock;
