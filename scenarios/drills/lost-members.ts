@@ -145,6 +145,12 @@ const cutOff =
     const cluster = await new Cluster(rig).start(3);
     const victim = isPrimary ? cluster.primary : rig.random.pick(cluster.names.filter((name) => name !== cluster.primary));
     await rig.attempt(victim, cell('a'), add);
+    if (isPrimary) {
+      // If the cut lets only one response of a round through, the primary keeps its majority for just long enough to fail the other member.
+      const before = rig.wires.sent.length;
+      await rig.until('a heartbeat', () => rig.wires.sent.slice(before).some(({ kind, from }) => kind === 'heartbeat' && from === victim));
+      await rig.sleep(rig.random.int(ROUND_MICROS / 2) + ROUND_MICROS / 8);
+    }
     const cutMicros = rig.now;
     rig.wires.drops = ({ from, to }) => from === victim || to === victim;
     const deposed = await rig.until('the member gives up', () => rig.events('member.deposed', cutMicros)[0]);
