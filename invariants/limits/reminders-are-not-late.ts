@@ -37,7 +37,9 @@ class RemindersAreNotLateChecker implements Checker {
       case 'skip':
         return undefined;
       case 'reminder.set':
-        if (this.#truth.untilMicros(['fault']) <= event.at) this.#delays.set(`${body.actor} ${body.name}`, body.afterMicros);
+        // A node that stops cannot wait for a closer reading of the clock, so it may add the length of an earlier outage.
+        if (this.#truth.isStopping(event.node) && this.#truth.hadInRound(['database'])) this.#delays.delete(`${body.actor} ${body.name}`);
+        else if (this.#truth.untilMicros(['fault']) <= event.at) this.#delays.set(`${body.actor} ${body.name}`, body.afterMicros);
         return undefined;
       case 'reminder.write': {
         // Counted from here, because the code of the call may have taken long since it set the reminder.

@@ -4,6 +4,7 @@
  */
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { TURN_MICROS } from '../../src/kelpie/tuning.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import { type Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
@@ -53,6 +54,8 @@ class StepsArePromptChecker implements Checker {
   readonly #begun = new Map<string, TraceEvent>();
   /** When a request of each node to the database failed last. */
   readonly #failedAt = new Map<NodeId, Micros>();
+  /** When each node last started a call. */
+  readonly #startedAt = new Map<NodeId, Micros>();
   readonly #actors = new Set<string>();
   /** The node to which a client has sent each request last. */
   readonly #targets = new Map<string, NodeId>();
@@ -115,8 +118,11 @@ class StepsArePromptChecker implements Checker {
       case 'invoke.overrun':
       case 'deactivate.yield':
         return begin('the start of the next call', on(body.actor));
-      case 'invoke.start':
-        return body.tries === 1 ? end('the start of the next call', on(body.actor)) : undefined;
+      case 'invoke.start': {
+        const violation = body.tries === 1 ? end('the start of the next call', on(body.actor)) : undefined;
+        this.#startedAt.set(event.node, event.at);
+        return violation;
+      }
       case 'commit.start':
         return begin('the commit', on(body.actor));
       case 'commit.done':
@@ -179,7 +185,10 @@ class StepsArePromptChecker implements Checker {
     const mayBeOnTrial = OF_TRIAL.has(step) && this.truth.had(['kill', 'crash', 'pause', 'network']);
     const messages = MESSAGES[step] + (mayBeOnTrial ? 2 * TRANSACTION_MESSAGES : 0);
     const transactions = Math.max(1, messages / TRANSACTION_MESSAGES);
-    const boundMicros = messages * this.#messageMicros + transactions * SLACK_MICROS;
+    // A node has one trial at a time, so the start of a call may wait for that of another.
+    const isBehindCall = begun !== undefined && begun.at - (this.#startedAt.get(event.node) ?? Number.NEGATIVE_INFINITY) < TURN_MICROS;
+    const turnMicros = mayBeOnTrial && step === 'the start of the next call' && isBehindCall ? TURN_MICROS : 0;
+    const boundMicros = messages * this.#messageMicros + transactions * SLACK_MICROS + turnMicros;
     if (begun !== undefined) this.comparisons++;
     if (begun === undefined || event.at - begun.at <= boundMicros) return undefined;
     const handshakeMicros = HANDSHAKE_MESSAGES * this.#messageMicros;
