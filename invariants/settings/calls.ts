@@ -122,6 +122,8 @@ const forwardsWait: Rule = {
     const earliest = new Map<string, { readonly event: TraceEvent; readonly value: Micros }>();
     /** A node that says that it has ended is not silent. */
     const departures = new Map<string, Micros>();
+    /** Nor is one whose replacement responds in its name, which it does even before it registers. */
+    const replaced = new Set<string>();
     return {
       on: {
         forward({ request, to, leftMicros = Number.POSITIVE_INFINITY }, event) {
@@ -132,8 +134,9 @@ const forwardsWait: Rule = {
           return undefined;
         },
         'node.hear-stop': ({ member }, event) => void departures.set(localKey(event, member), event.at),
+        'probe.replaces': ({ name }) => void replaced.add(name),
         'forward.fail'({ request, to, why }, event) {
-          if (departures.get(localKey(event, to)) === event.at) return undefined;
+          if (replaced.has(to) || departures.get(localKey(event, to)) === event.at) return undefined;
           const first = earliest.get(localKey(event, request, to));
           // A node that has restarted says so at once, and the sender reports that as a timeout. So does a sender that stops.
           if (first === undefined || why !== 'timeout' || truth.lastChangeOf(to)?.incarnation !== 1 || truth.isStopping(event.node))

@@ -19,7 +19,7 @@ import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import { statedChecks } from '../../src/simulation-api/checks.js';
 import { httpAttempt } from './http-attempt.js';
 import type * as Hosts from './simulated-hosts.js';
-import { replacementEvents, underNodeNames } from './replacements.js';
+import { underNodeNames } from './replacements.js';
 
 const SURFACE: Surface = { others: 'counters', requests: [10, 20] };
 const NODES = 3;
@@ -68,7 +68,7 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
     statedChecks,
   ],
   judgedAs: underNodeNames,
-  events: { ...requestEvents, ...replacementEvents },
+  events: requestEvents,
   parts: correctParts,
   knobs: { ...KELPIE_KNOBS, ...AGENT_KNOBS },
   chaosMicros: [4 * SECOND, 8 * SECOND],

@@ -29,3 +29,12 @@ test('a replacement becomes the next process of its node when it registers, and 
 test('what a predecessor does after that is still judged, up to its real end', () => {
   expect(judged(...WAITING, 'n4 node.register', 'n1 commit.done', 'n1 exit')).toEqual([...REPLACED, 'n1.1 commit.done', 'n1.1 exit']);
 });
+
+test('checks hear of a replacement while it waits, since it already responds in the name of its node', () => {
+  const seen = [];
+  const observe = underNodeNames(({ body }) => seen.push(body));
+  const event = { index: 0, at: 0, node: 'n4', incarnation: 1, cause: -1 };
+  observe({ ...event, body: { type: 'boot' } });
+  observe({ ...event, body: { type: 'probe.replaces', name: 'n1' } });
+  expect(seen).toContainEqual({ type: 'probe.replaces', name: 'n1' });
+});

@@ -3,19 +3,9 @@
  * see the replacement as that node: when it registers, the node starts again with an empty disk.
  */
 import { endsProcess } from '../../invariants/bookkeeping/processes.js';
-import { describing, type EventDescriptions } from '../../src/core/event-descriptions.js';
 import type { NodeId, ProgramEvent } from '../../src/core/ports.js';
 import type { TraceEvent, TraceListener, WorldEvent } from '../../src/core/trace.js';
-
-/** Precedes the other events of Kelpie in a process whose node is not named like its host. */
-export type ReplacesEvent = { readonly type: 'probe.replaces'; readonly name: NodeId };
-
-const IMPORTANCE = 40;
-
-export const replacementEvents: EventDescriptions = describing(
-  { 'probe.replaces': ({ name }: ReplacesEvent) => `runs under the name ${name}` },
-  () => IMPORTANCE,
-);
+import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
 
 interface Host {
   /** Of the node that its events count for. */
@@ -59,9 +49,13 @@ export function underNodeNames(judge: TraceListener): TraceListener {
     const sender = body.type === 'database' && 'node' in body ? hosts.get(String(body.node)) : undefined;
     if (sender !== undefined) return judge({ ...event, body: { ...body, node: sender.name } as ProgramEvent });
     if (host === undefined) return judge(event);
-    if (body.type === 'probe.replaces' && host.name === node) {
-      if (host.waiting === undefined) pass(event, host, { type: 'exit' });
-      host.waiting = { name: (body as ReplacesEvent).name, settings: [] };
+    const probe = bodyOf(event);
+    if (probe.type === 'probe.replaces' && host.name === node) {
+      if (host.waiting === undefined) {
+        judge(event);
+        pass(event, host, { type: 'exit' });
+      }
+      host.waiting = { name: probe.name, settings: [] };
     }
     if (host.waiting !== undefined) {
       if (body.type === 'node.settings') host.waiting.settings.push(body);

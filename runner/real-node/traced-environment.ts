@@ -3,10 +3,10 @@ import type { Ambient } from '../../src/core/ambient.js';
 import { Attached } from '../../src/core/attached.js';
 import type { Environment } from '../../src/core/environment.js';
 import type { Platform } from '../../src/core/ports.js';
+import type { ProbeEvent } from '../../src/kelpie/events/probe-events.js';
 import { pinnedEnvironment } from '../../src/node/environment.js';
 import { eventChannel, type PublishedEvent } from '../../src/real/event-channel.js';
 import { running } from '../../src/sim/guard/gate.js';
-import type { ReplacesEvent } from './replacements.js';
 
 type Receiver = (published: PublishedEvent) => void;
 
@@ -21,7 +21,7 @@ eventChannel.subscribe((message) => {
 function receiverFor({ node: host, tracer }: Platform): Receiver {
   let name = host;
   return ({ node, event, error }) => {
-    if (node !== name) tracer.emit({ type: 'probe.replaces', name: node } satisfies ReplacesEvent);
+    if (node !== name) tracer.emit({ type: 'probe.replaces', name: node } satisfies ProbeEvent);
     name = node;
     tracer.emit(event, error);
   };

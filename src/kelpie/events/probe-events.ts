@@ -27,6 +27,8 @@ export type ProbeEvent =
   /** The node has stopped, and has had these files open for some time. */
   | { readonly type: 'probe.stopped'; readonly files: readonly string[]; readonly timers: number }
   | { readonly type: 'probe.swept'; readonly nodeLife: number }
+  /** Precedes the other events of Kelpie in a process whose node is not named like its host. */
+  | { readonly type: 'probe.replaces'; readonly name: NodeId }
   /** Another process has taken the name of the node. This one runs on. */
   | { readonly type: 'probe.replaced' }
   /** A client begins its operations of this workload in a round. */
@@ -58,6 +60,7 @@ export const PROBE_SENTENCES: Sentences<ProbeEvent> = {
   'probe.file': ({ path, bytes }) => `has ${bytes} bytes in ${path}`,
   'probe.removed': ({ path }) => `has removed ${path}`,
   'probe.stopped': ({ files, timers }) => `has stopped, with ${files.length} open files and ${timers} timers`,
+  'probe.replaces': ({ name }) => `runs under the name ${name}`,
   'probe.replaced': () => 'has lost its name to another process',
   'probe.swept': () => 'has removed the placements of its earlier incarnations',
 };
