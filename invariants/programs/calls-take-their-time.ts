@@ -42,6 +42,8 @@ interface ActorTime {
   progress: number;
   /** The calls of a repeat are sent only when the records of earlier runs have ended. */
   recordsUntil?: Micros;
+  /** The kill of the last owner that a call has missed. */
+  loss?: TraceEvent;
   /** The process to which it is moving. */
   target?: { readonly node: NodeId; hasExited: boolean } | undefined;
 }
@@ -162,6 +164,13 @@ class CallsTakeTheirTimeChecker implements Checker {
       }
       case 'invoke.end':
         return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
+      case 'forward': {
+        // Without a failover, nodes begin to watch the lease of a killed owner only when a call needs the actor.
+        const change = this.#truth.lastChangeOf(body.to);
+        if (change?.body.type !== 'kill' || change === time.loss) return undefined;
+        time.loss = change;
+        return progress(this.#recoveryMicros);
+      }
       case 'migrate.prepare':
         time.target = { node: body.to, hasExited: false };
         return undefined;
@@ -212,6 +221,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
       'invoke.start',
       'invoke.end',
     ] as const),
+    'forward',
     'migrate.prepare',
     'primary.takeover',
     'primary.view',
