@@ -34,6 +34,9 @@ const chosen: Step = async (rig) => {
   }
 };
 
+/** Like a withdrawal that empties an account: a second run would change nothing, and give another result. */
+const addOnce: Code = (ctx, place) => (Number(ctx.state) === 0 ? add(ctx, place) : 'declined');
+
 /** The first copy of a request does not know of its repetitions, which have overtaken it. */
 const overtaken: Step = async (rig) => {
   const setting = await new Setting(rig).start();
@@ -46,7 +49,7 @@ const overtaken: Step = async (rig) => {
         const answer = await rig.access(CALLER).dispatcher.dispatch({ ...call, ...route });
         return answer.ok ? answer.result : `unknown ${answer.error.code}`;
       });
-    const repetition: Code = (ctx) => ctx.call(a, RUN, rig.codes.payload(add, 5), { timeoutMicros: 2 * MOMENT_MICROS });
+    const repetition: Code = (ctx) => ctx.call(a, RUN, rig.codes.payload(addOnce, 5), { timeoutMicros: 2 * MOMENT_MICROS });
     if (end === 'lost response') rig.wires.dropOnce(({ kind }) => kind === 'reply');
     await send(end === 'failure' ? thenFailing(repetition) : repetition, true);
     await rig.sleep(MOMENT_MICROS);
