@@ -1,13 +1,12 @@
 /**
  * A reminder that was set fires or is cancelled. The system has time to recover after the due time and after healing, and to wait for the pauses
- * after failures. The time in which the actor's own `onActivate` hangs does not count.
+ * after failures. No reminder can fire while a hook of its actor hangs, so that time begins again when the hook is given up.
  */
 import { CALENDAR_TYPES, CalendarTime } from '../bookkeeping/calendar-time.js';
 import type { Micros } from '../../src/core/ports.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { COMMIT_TYPES, CommitTracker } from '../bookkeeping/commits.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { TIME_SINCE_HEAL_TYPES, TimeSinceHeal } from '../bookkeeping/time-since-heal.js';
 import { violationAt, type Checker, type Invariant, type ViolationDetails } from '../../src/core/invariant.js';
 import { limits } from '../../src/kelpie/tuning.js';
@@ -28,10 +27,8 @@ class RemindersAreNotLostChecker implements Checker {
   readonly #writes = new Map<string, { readonly write: Write; readonly event: TraceEvent }[]>();
   /** The last change of each reminder, with the number of its commit. */
   readonly #stored = new Map<string, { readonly write: Write; readonly event: TraceEvent; readonly version: number }>();
-  /** When the `onActivate` that is running began, by process and actor. */
-  readonly #hooks = new Map<string, Micros>();
-  /** The beginning and the end of each `onActivate` that ran out of time, by actor. */
-  readonly #hangs = new Map<string, (readonly [Micros, Micros])[]>();
+  /** When a hook of each actor last ran out of time. */
+  readonly #hangs = new Map<string, Micros>();
   /** The clock of reminders minus the time of the calendar, as an invocation saw it last. */
   #offset: number | undefined;
   #now: Micros = 0;
@@ -44,13 +41,7 @@ class RemindersAreNotLostChecker implements Checker {
     const body = bodyOf(event);
     if (body.type === 'phase' && body.phase === 'heal') this.#skippedBeforeHealMicros = this.#calendar.skippedMicros;
     if (body.type === 'reminder.set') this.#offset = body.dueMicros - body.afterMicros - at;
-    if (body.type === 'activate.load') this.#hooks.set(localKey(event, body.actor), at);
-    if (body.type === 'activate.done' || body.type === 'activate.fail') {
-      const since = this.#hooks.get(localKey(event, body.actor));
-      this.#hooks.delete(localKey(event, body.actor));
-      if (since !== undefined && body.type === 'activate.fail' && body.code === 'timeout')
-        getOrInsert(this.#hangs, body.actor, () => []).push([since, at]);
-    }
+    if (body.type === 'rollback' && body.request === null && body.reason === 'timeout') this.#hangs.set(body.actor, at);
     if (body.type === 'reminder.write') {
       const key = `${body.actor} ${body.commit}`;
       this.#writes.set(key, [...(this.#writes.get(key) ?? []), { write: body, event }]);
@@ -76,7 +67,8 @@ class RemindersAreNotLostChecker implements Checker {
       if (after === null || this.#offset === undefined || this.#changedUnseen(write.actor, version)) continue;
       const overdue = this.#time.until(this.#now - before, after.dueMicros - this.#offset - before);
       const limit = LATE_MICROS_MAX + PAUSE_MICROS * 2 ** after.failures;
-      if (overdue - this.#hungSince(write.actor, this.#now - overdue) <= limit) continue;
+      const sinceHang = this.#now - (this.#hangs.get(write.actor) ?? Number.NEGATIVE_INFINITY);
+      if (Math.min(overdue, sinceHang) <= limit) continue;
       return violationAt(
         event,
         `reminder ${reminder} fires or is cancelled within ${limit} us after its due time and after healing`,
@@ -84,10 +76,6 @@ class RemindersAreNotLostChecker implements Checker {
       );
     }
     return undefined;
-  }
-
-  #hungSince(actor: string, since: Micros): Micros {
-    return (this.#hangs.get(actor) ?? []).reduce((sum, [from, to]) => sum + Math.max(0, to - Math.max(from, since)), 0);
   }
 
   /** Whether a later commit may have changed the reminder without an event, because its node died. */
@@ -102,16 +90,6 @@ export const remindersAreNotLost: Invariant<EventBody> = {
   kind: 'eventually',
   spec: 'KelpieReminders!NoLostReminder',
   // A running process renews its leases regularly, so their events serve as a clock.
-  eventTypes: [
-    ...CALENDAR_TYPES,
-    ...COMMIT_TYPES,
-    ...TIME_SINCE_HEAL_TYPES,
-    'reminder.set',
-    'reminder.write',
-    'lease.renew',
-    'activate.load',
-    'activate.done',
-    'activate.fail',
-  ],
+  eventTypes: [...CALENDAR_TYPES, ...COMMIT_TYPES, ...TIME_SINCE_HEAL_TYPES, 'reminder.set', 'reminder.write', 'lease.renew'],
   start: () => new RemindersAreNotLostChecker(),
 };
