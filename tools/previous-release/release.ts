@@ -40,6 +40,9 @@ export const CHANGED_MEANINGS: Readonly<Record<string, string>> = {
   WorldEvent: 'The event of a phase has one more optional field.',
 };
 
+const SHARED_STORM = 'runner/campaigns/shared-storm/shared-storm.command.test.ts';
+const QUICK_REDIS = 'That Redis takes more than a millisecond to answer. If it is quicker, a batch begins within the budget.';
+
 export const DIFFERENCES: readonly Difference[] = [
   {
     file: 'runner/campaigns/guided/guided.command.test.ts',
@@ -47,6 +50,8 @@ export const DIFFERENCES: readonly Difference[] = [
     today: 'wal-no-fsync',
     unpromised: 'Which seeds fail. Every seed now finds that bug, which leaves no run to continue.',
   },
+  { file: SHARED_STORM, released: "'1ms'),", today: "'1us'),", unpromised: QUICK_REDIS },
+  { file: SHARED_STORM, released: "'1ms');", today: "'1us');", unpromised: QUICK_REDIS },
   {
     file: 'runner/commands/cli.command.test.ts',
     released: String.raw`kelpie-dst\/src\/kelpie`,

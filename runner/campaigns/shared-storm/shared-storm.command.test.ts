@@ -19,6 +19,8 @@ const SEEDS = 24;
 const STORM = ['storm', '--scenario', 'wal-recovery', '--bug', 'wal-no-replay', '--seeds', String(SEEDS), '--workers', '1', '--json'];
 /** Without shrinking, which takes time. */
 const PLAIN = [...STORM, '--no-shrink'];
+/** Redis can answer within a millisecond, so a budget of 1 ms may let a batch begin. */
+const NO_TIME = ['--budget', '1us'];
 const LOOK_EVERY_MS = 20;
 const HOOK_MS_MAX = 120_000;
 /** Shrinking tries hundreds of runs. */
@@ -169,7 +171,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     const redis = looking();
     expect(await redis.llen('kelpie-dst:storm:active')).toBe(0);
     const [over, whole] = [
-      await kelpie(...PLAIN, '--queue', server.url, '--budget', '1ms'),
+      await kelpie(...PLAIN, '--queue', server.url, ...NO_TIME),
       await kelpie(...PLAIN, '--queue', server.url, '--out', 'leaving', '--resume'),
     ];
     expect(reportOf(over)).toMatchObject({ stopped: 'budget', seeds: reportOf(left).seeds });
@@ -178,7 +180,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
   });
 
   test('a storm whose budget ends before any run is undecided', { tags: 'full' }, async () => {
-    const empty = await kelpie(...PLAIN, '--queue', server.url, '--budget', '1ms');
+    const empty = await kelpie(...PLAIN, '--queue', server.url, ...NO_TIME);
     expect([empty.code, reportOf(empty).seeds]).toEqual([3, 0]);
   });
 
