@@ -8,11 +8,13 @@ import { dirname, normalize } from 'node:path';
 import { type SandboxCommand, SandboxError } from '../../core/ports.js';
 import type { CommandRunner, Finished } from './command-runner.js';
 import { BECOME_OTHER_USER, handOver, isRealRoot, mapUsers, NOBODY, OTHER_USER_OPTIONS } from './other-user.js';
+import { withOwnStreams } from './own-streams.js';
 import { type ProcessSettings, SYSTEM_PATHS } from './sandbox-settings.js';
 import { messageOf } from '../../core/values.js';
 
-/** Sets the limits and becomes the program. A limit that cannot be set ends it. */
+/** Closes the pipes of `other-user.ts`, sets the limits and becomes the program. A limit that cannot be set ends it. */
 const LIMITED = `
+exec 3>&- 4>&-
 ulimit -c 0 && ulimit -v "$1" && ulimit -f "$2" || exit 125
 if [ "$3" != 0 ]; then { ulimit -u "$3" || ulimit -p "$3"; } 2>/dev/null || exit 125; fi
 cd "$HOME" && unset OLDPWD || exit 125
@@ -94,14 +96,23 @@ export class ProcessCommands implements CommandRunner {
     }
     const { memoryBytesMax, fileBytesMax } = this.#settings;
     const limits = [Math.floor(memoryBytesMax / KILOBYTE), Math.ceil(fileBytesMax / BLOCK), processesMax].map(String);
-    const [file = '', ...args] = [...this.#walls(home), '/bin/sh', '-c', LIMITED, 'sh', ...limits, ...program];
+    const stdio = Array.from({ length: this.#changesUser ? 5 : 3 }, () => 'pipe' as const);
+    const [file = '', ...args] = withOwnStreams(stdio.length, [
+      ...this.#walls(home),
+      '/bin/sh',
+      '-c',
+      LIMITED,
+      'sh',
+      ...limits,
+      ...program,
+    ]);
     try {
       const child = spawn(file, args, {
         cwd: home,
         env: { HOME: this.#settings.isolation === 'bubblewrap' ? HOME : home, PATH: '/usr/local/bin:/usr/bin:/bin', LANG: 'C.UTF-8' },
         // A process group of its own, so that everything it has started can be ended with it.
         detached: true,
-        stdio: this.#changesUser ? ['pipe', 'pipe', 'pipe', 'pipe', 'pipe'] : 'pipe',
+        stdio,
       });
       return finished(child, command, signal, this.#changesUser ? mapUsers(child) : undefined);
     } catch (error) {

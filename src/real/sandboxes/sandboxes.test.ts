@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { open as openLmdb } from 'lmdb';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { failsInSandbox, sandboxesContract, type SandboxesUnderTest } from '../../fixtures/sandboxes-contract.js';
 import type { SandboxCommand, SandboxError } from '../../core/ports.js';
@@ -169,11 +170,27 @@ describe.skipIf(bubblewrap === undefined)('with bubblewrap', () => {
   });
 });
 
+test.for([
+  { isolation: 'limits-only', reachesEverything: true },
+  { isolation: 'bubblewrap' },
+  { isolation: 'bubblewrap', processesMax: null },
+])('a command has only its three streams and its own variables: %j', async (settings, { skip }) => {
+  skip(settings.isolation === 'bubblewrap' && bubblewrap === undefined);
+  // LMDB leaves its descriptor open across exec.
+  const store = openLmdb({ path: await mkdtemp(join(folder, 'store-')), noSubdir: false });
+  onTestFinished(() => store.close());
+  const sandboxes = await openSandboxes(join(folder, 'homes'), sandboxSettings.parse({ image, programs, ...settings }));
+  onTestFinished(() => sandboxes.close());
+  const script = 'for fd in /dev/fd/*; do [ -e $fd ] && echo ${fd##*/}; done; env | cut -d= -f1 | grep -vx -e _ -e SHLVL | sort';
+  const { output } = await (await sandboxes.create()).run(command('shell', script));
+  expect(Buffer.from(output).toString().trim().split('\n')).toEqual(['0', '1', '2', 'HOME', 'LANG', 'PATH', 'PWD']);
+});
+
 test('a node refuses to start where its sandboxes cannot keep programs in', async () => {
   const { directory, close } = await sandboxesOf(limited);
   const missing = new ProcessCommands({ ...settingsOfBubblewrap(), programs: { shell: ['/bin/sh'] } }, join(folder, 'no-bwrap'));
   await expect(missing.check(directory)).rejects.toThrow(
-    /^sandboxes with the isolation bubblewrap cannot start here: .*ENOENT.*; install bubblewrap/,
+    /^sandboxes with the isolation bubblewrap cannot start here: .*no-bwrap.*; install bubblewrap/,
   );
   await close();
 });
