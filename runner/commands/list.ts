@@ -11,6 +11,7 @@ import type { Command, Help } from './command.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
 import { DEFAULT_SCENARIO } from '../cases/built-in.js';
 import { configFile } from '../cases/config-file.js';
+import { mappingsOf } from '../cases/spec-names.js';
 import { simulationFiles } from '../cases/simulation-files.js';
 
 interface Row {
@@ -30,7 +31,14 @@ const COLUMNS: Readonly<Record<string, readonly (keyof Row)[]>> = {
 const COLUMNS_DEFAULT: readonly (keyof Row)[] = ['id', 'summary'];
 
 const CATALOGUES: Readonly<Record<string, (catalogue: Catalogue) => readonly Row[]>> = {
-  scenarios: ({ scenarios }) => scenarios.map(({ id, summary, offers }) => ({ id, summary, offers })),
+  scenarios: (catalogue) =>
+    catalogue.scenarios.map(({ id, summary, offers }) => ({
+      id,
+      summary,
+      offers,
+      // Kelpie's specs have no model of the user.
+      ownSpecs: mappingsOf(catalogue, id).flatMap(({ module, model }) => (model === undefined ? [] : [module])),
+    })),
   faults: ({ faults }) =>
     faults.map(({ id, summary, core, needs, effects = [], beyondBudget = false, scripted = false }) => ({
       id,

@@ -89,18 +89,39 @@ test('GitHub evaluates no expression in a name', () => {
   expect(parse(text).jobs.races.steps[4]['working-directory']).toBe("${{ '${{' }} github.ref }}");
 });
 
-test('a change gets fixed seeds, saved cases and TLC if there is a spec, and only the schedule gets new seeds', () => {
+test('a change gets fixed seeds, saved cases and TLC if a simulation has a spec, and only the schedule gets new seeds', () => {
   const root = projectWith({ 'sim/cases/a b.json': '', 'specs/Lock.tla': '' });
   execFileSync('git', ['init', '--quiet'], { cwd: root });
   const { jobs } = parse(workflowOf(root, repositoryOf(root), stormJob()).text);
-  const commandsOf = ({ steps }) => {
-    const script = steps.slice(3).flatMap(({ run }) => (run === undefined ? [] : [run.replace('npx kelpie-dst', 'echo'), '. ./variables']));
+  const commandsOf = ({ steps }, ownSpecs = []) => {
+    const faked = (run) =>
+      run
+        .replace(/npx kelpie-dst list .*?\| (jq .*?);/, `echo '${JSON.stringify([{ ownSpecs }])}' | $1 > /dev/null;`)
+        .replace('npx kelpie-dst', 'echo');
+    const script = steps.slice(3).flatMap(({ run }) => (run === undefined ? [] : [faked(run), '. ./variables']));
     const env = { ...process.env, GITHUB_RUN_ID: '7', GITHUB_ENV: 'variables' };
     return execFileSync('sh', ['-ec', [': > variables', ...script].join('\n')], { cwd: root, env, encoding: 'utf8' });
   };
   expect(commandsOf(jobs.storm)).toBe('storm --seeds 1000 --budget 20m --out found\n');
   execFileSync('git', ['add', '.'], { cwd: root });
-  expect(commandsOf(jobs.storm)).toMatch(/install-tlc\nstorm .* --tlc\nreplay sim.cases.a b.json\n$/);
+  expect(commandsOf(jobs.storm)).not.toContain('tlc');
+  expect(commandsOf(jobs.storm, ['Lock'])).toMatch(/install-tlc\nstorm .* --tlc\nreplay sim.cases.a b.json\n$/);
   expect(commandsOf(jobs.search)).toContain('--from 70000 ');
   expect([jobs.storm.if, jobs.search.if]).toEqual(["github.event_name != 'schedule'", "github.event_name == 'schedule'"]);
+});
+
+test.each([
+  [{ 'node_modules/.modules.yaml': 'packageManager: pnpm@10.34.11\n' }, 'npm install --global pnpm@10 &&'],
+  [{ 'node_modules/.modules.yaml': '{\n  "packageManager": "pnpm@12.1.0"\n}' }, 'npm install --global pnpm@12 &&'],
+  [{ 'pnpm-lock.yaml': "lockfileVersion: '6.0'\n" }, 'npm install --global pnpm@8 &&'],
+  [{ 'package.json': '{ "packageManager": "pnpm@10.1.0" }' }, 'corepack enable &&'],
+])('a project with %j installs with its own pnpm', (files, command) => {
+  const root = projectWith({ '.git/HEAD': '', 'pnpm-lock.yaml': "lockfileVersion: '9.0'\n", ...files });
+  expect(repositoryOf(root).manager.install).toContain(command);
+});
+
+test('a job that runs out of time uploads its results', () => {
+  const root = projectWith({ '.git/HEAD': '' });
+  const { jobs } = parse(workflowOf(root, repositoryOf(root), stormJob()).text);
+  expect(Object.values(jobs).map(({ steps }) => steps.at(-1).if)).toEqual(['failure() || cancelled()', 'failure() || cancelled()']);
 });

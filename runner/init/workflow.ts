@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, relative, sep } from 'node:path';
 import { toolCommand } from '../../reports/shell-command.js';
 import { installationOf, type ServerBinary } from '../../src/servers/lockstep/programs.js';
+import { unpinnedPnpmOf } from './pnpm-release.js';
 import { expressionString, globOf, withoutExpressions, yamlOf } from './workflow-text.js';
 
 interface PackageManager {
@@ -29,19 +30,22 @@ const WITH_SCHEDULE = `on:
   pull_request:
   schedule:
     - cron: '17 2 * * *'`;
-/** Without a spec, `--tlc` would leave the storm undecided. */
-const USE_TLC = `if git ls-files '*.tla' | grep .; then npx kelpie-dst spec install-tlc && echo TLC=--tlc >> $GITHUB_ENV; fi`;
+const HAS_SPECS = `npx kelpie-dst list scenarios --json | jq -e 'any(.ownSpecs != [])'`;
+/** Without a spec, `--tlc` would be an error. */
+const USE_TLC = `if ${HAS_SPECS}; then npx kelpie-dst spec install-tlc && echo TLC=--tlc >> $GITHUB_ENV; fi`;
 const REPLAY_CASES = `git ls-files -z 'sim/cases/*.json' | xargs -0 -r -n 1 npx kelpie-dst replay`;
 
 const NPM: PackageManager = { lock: 'package-lock.json', install: 'npm ci', add: ['npm', 'install', '--save-dev'] };
+const PNPM_INSTALL = 'pnpm install --frozen-lockfile';
+const PNPM: PackageManager = {
+  lock: 'pnpm-lock.yaml',
+  install: `${COREPACK} && ${PNPM_INSTALL}`,
+  add: ['pnpm', 'add', '--save-dev'],
+  pgliteIn: 'node_modules/.pnpm/@electric-sql+pglite@*/node_modules',
+};
 const MANAGERS: readonly PackageManager[] = [
   NPM,
-  {
-    lock: 'pnpm-lock.yaml',
-    install: `${COREPACK} && pnpm install --frozen-lockfile`,
-    add: ['pnpm', 'add', '--save-dev'],
-    pgliteIn: 'node_modules/.pnpm/@electric-sql+pglite@*/node_modules',
-  },
+  PNPM,
   { lock: 'yarn.lock', install: `${COREPACK} && yarn install --immutable`, add: ['yarn', 'add', '--dev'] },
 ];
 
@@ -53,6 +57,12 @@ export interface Repository {
   readonly installIn: string;
 }
 
+/** Unless package.json names a release, Corepack takes the newest, which may reject the project's settings. */
+function pnpmIn(directory: string): PackageManager {
+  const major = unpinnedPnpmOf(directory);
+  return major === undefined ? PNPM : { ...PNPM, install: `npm install --global pnpm@${major} && ${PNPM_INSTALL}` };
+}
+
 const upwards = (directory: string): readonly string[] =>
   dirname(directory) === directory ? [directory] : [directory, ...upwards(dirname(directory))];
 
@@ -62,7 +72,7 @@ export function repositoryOf(project: string): Repository {
   const root = above.find((directory) => existsSync(join(directory, '.git'))) ?? project;
   for (const installIn of above.slice(0, above.indexOf(root) + 1)) {
     const manager = MANAGERS.find(({ lock }) => existsSync(join(installIn, lock)));
-    if (manager !== undefined) return { root, manager, installIn };
+    if (manager !== undefined) return { root, manager: manager === PNPM ? pnpmIn(installIn) : manager, installIn };
   }
   return { root, manager: { ...NPM, install: 'npm install' }, installIn: project };
 }
@@ -193,7 +203,8 @@ ${commands.map(run).join('')}      - uses: actions/cache/save@v6
           path: ${paths}
           key: ${yamlOf(`${key}\${{ github.sha }}`)}
       - uses: actions/upload-artifact@v7
-        if: failure()
+        # A job that runs out of time is cancelled.
+        if: failure() || cancelled()
         with:
           name: ${id}
           path: ${yamlText(globOf(posix.join(fromRoot(project), 'found')))}
