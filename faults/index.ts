@@ -153,6 +153,10 @@ import { backendTerminated } from './database/backend-terminated.js';
 import { commitResponseLost } from './database/commit-response-lost.js';
 import { slowStatement } from './database/slow-statement.js';
 import { tooManyConnections } from './database/too-many-connections.js';
+import { redisBusy } from './database/redis-busy.js';
+import { redisLoading } from './database/redis-loading.js';
+import { redisOutOfMemory } from './database/redis-out-of-memory.js';
+import { redisReadOnly } from './database/redis-read-only.js';
 
 export const faults: readonly Fault[] = [
   // network
@@ -318,4 +322,8 @@ export const faults: readonly Fault[] = [
   commitResponseLost,
   slowStatement,
   tooManyConnections,
+  redisBusy,
+  redisLoading,
+  redisOutOfMemory,
+  redisReadOnly,
 ];

@@ -22,6 +22,7 @@ const SEAMS: Readonly<Record<Seam, true>> = {
   service: true,
   connection: true,
   sql: true,
+  redis: true,
   sandbox: true,
   timer: true,
   step: true,

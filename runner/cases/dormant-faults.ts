@@ -18,6 +18,7 @@ export const OPEN_CAPABILITIES: readonly Capability[] = [
   'connections',
   'simulation',
   'postgres',
+  'redis',
 ];
 
 /** Episodes on other hosts are numbered from here, so that their labels differ from those on the servers of the budget. */

@@ -177,13 +177,15 @@ describe('faults', () => {
     const drawable = registry
       .filter((fault) => fault.beyondBudget !== true && fault.scripted !== true && fault.chooseSteps === undefined)
       .map(({ id }) => id);
-    // The numbers are those of the largest scenarios, Kelpie's, which have no PostgreSQL and are too short for an outage.
-    const ofPostgres = new Set<string>(registry.filter(({ needs }) => needs.includes('postgres')).map(({ id }) => id));
+    // The numbers are those of the largest scenarios, Kelpie's, which have no PostgreSQL or Redis, and are too short for an outage.
+    const ofServers = new Set<string>(
+      registry.filter(({ needs }) => needs.includes('postgres') || needs.includes('redis')).map(({ id }) => id),
+    );
     const met = new Set<string>();
     const sizes = seeds(1_000).map((seed) => {
       const ids = [...new Set(draw(seed, everything, { faults: registry, chaosMicros: 60_000_000 }).faults.map(({ id }) => id))].sort();
       for (const [i, one] of ids.entries()) for (const other of ids.slice(i + 1)) met.add(`${one} ${other}`);
-      return ids.filter((id) => !ofPostgres.has(id) && id !== 'database/outage').length;
+      return ids.filter((id) => !ofServers.has(id) && id !== 'database/outage').length;
     });
     const share = (least: number, most: number): number => sizes.filter((size) => size >= least && size <= most).length / sizes.length;
     expect(share(0, 0)).toBeGreaterThan(0.1);

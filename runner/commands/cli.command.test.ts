@@ -276,7 +276,8 @@ describe('list', () => {
     const faults = JSON.parse(kelpie('list', 'faults', '--json').stdout) as readonly Row[];
     // The counts come from Kelpie's scenarios, which are no simulations and have neither TCP nor PostgreSQL.
     const ofKelpie = faults.filter(
-      ({ id, needs }) => id !== 'crash/rare-steps' && !needs.some((need) => ['simulation', 'connections', 'postgres'].includes(need)),
+      ({ id, needs }) =>
+        id !== 'crash/rare-steps' && !needs.some((need) => ['simulation', 'connections', 'postgres', 'redis'].includes(need)),
     );
     for (const { id, fired, hadEffect, scripted } of ofKelpie)
       expect({ id, shown: fired > 0 && hadEffect > 0 && hadEffect <= fired }).toEqual({ id, shown: !scripted });

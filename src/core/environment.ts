@@ -9,7 +9,7 @@ import type { Ambient, Call } from '../core/ambient.js';
 import type { TcpStack } from '../core/tcp.js';
 import type { UdpStack } from './udp.js';
 import type { RealServers } from './real-servers.js';
-import type { ServiceVerdict, SqlOperation, SqlVerdict } from './seams.js';
+import type { RedisOperation, RedisVerdict, ServiceVerdict, SqlOperation, SqlVerdict } from './seams.js';
 import type { WorkLog } from './workload-audit.js';
 
 export type UncaughtHandler = (error: unknown, rejected?: Promise<unknown>) => boolean;
@@ -86,8 +86,6 @@ export interface RunningProcess {
   onUncaught(handler: UncaughtHandler): void;
   /** Adds a caveat to the result of the run, once for each id. It is no event, so the trace hash stays the same. */
   caveat(caveat: Caveat): void;
-  /** Notes that the program gets an error for a function that cannot be simulated. */
-  wasRefused(): void;
   /** Notes a file of the project that the program has read. The digest is computed only for a recorded run. */
   reads(path: string, digest: () => string): void;
   /**
@@ -109,6 +107,8 @@ export interface RunningProcess {
   sentBy(): number;
   /** What a fault does to an operation of the database server in this process. */
   judgeSql(operation: SqlOperation): SqlVerdict | undefined;
+  /** What a fault does to an operation of the Redis server in this process. */
+  judgeRedis(operation: RedisOperation): RedisVerdict | undefined;
   /** Whether a fault fails this lookup of the name of another host. */
   lookupFails(host: NodeId): boolean;
 }

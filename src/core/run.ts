@@ -59,7 +59,7 @@ export interface FaultDraw {
  * @example
  * const unused = USES.filter((use) => run.case.faults.every(({ dormant }) => !dormant?.uses.includes(use)));
  */
-export const USES = ['network', 'datagrams', 'disk', 'database', 'service', 'connections', 'postgres'] as const;
+export const USES = ['network', 'datagrams', 'disk', 'database', 'service', 'connections', 'postgres', 'redis'] as const;
 export type Use = (typeof USES)[number];
 
 /**

@@ -173,6 +173,25 @@ export type SqlVerdict =
   | { readonly kind: 'lose-response' };
 
 /**
+ * `load`: the server starts, and has data to load. `command`: a client has sent one that is not allowed while a script runs. `write`: a client or
+ * its script is about to write. `allocate`: that write or a queued command needs memory, and the policy may not evict keys for it.
+ */
+export type RedisOperation = 'load' | 'command' | 'write' | 'allocate';
+
+/** A host that runs `redis()` starts, or serves a client. */
+export interface RedisEvent {
+  readonly seam: 'redis';
+  readonly node: NodeId;
+  readonly operation: RedisOperation;
+}
+
+export type RedisVerdict =
+  /** For this long, the server replies `LOADING`. load. */
+  | { readonly kind: 'delay'; readonly micros: Micros }
+  /** It replies `BUSY` to a command, `READONLY` to a write, or `OOM` to an allocation. */
+  | { readonly kind: 'refuse' };
+
+/**
  * A step in the life of a sandbox. `host`: a node asks where its sandboxes run. `create`, `receive` (files travel to the sandbox), `boot` and
  * `unpack` make one. `start` and `run` are those of a command, with `compile` and `instantiate` between them if its program is WebAssembly. `pack`
  * and `send` take the files out again.
@@ -264,6 +283,7 @@ export interface Seams {
   service: [ServiceEvent, ServiceVerdict];
   connection: [ConnectionEvent, ConnectionVerdict];
   sql: [SqlEvent, SqlVerdict];
+  redis: [RedisEvent, RedisVerdict];
   sandbox: [SandboxEvent, SandboxVerdict];
   timer: [TimerEvent, TimerVerdict];
   step: [StepEvent, StepVerdict];
@@ -319,6 +339,7 @@ export const CAPABILITIES = [
   'connections',
   'simulation',
   'postgres',
+  'redis',
 ] as const;
 export type Capability = (typeof CAPABILITIES)[number];
 

@@ -43,6 +43,7 @@ const VERDICT_EFFECTS: { readonly [S in Seam]: Readonly<Record<Seams[S][1]['kind
     delay: ['delay'],
     'lose-response': ['connection-error'],
   },
+  redis: { delay: ['service-error'], refuse: ['service-error'] },
   sandbox: {
     fail: ['service-error'],
     hang: ['service-error'],

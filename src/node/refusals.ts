@@ -51,7 +51,6 @@ export function refusalOf(process: RunningProcess, api: string): Error {
     id: `refused/${api}`,
     text: `A program used ${api}${inPackage()}, which cannot be simulated, and got an error. If it needs that: ${remedy}.`,
   });
-  process.wasRefused();
   return Object.assign(new Error(refusalText(process.platform.node, api, remedy)), {
     code: 'ERR_FEATURE_UNAVAILABLE_ON_PLATFORM',
   });

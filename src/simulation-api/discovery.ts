@@ -156,7 +156,10 @@ export async function discover(
     scenario: simulation,
     faults: [],
     recorder,
-    onStep: (step) => void (!hasEnded && countsSteps && step.atMicros <= timeoutMicros && meter.see(step)),
+    onStep(step) {
+      if (step.operation.verb === 'command') offers.add('redis');
+      if (!hasEnded && countsSteps && step.atMicros <= timeoutMicros) meter.see(step);
+    },
     learning: { ended: () => void (hasEnded = true), goesOn: () => void (hasGoneOn = true), learned: (found) => void (baseline = found) },
     ...watching,
   });

@@ -430,6 +430,7 @@ const REAL_PROCESS = {
   step: () => true,
   expiresAfter: () => undefined,
   caveat: () => undefined,
+  judgeRedis: () => undefined,
   ambient: {
     wallMicros: () => Date.now() * 1_000,
     after: (micros: number, callback: () => void) => {

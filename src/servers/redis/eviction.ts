@@ -15,10 +15,6 @@ export const NEED_MEMORY: ReadonlySet<string> = new Set(
   xadd xgroup|create xgroup|createconsumer`.split(/\s+/),
 );
 
-/** The writes that it accepts. */
-export const OTHER_WRITES =
-  /del$|^unlink|rem(?:range|$)|pop|trim$|^p?expire(?:at)?$|^persist|^rename|^getex|^smove|^flush|^x(?:ack|.*claim|readgroup|group)/;
-
 export const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 
 export const usedBytes = (databases: readonly Keyspace[]): number => databases.reduce((sum, db) => sum + db.bytes, BASE_BYTES);

@@ -32,3 +32,17 @@ test.each([
 test.each([2, 3] as const)('the handshake of node-redis with RESP%i leaves no caveat', async (RESP) =>
   expect(await gapsOf(async () => (await createClient({ url: 'redis://redis', RESP }).connect()).ping())).toEqual([]),
 );
+
+test.each([
+  [['setbit', 'seen', '7', '1'], 'host client used the Redis command SETBIT'],
+  [['json.get', 'a'], 'host client used the Redis command JSON.GET'],
+  [['eval', "return redis.call('geopos', 'a')", '0'], 'host client used the Redis command GEOPOS'],
+  [['sett', 'a', '1'], undefined],
+])('a client that dies of %j is refused with: %s', async ([name, ...args], expected) => {
+  const scenario = simulation('gaps', async (sim) => {
+    await sim.host('redis', redis()).listening();
+    await sim.host('client', () => new Redis({ host: 'redis' }).call(name, ...args)).finished;
+  });
+  const { run, refusal } = await simulate(draw(1, scenario, { faults: [] }), { scenario, faults: [] });
+  expect([run.verdict, refusal?.split(',')[0]]).toEqual(['crash', expected]);
+});

@@ -50,6 +50,7 @@ export class RedisState {
   /** Made by the first script. */
   scripts: { withSource(words: readonly string[]): readonly string[] } | undefined;
   commands = 0;
+  isLoading = false;
   /** Grows with each write. */
   changes = 0;
   /** The source of time, because the handle runs commands while another process is current. */
@@ -181,6 +182,14 @@ export class RedisState {
     [this.#replayedAt, this.#random, this.salt] = [undefined, ...next];
     this.scripts = undefined;
     for (const changed of this.#changed.values()) changed.clear();
+  }
+
+  /** After `replay`: a fault decides whether clients have to wait for the data. */
+  beginLoading(): void {
+    const verdict = this.settings.isAppendOnly && this.changes > 0 ? this.process.judgeRedis('load') : undefined;
+    if (verdict?.kind !== 'delay') return;
+    this.isLoading = true;
+    this.process.ambient.after(verdict.micros, () => void (this.isLoading = false));
   }
 
   /** Answers commands that waited for keys that have changed. */

@@ -138,6 +138,7 @@ export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
     const state = new RedisState(process, port, settingsOf(options), log);
     host.replica?.promote(process, () => state.serveWaiting());
     restore(state);
+    state.beginLoading();
     state.applySettings();
     host.state = state;
     process.platform.lifecycle.onStop(async () => log?.flush());

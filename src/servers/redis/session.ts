@@ -1,4 +1,5 @@
 /** One connection of a client: its settings, its transaction, its subscriptions and the command that it waits for. */
+import type { RedisOperation } from '../../core/seams.js';
 import { Arguments } from './arguments.js';
 import { type Call, type Command, type Commands, WAITING } from './command.js';
 import { CommandReader } from './command-reader.js';
@@ -8,7 +9,8 @@ import { encode, isEmptyReply, NO_ARRAY, type Protocol, type Reply, ReplyError, 
 import type { RedisState } from './redis-state.js';
 import { WatchedKeys } from './watched-keys.js';
 import type { Connection, Peer } from './connection.js';
-import { NEED_MEMORY, OTHER_WRITES, OUT_OF_MEMORY } from './eviction.js';
+import { NEED_MEMORY, OUT_OF_MEMORY } from './eviction.js';
+import { BUSY, isWrite, LOADING, READ_ONLY, runsWhileBusy, runsWhileLoading } from './rejections.js';
 import { GapError, notingGaps } from './gaps.js';
 import { eventOfCommand } from './keyspace-events.js';
 
@@ -91,8 +93,10 @@ export class Session implements Connection {
   #isClosed = false;
   /** Since when its output is above the soft limit. */
   #backedUpAt: number | undefined;
-  /** The server was full when the running command began, and that has written nothing yet. */
-  #isOutOfMemory = false;
+  /** The server was above `maxmemory` when the running command began. */
+  #wasFull = false;
+  /** A script that has begun to write may finish, even on a full server. */
+  #hasWritten = false;
   /** The running command is an EXEC that writes its own reply. None of that may leave before the transaction is in the log. */
   #isExecuting = false;
 
@@ -251,7 +255,7 @@ export class Session implements Connection {
 
   #run(words: readonly string[]): Reply | typeof WAITING {
     try {
-      const plan = notingGaps(this.state.process, () => planned(words));
+      const plan = notingGaps(this, () => planned(words));
       this.#admit(plan);
       if (this.protocol === 2 && this.isSubscribed && !WHILE_SUBSCRIBED.has(plan.name)) {
         const allowed = '(P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context';
@@ -274,7 +278,7 @@ export class Session implements Connection {
     }
   }
 
-  /** Throws ReplyError if the client lacks the password, or the server the memory. */
+  /** Throws ReplyError if the client lacks the password, or the server cannot run the command now. The order is that of Redis. */
   #admit({ name }: Planned): void {
     const { state, queued } = this;
     const reject = (message: string): never => {
@@ -284,10 +288,24 @@ export class Session implements Connection {
     };
     const needsPassword = !this.isAuthenticated && state.settings.values.requirepass !== '';
     if (needsPassword && !WITHOUT_PASSWORD.has(name)) reject('NOAUTH Authentication required.');
-    this.#isOutOfMemory = !state.makeRoom();
-    if (!this.#isOutOfMemory) return;
+    this.#wasFull = !state.makeRoom();
+    this.#hasWritten = false;
     const names = name === 'exec' ? (queued ?? []).map((plan) => plan.name) : [name];
-    if (names.some((one) => NEED_MEMORY.has(one)) || (queued !== undefined && !ENDS_TRANSACTION.has(name))) reject(OUT_OF_MEMORY);
+    const needsMemory = names.some((one) => NEED_MEMORY.has(one)) || (queued !== undefined && !ENDS_TRANSACTION.has(name));
+    if (needsMemory && this.#isFull()) reject(OUT_OF_MEMORY);
+    if (names.some(isWrite) && this.#isRefused('write')) reject(READ_ONLY);
+    if (state.isLoading && !names.every(runsWhileLoading)) reject(LOADING);
+    if (!runsWhileBusy(name) && this.#isRefused('command')) reject(BUSY);
+  }
+
+  /** A server that may evict any key always makes room. */
+  #isFull(): boolean {
+    return this.#wasFull || (!this.state.settings.values['maxmemory-policy'].startsWith('allkeys') && this.#isRefused('allocate'));
+  }
+
+  /** Faults act only on clients, and not on the handle or on the commands of a file. */
+  #isRefused(operation: RedisOperation): boolean {
+    return this.id !== 0 && this.state.process.judgeRedis(operation) !== undefined;
   }
 
   /** Runs a command. Errors of a command are answers. */
@@ -322,12 +340,13 @@ export class Session implements Connection {
 
   /** Runs a command of a script or of a file. Throws ReplyError if there is no such command. */
   runNow(words: readonly string[]): Reply {
-    const plan = notingGaps(this.state.process, () => planned(words));
-    if (this.#isOutOfMemory && NEED_MEMORY.has(plan.name)) return new ReplyError(OUT_OF_MEMORY);
+    const plan = notingGaps(this, () => planned(words));
+    const writes = isWrite(plan.name);
+    if (writes && this.#isRefused('write')) return new ReplyError(READ_ONLY);
+    if (!this.#hasWritten && NEED_MEMORY.has(plan.name) && this.#isFull()) return new ReplyError(OUT_OF_MEMORY);
     const reply = this.#runPlanned(plan, false);
     this.state.process.calls?.ranCommand(words, reply === WAITING ? '' : shownReply(reply), true);
-    // A script that has begun to write may finish.
-    this.#isOutOfMemory &&= !OTHER_WRITES.test(plan.name);
+    this.#hasWritten ||= writes;
     return reply === WAITING ? null : reply;
   }
 

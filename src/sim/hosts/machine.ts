@@ -2,6 +2,7 @@
  * A host on its machine, whose clocks and disk outlive the processes that run one after another. It creates the platform of each incarnation,
  * and of the processes and threads that this starts, and ends them.
  */
+import { refusalIn } from '../../core/refusal.js';
 import { buggifyPort } from '../../core/former-fields.js';
 import type { Lifecycle, Micros, NodeId, Platform, Random, ProgramEvent } from '../../core/ports.js';
 import type { SimCluster } from '../database/cluster.js';
@@ -357,6 +358,7 @@ export class Machine {
         onOutput?.({ at: kernel.now(), node: this.node, text });
         if (logs === 'printed') return onOutput === undefined;
         this.logs.push(text);
+        if (refusalIn(text) !== undefined) process.refusedInStep = process.steps;
         // The number of frames in a stack depends on how the simulator was called, so a line that is only a frame is no event.
         if (text === '' || comparableOutput(text) !== '')
           kernel.trace(process, { type: 'log' }, text, isError === true ? ON_STDERR : undefined);
@@ -436,7 +438,6 @@ export class Machine {
         process.uncaught = handler;
       },
       caveat: this.#options.caveat,
-      wasRefused: () => void (process.refusedInStep = process.steps),
       reads: this.#options.reads,
       step: (verb, text) => {
         kernel.steps?.before(process, 'statement', verb, text);
@@ -455,6 +456,8 @@ export class Machine {
         process.failsRun = true;
       },
       judgeSql: (operation) => (kernel.judge.active('sql') ? kernel.judge.ask({ seam: 'sql', node: this.node, operation }) : undefined),
+      judgeRedis: (operation) =>
+        kernel.judge.active('redis') ? kernel.judge.ask({ seam: 'redis', node: this.node, operation }) : undefined,
       lookupFails: (to) =>
         kernel.judge.active('connection') &&
         kernel.judge.ask({ seam: 'connection', operation: 'lookup', from: this.node, to }) !== undefined,

@@ -11,6 +11,7 @@ const SEAM_OF: Readonly<Record<Use, Seam>> = {
   service: 'service',
   connections: 'connection',
   postgres: 'sql',
+  redis: 'redis',
 };
 
 /** What a host has for itself. A fault of such a device waits for a host that uses it. */
@@ -59,7 +60,8 @@ export class WakeUps {
       if (event.carrier === 'datagram') this.learn(event.from, 'datagrams');
     } else if (event.seam === 'connection') this.learn(event.from, 'connections');
     else if (event.seam === 'sql') this.learn(event.node, 'postgres');
-    else if (event.seam === 'disk' || event.seam === 'database' || event.seam === 'service') this.learn(event.node, event.seam);
+    else if (event.seam === 'disk' || event.seam === 'database' || event.seam === 'service' || event.seam === 'redis')
+      this.learn(event.node, event.seam);
   }
 
   learn(node: NodeId, fact: Fact): void {

@@ -77,7 +77,7 @@ function info({ args, state }: Call): Reply {
     ],
     Clients: [`connected_clients:${state.sessions.size}`, `blocked_clients:${state.waiting.size}`],
     Memory: [`used_memory:${usedBytes(state.databases)}`, `maxmemory:${maxmemory}`, `maxmemory_policy:${policy}`],
-    Persistence: ['loading:0', `aof_enabled:${Number(state.settings.isAppendOnly)}`],
+    Persistence: [`loading:${Number(state.isLoading)}`, `aof_enabled:${Number(state.settings.isAppendOnly)}`],
     Stats: [`total_commands_processed:${state.commands}`],
     Replication: ['role:master', `connected_slaves:${state.replica === undefined ? 0 : 1}`],
     Cluster: ['cluster_enabled:0'],
@@ -94,9 +94,11 @@ const config = container({
     const patterns = args.rest().map((pattern) => glob(pattern.toLowerCase()));
     return { kind: 'map', entries: state.settings.entries().filter(([name]) => patterns.some((matches) => matches(name))) };
   }),
-  SET: command(-4, ({ args, state }) => {
+  SET: command(-4, ({ args, session, state }) => {
     if (args.left % 2 === 1) throw syntaxError();
-    notingGaps(state.process, () => state.settings.set(Array.from({ length: args.left / 2 }, () => [args.next(), args.next()])));
+    notingGaps({ state, peer: session.peer }, () =>
+      state.settings.set(Array.from({ length: args.left / 2 }, () => [args.next(), args.next()])),
+    );
     state.applySettings();
     return OK;
   }),

@@ -1,5 +1,6 @@
 /** Lua scripts. One script runs at a time, and nothing else meanwhile. */
 import { createHash } from 'node:crypto';
+import { refusalIn } from '../../../core/refusal.js';
 import { type Call, command, type Commands, container } from '../command.js';
 import { gapInScript, noteGap } from '../gaps.js';
 import { int64Of, LIBRARIES, randomIn, seededRandom } from '../lua/libraries.js';
@@ -31,6 +32,7 @@ const REFUSED = new Set([
   'wait',
 ]);
 
+const UNKNOWN_COMMAND = 'ERR Unknown Redis command called from script';
 const WRONG_ARITY = 'ERR Wrong number of args calling Redis command from script';
 
 const sha1 = (text: string): string => createHash('sha1').update(text, 'latin1').digest('hex');
@@ -134,7 +136,8 @@ class Scripts {
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
       const isUnknown = error.message.startsWith('ERR unknown');
-      throw new ReplyError(isUnknown ? 'ERR Unknown Redis command called from script' : WRONG_ARITY);
+      const refusal = refusalIn(error.message);
+      throw new ReplyError(isUnknown ? `${UNKNOWN_COMMAND}${refusal === undefined ? '' : ` - ${refusal}`}` : WRONG_ARITY);
     }
   }
 
