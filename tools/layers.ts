@@ -80,6 +80,7 @@ export const LAYERS: readonly Layer[] = [
   { path: 'scenarios/kelpie-catalogue.ts', imports: [...ALL_OF_KELPIE, FAULTS], isPure: true },
   { path: REPORTS, imports: [WIRE] },
   ofRunner('files/', 'spec-checking/model-checkers/package-root.ts'),
+  { ...ofRunner('stored/'), isPure: true },
   ofRunner('output/'),
   ofRunner('signals/'),
   ofRunner('coverage/'),

@@ -13,7 +13,7 @@ const schema = `
 const nodes = ['a', 'b', 'c'];
 const env = { BUG: process.env.BUG ?? '' };
 
-export default workload('workers', { defaults: '0.8', guarantee: 'jobs', exactlyOnce: true, workers: true, failsOnCrash: false }, (sim) => {
+export default workload('workers', { guarantee: 'jobs', exactlyOnce: true, workers: true, failsOnCrash: false }, (sim) => {
   sim.host('db', postgres({ schema }));
   for (const node of nodes) sim.host(node, './worker.js', { env, callable: true, restart: 'always' });
   return { nodes };

@@ -19,7 +19,7 @@ async function send(guest?: string): Promise<Response> {
   }
 }
 
-export default simulation('no seat is booked twice', { defaults: '0.10', faults: 'swarm', timeoutMs: 600_000 }, async (sim) => {
+export default simulation('no seat is booked twice', { faults: 'swarm', timeoutMs: 600_000 }, async (sim) => {
   sim.host('database', postgres(), { restart: 'always' });
   // The service looks for its database on localhost.
   const app = sim.host('app', './main.ts', { ports: { 5432: 'database' }, env: { BUG }, restart: 'always' });

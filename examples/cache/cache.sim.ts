@@ -43,7 +43,7 @@ function cache(host: HostContext) {
   });
 }
 
-export default simulation('a read sees the last write', { defaults: '0.10' }, async (sim) => {
+export default simulation('a read sees the last write', async (sim) => {
   let written = 0;
   sim.host('store', store);
   sim.host('cache', cache);

@@ -2,7 +2,7 @@ import { type HostContext, simulation } from 'kelpie-dst';
 
 const BUG = process.env['BUG'] === '1';
 
-export default simulation('no increment is lost', { defaults: '0.10' }, async (sim) => {
+export default simulation('no increment is lost', async (sim) => {
   let count = 0;
   sim.host('server', (host) => {
     host.handle((request) => {

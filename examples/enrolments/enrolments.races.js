@@ -1,7 +1,6 @@
 import { defineRaces, mysql } from 'kelpie-dst';
 
 export default defineRaces({
-  defaults: '0.10',
   app: './server.js',
   env: { DATABASE_URL: 'mysql://app:password@db/school', BUG: process.env.BUG ?? '' },
   hosts: { db: mysql({ schema: { files: './schema.sql' } }) },

@@ -13,7 +13,7 @@ async function enrol(name: string): Promise<number> {
   }
 }
 
-export default simulation('one seat goes to one student', { defaults: '0.10', faults: 'swarm', timeoutMs: 600_000 }, async (sim) => {
+export default simulation('one seat goes to one student', { faults: 'swarm', timeoutMs: 600_000 }, async (sim) => {
   const db = sim.host('db', mysql({ schema: { files: './schema.sql' } }), { restart: 'always' });
   await db.ready;
   sim.always('the course is not overbooked', () => db.query('select id from enrolments').length <= 1);

@@ -14,7 +14,7 @@ const FAULTS = [
 ];
 
 // The queue crashes on purpose if it cannot write its journal.
-const options = { defaults: '0.10', failsOnCrash: false, faults: FAULTS } as const;
+const options = { failsOnCrash: false, faults: FAULTS } as const;
 
 export default simulation('every job is done, by one worker at a time', options, async (sim) => {
   const done = new Set<number>();

@@ -7,7 +7,7 @@ async function client(host: HostContext): Promise<void> {
   singleActivation.emit(host, { type: 'claim.commit', actor: 'the lock', claim: `${host.name} ${token}`, token, version: token });
 }
 
-const options = { defaults: '0.10', faults: ['crash/kill'], invariants: singleActivation } as const;
+const options = { faults: ['crash/kill'], invariants: singleActivation } as const;
 
 export default simulation('no two holders share a token', options, async (sim) => {
   sim.host('locks', lockService, { restart: 'on-failure' });

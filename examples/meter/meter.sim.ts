@@ -6,7 +6,7 @@ const BUG = process.env['BUG'] ?? '';
 /** The broker keeps its sessions in memory, so no host is killed. */
 const faults = ['network/connection-reset', 'network/partition'];
 
-export default simulation('each reading counts once', { defaults: '0.10', faults, timeoutMs: 600_000 }, async (sim) => {
+export default simulation('each reading counts once', { faults, timeoutMs: 600_000 }, async (sim) => {
   await sim.host('broker', './broker.js').listening();
   const collector = sim.host('collector', './collector.js', { env: { BUG } });
   // It prints its first sum when it has subscribed.

@@ -25,7 +25,7 @@ async function ask(url: string, order?: object): Promise<unknown> {
 const BUG = process.env['BUG'] === '1';
 const SCHEMA = `create table orders (name text ${BUG ? '' : 'primary key'}, amount int)`;
 
-export default simulation('each order counts once', { defaults: '0.10', faults: 'swarm', timeoutMs: 600_000 }, async (sim) => {
+export default simulation('each order counts once', { faults: 'swarm', timeoutMs: 600_000 }, async (sim) => {
   sim.host('database', postgres({ schema: SCHEMA }), { restart: 'always' });
   sim.host('server', './server.ts', { env: { BUG: BUG ? '1' : '' }, restart: 'always' });
   const amounts = CUSTOMERS.map(() => Array.from({ length: ORDERS }, () => sim.random.int(AMOUNT_MAX)));

@@ -4,7 +4,7 @@ import type { LRUCache as BrokenCache } from 'lru-cache-broken';
 import type { LRUCache as RepairedCache } from 'lru-cache-repaired';
 
 export const fetchedValueIsKept = (LRUCache: typeof BrokenCache | typeof RepairedCache): Simulation =>
-  simulation('lru-cache keeps what it fetched', { defaults: '0.10' }, async (sim) => {
+  simulation('lru-cache keeps what it fetched', async (sim) => {
     const fetchMethod = async (key: string) => {
       await sim.sleep(sim.random.int(20));
       return `value of ${key}`;

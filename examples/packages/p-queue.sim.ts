@@ -4,7 +4,7 @@ import { type Simulation, simulation } from 'kelpie-dst';
 type Queue = new (options: { interval: number; intervalCap: number }) => { add(task: () => void): Promise<unknown> };
 
 export const oneTaskPerInterval = (PQueue: Queue): Simulation =>
-  simulation('p-queue starts one task per interval', { defaults: '0.10' }, async (sim) => {
+  simulation('p-queue starts one task per interval', async (sim) => {
     const queue = new PQueue({ interval: 20, intervalCap: 1 });
     const starts: number[] = [];
     const job = async () => {

@@ -4,7 +4,7 @@ import type { Pool as BrokenPool } from 'tarn-broken';
 import type { Pool as RepairedPool } from 'tarn-repaired';
 
 export const everyConnectionComesBack = (Pool: typeof BrokenPool | typeof RepairedPool): Simulation =>
-  simulation('tarn gets every connection back', { defaults: '0.10' }, async (sim) => {
+  simulation('tarn gets every connection back', async (sim) => {
     const pool = new Pool({ create: () => Promise.resolve({}), destroy: () => undefined, min: 0, max: 2 });
     const job = async () => {
       await sim.sleep(sim.random.int(20));

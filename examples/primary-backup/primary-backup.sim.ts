@@ -3,7 +3,7 @@ import { ask, monitor, server } from './primary-backup.js';
 
 const ORDERS = 10;
 
-export default simulation('a failover keeps every order', { defaults: '0.10' }, async (sim) => {
+export default simulation('a failover keeps every order', async (sim) => {
   const acknowledged: number[] = [];
   const primary = sim.host('primary', server);
   sim.host('backup', server);

@@ -5,7 +5,7 @@ const SERVERS = ['n1', 'n2', 'n3'];
 
 const text = ({ term, command }: Entry): string => `${command === null ? 'nothing' : `command ${Number(command)}`} of term ${term}`;
 
-const options = { defaults: '0.10', guarantee: 'broadcast', mayCrash: true, everyNode: false } as const;
+const options = { guarantee: 'broadcast', mayCrash: true, everyNode: false } as const;
 
 // A server crashes when its disk fails. Only the leader takes updates.
 export const raftServers = (title: string, specs: readonly LoggedSpec[] = []) =>

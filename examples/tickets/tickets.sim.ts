@@ -5,7 +5,6 @@ const VISITORS = ['ann', 'ben', 'eve'];
 const SEATS = ['a1', 'a2'];
 
 export default kelpieSimulation('a seat is sold once', {
-  defaults: '0.10',
   strictCalls: true,
   actors,
   operations: {

@@ -1,7 +1,6 @@
 import { defineRaces, mongodb } from 'kelpie-dst';
 
 export default defineRaces({
-  defaults: '0.10',
   app: './server.js',
   env: { DATABASE_URL: 'mongodb://db/app', BUG: process.env.BUG ?? '' },
   hosts: { db: mongodb({ schema: { files: './schema.json' } }) },

@@ -17,7 +17,7 @@ async function pay(payment: object): Promise<void> {
 }
 
 // The server crashes if its database is away while it starts, and relies on its restart.
-const options = { defaults: '0.10', failsOnCrash: false, faults: 'swarm', timeoutMs: 600_000 } as const;
+const options = { failsOnCrash: false, faults: 'swarm', timeoutMs: 600_000 } as const;
 
 export default simulation('no cent is lost', options, async (sim) => {
   const db = sim.host('db', mongodb({ schema: { files: './schema.json' } }), { restart: 'always' });

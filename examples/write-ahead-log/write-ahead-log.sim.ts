@@ -8,7 +8,7 @@ async function writer(host: HostContext): Promise<void> {
   for (let n = log.recovered; ; n++) wal.emit(host, { type: 'wal.append', id: await log.append(`${n}`), key: `${n}` });
 }
 
-const options = { defaults: '0.10', faults: ['crash/kill', 'disk/lost-unsynced'], invariants: wal } as const;
+const options = { faults: ['crash/kill', 'disk/lost-unsynced'], invariants: wal } as const;
 
 export default simulation('the log keeps its entries', options, async (sim) => {
   sim.host('log', writer, { restart: 'on-failure' });

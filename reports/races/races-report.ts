@@ -56,8 +56,6 @@ export interface RaceFinding {
   readonly looseResponses?: readonly string[];
   /** The same for `rejections`. */
   readonly rejections?: readonly unknown[];
-  /** Whether it is a warning only because of what something is called. */
-  readonly passesByName?: boolean;
   /** Trials with this cause, and their further requests. */
   readonly count: number;
   readonly alsoWith: readonly string[];

@@ -133,7 +133,6 @@ export function summaryText({
 }: RacesReport): string {
   const open = findings.filter(({ accepted }) => accepted === undefined);
   const errors = open.filter(({ level }) => level === 'error').length;
-  const byName = open.filter(({ passesByName }) => passesByName === true);
   const counts = [
     counted(errors, 'error'),
     counted(open.length - errors, 'warning'),
@@ -154,10 +153,6 @@ export function summaryText({
   return [
     `${counts.join(', ')} in ${requestsText(tried.requests, requestsLeftOut)}${verdict === 'unknown' ? ', and no result: see what was not tried' : ''}`,
     ...open.flatMap(linesOf),
-    ...labelled(
-      'by name',
-      byName.map(({ id }) => `${id} passes only because of a name; defaults: '0.7' judges it without names`),
-    ),
     ...listed('tried', [work.join(', '), kinds.flatMap(([kind, trials]) => some(trials, `${kind} trial`)).join(', ')].filter(Boolean)),
     ...listed('rules', rules.map(ruleText)),
     ...labelled('participants', participantLines(participants, open)),

@@ -15,9 +15,9 @@ import type { CaseFile } from './case.js';
 import { currentOrigin } from '../files/current-origin.js';
 import { ORIGIN_SCHEMA, SEED_SCHEMA, HASH_VERSION_SCHEMA } from './stored-fields.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
-import { RELEASES } from '../../src/core/defaults.js';
 import { ROLLOUT_KINDS } from '../../src/core/rollout.js';
 import { ROUNDS_MAX } from '../../src/core/rounds.js';
+import { upgradedCase } from '../stored/case.js';
 
 const FORMAT = 'kelpie-dst-case';
 const VERSION = 1;
@@ -57,7 +57,6 @@ export const CASE_SCHEMA = z.strictObject({
   scenario: z.string(),
   profile: z.enum(PROFILES),
   bug: z.string().optional(),
-  defaults: z.enum(RELEASES).optional(),
   tlc: z.literal(true).optional(),
   strategy: STRATEGY,
   quantumMicros: z.int().min(1),
@@ -67,7 +66,6 @@ export const CASE_SCHEMA = z.strictObject({
   slowImports: z.literal(true).optional(),
   timeOfDayMicros: MICROS.optional(),
   lateMicros: MICROS.optional(),
-  lateFailingMicros: MICROS.optional(),
   randomLabel: z.string().optional(),
   quietMicros: MICROS.optional(),
   rollout: ROLLOUT.optional(),
@@ -122,7 +120,7 @@ const CASE_FILE = z.strictObject({
   format: z.literal(FORMAT),
   version: z.literal(VERSION),
   origin: ORIGIN_SCHEMA.optional(),
-  case: CASE_SCHEMA,
+  case: z.preprocess(upgradedCase, CASE_SCHEMA),
   expected: z.strictObject({
     verdict: z.enum(VERDICTS),
     invariant: z

@@ -2,7 +2,6 @@
  * What a seed chooses for the function of a simulation itself: its faults, its time of day, the speed of its machines, and the turn of what it
  * leaves pending.
  */
-import { behaves } from '../../src/core/defaults.js';
 import type { Fault } from '../../src/core/fault.js';
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Case, FaultDraw, Profile } from '../../src/core/run.js';
@@ -35,12 +34,11 @@ export function drawTestWorld(
   random: Random,
   scenario: DrawableScenario,
   chaosMicros: Micros,
-): Pick<Case, 'lateMicros' | 'lateFailingMicros' | 'timeOfDayMicros' | 'pausesInCallbacks' | 'slowImports'> {
+): Pick<Case, 'lateMicros' | 'timeOfDayMicros' | 'pausesInCallbacks' | 'slowImports'> {
   if (scenario.auditBaseline === undefined) return {};
-  const always = { ...lateTurnOf(scenario), ...(random.fork('imports').chance(1, 2) && { slowImports: true as const }) };
-  if (!behaves(scenario, 'variesClocks')) return always;
   return {
-    ...always,
+    ...lateTurnOf(scenario),
+    ...(random.fork('imports').chance(1, 2) && { slowImports: true }),
     timeOfDayMicros: drawTimeOfDay(random.fork('time of day'), chaosMicros),
     ...(random.fork('pauses').chance(1, 2) && { pausesInCallbacks: true }),
   };
@@ -51,7 +49,7 @@ const FAST_ONE_IN = 5;
 
 /** Whether the seed has the speed of an idle real machine, on which several calls share a millisecond. */
 export const drawsFastMachines = (random: Random, scenario: DrawableScenario): boolean =>
-  scenario.auditBaseline !== undefined && behaves(scenario, 'hasFastMachines') && random.chance(1, FAST_ONE_IN);
+  scenario.auditBaseline !== undefined && random.chance(1, FAST_ONE_IN);
 
 /** Faults of timers and of the disk, and pauses. The test is never killed. */
 function reachesTest({ seam, needs, effects = [] }: Fault): boolean {
@@ -70,8 +68,7 @@ export function drawTestFaults(
   candidates: (budget: Budget) => readonly Fault[],
 ): FaultDraw[] {
   // The function of a workload has returned when the faults begin.
-  const isReached =
-    scenario.auditBaseline !== undefined && modeOf(scenario).phasesLedBy === 'simulator' && behaves(scenario, 'faultsReachTest');
+  const isReached = scenario.auditBaseline !== undefined && modeOf(scenario).phasesLedBy === 'simulator';
   if (!isReached || (profile === 'none' && !isNamed)) return [];
   // Where there are servers, most seeds are for them alone.
   if (budget.nodes.length > 0 && profile !== 'all' && random.fork('in').chance(2, 3)) return [];

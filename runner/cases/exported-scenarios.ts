@@ -1,10 +1,12 @@
 /** Finds the scenarios among what a module exports, and makes them begin with new module state in each run. */
+import { basename } from 'node:path';
 import type { Scenario } from '../../src/core/scenario.js';
 import type { OwnModules } from '../../src/node/loader/own-modules.js';
 import { isObject } from '../../src/core/values.js';
-import { type Config, CONFIG_OPTIONS, definedConfigs } from './config.js';
+import { type Config, CONFIG_OPTIONS, defineConfig, definedConfigs } from './config.js';
 import { withRealReads } from './top-level-reads.js';
 import { isRaces, type RacesDefinition } from '../../src/races/definition.js';
+import { CONFIG_NAMES } from './config-file.js';
 
 const isScenario = (value: unknown): value is Scenario => isObject(value) && 'client' in value && 'budget' in value && 'draw' in value;
 /** Modules export other objects with a field such as `events` too. */
@@ -14,6 +16,13 @@ export const isConfig = (value: unknown): value is Config =>
   isObject(value) &&
   !isScenario(value) &&
   (definedConfigs.has(value) || 'scenarios' in value || 'faults' in value || 'invariants' in value || hasOnlyOptions(value));
+
+/** The default export of a config file is a config even without `defineConfig`. Throws UsageError for a wrong option of it. */
+export function checkConfigModule(path: string, { default: config }: { readonly default?: unknown }): void {
+  if (!CONFIG_NAMES.includes(basename(path)) || !isObject(config) || Array.isArray(config) || isScenario(config)) return;
+  // In CommonJS, it has the named exports.
+  if (!Object.values(config).some((one) => isConfig(one) || isScenario(one))) defineConfig(config);
+}
 
 type OfRaces = (definition: RacesDefinition) => readonly Scenario[];
 

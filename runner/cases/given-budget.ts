@@ -1,12 +1,11 @@
 /** Completes and checks what the `budget` of a user's scenario returns. */
-import { misspelledFields, type OptionNames } from '../../src/core/options.js';
+import { checkFields, type OptionNames } from '../../src/core/options.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { Workload } from '../../src/core/run.js';
 import { serverIds } from '../../src/core/scenario.js';
 import type { Budget } from '../../src/core/seams.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { isObject } from '../../src/core/values.js';
-import { keepIgnored } from '../../src/core/ignored-input.js';
 
 const FIELDS: OptionNames<Budget> = {
   nodes: true,
@@ -35,8 +34,9 @@ export function completeBudget(id: string, given: Partial<Budget>, workload: Wor
     if (typeof value === 'number' && value >= 0) return value;
     throw new UsageError(`${owner}: ${field} must be a number from 0, not ${typeof value === 'number' ? value : JSON.stringify(value)}`);
   };
+  checkFields(owner, given, FIELDS);
   return {
-    ...keepIgnored({ ...given }, misspelledFields(owner, given, FIELDS)),
+    ...given,
     nodes,
     downMax: numberOf('downMax'),
     lyingDisksMax: numberOf('lyingDisksMax'),

@@ -9,9 +9,9 @@ import { isObject } from '../../src/core/values.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
 import { prepareHere } from '../testing/run-here.js';
 import { loadBuiltIn, ownPartsOf } from './built-in.js';
-import { applyStrictness, type Config } from './config.js';
+import { applySwitches, type Config } from './config.js';
 import { discoveredFor } from './discoveries.js';
-import { isConfig, scenariosIn, valuesOf, withOwnModules } from './exported-scenarios.js';
+import { checkConfigModule, isConfig, scenariosIn, valuesOf, withOwnModules } from './exported-scenarios.js';
 import { currentScenario } from './former-names.js';
 import { programModules } from './program-bundle.js';
 
@@ -49,10 +49,15 @@ async function exportsOf(
   const scenarios: Scenario[] = [];
   const configs: ConfigAt[] = [];
   const pathOf = new Map<string, string>();
-  // First, because `strict` already holds in the run that prepares a scenario.
+  // First, because their switches already hold in the run that prepares a scenario.
   for (const { url, path } of modules) {
-    const exported = valuesOf((await import(url)) as object);
-    configs.push(...exported.filter(isConfig).map((config) => ({ ...config, path })));
+    const module = (await import(url)) as object;
+    checkConfigModule(path, module);
+    configs.push(
+      ...valuesOf(module)
+        .filter(isConfig)
+        .map((config) => ({ ...config, path })),
+    );
   }
   for (const { url, path, entry, program, withoutScenarios = false, only } of modules) {
     if (withoutScenarios) continue;
@@ -70,7 +75,7 @@ async function exportsOf(
       if (pathOf.has(one.id)) throw new UsageError(`'${path}' has a second scenario '${one.id}'; give each a name of its own`);
       pathOf.set(one.id, path);
       if (needed?.includes(one.id) === false) continue;
-      applyStrictness(one, configs);
+      applySwitches(one, configs);
       // Before it is translated: what a simulation offers and its coverage goals are known only then.
       // Modules that keep their state from run to run must have the same runs behind them in every thread.
       await prepareHere(one, own && discoveredFor(JSON.stringify([modules.map((module) => module.url), one.id])));

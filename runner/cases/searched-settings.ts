@@ -1,5 +1,4 @@
 /** What crash points and `explore` take from the options of a scenario. They search one case, so it has what only some seeds would have. */
-import { optionOf } from '../../src/core/defaults.js';
 import type { Micros } from '../../src/core/ports.js';
 import { rolloutMicrosMax } from '../../src/core/rollout.js';
 import type { Case, Seed, Workload } from '../../src/core/run.js';
@@ -17,7 +16,7 @@ export function searchedSettings(scenario: Scenario, seed: Seed, workload: Workl
   const drawn = Array.from({ length: ROLLOUT_DRAWS }, (_, nth) => scenario.drawRollout?.(random.fork(`${nth}`), workload, chaosMicros));
   const rollout = drawn.find((one) => one !== undefined && one.waves.length > 0) ?? drawn.find((one) => one !== undefined);
   return {
-    ...(optionOf(scenario, 'timeInCallbacks') === true && { clockReadMicros: 1 }),
+    ...(scenario.timeInCallbacks !== false && { clockReadMicros: 1 }),
     ...(rollout && { rollout }),
     limits: limitsOf(chaosMicros + rolloutMicrosMax(rollout), scenario.convergenceMicros),
   };

@@ -19,7 +19,7 @@ import { probeWritable } from '../files/write-whole.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import type { Command, Help } from './command.js';
-import { openOneWithNotice } from './built-in-notice.js';
+import { openWithNotice } from './built-in-notice.js';
 import type { ExploreReport } from '../campaigns/explore/search.js';
 
 const EXPLORE_HELP: Help<keyof typeof EXPLORE_FLAGS> = {
@@ -48,7 +48,7 @@ export const exploreCommand: Command<ExploreArguments> = {
 };
 
 async function exploreSchedules(args: ExploreArguments, signal: AbortSignal): Promise<number> {
-  const project = await openOneWithNotice(namedBy(args), args.json);
+  const project = await openWithNotice(namedBy(args), args.json);
   const { catalogue, workers } = project;
   const scenario = onlyScenario(project);
   const bug = args.bug === undefined ? undefined : find('bug', catalogue.bugs, args.bug).id;

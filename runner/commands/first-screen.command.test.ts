@@ -11,7 +11,7 @@ const simulationOf = (options: string, body: string): string =>
   `import { simulation } from 'kelpie-dst'; import fs from 'node:fs';\nexport default simulation('it', ${options}, ${body});`;
 
 const project = new UserProject({
-  'kelpie-dst.config.js': "export default { defaults: '0.8' };",
+  'kelpie-dst.config.js': 'export default {};',
   'noisy.sim.js': simulationOf('{}', NOISY),
   'polls.sim.js': simulationOf('{ timeoutMs: 10_000 }', "async (sim) => { while (!fs.existsSync('ready')) await sim.sleep(1); }"),
   'spins.sim.js': simulationOf(

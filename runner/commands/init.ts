@@ -53,8 +53,6 @@ const CONFIG = `import { defineConfig } from 'kelpie-dst';
 export default defineConfig({
   // The simulations that the commands run when none is named.
   scenarios: ['**/*.sim.*'],
-  // The checks of this release, as in node_modules/kelpie-dst/docs/reference/defaults.md.
-  defaults: '0.10',
 });
 `;
 

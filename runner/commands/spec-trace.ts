@@ -3,8 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { InferredOptionTypes } from 'yargs';
-import { defaultsIn } from '../../src/core/defaults.js';
-import { type Case, EXIT, type Violation } from '../../src/core/run.js';
+import { EXIT, type Violation } from '../../src/core/run.js';
 import { InvariantChecker } from '../../src/sim/trace/invariant-checker.js';
 import { pathWord, toolCommand } from '../../reports/shell-command.js';
 import { counted, printable } from '../../reports/text.js';
@@ -32,7 +31,6 @@ import { printError, printJson, printText } from '../output/print.js';
 import type { Model } from '../../src/core/tla.js';
 import { DEFAULT_SCENARIO, loadBuiltIn } from '../cases/built-in.js';
 import { onlyScenario, openProject, type Project } from '../cases/project.js';
-import { readWith } from '../spec-checking/some-keys.js';
 import { mappingsOf, projectWithSpecs, specsOfMappings } from '../cases/spec-names.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Invariant } from '../../src/core/invariant.js';
@@ -114,15 +112,11 @@ async function check(source: Source, engine: (typeof ENGINES)[number], args: Arg
   const { file = '', instance, out } = args;
   if (args['tlc-jar'] !== undefined) process.env['TLA2TOOLS_JAR'] = args['tlc-jar'];
   const specs = specsOf(source, args.module);
-  const ways = await waysOf(
-    source.mappings.filter(({ module }) => specs.some((spec) => spec.module === module)),
-    source.switches,
-  );
+  const ways = await waysOf(source.mappings.filter(({ module }) => specs.some((spec) => spec.module === module)));
   await requireTlc(ways);
-  const tlc = engine !== 'embedded' || source.switches.tlc;
+  const tlc = engine !== 'embedded' || source.usesTlc;
   // The trace modules have the paths through the small models.
   const judge = new RunSpecs(ways, {
-    ...source.switches,
     tlc,
     instance,
     skipsPaths: true,
@@ -192,8 +186,8 @@ interface Source {
   readonly scenario: Scenario;
   readonly invariants: readonly Invariant[];
   readonly mappings: readonly Mapping[];
-  /** Of the case, or else of its scenario. */
-  readonly switches: Pick<Case, 'defaults' | 'tlc'>;
+  /** Whether its case was found with `--tlc`. */
+  readonly usesTlc: boolean;
   readonly secrets: TraceSecrets;
   read(take: TraceListener): Promise<Rerun | undefined>;
 }
@@ -231,8 +225,7 @@ async function sourceOf(file: string, args: Arguments, signal: AbortSignal): Pro
     printError(
       `'${file}' is a run of '${traced}', which is unknown here, so it is judged as '${scenario.id}'. Name its simulation with --scenario.`,
     );
-  const switches = saved?.file.case ?? defaultsIn(scenario);
-  const mappings = mappingsOf(catalogue, scenario.id).map((mapping) => readWith(mapping, switches));
+  const mappings = mappingsOf(catalogue, scenario.id);
   const isOwn = ({ spec }: Invariant): boolean =>
     mappings.some(({ module: name, model }) => model !== undefined && spec?.startsWith(`${name}!`));
   const ofUser = scenario.invariants.filter(isOwn);
@@ -245,7 +238,7 @@ async function sourceOf(file: string, args: Arguments, signal: AbortSignal): Pro
   };
   return {
     scenario,
-    switches,
+    usesTlc: saved?.file.case.tlc === true,
     secrets,
     invariants: [...builtIn, ...ofUser],
     mappings,

@@ -19,11 +19,9 @@ import {
 import { type Case, PROFILES, type Seed } from '../../src/core/run.js';
 import { simulate as simulateCase } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { checkShape, knownOptions, type OptionNames, unknownOptions } from '../../src/core/options.js';
+import { checkOptions, checkShape, knownOptions, type OptionNames } from '../../src/core/options.js';
 import type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 import type { Watching } from '../../src/core/watching.js';
-import { isIgnoredInput, keepIgnored, refuseIfStrict, reportIgnored } from '../../src/core/ignored-input.js';
-import { optionOf } from '../../src/core/defaults.js';
 
 export { defineFault, defineInvariant, defineScenario, type ScenarioInput } from './definitions.js';
 
@@ -87,14 +85,12 @@ export const draw = (
   options: Omit<DrawOptions, 'faults'> & { readonly faults?: readonly AcceptedFault[] } = {},
 ): Case => {
   // One object may hold the options of both `draw` and `simulate`.
-  const ignored = unknownOptions(
+  checkOptions(
     'draw',
     options,
     DRAW_OPTIONS,
     Reflect.get(options ?? {}, 'scenario') === scenario ? { ...SIMULATE_OPTIONS, ...FORMER_OPTIONS } : {},
   );
-  refuseIfStrict(optionOf(scenario, 'strict'), ignored);
-  reportIgnored(ignored);
   checkChoice('profile', options.profile, PROFILES);
   checkChoice('strategy', options.strategy, DRAWN_STRATEGIES);
   const known = (options.faults ?? allFaults).map(currentFault);
@@ -110,7 +106,7 @@ export const draw = (
  */
 export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Promise<Simulated> {
   checkShape('simulate', options, SIMULATE_OPTIONS);
-  const ignored = unknownOptions('simulate', options, SIMULATE_OPTIONS, { ...FORMER_OPTIONS, ...drawnWith(run, options) });
+  checkOptions('simulate', options, SIMULATE_OPTIONS, { ...FORMER_OPTIONS, ...drawnWith(run, options) });
   const { muted, keeper, explorer, scenario, faults: known = allFaults, ...current } = options;
   const complete = currentScenario<RunnableScenario<Parts>>(checkedScenario(scenario));
   const simulated = (watching: Watching & Pick<SimulateOptions, 'conformance'>): Promise<Simulated> =>
@@ -118,23 +114,17 @@ export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Pro
       ...watching,
       ...(muted === undefined ? {} : { disabled: muted }),
       ...(keeper === undefined ? {} : { keepAlive: keeper }),
-      ...keepIgnored(knownOptions(current, SIMULATE_OPTIONS), ignored),
+      ...knownOptions(current, SIMULATE_OPTIONS),
       ...(explorer === undefined ? {} : { explorer: currentExplorer(explorer) }),
       scenario: complete,
       faults: known.map((fault) => currentFault(fault)),
-    }).then(warnOfIgnored);
+    });
   return inTurn(async () => {
     const hasOwn = 'specs' in scenario && current.conformance === undefined;
     const conformance = hasOwn ? (await specsOf((await ownPartsOf(scenario as Scenario)).mappings, run)).conformance : current.conformance;
     const result = await watched((watching) => simulated({ ...watching, ...(conformance && { conformance }) }));
     return conformance?.conclude === undefined ? result : { ...result, run: await conformance.conclude(result.run) };
   });
-}
-
-/** No report shows the caveats to a caller of the library. */
-function warnOfIgnored(simulated: Simulated): Simulated {
-  reportIgnored(simulated.run.caveats?.filter(isIgnoredInput) ?? []);
-  return simulated;
 }
 
 /** Checks the fields that a run needs. `defineScenario` fills them in. */

@@ -455,9 +455,7 @@ test.each(Object.entries(SUBJECTS))(
   '%s reports a misspelled option, and each of its options has a case',
   async (name, { observe, base, changes }) => {
     const known = Object.keys({ ...changes, ...EFFECTS[name] }).sort();
-    const message = await warningsOf(() =>
-      observe({ ...base, ...(known.includes('strict') && { strict: true }), [`${known[0]}x`]: 1 } as never),
-    );
+    const message = await warningsOf(() => observe({ ...base, ...(known.includes('strict') && {}), [`${known[0]}x`]: 1 } as never));
     expect(message).toContain(`has no option '${known[0]}x'; did you mean '${known[0]}'`);
     expect(namesIn(message).filter((option) => ![...OF_COMMANDS, 'hooksInRuns'].includes(option))).toEqual(known);
   },
@@ -518,7 +516,7 @@ describe.each(['name', 'scenario'])('simTest with a %s', (form) => {
     for (const option of Object.keys(changes)) expect(seen.get(option), option).not.toEqual(seen.get('nothing'));
     expect(starts).toBeGreaterThan(0);
     expect(mapped).toBeGreaterThan(0);
-    const message = await settled(() => declare('wrong', { seed: 1, strict: true }, pings()));
+    const message = await settled(() => declare('wrong', { seed: 1 }, pings()));
     expect(message).toContain("has no option 'seed'; did you mean 'seeds'");
     expect(namesIn(message)).toEqual(
       [...Object.keys({ ...changes, ...EFFECTS['check'] }), ...OF_VITEST, 'invariants', 'specs', 'timeoutMs'].sort(),

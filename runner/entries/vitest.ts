@@ -18,6 +18,6 @@ simulateWaiting(timers);
  * first. Options replace the scenario's; `invariants` and `specs` are added. Throws UsageError for a wrong option or variable.
  * @example
  * simTest(scenario, { seeds: 200, faults: 'swarm' });
- * simTest.each([10, 500])('waits %i ms', { defaults: '0.10', seeds: 20 }, (ms, sim) => sim.sleep(ms));
+ * simTest.each([10, 500])('waits %i ms', { seeds: 20 }, (ms, sim) => sim.sleep(ms));
  */
 export const simTest: SimTest = simTestOn(test as Callable);

@@ -121,7 +121,6 @@ export function openingLines(project: string, app: ScriptProgram, servers: reado
     'export default defineRaces({',
     `  app: ${near(relative(project, app.path))},`,
     ...(app.args.length === 0 ? [] : [`  args: ${listOf(app.args)},`]),
-    "  defaults: '0.10',",
   ];
 }
 

@@ -32,8 +32,7 @@ export default workload(
     // The guarantees are in node_modules/kelpie-dst/docs/reference/workloads.md.
     guarantee: 'set',
     staleReads: true,
-    // With these, each node must take an update after healing. If the nodes share a queue of work or a lease, add workers: true.
-    defaults: '0.10',
+    // If the nodes share a queue of work or a lease, add workers: true.
     // In some seeds, nodes start amid writes. If they keep their data, add restarts: true.
     lateJoins: true,
     // In some seeds, timers and expiries of up to this length run out between two operations.

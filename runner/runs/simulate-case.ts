@@ -90,7 +90,7 @@ export async function simulateCase(
   );
   const ways =
     own?.filter(({ mapping }) => mappings.includes(mapping)).map((tracker) => ({ mapping: tracker.mapping, tracker })) ??
-    (await waysOf(mappings, run));
+    (await waysOf(mappings));
   const once = async (invariantBatch: number): Promise<Simulated & { readonly specs: RunSpecs }> => {
     const specs = new RunSpecs(ways, { ...run, skipsPaths });
     const simulated = await simulate(run, {

@@ -72,32 +72,28 @@ export const loggedSteps = (module: string, names: Names): SpecMapping => ({
   }),
 });
 
-/** Instances that want to know of a field `state` that is not compared, and of a line that resembles a step. */
+/** Instances that want to know of a line that resembles a step. */
 export interface WatchfulInstances extends Instances<LoggedStep> {
-  foreignState?(why: string): void;
   unreadLine?(): void;
 }
 
-const withoutState = ({ action, args }: LoggedStep): LoggedStep => ({ ...(action !== undefined && { action }), ...(args && { args }) });
-
-/** Before 0.8.0, a mapping could pass on a field `state` of its own. It is ours only if it has nothing but variables of the spec. */
-export function withoutForeignState(mapping: SpecMapping, variables: readonly string[]): SpecMapping {
-  const whyForeign = ({ state }: LoggedStep): string | undefined => {
-    if (state === undefined) return undefined;
-    if (!isObject(state) || Array.isArray(state)) return 'the state of a step is not an object';
+/** Throws RangeError for a step whose `state` has anything but variables of the spec. */
+export function withCheckedState(mapping: SpecMapping, variables: readonly string[]): SpecMapping {
+  const check = ({ state }: LoggedStep): void => {
+    if (state === undefined) return;
+    if (!isObject(state) || Array.isArray(state)) throw new RangeError('the state of a step is not an object');
     const other = Object.keys(state).find((name) => !variables.includes(name));
-    return other === undefined ? undefined : `the state of a step has ${other}, and the variables of the spec are ${variables.join(', ')}`;
+    if (other !== undefined)
+      throw new RangeError(`the state of a step has ${other}, and the variables of the spec are ${variables.join(', ')}`);
   };
   return {
     ...mapping,
-    start: (instances: WatchfulInstances) =>
+    start: (instances) =>
       mapping.start({
         leave: (instance, why) => instances.leave(instance, why),
         see(instance, observation) {
-          const why = observation.steps.map(whyForeign).find((one) => one !== undefined);
-          if (why === undefined) return instances.see(instance, observation);
-          instances.foreignState?.(why);
-          instances.see(instance, { ...observation, steps: observation.steps.map(withoutState) });
+          observation.steps.forEach(check);
+          instances.see(instance, observation);
         },
       }),
   };

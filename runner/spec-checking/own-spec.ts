@@ -13,9 +13,6 @@ import type { RunConformance } from '../../src/sim/simulate-options.js';
 import type { Model } from '../../src/core/tla.js';
 import { isSimulating, loading } from '../../src/sim/guard/gate.js';
 import { loadedMappings, mappingOf } from './spec-mapping.js';
-import { readWith } from './some-keys.js';
-import { reportIgnored } from '../../src/core/ignored-input.js';
-import { ignoredInSpec } from '../../src/simulation-api/given-specs.js';
 
 /** A run as a TLA+ module, which contains the spec. TLC violates its invariant `TraceIncomplete` if the spec allows the run. */
 export interface ExportedTrace {
@@ -53,13 +50,12 @@ const loaded = new Map<string, LoadedSpec>();
  */
 export async function loadSpec<Body extends ProgramEvent = ProgramEvent>(options: SpecOptions<Body> | LoggedSpec): Promise<LoadedSpec> {
   const complete = loading(() => mappingOf('loadSpec', options));
-  reportIgnored(ignoredInSpec('loadSpec', options));
   const digest = loading(() => graphDigest(complete.model));
   const known = isSimulating() ? loaded.get(digest) : undefined;
   if (known !== undefined) return known;
-  const ways = await waysOf([complete], {});
+  const ways = await waysOf([complete]);
   await requireTlc(ways);
-  const spec = checkerOf({ ...readWith(complete, {}), model: complete.model }, ways);
+  const spec = checkerOf(complete, ways);
   loaded.set(digest, spec);
   loadedMappings.set(spec, complete);
   return spec;

@@ -73,11 +73,11 @@ describe.for([false, ...(tlcPlace === undefined ? [] : [true])])('logged values,
   test.for([{}, { $fn: [['ann', 0]] }])('%j is a whole function only with the defaults of 0.10', async (cash) => {
     const bank = specOf('Bank', 'VARIABLE cash\nInit == cash = [ann |-> 0, ben |-> 0]\nLook == UNCHANGED cash\nNext == Look', '');
     const lines = logOf({ action: 'Look', state: { cash } });
-    expect(await concluded([bank], lines, { tlc, defaults: '0.8' })).toMatchObject({
+    expect(await concluded([bank], lines, { tlc })).toMatchObject({
       verdict: 'pass',
       caveats: [{ id: 'spec/Bank/keys', text: expect.stringContaining("defaults: '0.10'") }],
     });
-    expect((await concluded([bank], lines, { tlc, defaults: '0.10' })).verdict).toBe('spec-divergence');
+    expect((await concluded([bank], lines, { tlc })).verdict).toBe('spec-divergence');
   });
 
   test('null stands for the only model value that can be at its place', async () => {

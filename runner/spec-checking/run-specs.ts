@@ -1,5 +1,4 @@
 /** The checks of one run against all its specs: through their state graphs while it runs, and by TLC after its end. */
-import { behaves, NEWEST_DEFAULTS, type Switches } from '../../src/core/defaults.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Caveat, Run, SpecReport, Violation } from '../../src/core/run.js';
@@ -16,7 +15,7 @@ import type { StateGraph } from './model-checkers/state-graph.js';
 import { PathRecorder } from './path-recorder.js';
 import type { SpecWay } from './spec-ways.js';
 
-export interface RunSpecsOptions extends Pick<Switches, 'defaults'> {
+export interface RunSpecsOptions {
   /** TLC follows every spec that it can, as with `--tlc`. */
   readonly tlc?: boolean | undefined;
   /** TLC leaves out the specs that have only a small model. */
@@ -55,7 +54,7 @@ export class RunSpecs implements RunConformance {
     // Only a run shows whether a user's steps are all in the graph.
     this.#recorded = ways
       .filter(({ mapping }) => mapping.written !== undefined || (this.#isAsked && hasValues(mapping)))
-      .map((way) => ({ way, recorder: new StepRecorder(way.mapping, behaves(options, 'rejectsForeignState'), graphOf(way)) }));
+      .map((way) => ({ way, recorder: new StepRecorder(way.mapping, graphOf(way)) }));
     this.#paths = ways
       .filter(({ mapping }) => this.#isAsked && mapping.withValues === undefined && (hasValues(mapping) || options.skipsPaths !== true))
       .map((way) => ({ way, recorder: new PathRecorder(way.mapping), plain: this.#recorded.find((one) => one.way === way)?.recorder }));
@@ -192,20 +191,13 @@ function withReasons(violations: readonly Violation[], ofTlc: readonly Violation
 }
 
 function caveatsOf({ way, recorder }: Recorded, isFollowed: boolean): readonly Caveat[] {
-  const { mapping, needsTlc, unchecked } = way;
+  const { mapping, needsTlc } = way;
   const { module } = mapping;
   const caveats: Caveat[] = [];
   const add = (subject: string, text: string): number => caveats.push({ id: `spec/${module}/${subject}`, text });
   const { dropped } = followerOf(mapping).spec;
   if (dropped.length > 0)
     add('dropped', `Runs are checked against ${module} without ${dropped.join(', ')}. 'spec check' uses the whole configuration.`);
-  if (recorder.foreign !== undefined)
-    add('state', `A state is not compared with ${module}: ${recorder.foreign}. With ${NEWEST_DEFAULTS}, that is an error.`);
-  if (recorder.hasSomeKeys)
-    add(
-      'keys',
-      `A logged {}, $fn or Map matches a function of ${module} that has further keys, so a lost key goes unnoticed. With ${NEWEST_DEFAULTS}, it must have all keys.`,
-    );
   if (recorder.hasUnreadLine)
     add('unread', `A line resembles a step of ${module}, and is not judged. Print each step as one whole line of JSON, with its action.`);
   if (isFollowed) return caveats;
@@ -214,5 +206,5 @@ function caveatsOf({ way, recorder }: Recorded, isFollowed: boolean): readonly C
       'properties',
       `In the spec ${module}, ${needsTlc}. TLC does not check that, because the mapping has a function still; use state instead, or --tlc.`,
     );
-  return unchecked === undefined ? caveats : [...caveats, unchecked];
+  return caveats;
 }

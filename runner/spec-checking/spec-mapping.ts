@@ -9,7 +9,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { checkSpec } from '../../src/simulation-api/given-specs.js';
 import { definitionsOf } from './follow/definitions.js';
 import { MODEL_VALUE } from './follow/followed-spec.js';
-import { loggedSteps, withoutForeignState } from './logged-steps.js';
+import { loggedSteps, withCheckedState } from './logged-steps.js';
 import { joinedModel } from './model-checkers/joined-model.js';
 import { ModelCheckError } from './model-checkers/model-check-error.js';
 import { readModel } from './model-checkers/model-file.js';
@@ -37,7 +37,7 @@ export function mappingOf<Body extends ProgramEvent>(
     const mapping =
       options.mapping === undefined
         ? { ...loggedSteps(model.module, { byName, variables }), hidden: options.hidden ?? [], readsLog: true }
-        : withoutForeignState(options.mapping, variables);
+        : withCheckedState(options.mapping, variables);
     return { module: model.module, hidden: [], ...mapping, model, written, invariants, mustObserve: !allowEmptyRuns };
   } catch (error) {
     throw error instanceof ModelCheckError ? new UsageError(error.message) : error;

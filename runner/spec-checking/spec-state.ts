@@ -4,7 +4,6 @@ import type { Run, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { summaryOf } from './conformance/state-summary.js';
 import { trackerOf, whyNoGraph } from './conformance/trackers.js';
-import { readWith } from './some-keys.js';
 import { follow } from './traces/follow.js';
 import { InstanceRecorder } from './traces/instance-recorder.js';
 import type { RecordedInstance } from './traces/trace.js';
@@ -20,8 +19,7 @@ export async function specStateOf(
 ): Promise<{ readonly specState?: SpecState }> {
   const violation = run.violations.find(({ spec }) => spec !== undefined);
   const [module = ''] = violation?.spec?.split('!') ?? [];
-  const named = (specified?.get(run.scenario) ?? mappings).find((one) => one.module === module);
-  const mapping = named && readWith(named, run.case);
+  const mapping = (specified?.get(run.scenario) ?? mappings).find((one) => one.module === module);
   if (violation === undefined || mapping === undefined || trace.length === 0) return {};
   // TLC has named the state in the violation itself.
   if (violation.invariant === module && run.spec[module]?.tlc?.result === 'rejected') return {};

@@ -1,7 +1,5 @@
 /** Decides for each spec of a run whether its state graph checks the steps, or TLC, or both. */
-import { behaves, NEWEST_DEFAULTS, type Switches } from '../../src/core/defaults.js';
 import type { Mapping } from '../../src/core/mapping.js';
-import type { Caveat } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { LateTracker, Tracker } from './conformance/tracker.js';
 import { trackerOf, whyNoGraph } from './conformance/trackers.js';
@@ -9,37 +7,32 @@ import { followerOf } from './follow/followers.js';
 import { type Follower, shapedStep } from './follow/shapes.js';
 import { cachedFinding } from './model-checkers/graph-cache.js';
 import { ModelCheckError } from './model-checkers/model-check-error.js';
-import { readWith } from './some-keys.js';
 
 export interface SpecWay {
   readonly mapping: Mapping;
   readonly tracker: Tracker | LateTracker | undefined;
   /** Why the graph is not enough, if it is not. */
   readonly needsTlc?: string;
-  /** What no one checks without TLC. */
-  readonly unchecked?: Caveat;
 }
 
-const known = [new WeakMap<Mapping, Promise<SpecWay>>(), new WeakMap<Mapping, Promise<SpecWay>>()] as const;
+const known = new WeakMap<Mapping, Promise<SpecWay>>();
 
 /** Rejects with UsageError for a module that is named twice, and for a mapping that does not fit its spec. */
-export async function waysOf(mappings: readonly Mapping[], switches: Pick<Switches, 'defaults'>): Promise<readonly SpecWay[]> {
-  const isStrict = behaves(switches, 'checksSpecProperties');
-  const cache = known[isStrict ? 1 : 0];
+export async function waysOf(mappings: readonly Mapping[]): Promise<readonly SpecWay[]> {
   const ways: SpecWay[] = [];
-  for (const mapping of mappings.map((one) => readWith(one, switches))) {
+  for (const mapping of mappings) {
     if (ways.some((way) => way.mapping.module === mapping.module))
       throw new UsageError(`a scenario has the spec ${mapping.module} twice; name it only once, in the simulation, its test or the config`);
-    const way = cache.get(mapping) ?? wayOf(mapping, isStrict);
-    cache.set(mapping, way);
+    const way = known.get(mapping) ?? wayOf(mapping);
+    known.set(mapping, way);
     // After an error, the next call tries again.
-    way.catch(() => cache.delete(mapping));
+    way.catch(() => known.delete(mapping));
     ways.push(await way);
   }
   return ways;
 }
 
-async function wayOf(mapping: Mapping, isStrict: boolean): Promise<SpecWay> {
+async function wayOf(mapping: Mapping): Promise<SpecWay> {
   if (mapping.written === undefined) return { mapping, tracker: await trackerOf(mapping) };
   const follower = fittingFollower(mapping);
   const refusal = await whyNoGraph(mapping);
@@ -49,10 +42,7 @@ async function wayOf(mapping: Mapping, isStrict: boolean): Promise<SpecWay> {
   if (inner !== undefined) return { mapping, tracker: undefined, needsTlc: `the next-state relation does not call ${inner} itself` };
   const way = { mapping, tracker: await trackerOf(mapping) };
   const open = await openProperty(mapping, follower);
-  if (open === undefined) return way;
-  if (isStrict || mapping.readsLog === true) return { ...way, needsTlc: `a run can violate ${open}` };
-  const text = `The spec ${mapping.module} allows steps that may violate ${open}, and runs are not checked for that. Set ${NEWEST_DEFAULTS}, or use --tlc.`;
-  return { ...way, unchecked: { id: `spec/${mapping.module}/properties`, text } };
+  return open === undefined ? way : { ...way, needsTlc: `a run can violate ${open}` };
 }
 
 function fittingFollower(mapping: Mapping): Follower {

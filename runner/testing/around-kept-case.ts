@@ -1,12 +1,10 @@
 /** After an edit, a kept case may pass although its bug is back. So a test searches around it, as `replay` does. */
 import { faults } from '../../faults/index.js';
-import { behaves, NEWEST_DEFAULTS } from '../../src/core/defaults.js';
 import type { Run } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { TrialWatch } from '../campaigns/crash-points/observe-trial.js';
 import { searchNearby } from '../campaigns/recheck/nearby-search.js';
 import type { CaseFile } from '../cases/case.js';
-import { failsAlike, verdictOf } from '../runs/case-verdict.js';
 import { ChaosWatch } from '../runs/chaos-watch.js';
 import { rerunHere, runHere } from './run-here.js';
 
@@ -27,10 +25,5 @@ export async function searchAround(file: CaseFile, own: Run, scenario: Scenario,
       return watch.observed().steps;
     },
   });
-  if (failing === undefined) return own;
-  const { run } = await runHere(failing, { scenario, faults });
-  const verdict = verdictOf(run);
-  if (failsAlike(expected, verdict) || behaves(scenario, 'failsOnNearbyFailure')) return run;
-  const text = `A schedule near a kept case has another failure: ${verdict.signature}. With ${NEWEST_DEFAULTS}, that fails the test.`;
-  return { ...own, caveats: [...(own.caveats ?? []), { id: 'other-failure-nearby', text }] };
+  return failing === undefined ? own : (await runHere(failing, { scenario, faults })).run;
 }

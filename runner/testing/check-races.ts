@@ -5,7 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { RacesReport } from '../../reports/races/races-report.js';
 import { findingText, summaryText } from '../../reports/races/races-text.js';
-import { checkOptions, knownOptions, type OptionNames } from '../../src/core/options.js';
+import { checkOptions, type OptionNames } from '../../src/core/options.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { fileOfRaces } from '../../src/races/definition.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
@@ -48,9 +48,7 @@ export async function runRaces(races: string | object, options: CheckRacesOption
   const file = typeof races === 'string' ? resolve(dirname(test ?? '.'), races) : fileOfRaces(races);
   if (file === undefined || file === test)
     throw new UsageError("checkRaces needs the description in a file of its own; pass its path, as in checkRaces('./shop.races.js')");
-  const flags = Object.entries(knownOptions(options, OPTIONS)).flatMap(([name, value]) =>
-    [value ?? []].flat().map((one) => `${flagOf(name)}=${String(one)}`),
-  );
+  const flags = Object.entries(options).flatMap(([name, value]) => [value ?? []].flat().map((one) => `${flagOf(name)}=${String(one)}`));
   const command = [join(packageRoot(), 'dist', 'runner', 'cli.js'), 'races', `./${relative(process.cwd(), file)}`, '--json', ...flags];
   const child = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'pipe'], env: process.env });
   const end = (): void => void child.kill();

@@ -2,7 +2,6 @@
 import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
 import type { Scenario } from '../../src/core/scenario.js';
-import { behaves } from '../../src/core/defaults.js';
 import type { Case, Caveat, Run, Seed } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -172,7 +171,7 @@ export async function checkSeeds(
 ): Promise<SeedFailure | undefined> {
   const seeds = seedsOf(options, environment);
   const { sharedModules } = context;
-  const label = behaves(scenario, 'separatesRandomness') ? sharedModules?.label : undefined;
+  const label = sharedModules?.label;
   const ran: Run[] = [];
   await prepareHere(scenario, {
     firstRun: { ...(label !== undefined && { randomLabel: `${label} first` }), ran: (run) => void ran.push(run) },
@@ -190,12 +189,12 @@ export async function checkSeeds(
       return failure;
     const { run: again } = await runHere(first.case, { scenario, faults: allFaults });
     const isPoisoned = failsAlike(verdictOf(again), verdictOf(failure.run));
-    return isPoisoned ? { ...failure, keptState: passedAtFirst(sharedModules, label === undefined) } : failure;
+    return isPoisoned ? { ...failure, keptState: passedAtFirst(sharedModules) } : failure;
   }
   // A test may assert or await its faults. Each seed has a caveat about that run.
   if (asksForFaults(options.faults ?? scenario.faults)) return undefined;
-  // It has less time than some seeds, which only the new defaults hold against a test.
-  const isUndecided = first?.verdict === 'unknown' && (first.pending.length === 0 || !behaves(scenario, 'failsStalledFirstRun'));
+  // It has less time than some seeds, so it counts only if the test still waits at its end.
+  const isUndecided = first?.verdict === 'unknown' && first.pending.length === 0;
   const ofFirst = first === undefined || isUndecided ? undefined : await failureOf(first, scenario, false, true, context);
   return ofFirst && { seed: seeds.find((entry) => !isCaseFile(entry)) ?? 0, tried: seeds.length, isFirst: true, ...ofFirst };
 }
@@ -283,12 +282,11 @@ async function failureOf(
   // It would hang again, and nothing is recorded of a run that was terminated.
   if (first.verdict === 'hang') return { run: first, trace: [], shrunk: undefined };
   const passed = first.verdict === 'pass';
-  const isLikeTest = shared !== undefined && behaves(scenario, 'allowsKeptState');
   // A module that has kept the random ids of the run would reject them the second time.
-  if (passed && (!isChecked || (isLikeTest && shared.hasUsedRandomness()))) return undefined;
+  if (passed && (!isChecked || shared?.hasUsedRandomness() === true)) return undefined;
   const second = await runHere(first.case, { scenario, faults: allFaults, record: !passed, forTlc: passed ? () => {} : undefined });
   if (differenceOf(first, second.run) !== undefined) {
-    const isHarmless = passed && second.run.verdict === 'pass' && shared !== undefined && (isLikeTest || shared.hasPool());
+    const isHarmless = passed && second.run.verdict === 'pass' && shared !== undefined;
     if (!isHarmless) return { ...nondeterministic(first, second.run, shared), trace: second.trace, shrunk: undefined };
     onCaveat?.(passedTwice(shared), 1);
   }

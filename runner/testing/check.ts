@@ -1,6 +1,6 @@
 /** Runs the seeds of a simulation as the body of a test, and throws if one fails. No test runner is known here. */
 import { dirname } from 'node:path';
-import { type OptionNames, unknownOptions } from '../../src/core/options.js';
+import { checkTestOptions, type OptionNames } from '../../src/core/options.js';
 import type { Printed } from '../../src/core/printed-output.js';
 import type { Caveat, Run, Seed } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
@@ -15,10 +15,9 @@ import { CaveatCounts } from '../runs/caveat-counts.js';
 import { tuneEngine } from '../runs/engine-flags.js';
 import { IdleInvariants } from '../runs/idle-invariants.js';
 import { checkSeeds, type SeedOptions, seedNotice, seedsOf } from './check-seeds.js';
-import { applyStrictConfig, configCaveat } from './config-checks.js';
+import { applyConfigSwitches, configCaveat } from './config-checks.js';
 import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
-import { ignoredIn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
 import { joinedCaveats } from '../../reports/caveat-lines.js';
 import { outputLines } from '../../reports/logs.js';
 import { assertionIn } from '../../reports/headline.js';
@@ -73,24 +72,15 @@ export function checkOf(
   isExported: boolean,
 ): (test: CheckingTest) => Promise<void> {
   const name = given.summary;
-  const ignored = unknownOptions(`${caller} '${name}'`, options, CHECK_OPTIONS);
-  const { seeds: _seeds, keep: _keep, ...settings } = keepIgnored({ ...options }, ignored);
+  checkTestOptions(`${caller} '${name}'`, options, CHECK_OPTIONS);
+  const { seeds: _seeds, keep: _keep, ...settings } = options;
   const scenario = withSettings(`${caller} '${name}'`, given, settings);
-  refuseIfStrict(scenario.strict, ignoredIn(scenario));
   seedsOf(options, process.env);
   // A case has its faults and its network, but `replay` would take these settings from the module.
   const isReplayable =
     isExported &&
     !isVariant(given) &&
-    [
-      settings.timeoutMs,
-      settings.crashesMax,
-      settings.failsOnCrash,
-      settings.failsOnHandlerAssertion,
-      settings.retriesAssertions,
-      settings.invariants,
-      settings.specs,
-    ].every((one) => one === undefined);
+    [settings.timeoutMs, settings.crashesMax, settings.failsOnCrash, settings.invariants, settings.specs].every((one) => one === undefined);
   const source = isReplayable ? (given.definedIn ?? given.declaredIn) : undefined;
 
   // The paths of the test's own specs start at its file, which is known only when it runs.
@@ -126,7 +116,7 @@ export function checkOf(
     noteEnvironment();
     tuneEngine(1);
     const own = await besideTest(file);
-    await applyStrictConfig(own, file).catch(throwMasked);
+    await applyConfigSwitches(own, file);
     const loaded = isVariant(given) ? own : await withFreshModules(own, file);
     const failure = await checkSeeds(test.runs?.adapt(loaded) ?? loaded, options, process.env, context).catch((error: unknown) => {
       printOutput();

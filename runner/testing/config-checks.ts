@@ -4,12 +4,12 @@ import { basename, dirname } from 'node:path';
 import type { Scenario } from '../../src/core/scenario.js';
 import { messageOf } from '../../src/core/values.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
-import { applyStrictness, type Config } from '../cases/config.js';
+import { applySwitches, type Config, defineConfig } from '../cases/config.js';
 import { configFile } from '../cases/config-file.js';
 import { inTurn } from './run-here.js';
-import { SWITCHES } from '../../src/core/defaults.js';
+import { SWITCHES } from '../../src/core/options.js';
 
-const FOR_TESTS = new RegExp(String.raw`\b(?<!use )(?:invariants|specs|defaults|${SWITCHES.join('|')})\b`);
+const FOR_TESTS = new RegExp(String.raw`\b(?<!use )(?:invariants|specs|${SWITCHES.join('|')})\b`);
 
 const configs = new Map<string, Promise<Config>>();
 
@@ -19,7 +19,7 @@ async function load(path: string): Promise<Config> {
   // A config may have nothing for tests, and running it may load the whole project.
   if (!FOR_TESTS.test(await readFile(url, 'utf8'))) return {};
   const exported = (await import(url.href)) as { readonly default?: Config };
-  return exported.default ?? {};
+  return defineConfig(exported.default ?? {});
 }
 
 function configAt(path: string): Promise<Config> {
@@ -28,16 +28,11 @@ function configAt(path: string): Promise<Config> {
   return config;
 }
 
-/** Undefined without one. `configCaveat` reports a config that does not load. */
-export async function configOfTest(testFile: string): Promise<Config | undefined> {
+/** The switches of the config hold in tests too. `configCaveat` reports a config that does not load. */
+export async function applyConfigSwitches(scenario: Scenario, testFile: string): Promise<void> {
   const path = configFile(dirname(testFile));
-  return path === undefined ? undefined : configAt(path).catch(() => undefined);
-}
-
-/** `defaults` and its options hold in tests too. Throws UsageError if `strict` rejects an option. */
-export async function applyStrictConfig(scenario: Scenario, testFile: string): Promise<void> {
-  const config = await configOfTest(testFile);
-  if (config !== undefined) applyStrictness(scenario, [config]);
+  const config = path === undefined ? undefined : await configAt(path).catch(() => undefined);
+  if (config !== undefined) applySwitches(scenario, [config]);
 }
 
 const nameOf = ({ module }: { readonly module: string }): string => basename(module, '.tla');

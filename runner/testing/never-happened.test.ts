@@ -80,7 +80,7 @@ test('a version that never comes up fails its rollout', async () => {
     };
   const failed = "the rollout failed: the current version of 'shop' did not come up";
   expect(await outcomeOf(broken('always'), { rollouts: ['all-at-once'] })).toContain(failed);
-  expect(await outcomeOf(broken('never'), { rollouts: ['all-at-once'], defaults: '0.8' })).toContain(failed);
+  expect(await outcomeOf(broken('never'), { rollouts: ['all-at-once'] })).toContain(failed);
   expect(await outcomeOf(broken('never'), { rollouts: ['all-at-once'] })).not.toContain(failed);
 });
 

@@ -83,7 +83,7 @@ describe('ten calls share a millisecond', () => {
   const fails = ({ verdict }: Run): boolean => verdict === 'violation';
 
   test.each(Object.keys(CALLS))('%s', async (name) => {
-    expect((await firstRun({ defaults: '0.8' }, takingTime(name), fails))?.case.fastMachines).toBe(true);
+    expect((await firstRun({}, takingTime(name), fails))?.case.fastMachines).toBe(true);
   });
 
   test('two files get the same time', async () => {
@@ -91,7 +91,7 @@ describe('ten calls share a millisecond', () => {
       for (const name of ['first', 'second']) await writeFile(name, '');
       sim.assert((await stat('second')).mtimeMs > (await stat('first')).mtimeMs, 'it is not newer');
     };
-    expect((await firstRun({ defaults: '0.8' }, program, fails))?.case.fastMachines).toBe(true);
+    expect((await firstRun({}, program, fails))?.case.fastMachines).toBe(true);
   });
 
   test('not with earlier defaults', async () => {

@@ -116,7 +116,7 @@ export async function specsOf(mappings: readonly Mapping[], run: Case): Promise<
     import('../spec-checking/run-specs.js'),
     import('../spec-checking/spec-ways.js'),
   ]);
-  const ways = await waysOf(mappings, run);
+  const ways = await waysOf(mappings);
   await requireTlc(ways, run.tlc);
   return new RunSpecs(ways, run);
 }

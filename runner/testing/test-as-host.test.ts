@@ -40,12 +40,12 @@ const readsTwice: SimulationProgram = async (sim) => {
 
 describe('faults reach the test', () => {
   test('with the new defaults, and otherwise the result says that none has acted', async () => {
-    expect(await outcomeOf({ defaults: '0.8', faults: 'swarm' }, measuresTimer, 100)).toBe('early');
+    expect(await outcomeOf({ faults: 'swarm' }, measuresTimer, 100)).toBe('early');
     expect(await outcomeOf({ defaults: '0.7', faults: 'swarm' }, measuresTimer)).toBe('pass never-happened/faults');
   });
 
   test('unless its effects are left out', async () => {
-    expect(await outcomeOf({ defaults: '0.8', faults: 'swarm', withoutEffects: { test: ['clock'] } }, measuresTimer, 100)).toBe('pass');
+    expect(await outcomeOf({ faults: 'swarm', withoutEffects: { test: ['clock'] } }, measuresTimer, 100)).toBe('pass');
   });
 
   test('on its disk', async () => {
@@ -53,8 +53,8 @@ describe('faults reach the test', () => {
       await writeFile('/note', 'text');
       sim.assert(sim.now() < 50, 'slow');
     };
-    expect(await outcomeOf({ defaults: '0.8' }, writes)).toBe('pass');
-    expect(await outcomeOf({ defaults: '0.8', faults: ['disk/slow'] }, writes)).toBe('slow');
+    expect(await outcomeOf({}, writes)).toBe('pass');
+    expect(await outcomeOf({ faults: ['disk/slow'] }, writes)).toBe('slow');
   });
 
   test.each(['schedule/pause', 'schedule/event-loop-stall'] as const)('%s between two reads of a clock, as for a server', async (fault) => {
@@ -62,8 +62,8 @@ describe('faults reach the test', () => {
       sim.host('server', (host) => (host.handle(() => null), readsTwice(sim)));
       await sim.sleep(2_000);
     };
-    expect(await outcomeOf({ defaults: '0.8', faults: [fault] }, readsTwice)).toBe('paused');
-    expect(await outcomeOf({ defaults: '0.8', faults: [fault], withoutEffects: { test: ['pause'] } }, inServer)).toBe('paused');
+    expect(await outcomeOf({ faults: [fault] }, readsTwice)).toBe('paused');
+    expect(await outcomeOf({ faults: [fault], withoutEffects: { test: ['pause'] } }, inServer)).toBe('paused');
     expect(await outcomeOf({ defaults: '0.7', faults: [fault] }, inServer)).toBe('pass');
   });
 });
@@ -75,7 +75,7 @@ test('the seed chooses the time of day, which all hosts share', async () => {
     sim.assert(Math.abs(Date.now() - later.getTime()) < 10, 'another clock');
     sim.assert(later.getUTCDate() === before, 'another day');
   };
-  expect(await outcomeOf({ defaults: '0.8' }, sameDay)).toBe('another day');
+  expect(await outcomeOf({}, sameDay)).toBe('another day');
   expect(await outcomeOf({ defaults: '0.7' }, sameDay)).toBe('pass');
 });
 
@@ -98,7 +98,7 @@ describe('what the test leaves pending', () => {
       ),
     ).toContain('late');
     expect(await outcomeOf({}, after(20, throws))).toBe('pass fails-later');
-    expect(await outcomeOf({ defaults: '0.8' }, after(20, throws))).toContain('late');
+    expect(await outcomeOf({}, after(20, throws))).toContain('late');
   });
 
   test.each([
@@ -129,7 +129,7 @@ describe('what the test leaves pending', () => {
         setTimeout(callback, 20, sim)[isReferenced ? 'ref' : 'unref']();
       };
     for (const defaults of ['0.7', '0.8', '0.10'] as const) expect(await outcomeOf({ defaults }, leaving(false))).toBe('pass fails-later');
-    expect(await outcomeOf({ defaults: '0.10' }, leaving(true))).toContain('late');
+    expect(await outcomeOf({}, leaving(true))).toContain('late');
   });
 
   test('an unreferenced timer still fails a test that is running', async () => {
@@ -137,7 +137,7 @@ describe('what the test leaves pending', () => {
       setTimeout(throws, 5).unref();
       await sleep(20);
     };
-    expect(await outcomeOf({ defaults: '0.10' }, program)).toContain('late');
+    expect(await outcomeOf({}, program)).toContain('late');
   });
 
   test('has a bound on its events', async () => {
@@ -147,7 +147,7 @@ describe('what the test leaves pending', () => {
       ticks = 0;
       setInterval(() => ticks++, 1);
     };
-    expect(await outcomeOf({ defaults: '0.8' }, program, 1)).toBe('pass');
+    expect(await outcomeOf({}, program, 1)).toBe('pass');
     expect(ticks).toBeGreaterThan(1_500);
     expect(ticks).toBeLessThan(2_500);
   });
@@ -161,7 +161,7 @@ describe('what the test leaves pending', () => {
       setTimeout(() => undefined, 90);
     };
     // In a seed whose chaos phase has ended before, the run itself may go on for as long.
-    expect(await outcomeOf({ defaults: '0.8' }, program, 1)).toBe('pass');
+    expect(await outcomeOf({}, program, 1)).toBe('pass');
   });
 
   test('is nothing if it has only read a clock', async () => {

@@ -1,5 +1,4 @@
 /** What a test says if one case gives two different runs. */
-import { NEWEST_DEFAULTS } from '../../src/core/defaults.js';
 import type { Caveat } from '../../src/core/run.js';
 
 /** The runs of a function that is written in a test share its modules, with each other and with other tests. */
@@ -8,8 +7,6 @@ export interface SharedModules {
   readonly label: string;
   /** In the latest run. */
   hasUsedRandomness(): boolean;
-  /** Whether a module has taken random bytes in stock. */
-  hasPool(): boolean;
   /** What is known to outlive runs. */
   kept(): readonly string[];
 }
@@ -30,8 +27,5 @@ export const passedTwice = (shared: SharedModules): Caveat => ({
   text: `A seed passed twice with different runs, so a failing seed may pass alone: ${keptText(shared)}.`,
 });
 
-/** @param repeatsIds whether all tests and the run before the seeds get the same random values from one seed. */
-export function passedAtFirst(shared: SharedModules, repeatsIds: boolean): string {
-  const ids = repeatsIds ? ` If it keeps random ids, set ${NEWEST_DEFAULTS}, which gives each run its own.` : '';
-  return `The run before the seeds passed, and now fails in the same way: ${keptText(shared)}.${ids}`;
-}
+export const passedAtFirst = (shared: SharedModules): string =>
+  `The run before the seeds passed, and now fails in the same way: ${keptText(shared)}.`;

@@ -1,5 +1,4 @@
-/** What a real node logs about an operation that runs again with other calls is a failure in a simulation, or a caveat. */
-import { NEWEST_DEFAULTS, stageBehaves } from '../../src/core/defaults.js';
+/** What a real node logs about an operation that runs again with other calls is a failure in a simulation, unless that is turned off. */
 import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
 import type { Stage } from '../../src/core/scenario.js';
 import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
@@ -9,17 +8,14 @@ import { parseActorKey } from '../../src/kelpie/values/ids.js';
 const CHECK = 'repeats-make-the-same-calls';
 const SKIP_REMEDY = 'commit the intent with a reminder, and do the work there, so that no other operation can make a repeat skip it';
 
-export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'option' | 'caveat' | 'hasDefaultsOf'>): Tracer => ({
+export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'option' | 'caveat'>): Tracer => ({
   count: (...given) => tracer.count(...given),
   emit(event: ProgramEvent, error) {
     tracer.emit(event, error);
     const body = event as KelpieEvent;
     if (body.type !== 'call.mismatch') return;
-    const isSkipped = body.how === 'skipped';
-    const option = stage.option?.('failsOnCallMismatch');
-    const fails = isSkipped && option === true && !stageBehaves(stage, 'failsOnSkippedCalls') ? undefined : option;
-    const advice = isSkipped ? SKIP_REMEDY : MISMATCH_REMEDY;
-    if (fails === true) {
+    const advice = body.how === 'skipped' ? SKIP_REMEDY : MISMATCH_REMEDY;
+    if (stage.option?.('failsOnCallMismatch') !== false) {
       const seen = `${mismatchText(body)}; ${advice}. If the difference is harmless, set failsOnCallMismatch: false`;
       const failure = { type: 'check.failed', check: CHECK, expected: 'an operation that runs again makes the same calls', seen } as const;
       return tracer.emit(failure);
@@ -27,10 +23,9 @@ export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'o
     // Without ids, so that a storm lists it once.
     const actor = parseActorKey(body.actor).namespace;
     const target = parseActorKey(body.target).namespace;
-    const remedy = fails === undefined ? ` With ${NEWEST_DEFAULTS}, such a run fails.` : '';
     stage.caveat({
       id: `call-mismatch/${actor}/${target}/${body.how}`,
-      text: `${mismatchText({ ...body, actor, target })}. Unless that is harmless, ${advice}.${remedy}`,
+      text: `${mismatchText({ ...body, actor, target })}. Unless that is harmless, ${advice}.`,
     });
   },
 });

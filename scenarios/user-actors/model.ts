@@ -14,9 +14,8 @@ import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceValue } from '../../src/core/ports.js';
 import { canonical, type TraceEvent, type WorldEvent } from '../../src/core/trace.js';
 import { answerText, asJson, type CallArguments, callText, type CodeEvent, shortJson } from './call-events.js';
-import { checkShape, type OptionNames, unknownOptions } from '../../src/core/options.js';
+import { checkOptions, checkShape, type OptionNames } from '../../src/core/options.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { ignoredField, keepIgnored } from '../../src/core/ignored-input.js';
 
 /** The state after an operation, and its result. Without the field `answer` any result passes; `answer: undefined` expects none. */
 export interface ModelStep<State> {
@@ -73,15 +72,14 @@ const SHOWN_MAX = 3;
  */
 export const actorModel = <Type extends CallableActor, State>(type: Type, options: ActorModelOptions<Type, State>): ActorModel => {
   checkShape('actorModel', options, OPTIONS);
-  const ignored = [...unknownOptions('actorModel', options, OPTIONS)];
+  checkOptions('actorModel', options, OPTIONS);
   const { namespace } = type;
   const { initial, operations, checkRejections = false } = options;
   // A plain `ActorType` does not list its operations.
   const { operations: known = operations } = type as Partial<CallableActor>;
-  for (const unknown of Object.keys(operations).filter((name) => !Object.hasOwn(known, name))) {
-    const text = `the model of ${namespace} has the operation ${unknown}, but the actor has only ${Object.keys(known).join(', ')}`;
-    ignored.push(ignoredField(`the model of ${namespace}`, unknown, text));
-  }
+  const unknown = Object.keys(operations).find((name) => !Object.hasOwn(known, name));
+  if (unknown !== undefined)
+    throw new UsageError(`the model of ${namespace} has the operation ${unknown}, but the actor has only ${Object.keys(known).join(', ')}`);
   const steps = new Map<string, Step>(Object.entries(operations));
   const model: SequentialModel<Json, CallArguments, Output> = {
     name: namespace,
@@ -116,7 +114,7 @@ export const actorModel = <Type extends CallableActor, State>(type: Type, option
         new ModelChecker(model, ({ actor, operation }) => actor.startsWith(`${namespace}:`) && steps.has(operation), checkRejections),
     },
   };
-  return keepIgnored(made, ignored);
+  return made;
 };
 
 /** With `answer` under another name, every result would pass. */

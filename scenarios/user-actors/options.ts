@@ -7,9 +7,9 @@ import type { Random } from '../../src/core/ports.js';
 import type { Profile } from '../../src/core/run.js';
 import type { HostContext } from '../../src/simulation-api/sim.js';
 import type { ActorModel } from './model.js';
-import type { Defaults } from '../../src/core/defaults.js';
 import type { RolloutKind } from '../../src/core/rollout.js';
 import type { FaultName } from '../../src/core/fault-ids.js';
+import type { RetiredOptions } from '../../src/core/options.js';
 
 /** What an operation of a client works with. */
 export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
@@ -32,7 +32,7 @@ export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
  */
 export type ClientOperation<Notes> = (client: SimulatedClient<Notes>) => Promise<unknown>;
 
-export interface ActorSimulationOptions<Notes = undefined> {
+export interface ActorSimulationOptions<Notes = undefined> extends RetiredOptions {
   /** Types of actors that every node serves. */
   readonly actors: readonly ActorType[];
   /** The types that are deployed today. Most seeds start the nodes and run `setUp` with them, and roll `actors` out amid the operations. */
@@ -69,18 +69,14 @@ export interface ActorSimulationOptions<Notes = undefined> {
   readonly sometimes?: Readonly<Record<string, CoverageGoal>>;
   /** Which faults to inject: `swarm` (default), `calm`, `none`, or ids of faults ('kelpie-dst list faults'). */
   readonly faults?: Profile | readonly FaultName[];
-  /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */
+  /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. False turns that off. */
   readonly timeInCallbacks?: boolean;
   /** The setting of the nodes. Give it the value that it has in their configuration. */
   readonly strictCalls?: boolean;
-  /** Fails a run in which an operation runs again and makes other calls to actors than before. Otherwise that is a caveat. */
+  /** An operation that runs again and makes other calls to actors than before fails the run. If false, that is a caveat. */
   readonly failsOnCallMismatch?: boolean;
-  /** Stored results expire in the time that a long `sleep` skips, so a request id is forgotten after an hour, as on a real cluster. */
+  /** Stored results expire in the time that a long `sleep` skips, so a request id is forgotten after an hour, as on a real cluster. False turns that off. */
   readonly expiresResults?: boolean;
-  /** Makes a storm undecided if no run of the simulation has passed, even if all failures are accepted. */
+  /** A storm is undecided if no run of the simulation has passed, even if all failures are accepted. False turns that off. */
   readonly needsPassingRun?: boolean;
-  /** Turns on the stricter defaults of a release, such as `strict` with `'0.7'`. A single option overrides it. By default, the project's config decides. */
-  readonly defaults?: Defaults;
-  /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
-  readonly strict?: boolean;
 }

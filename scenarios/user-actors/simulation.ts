@@ -40,16 +40,14 @@ import { Days } from '../shared/days/days.js';
 import { unseenErrors, watchedDelivery, watchedTracer } from './unseen-errors.js';
 import { checkServed, watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
-import { checkShape, type OptionNames, unknownOptions } from '../../src/core/options.js';
+import { checkShape, checkTestOptions, type OptionNames, switchesIn } from '../../src/core/options.js';
 import { checkFaults } from '../../src/simulation-api/settings.js';
 import { mappings } from '../../specs/index.js';
 import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
-import { ignoredIn, keepIgnored } from '../../src/core/ignored-input.js';
 import { Probe, Tally, USER_PROBE } from '../../src/checkers/fitness/probe.js';
 import type { Figures } from '../../src/core/measurement.js';
 import { SECOND } from '../../src/core/time.js';
 import { numbered } from '../shared/workloads/draw-operations.js';
-import { ignoredDefaults, switchesIn } from '../../src/core/defaults.js';
 import { nothingToRollOut, rolloutKindsIn } from '../../src/simulation-api/host-versions.js';
 import { drawActorRollout, migrationsIn } from './upgrades.js';
 import type { ActorType } from '../../src/kelpie/actor/actor.js';
@@ -93,8 +91,6 @@ const OPTIONS: OptionNames<Program> = {
   clients: true,
   hosts: true,
   notes: true,
-  defaults: true,
-  strict: true,
   needsPassingRun: true,
   setUp: true,
   check: true,
@@ -135,14 +131,14 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     runs.set(stage, begun);
     return begun;
   };
-  const ignored = [...unknownOptions(`simulation '${name}'`, options, OPTIONS), ...ignoredIn(...options.actors, ...(options.models ?? []))];
-  ignored.push(...ignoredIn(...(options.previousActors ?? [])));
+  checkTestOptions(`simulation '${name}'`, options, OPTIONS);
   if (options.previousActors === undefined && options.rollouts !== undefined)
-    ignored.push(nothingToRollOut(`simulation '${name}'`, 'rollouts', "'previousActors'"));
+    throw new UsageError(nothingToRollOut(`simulation '${name}'`, 'rollouts', "'previousActors'"));
   const hasProbe = options.asGoodAsBefore === true;
   return {
-    ...keepIgnored({ id, name }, [...ignored, ...ignoredDefaults(`simulation '${name}'`, options)]),
-    ...switchesIn(options, OPTIONS),
+    id,
+    name,
+    ...switchesIn(options),
     summary: name,
     offers: [...KELPIE_OFFERS, 'membership'],
     invariants: [
@@ -304,7 +300,7 @@ class Client {
   /** Runs a function whose calls are repeated until they are answered, and whose sleeps may last for days. */
   certainly(what: string, operation: ClientOperation<unknown>): Promise<unknown> {
     const stage = this.#stage;
-    const expiring = stage.option?.('expiresResults') === true ? expiringBy(stage.knobs, stage.parts.kelpie) : undefined;
+    const expiring = stage.option?.('expiresResults') !== false ? expiringBy(stage.knobs, stage.parts.kelpie) : undefined;
     const days = new Days(this.#platform, stage, { rests: RESTS, expiring });
     const close = (): void => days.close();
     const done = this.#call(operation, { random: this.#platform.random.fork(what), deadlineMicros: OUTCOME_KEPT_MICROS }, days);

@@ -74,6 +74,7 @@ export const walModel: Scenario<KelpieParts> = {
   mainFaults: { 'disk/write-fail': 3, 'disk/short-write': 4, 'disk/fsync-fail': 3, 'crash/power-loss': 4, 'crash/kill-after-write': 2 },
   chaosMicros: [60 * SECOND],
   convergenceMicros: KELPIE_CONVERGENCE_MICROS,
+  timeInCallbacks: false,
   knobs: KNOBS,
   means: KELPIE_MEANS,
   parts: correctParts,

@@ -160,8 +160,6 @@ export interface Environment {
   attach(process: RunningProcess): Provide;
   /** See `Step.site`. */
   readonly callSite?: () => string;
-  /** Whether the running call of `sim.assert` or `sim.sometimes` has a function written in its parentheses. */
-  readonly isFunctionInCheck?: () => boolean;
   /**
    * Where the user's code has made this error. Undefined if its stack has none of that code.
    * @param message of the failure, if it has one.

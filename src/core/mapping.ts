@@ -18,7 +18,7 @@ export interface Step {
 
 /**
  * A step with values. Whatever it leaves out may be anything that the spec allows. An object matches a record or function that has these
- * fields, an array a sequence or set of these items, and a string or `null` a model value. With the defaults of 0.10, a `Map` or `{}` matches
+ * fields, an array a sequence or set of these items, and a string or `null` a model value. A `Map` or `{}` matches
  * only a function without further keys.
  */
 export interface LoggedStep {

@@ -3,7 +3,6 @@ import type { EffectLimits } from './effect-limits.js';
 import type { FormerSpecReportFields, FormerViolationFields } from './former-fields.js';
 import type { Micros, NodeId, TraceValue } from './ports.js';
 import type { StepAddress } from './steps.js';
-import type { Defaults } from './defaults.js';
 import type { HashVersion } from './trace.js';
 import type { Rollout } from './rollout.js';
 
@@ -107,8 +106,6 @@ export interface Case {
   readonly seed: Seed;
   readonly scenario: string;
   readonly profile: Profile;
-  /** Those of its scenario when the case was made. It runs with them, even if the scenario now has others. */
-  readonly defaults?: Defaults;
   /** Id of a known bug that is built into the program under test. */
   readonly bug?: string;
   readonly strategy: Strategy;
@@ -126,8 +123,6 @@ export interface Case {
   readonly timeOfDayMicros?: Micros;
   /** For how long the timers and I/O that the function of a simulation has left pending go on. When absent, they are dropped. */
   readonly lateMicros?: Micros;
-  /** For how long an error of those fails the run. A later one is a caveat. When absent, 4 s. */
-  readonly lateFailingMicros?: Micros;
   /** Gives `Math.random` and `crypto` other values than the same seed has in another test, with which this one shares modules. */
   readonly randomLabel?: string;
   readonly faults: readonly FaultDraw[];

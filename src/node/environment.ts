@@ -13,7 +13,6 @@ import { DISPATCHER } from '../sim/guard/dispatchers.js';
 import { REFUSAL, through } from '../sim/guard/gate.js';
 import { callSite } from './call-sites.js';
 import { placeOf } from './places/place.js';
-import { isFunctionInCheck } from './inline-arguments.js';
 import { CURRENT_PROCESS } from './process/current-process.js';
 import { NEW_KEYS } from './crypto/new-keys.js';
 import { type EntryFile, entryFile } from './loader/entry-file.js';
@@ -365,7 +364,6 @@ const programStarter =
 export const nodeEnvironment: Environment = {
   program: programStarter({}),
   callSite,
-  isFunctionInCheck,
   placeOf,
   assertionOf,
   watchAssertions,

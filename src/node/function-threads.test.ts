@@ -43,7 +43,7 @@ test('code runs, and errors are events', async () => {
 
 test('a pool finds its module by the real path, and each seed repeats', async () => {
   const filename = new URL('./fixtures/packages/pools.js', import.meta.url).href;
-  const scenario = simulation('pool', { defaults: '0.10' }, async () => {
+  const scenario = simulation('pool', async () => {
     const pool = new Tinypool({ filename, maxThreads: 2, minThreads: 2 });
     expect(await Promise.all([2, 3].map((number) => pool.run(number)))).toEqual([4, 9]);
     await pool.destroy();

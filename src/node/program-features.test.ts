@@ -184,7 +184,7 @@ describe('listening and ports', () => {
   test.each([{ ports: { db: '5432' } }, { ports: { 80: 'http://db' } }, { addons: 'sharp' }, { modules: { stripe: 5 } }])(
     '%j is refused with strict',
     async (options) => {
-      const scenario = simulation('tried', { strict: true }, (sim) => void sim.host('one', './main.js', options as never));
+      const scenario = simulation('tried', (sim) => void sim.host('one', './main.js', options as never));
       await expect(checkSeeds(scenario, { seeds: 1 }, {})).rejects.toThrow(`${Object.keys(options).join()} must look like`);
     },
   );

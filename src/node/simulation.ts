@@ -12,7 +12,7 @@ import { noteDeclared } from './variants.js';
 /**
  * A system under test, described by one function that starts its hosts and says what must hold. Throws UsageError for a wrong option.
  * @example
- * export default simulation('the server responds', { defaults: '0.10', faults: 'calm' }, async (sim) => {
+ * export default simulation('the server responds', { faults: 'calm' }, async (sim) => {
  *   await sim.host('server', './server.js').listening();
  *   const status = await sim.host('client', async () => (await fetch('http://server:3000')).status).finished;
  *   sim.assert(status === 200, `the status is ${status}`);
@@ -30,7 +30,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
  * A simulation that tests a guarantee, such as a linearizable register or a queue that loses nothing. The function starts the hosts and returns the
  * operations. Clients, generated values, faults, the history and the final checks are provided. Throws UsageError for a wrong option.
  * @example
- * export default workload('no member is lost', { defaults: '0.10', guarantee: 'set' }, (sim) => {
+ * export default workload('no member is lost', { guarantee: 'set' }, (sim) => {
  *   sim.host('store', './store.js', { restart: 'always' });
  *   return {
  *     nodes: ['store'],

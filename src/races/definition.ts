@@ -1,19 +1,17 @@
 /** What a user writes for `kelpie-dst races`: a service, requests to it, and perhaps rules for its data. */
 import type { ProgramOptions } from '../core/environment.js';
 import type { HostHandle, HostOptions } from '../core/hosts.js';
-import { checkShape, type OptionNames, unknownOptions } from '../core/options.js';
+import { checkTestOptions, type OptionNames, type RetiredOptions } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
 import { fileOfCaller } from '../node/loader/entry-file.js';
 import { PAGE_BYTES } from '../sim/disk/pages.js';
 import { PROGRAM_OPTIONS } from '../simulation-api/host-options.js';
 import type { HostProgram, JsonValue } from '../simulation-api/sim.js';
-import { type Ignored, ignoredField, refuseIfStrict } from '../core/ignored-input.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from './race-request.js';
 import { LAST_EPOCH_MS } from './judge/epoch.js';
 import { checkRules, type RaceRule } from './rules/rule.js';
-import { unusedInstances } from './worker-instances.js';
-import { type Defaults, ignoredDefaults } from '../core/defaults.js';
+import { checkInstances } from './worker-instances.js';
 
 export type { RaceHeaders, RaceRequest, RaceResponse };
 
@@ -46,7 +44,7 @@ type TrialName = 'start' | 'burst' | 'abort' | 'sigterm' | 'job' | 'webhook' | '
 type FromSetup<Setup, T> = T | ((setup: Setup) => T);
 
 /** Paths are relative to the file. The options of a program, such as `env` and `ports`, are those of the app. */
-export interface RacesDefinition<Setup = unknown, Methods = Record<string, unknown>> extends ProgramOptions {
+export interface RacesDefinition<Setup = unknown, Methods = Record<string, unknown>> extends ProgramOptions, RetiredOptions {
   /** The entry module of the service. */
   readonly app: string;
   /** Where requests go, such as `http://app:3000/api`. It names the host of the app. By default, the first port on which the app listens, even on `localhost`. */
@@ -123,19 +121,10 @@ export interface RacesDefinition<Setup = unknown, Methods = Record<string, unkno
   readonly instances?: 1 | 2;
   /** The work of a request has ended when the service sends nothing for so many simulated milliseconds. By default 1,500, or more if it polls. */
   readonly settleMs?: number;
-  /** No name of a route, table or field excuses an outcome of `races`. Only a protocol or a declaration does. */
-  readonly ignoresNames?: boolean;
-  /** Turns on the stricter defaults of a release, such as `strict` with `'0.7'`. A single option overrides it. By default, the project's config decides. */
-  readonly defaults?: Defaults;
-  /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
-  readonly strict?: boolean;
 }
 
 const OPTIONS: OptionNames<RacesDefinition> = {
   ...PROGRAM_OPTIONS,
-  defaults: true,
-  strict: true,
-  ignoresNames: true,
   app: true,
   url: true,
   hosts: true,
@@ -167,12 +156,6 @@ const REQUEST_EXAMPLE = "['POST', '/orders', { sku: 'mug' }]";
 /** The default of Kubernetes and Amazon ECS. */
 export const GRACE_PERIOD_MS = 30_000;
 const GRACE_PERIOD_MS_MAX = 3_600_000;
-/** Before 0.7.0, a description could keep data of its own under this name. */
-const OWN_REJECTIONS = ignoredField(
-  'the description of races',
-  'rejections',
-  "'rejections' has no effect; it must be a list like [{ ok: false }]",
-);
 const declared = new WeakMap<object, string>();
 
 /** Whether an export is meant as a definition, even if it has mistakes. */
@@ -211,9 +194,9 @@ function checkProviders({ redelivers = {}, hosts = {}, events = [] }: RacesDefin
   throw new UsageError(`the description of races: 'redelivers' names '${unknown}', which is no host and no event; ${remedy}`);
 }
 
-/** Returns its unknown options. Throws UsageError for a wrong value. */
-export function checkDefinition(definition: RacesDefinition): readonly Ignored[] {
-  checkShape('the description of races', definition, OPTIONS);
+/** Throws UsageError for an unknown option or a wrong value. */
+export function checkDefinition(definition: RacesDefinition): void {
+  checkTestOptions('the description of races', definition, OPTIONS);
   const { app, url, hosts = {}, setUp = [], requests, openapi, har, instances = 2, settleMs = 1 } = definition;
   const need = (isRight: boolean, name: keyof RacesDefinition, wanted: string): void => {
     if (!isRight) throw new UsageError(`the description of races: '${name}' must be ${wanted}, not ${JSON.stringify(definition[name])}`);
@@ -247,25 +230,17 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   need(Number.isSafeInteger(diskBytes) && diskBytes >= PAGE_BYTES, 'diskBytes', `a number of bytes from ${PAGE_BYTES}`);
   for (const name of ['retried', 'looseResponses'] as const) need(isNames(definition[name] ?? []), name, "like ['order']");
   const { rejections = [] } = definition;
-  need(!Array.isArray(rejections) || rejections.every((one) => one !== '*' && isBodyPattern(one)), 'rejections', 'like [{ ok: false }]');
+  need(Array.isArray(rejections) && rejections.every((one) => one !== '*' && isBodyPattern(one)), 'rejections', 'like [{ ok: false }]');
   need(isNames(skip), 'skip', "like ['burst']");
   need([1, 2].includes(instances), 'instances', '1 or 2');
   need(Number.isFinite(settleMs) && settleMs > 0, 'settleMs', 'above 0');
-  const ignored = [
-    ...unknownOptions('the description of races', definition, OPTIONS),
-    ...ignoredDefaults('the description of races', definition),
-    ...unusedInstances(hosts),
-    ...(Array.isArray(rejections) ? [] : [OWN_REJECTIONS]),
-  ];
-  refuseIfStrict(definition.strict, ignored);
-  return ignored;
+  checkInstances(hosts);
 }
 
 /**
  * Describes a service for `kelpie-dst races`. Returns its argument, with types. Throws UsageError for a wrong option.
  * @example
  * export default defineRaces({
- *   defaults: '0.10',
  *   app: './server.js',
  *   hosts: { db: postgres() },
  *   requests: { order: ['POST', '/orders', { sku: 'mug' }] },

@@ -22,8 +22,6 @@ export const HABITS = z.strictObject({
   delayMs: z.number().min(0).optional(),
   /** The service starts so much later, which shows the values that count minutes. */
   lateMs: z.number().min(0).optional(),
-  /** As in the description. Without it, the word lists apply. */
-  ignoresNames: z.literal(true).optional(),
   hasSetup: z.boolean().optional(),
   /** Whether runs start from a snapshot of the setup, where one can be taken. */
   usesSnapshot: z.boolean(),

@@ -41,7 +41,7 @@ export interface Result {
   readonly status: number;
   readonly body: JsonValue;
   readonly durationMs: number;
-  /** Whether a protocol or the description calls its body a rejection. If it is absent, the word lists decide. */
+  /** Whether a protocol or the description calls its body a rejection. If it is absent, only the protocol decides. */
   readonly failsInBody?: boolean;
   /** Whether it gives its client a cookie, and does not only clear one. */
   readonly setsCookie?: true;
@@ -138,7 +138,6 @@ export interface Survey {
     readonly ignore: readonly string[];
     readonly bestEffort: readonly string[];
     readonly looseResponses?: readonly string[] | undefined;
-    readonly ignoresNames?: boolean | undefined;
     /** Their names. */
     readonly rules: readonly string[];
     readonly instances: 1 | 2;

@@ -47,10 +47,6 @@ export interface Seen extends RequestFacts {
   readonly isRepeated: boolean;
   /** Whether a second one changes any state, even a record of attempts or only what a GET shows. */
   readonly isCounted: boolean;
-  /** Whether it does no harm if two succeed, as with a logout. */
-  readonly onlyEnds?: boolean;
-  /** The sources in which it only notes its work. */
-  readonly audits?: readonly string[];
   /** Whether it stores something that background work looks for, as an outbox. */
   readonly feedsJob?: boolean;
   /** Whether it fills or changes a copy of stored data in the memory of the app. */

@@ -1,7 +1,6 @@
 /** The option `data`: files with the rows or documents on which a request runs. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { ignoredField, reportIgnored } from '../core/ignored-input.js';
 import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
 import { loading } from '../sim/guard/gate.js';
@@ -35,10 +34,8 @@ export class RequestData {
   /** Gives each request with an entry its field `data`. Throws UsageError for an unknown request or host, and a missing file. */
   assignedTo(requests: readonly RequestFacts[]): readonly RequestFacts[] {
     const names = requests.map(({ name }) => name);
-    const unknown = [...this.#entries.keys()].find((name) => !names.includes(name));
-    const noRequest = (name: string): string => `'data': there is no request '${name}'; choose from ${names.join(', ')}`;
-    if (unknown !== undefined) throw new UsageError(noRequest(unknown));
-    reportIgnored(this.#empty.filter((name) => !names.includes(name)).map((name) => ignoredField('data', name, noRequest(name))));
+    const unknown = [...this.#entries.keys(), ...this.#empty].find((name) => !names.includes(name));
+    if (unknown !== undefined) throw new UsageError(`'data': there is no request '${unknown}'; choose from ${names.join(', ')}`);
     const owners = new Map<string, string>();
     return requests.map((request) => {
       if (!this.#entries.has(request.name)) return request;

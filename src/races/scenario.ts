@@ -2,7 +2,6 @@
 import { dirname, resolve } from 'node:path';
 import type { Environment } from '../core/environment.js';
 import { describing } from '../core/event-descriptions.js';
-import { isOn, keepIgnored } from '../core/ignored-input.js';
 import type { Platform } from '../core/ports.js';
 import { isServerError } from '../core/real-servers.js';
 import type { Case, Caveat, FaultDraw, Run, ServerAnswers, Workload } from '../core/run.js';
@@ -42,7 +41,6 @@ import { type RacesEvent, TrialStage } from './service/stage.js';
 import { Tap } from './service/tap.js';
 import { serialOf } from './trial.js';
 import { assessTrial, samplesOfCase } from './trials/lookup.js';
-import { optionOf, switchesIn } from '../core/defaults.js';
 
 const ID = 'races';
 const TIMEOUT_MS = 7_200_000;
@@ -169,7 +167,7 @@ async function playWarm(playing: Playing, next: NextPlan): Promise<void> {
 
 /** @param file with the definition */
 export function racesScenario(definition: RacesDefinition, file: string): RacesScenario {
-  const ignored = checkDefinition(definition);
+  checkDefinition(definition);
   checkNode();
   // The `simulation` for Node would look for its caller, and so parse a large source map of ours in every thread.
   const base = simulation(ID, { timeoutMs: TIMEOUT_MS }, () => undefined);
@@ -201,8 +199,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       directory: dirname(file),
       remembered,
     };
-    // The config may have set it. The survey reports it, and later runs and saved cases have it in their habits.
-    const described = { ...(await stage.parts.program()), ignoresNames: isOn(optionOf(scenario, 'ignoresNames')) };
+    const described = await stage.parts.program();
     setEpoch(described.date);
     if (epochMs() > USUAL_EPOCH_MS) stage.calendar?.skip((epochMs() - USUAL_EPOCH_MS) * 1_000);
     else if (epochMs() < USUAL_EPOCH_MS) (stage.calendar as SimCalendar).setBack((USUAL_EPOCH_MS - epochMs()) * 1_000);
@@ -229,9 +226,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     current = {};
     const observation = await play(plan, platform, stage).catch((error: unknown) => {
       // The error of a host that has ended goes on with its output.
-      const message = messageOf(error).replace(/^(host .* has ended.*)\n[\s\S]*/, '$1');
-      // A misspelled option is a likely cause, and no report will list it.
-      current.mistake = [message, ...ignored.map(({ text }) => text)].join('\n');
+      current.mistake = messageOf(error).replace(/^(host .* has ended.*)\n[\s\S]*/, '$1');
       throw error;
     });
     if (plan.rules === undefined || observation === undefined) return;
@@ -279,8 +274,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
   }
 
   const scenario: RacesScenario = {
-    ...keepIgnored(base as Scenario, ignored),
-    ...switchesIn(definition, { strict: true, ignoresNames: true }),
+    ...(base as Scenario),
     parts: { program: () => definition },
     declaredIn: file,
     environment,

@@ -1,6 +1,6 @@
 /** How many instances of each worker a description declares. A worker is an entry module in `hosts` that is not `outside`. */
-import { type Ignored, ignoredField } from '../core/ignored-input.js';
 import { isObject } from '../core/values.js';
+import { UsageError } from '../core/usage-error.js';
 
 type Hosts = Readonly<Record<string, unknown>>;
 
@@ -26,16 +26,15 @@ function whyUnused({ program, outside, instances }: Declaration): string | undef
 
 /** By the name of the worker. Two instances stand for any higher number. */
 export function declaredInstances(hosts: Hosts): Readonly<Record<string, 1 | 2>> {
-  const valid = declarationsIn(hosts).filter(([, host]) => whyUnused(host) === undefined);
-  return Object.fromEntries(valid.map(([name, { instances }]) => [name, instances === 1 ? 1 : 2]));
+  return Object.fromEntries(declarationsIn(hosts).map(([name, { instances }]) => [name, instances === 1 ? 1 : 2]));
 }
 
-export function unusedInstances(hosts: Hosts): readonly Ignored[] {
-  return declarationsIn(hosts).flatMap(([name, host]) => {
-    const owner = `host '${name}'`;
+/** Throws UsageError. */
+export function checkInstances(hosts: Hosts): void {
+  for (const [name, host] of declarationsIn(hosts)) {
     const why = whyUnused(host);
-    return why === undefined ? [] : [ignoredField(owner, 'instances', `${owner}: the option 'instances' has no effect, because ${why}`)];
-  });
+    if (why !== undefined) throw new UsageError(`host '${name}' cannot take the option 'instances': ${why}`);
+  }
 }
 
 /** What a search leaves out because of these declarations. @param workers the hosts that have turned out to be workers */

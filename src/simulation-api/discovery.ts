@@ -12,7 +12,6 @@ import { UsageError } from '../core/usage-error.js';
 import type { Watching } from '../core/watching.js';
 import { type AuditBaseline, NO_BASELINE } from '../core/workload-audit.js';
 import { type Pace, PaceMeter } from './pace.js';
-import { behaves, defaultsIn } from '../core/defaults.js';
 import { HASH_VERSION } from '../core/trace.js';
 
 export interface Discovery {
@@ -50,15 +49,10 @@ const CHAOS_MICROS: Micros = 3_600_000_000;
 
 /** Long enough for heartbeats and usual timeouts. */
 const LATE_MICROS: Micros = 60_000_000;
-/** What a test has left may change the state of later ones, so earlier defaults only allow for a few timers and requests. */
-const SHORT_LATE_MICROS: Micros = 100_000;
 
 /** The function of a workload leaves its work to the clients. */
-export function lateTurnOf(scenario: Pick<Scenario, 'leadsPhases' | 'defaults'>): Pick<Case, 'lateMicros' | 'lateFailingMicros'> {
-  if (scenario.leadsPhases === true) return {};
-  if (!behaves(scenario, 'waitsForLateCallbacks')) return { lateMicros: SHORT_LATE_MICROS };
-  return { lateMicros: LATE_MICROS, ...(!behaves(scenario, 'failsOnLaterError') && { lateFailingMicros: SHORT_LATE_MICROS }) };
-}
+export const lateTurnOf = ({ leadsPhases }: Pick<Scenario, 'leadsPhases'>): Pick<Case, 'lateMicros'> =>
+  leadsPhases === true ? {} : { lateMicros: LATE_MICROS };
 
 /** That of the user's options, if they fix one. */
 export const firstLatencyOf = ({ network }: Pick<Scenario, 'network'>): Micros => network?.latencyMicrosMin ?? LATENCY_MICROS;
@@ -142,7 +136,6 @@ export async function discover(
   // A run has its timeout once more after the chaos phase. A host that ends in that time is a client too.
   const plain = {
     ...plainCase({ id: simulation.id, convergenceMicros: 2 * timeoutMicros }),
-    ...defaultsIn(simulation),
     ...lateTurnOf(simulation),
     ...(randomLabel !== undefined && { randomLabel }),
     ...(driven && { workload: driven.workload }),

@@ -65,16 +65,10 @@ export function topicOfMessage(bytes: Uint8Array): string | undefined {
 const isProgrammingError = (error: unknown): error is Error =>
   error instanceof ReferenceError || (error instanceof TypeError && error.cause === undefined) || isAssertion(error);
 
-const brokenHandler = (node: string, error: Error, remedy: string): Caveat => ({
+const brokenHandler = (node: string, error: Error): Caveat => ({
   id: `handler/${node}`,
-  text: `The request handler of '${node}' threw ${String(error)}. Its client got that as a failed request, which may hide a bug in the handler.${remedy}`,
+  text: `The request handler of '${node}' threw ${String(error)}. Its client got that as a failed request, which may hide a bug in the handler.`,
 });
-
-/** What happens to an assertion that has thrown in a handler. Without `fail` it is a caveat, which ends with `remedy`. */
-export interface HandlerAssertions {
-  readonly fail?: (error: Error) => void;
-  readonly remedy?: string;
-}
 
 export interface OwnContext {
   readonly context: HostContext;
@@ -85,12 +79,13 @@ export interface OwnContext {
 /**
  * @param hostNames names of all hosts that have been started, for requests to one that does not exist.
  * @param simulated absent on a real machine.
+ * @param fail gets an assertion that has thrown in a handler. Without it, that is a caveat.
  */
 export function hostContext(
   platform: Platform,
   hostNames: () => readonly string[],
   simulated?: Pick<RunningProcess, 'judgeRequest' | 'caveat' | 'work' | 'names'>,
-  { fail, remedy = '' }: HandlerAssertions = {},
+  fail?: (error: Error) => void,
 ): OwnContext {
   const { transport, clock, node, tracer, random } = platform;
   const session = random.fork('session').int(SESSIONS);
@@ -120,7 +115,7 @@ export function hostContext(
     } catch (error) {
       if (error instanceof UsageError) failRun('usage', 'correct use of kelpie-dst', error.message);
       else if (fail !== undefined && isAssertion(error)) fail(error as Error);
-      else if (isProgrammingError(error)) simulated?.caveat(brokenHandler(node, error, isAssertion(error) ? remedy : ''));
+      else if (isProgrammingError(error)) simulated?.caveat(brokenHandler(node, error));
       reply({ kind: 'failed', message: messageOf(error) });
     }
   };

@@ -1,8 +1,7 @@
-/** Checks the options of a host. They are often a row of the user's own table of services, whose `ports` or `machine` may mean something else. */
+/** Checks the options of a host. */
 import type { ProgramOptions } from '../core/environment.js';
 import type { HostOptions, RestartPolicy } from '../core/hosts.js';
-import { ignoredField, reportIgnored } from '../core/ignored-input.js';
-import { checkOptions, type OptionNames } from '../core/options.js';
+import { checkOptions, type OptionNames, rejectInput } from '../core/options.js';
 import type { UpgradeOptions } from './sim.js';
 
 type Options = HostOptions & ProgramOptions & UpgradeOptions;
@@ -47,34 +46,28 @@ interface StartingHost {
 }
 
 /** Undefined if the option can act. */
-function whyUnused({ name, runsFunction, started }: StartingHost, option: string, value: unknown): string | undefined {
+function whyWrong({ name, runsFunction, started }: StartingHost, option: string, value: unknown): string | undefined {
   if (runsFunction && (option === 'callable' || Object.hasOwn(PROGRAM_OPTIONS, option))) {
-    return `host '${name}' runs a function, so the option '${option}' has no effect; remove it, or start a file, as in sim.host('${name}', './server.js', options)`;
+    return `host '${name}' runs a function, which does not take the option '${option}'; remove it, or start a file, as in sim.host('${name}', './server.js', options)`;
   }
-  const expected = (what: string): string => `host '${name}': ${option} must ${what}, not ${JSON.stringify(value)}, so it has no effect`;
+  const expected = (what: string): string => `host '${name}': ${option} must ${what}, not ${JSON.stringify(value)}`;
+  if (option === 'restart' && !RESTART_POLICIES.some((policy) => policy === value))
+    return expected(`be one of '${RESTART_POLICIES.join("', '")}'`);
   if (option === 'machine' && !started.some((host) => host === value)) return expected('name a host that was started before');
   const shape = SHAPES[option];
   return shape === undefined || shape.fits(value) ? undefined : expected(`look like ${shape.example}`);
 }
 
-function policyOf(owner: string, restart: RestartPolicy): RestartPolicy {
-  if (RESTART_POLICIES.includes(restart)) return restart;
-  const text = `${owner}: restart must be one of '${RESTART_POLICIES.join("', '")}'; ${JSON.stringify(restart)} counts as 'on-failure'`;
-  reportIgnored([ignoredField(owner, 'restart', text)]);
-  return 'on-failure';
-}
-
-/** The options that can act. Reports the others. */
-export function usableOptions(host: StartingHost, given: Options = {}): Options {
-  const owner = `host '${host.name}'`;
-  checkOptions(owner, given, HOST_OPTIONS);
-  const usable: Options = {};
+/** The options without those that are null or undefined. Throws UsageError for one that cannot act. */
+export function checkedOptions(host: StartingHost, given: Options = {}): Options {
+  checkOptions(`host '${host.name}'`, given, HOST_OPTIONS);
+  const options: Options = {};
   for (const option of Object.keys(HOST_OPTIONS) as (keyof Options)[]) {
     const value = given[option] ?? undefined;
     if (value === undefined) continue;
-    const why = whyUnused(host, option, value);
-    if (why === undefined) Reflect.set(usable, option, value);
-    else reportIgnored([ignoredField(owner, option, why)]);
+    const why = whyWrong(host, option, value);
+    if (why !== undefined) rejectInput(why);
+    Reflect.set(options, option, value);
   }
-  return usable.restart === undefined ? usable : { ...usable, restart: policyOf(owner, usable.restart) };
+  return options;
 }

@@ -3,16 +3,15 @@ import type { Platform } from '../core/ports.js';
 import type { EntryProgram, Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Callers } from './callers.js';
-import { type HandlerAssertions, hostContext } from './host-context.js';
+import { hostContext } from './host-context.js';
 import type { HostProgram, HostVersion, ServerProgram, Sim, SimHost, UpgradeOptions } from './sim.js';
 import type { HostHandle, HostOptions, Hosts, HostStart } from '../core/hosts.js';
-import { PROGRAM_OPTIONS, usableOptions } from './host-options.js';
-import { ignoredIn, reportIgnored } from '../core/ignored-input.js';
+import { PROGRAM_OPTIONS, checkedOptions } from './host-options.js';
 import { versionControlOf } from '../sim/hosts/hosts.js';
 import { unusableVersion, versionIn, versionName, withChanges, withoutVersions } from './host-versions.js';
 import { askedDifference, ProgramWatch, sharedPackagesText } from './program-watch.js';
 import type { Asked, Caveat } from '../core/run.js';
-import { checkOptions } from '../core/options.js';
+import { checkOptions, rejectInput } from '../core/options.js';
 
 type Options = HostOptions & ProgramOptions & UpgradeOptions;
 type Program = HostProgram<unknown> | string;
@@ -42,13 +41,12 @@ export function hostStarter(
   environment: Environment | undefined,
   callers?: Callers,
   onStart?: (name: string, options: HostOptions, handle: HostHandle<unknown>) => void,
-  assertions?: HandlerAssertions,
+  onAssertion?: (error: Error) => void,
   reports?: ProgramReports,
 ): Sim['host'] {
   const started: string[] = [];
 
   function startOf(name: string, program: Program, options: Options, called: Called): Startable {
-    reportIgnored(ignoredIn(program));
     const watch = new ProgramWatch(name, options, (asked) => reports?.asked(asked));
     if (typeof program === 'string') {
       if (environment === undefined) throw new UsageError(`host '${name}' cannot start '${program}': entry modules need Node`);
@@ -63,7 +61,7 @@ export function hostStarter(
       throw new UsageError(`host '${name}' needs a function or a path as a string, as in sim.host('${name}', './server.js')`);
     const start = async (own: Platform, process: RunningProcess): Promise<unknown> => {
       watch.starts();
-      const { context, handles } = hostContext(own, () => started, process, assertions);
+      const { context, handles } = hostContext(own, () => started, process, onAssertion);
       const returned = callers?.add({ platform: own, sleep: (ms) => context.sleep(ms), isAlive: () => process.isAlive() });
       const value = await program(context);
       if (handles() || process.tcp.isServing()) await new Promise<never>(() => undefined);
@@ -89,19 +87,16 @@ export function hostStarter(
     const control = versionControlOf(handle);
     const startOfVersion = ({ program = first, ...given }: HostVersion, called: Called): Startable => {
       checkOptions(`another version of host '${name}'`, given, PROGRAM_OPTIONS);
-      const known = Object.fromEntries(Object.entries(given).filter(([option]) => option in PROGRAM_OPTIONS));
-      const changes = usableOptions({ name, runsFunction: typeof program === 'function', started }, known);
+      const changes = checkedOptions({ name, runsFunction: typeof program === 'function', started }, given);
       return startOf(name, program, withChanges(options, changes), called);
     };
     if (options.previous !== undefined) {
       const previous = versionIn(options.previous);
-      if (callers === undefined || isServer(first)) reportIgnored([withoutVersions(name, 'previous')]);
-      else if (previous === undefined) reportIgnored([unusableVersion(name, 'previous')]);
-      else {
-        const earlier = startOfVersion(previous, host);
-        control.addPrevious(earlier.start);
-        compare(name, earlier, current, previous);
-      }
+      if (callers === undefined || isServer(first)) rejectInput(withoutVersions(name, 'previous'));
+      if (previous === undefined) rejectInput(unusableVersion(name, 'previous'));
+      const earlier = startOfVersion(previous, host);
+      control.addPrevious(earlier.start);
+      compare(name, earlier, current, previous);
     }
     const restartAsItIs = handle.restart.bind(handle);
     function restart(this: unknown, given?: unknown, changes?: ProgramOptions): Promise<void> | void {
@@ -112,7 +107,7 @@ export function hostStarter(
       }
       // As a callback, it gets values that are not meant for it.
       if (this === handle && (given ?? changes) !== undefined)
-        reportIgnored([isServer(first) ? withoutVersions(name, 'restart()') : unusableVersion(name, 'restart()')]);
+        rejectInput(isServer(first) ? withoutVersions(name, 'restart()') : unusableVersion(name, 'restart()'));
       return restartAsItIs();
     }
     Object.assign(handle, { restart });
@@ -122,7 +117,7 @@ export function hostStarter(
   function host<T>(name: string, program: HostProgram<T>, options?: HostOptions & UpgradeOptions): SimHost<T>;
   function host(name: string, entryModule: string, options?: Options): SimHost<number>;
   function host(name: string, program: Program, given?: Options): HostHandle<unknown> {
-    const usable = usableOptions({ name, runsFunction: typeof program === 'function', started }, given);
+    const usable = checkedOptions({ name, runsFunction: typeof program === 'function', started }, given);
     const current = startOf(name, program, usable, host);
     const server = program as Partial<ServerProgram<object>>;
     const options = { ...usable, restart: usable.restart ?? server.restart ?? 'never' };

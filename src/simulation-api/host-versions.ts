@@ -1,6 +1,5 @@
 /** Reads how users name another version of a host, in the option `previous` and in the arguments of `restart`, and the option `rollouts`. */
 import type { ProgramOptions } from '../core/environment.js';
-import { type Ignored, ignoredField } from '../core/ignored-input.js';
 import { ROLLOUT_KINDS, type RolloutKind } from '../core/rollout.js';
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
@@ -9,24 +8,20 @@ import type { HostVersion } from './sim.js';
 
 const PATH = /[\\/]|\.[cm]?[jt]sx?$/;
 
-/** Undefined for anything else. Before 0.7.0, `previous` could be data of the user's own, such as the name of a neighbour. */
+/** Undefined for anything that names no version. */
 export function versionIn(given: unknown): HostVersion | undefined {
   if (typeof given === 'function' || (typeof given === 'string' && PATH.test(given))) return { program: given } as HostVersion;
   return isObject(given) && Object.keys(given).some((name) => name === 'program' || name in PROGRAM_OPTIONS) ? given : undefined;
 }
 
-export function unusableVersion(host: string, field: 'previous' | 'restart()'): Ignored {
-  const text = `host '${host}': ${field} takes a path such as './other.js', a function, or options such as { env }, so its value has no effect`;
-  return ignoredField(`host '${host}'`, field, text);
-}
+export const unusableVersion = (host: string, field: 'previous' | 'restart()'): string =>
+  `host '${host}': ${field} takes a path such as './other.js', a function, or options such as { env }`;
 
-export function withoutVersions(host: string, field: 'previous' | 'restart()'): Ignored {
-  const text = `host '${host}': the version in ${field} has no effect; only your own programs in a simulation or a workload can have one`;
-  return ignoredField(`host '${host}'`, field, text);
-}
+export const withoutVersions = (host: string, field: 'previous' | 'restart()'): string =>
+  `host '${host}' cannot have the version in ${field}; only your own programs in a simulation or a workload can have one`;
 
-export const nothingToRollOut = (owner: string, field: 'rollouts' | 'sim.rollOut()', option: string): Ignored =>
-  ignoredField(owner, field, `${owner}: ${field} has no effect without a previous version; name one with ${option}`);
+export const nothingToRollOut = (owner: string, field: 'rollouts' | 'sim.rollOut()', option: string): string =>
+  `${owner}: ${field} needs a previous version; name one with ${option}`;
 
 /** Tables are merged by their keys, and other options are replaced. */
 export function withChanges<Options extends ProgramOptions>(options: Options, changes: ProgramOptions): Options {
@@ -42,7 +37,7 @@ export function versionName({ program, ...changes }: HostVersion): string {
   return changed === '' ? name : `${name} and other ${changed}`;
 }
 
-/** Throws UsageError. Call it only if something has a previous version: otherwise the option may be data of the user's own. */
+/** Throws UsageError. */
 export function rolloutKindsIn(owner: string, rollouts: unknown = ROLLOUT_KINDS): readonly RolloutKind[] {
   if (Array.isArray(rollouts) && rollouts.every((given) => ROLLOUT_KINDS.some((kind) => kind === given)))
     return ROLLOUT_KINDS.filter((kind) => rollouts.includes(kind));

@@ -93,7 +93,7 @@ test.each<readonly [(sim: Sim) => void, RegExp]>([
   [(sim) => sim.link('test', 'test', { lossPercent: 101 }), /lossPercent must be from 0 to 100/],
   [(sim) => sim.partition('test', 'test', { oneway: true } as never), /oneWay/],
 ])('wrong input is refused: %s', async (program, message) => {
-  await expect(checkSeeds(simulation('wrong', { strict: true }, program), { seeds: 1 })).rejects.toThrow(message);
+  await expect(checkSeeds(simulation('wrong', program), { seeds: 1 })).rejects.toThrow(message);
 });
 
 test('sim.buggify takes a rare path in some seeds, and the case names its active points', async () => {

@@ -2,9 +2,8 @@
 import type { HostGroup, Hosts, LinkChange } from '../core/hosts.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
-import { checkNetwork, idleLoss } from './settings.js';
+import { checkNetwork } from './settings.js';
 import { type LinkOptions, type LinkSettings, micros, type Sim } from './sim.js';
-import { reportIgnored } from '../core/ignored-input.js';
 
 const LINK_OPTIONS: OptionNames<LinkOptions> = { oneWay: true };
 const LINK_SETTINGS: OptionNames<LinkSettings> = { ...LINK_OPTIONS, latencyMs: true, lossPercent: true };
@@ -31,7 +30,6 @@ export function linkControl(hosts: Hosts): Pick<Sim, 'partition' | 'heal' | 'hol
     link(a, b, settings) {
       checkOptions('sim.link', settings, LINK_SETTINGS);
       const { latencyMs, lossPercent } = settings ?? {};
-      reportIgnored(idleLoss('sim.link', lossPercent));
       if (latencyMs === undefined && lossPercent === undefined) throw new UsageError('sim.link needs latencyMs or lossPercent');
       checkNetwork('sim.link', settings);
       change(a, b, settings, {

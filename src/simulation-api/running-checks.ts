@@ -1,6 +1,5 @@
 /** The checks of one run: reports the first that fails, and which coverage goals were reached. */
 import type { Ambient } from '../core/ambient.js';
-import { NEWEST_DEFAULTS, stageBehaves } from '../core/defaults.js';
 import type { Environment } from '../core/environment.js';
 import type { Stage } from '../core/scenario.js';
 import { HISTORY_MODELS, type HistoryModelName } from '../checkers/histories/history-models.js';
@@ -13,15 +12,14 @@ import type { Caveat } from '../core/run.js';
 import { type Evidence, keepEvidence, keepStack } from './checks.js';
 import { type HistoryViolation, NAMESAKE, RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
-import { checkOptions, type OptionNames } from '../core/options.js';
-import { ignoredField, reportIgnored } from '../core/ignored-input.js';
+import { checkOptions, type OptionNames, rejectInput } from '../core/options.js';
 import { actingFor, running } from '../sim/guard/gate.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
 /**
  * When nothing else has run for this time, only the clock can change what an async check without I/O sees. Its pause then grows by a 25th of the
- * further wait, up to a second. In the cases of 0.5.0, that of every async check does.
+ * further wait, up to a second.
  */
 const SLOWS_AFTER_MICROS: Micros = 4_000_000;
 const SLOWING_DIVISOR = 25;
@@ -33,7 +31,6 @@ const slowedMicros = (waitedMicros: Micros): Micros =>
 export interface Polling {
   readonly withinMicros: Micros;
   readonly intervalMicros: Micros | undefined;
-  readonly slows: boolean;
 }
 
 const HISTORY_OPTIONS: OptionNames<HistoryOptions> = { consistency: true };
@@ -52,10 +49,6 @@ export const isAssertion = (error: unknown): boolean => (error as Partial<Error>
 const isPromise = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
 
-const RETURNS_VALUE = /^(?:async\s*)?(?:\([^)]*\)|\w+)\s*=>\s*[^\s{]|\breturn\b[ \t]*[^\s;}]/;
-
-const isPredicate = (value: unknown): boolean => typeof value === 'function' && value.name === '' && RETURNS_VALUE.test(String(value));
-
 /** `a && b` may give these where its author meant false. A check that only calls assertions may return anything, so they fail no run. */
 const falsyResult = (name: string, seen: unknown): Caveat => ({
   id: `falsy-result/${name}`,
@@ -63,11 +56,6 @@ const falsyResult = (name: string, seen: unknown): Caveat => ({
 });
 
 const ONLY_ASSERTS = 'If the function that it calls only makes assertions, do not return its result';
-
-const unclearResult = (name: string): Caveat => ({
-  id: `unclear-result/${name}`,
-  text: `The check '${name}' returned undefined after an assertion, which counts as holding. If it looks for a value, return a boolean. ${ONLY_ASSERTS}. With ${NEWEST_DEFAULTS}, such a check does not hold.`,
-});
 
 const EMPTY_HISTORY: Caveat = {
   id: 'empty-history',
@@ -122,7 +110,6 @@ function onlooker({ readsClock: _takesTime, print: _emits, asserts: _counts, ...
 export class Checks {
   readonly #platform: Platform;
   readonly #stage: Stage<unknown>;
-  readonly #isFunctionInCheck: () => boolean;
   readonly #environment: Environment | undefined;
   readonly #always = new Map<string, { readonly check: () => boolean | string | void; readonly call: Error }>();
   /** Invariants that were never evaluated so far. */
@@ -139,7 +126,6 @@ export class Checks {
   constructor(platform: Platform, stage: Stage<unknown>, environment?: Environment) {
     this.#platform = platform;
     this.#stage = stage;
-    this.#isFunctionInCheck = environment?.isFunctionInCheck ?? (() => true);
     this.#environment = environment;
     const own = running();
     this.#ambient = own && onlooker(own);
@@ -164,14 +150,13 @@ export class Checks {
   async eventually(
     name: string,
     check: () => unknown,
-    { withinMicros, intervalMicros, slows }: Polling,
+    { withinMicros, intervalMicros }: Polling,
     pause: (duration: Micros) => Promise<void>,
   ): Promise<void> {
     if (!(withinMicros > 0)) throw new UsageError(`sim.eventually('${name}') needs withinMs above 0`);
     if (intervalMicros !== undefined && !(intervalMicros > 0 && Number.isFinite(intervalMicros)))
       throw new UsageError(`sim.eventually('${name}') needs intervalMs above 0`);
     const { clock } = this.#platform;
-    const firstMicros = clock.monotonicMicros();
     const call = callStack();
     const wait = { name };
     this.#waits.add(wait);
@@ -180,7 +165,7 @@ export class Checks {
     let idleMicros = 0;
     let hasComplained = false;
     let hasAsserted = false;
-    const library = this.#stage.option?.('retriesAssertions') === true ? this.#environment : undefined;
+    const library = this.#environment;
     const isRetried = (error: unknown): boolean => error instanceof NotReadyError || library?.assertionOf?.(error) !== undefined;
     for (;;) {
       const [begun, since] = [clock.monotonicMicros(), this.#stage.quietSinceMicros()];
@@ -193,12 +178,8 @@ export class Checks {
       hasAsserted ||= assertion !== undefined;
       // Without an earlier complaint, undefined is more likely a misspelled field or a missing `return`.
       const hasNoComplaintLeft = hasComplained && (seen === undefined || seen === null);
-      const isInline = (): boolean => String(check).includes(String(seen));
       const meaning = seen === undefined ? meaningOfNothing?.(hasAsserted) : undefined;
-      const isTrusted = meaning === 'unclear' && !stageBehaves(this.#stage, 'distrustsUnclearCheck');
-      if (isTrusted) this.#stage.caveat(unclearResult(name));
-      const haveAssertionsHeld = meaning === true || isTrusted;
-      if (hasNoComplaintLeft || haveAssertionsHeld || (typeof seen !== 'string' && this.#holds('eventually', name, seen, isInline))) {
+      if (hasNoComplaintLeft || meaning === true || (typeof seen !== 'string' && this.#holds('eventually', name, seen))) {
         this.#waits.delete(wait);
         return this.#stage.held?.(name, 1);
       }
@@ -217,12 +198,11 @@ export class Checks {
         );
         throw new AssertionFailed(message);
       }
-      const usualMicros = slows && isPromise(result) ? slowedMicros(clock.monotonicMicros() - firstMicros) : LOOK_MICROS;
-      const maySkip = isPromise(result) && intervalMicros === undefined && !slows && clock.monotonicMicros() === begun;
+      const maySkip = isPromise(result) && intervalMicros === undefined && clock.monotonicMicros() === begun;
       let pausedMicros = 0;
       for (let before = since; ; before = this.#stage.quietSinceMicros()) {
         // The last attempt comes at the limit, not long after it.
-        const pauseMicros = Math.min(intervalMicros ?? usualMicros, Math.max(LOOK_MICROS, withinMicros - quietMicros));
+        const pauseMicros = Math.min(intervalMicros ?? LOOK_MICROS, Math.max(LOOK_MICROS, withinMicros - quietMicros));
         const callbacks = this.#stage.callbacks?.() ?? 0;
         await pause(pauseMicros);
         // Another fault starts the limit again.
@@ -249,8 +229,9 @@ export class Checks {
     if (!CONSISTENCY_MODELS.includes(consistency))
       throw new UsageError(`sim.history knows no consistency model '${consistency}'; choose one of ${CONSISTENCY_MODELS.join(', ')}`);
     if (consistency !== CONSISTENCY_DEFAULT && !TRANSACTION_MODELS.includes(model)) {
-      const text = `sim.history checks the model '${model}' for linearizability, so consistency '${consistency}' has no effect; remove it, or use ${TRANSACTION_MODELS.join(' or ')}`;
-      reportIgnored([ignoredField('sim.history', 'consistency', text)]);
+      rejectInput(
+        `sim.history checks the model '${model}' for linearizability, so consistency '${consistency}' would have no effect; remove it, or use ${TRANSACTION_MODELS.join(' or ')}`,
+      );
     }
     const history = new RecordedHistory(model, consistency);
     this.#histories.push(history);
@@ -332,18 +313,9 @@ export class Checks {
   }
 
   /** Promises, functions and empty results of queries are truthy, whatever they say. */
-  #holds(method: string, name: string, condition: unknown, isInline = this.#isFunctionInCheck): boolean {
+  #holds(method: string, name: string, condition: unknown): boolean {
     if (isPromise(condition)) this.#refuse(`sim.${method} got a promise for '${name}'; await it first`);
-    // With older defaults, a function from elsewhere may be tested for its existence, as the one that releases a lock is.
-    const isRefused = stageBehaves(this.#stage, 'rejectsFunctionAsCondition')
-      ? typeof condition === 'function'
-      : isPredicate(condition) && isInline();
-    if (isRefused) this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
-    if (typeof condition === 'function')
-      this.#stage.caveat({
-        id: `function/${method}`,
-        text: `sim.${method} got a function for '${name}', which counts as true. Call it, or compare it with undefined. With ${NEWEST_DEFAULTS}, that is an error.`,
-      });
+    if (typeof condition === 'function') this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
     if (Array.isArray(condition) && condition.length === 0) {
       const text = `sim.${method} got an empty array for '${name}', which counts as true. Compare its length.`;
       this.#stage.caveat({ id: `empty-array/${method}`, text });

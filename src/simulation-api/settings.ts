@@ -1,15 +1,13 @@
 /** The options of a simulation: their checks, and their effect on any scenario. */
 import { effectLimitsOf } from '../core/effect-limits.js';
 import { nearest } from '../core/nearest.js';
-import type { OptionNames } from '../core/options.js';
+import { type OptionNames, rejectInput, switchesIn } from '../core/options.js';
 import { type NetworkShape, PROFILES } from '../core/run.js';
 import type { Scenario } from '../core/scenario.js';
 import { UsageError } from '../core/usage-error.js';
 import { withInvariants } from './given-invariants.js';
-import { ignoredInSpec, withSpecs } from './given-specs.js';
+import { withSpecs } from './given-specs.js';
 import { micros, type SimulationOptions } from './sim.js';
-import { type Ignored, ignoredField, ignoredIn, keepIgnored } from '../core/ignored-input.js';
-import { ignoredDefaults, switchesIn } from '../core/defaults.js';
 
 export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   faults: true,
@@ -25,11 +23,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   describeMessage: true,
   invariants: true,
   specs: true,
-  defaults: true,
-  strict: true,
   failsOnCrash: true,
-  failsOnHandlerAssertion: true,
-  retriesAssertions: true,
   needsPassingRun: true,
   timeInCallbacks: true,
 };
@@ -62,20 +56,14 @@ export function checkNumber(
 export function checkNetwork(owner: string, { latencyMs, lossPercent }: Pick<SimulationOptions, 'latencyMs' | 'lossPercent'>): void {
   checkNumber(owner, 'latencyMs', latencyMs, 'a number from 0', (ms) => ms >= 0);
   checkNumber(owner, 'lossPercent', lossPercent, 'from 0 to 100', (percent) => percent >= 0 && percent <= 100);
+  if (lossPercent !== undefined && lossPercent > 0 && lossPercent < LOSS_PERCENT_STEP / 2)
+    rejectInput(`${owner}: a loss of ${lossPercent} % would have no effect; lossPercent must be 0 or at least ${LOSS_PERCENT_STEP}`);
 }
 
-/** A loss that is rounded to none. */
-export function idleLoss(owner: string, lossPercent = 0): readonly Ignored[] {
-  if (!(lossPercent > 0 && lossPercent < LOSS_PERCENT_STEP / 2)) return [];
-  const text = `${owner}: a loss of ${lossPercent} % has no effect; lossPercent must be 0 or at least ${LOSS_PERCENT_STEP}`;
-  return [ignoredField(owner, 'lossPercent', text)];
-}
-
-/** An argument after the function of a simulation, where test runners take a timeout. */
-export function lateOptions(caller: string, name: string, given: unknown): readonly Ignored[] {
-  if (given === undefined) return [];
-  const text = `${caller} '${name}' takes its options before the function, so its last argument has no effect; write ${caller}(name, options, program)`;
-  return [ignoredField(caller, 'options', text)];
+/** Throws UsageError for an argument after the function of a simulation, where test runners take a timeout. */
+export function checkNoLateOptions(caller: string, name: string, given: unknown): void {
+  if (given === undefined) return;
+  throw new UsageError(`${caller} '${name}' takes its options before the function; write ${caller}(name, options, program)`);
 }
 
 /** Programs without types take these numbers from environment variables and JSON, as strings or null. */
@@ -123,7 +111,7 @@ export function withSettings<S extends Scenario>(owner: string, scenario: S, set
   const impliesFaults = effectLimitsOf(owner, options) !== undefined && scenario.faults === 'none';
   const changed: Partial<Scenario> = {
     network: { ...scenario.network, ...networkOf(options) },
-    ...switchesIn(options, SIMULATION_OPTIONS),
+    ...switchesIn(options),
     ...(impliesFaults ? { faults: 'swarm' } : {}),
     ...(faults === undefined ? {} : { faults }),
     ...(rollouts === undefined ? {} : { rollouts }),
@@ -138,12 +126,5 @@ export function withSettings<S extends Scenario>(owner: string, scenario: S, set
   };
   // Descriptors, because a simulation has getters for what its first run finds out.
   const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };
-  const copy = Object.create(Object.getPrototypeOf(scenario) as object, fields) as S;
-  const inSpecs = (specs ?? []).flatMap((spec) => ignoredInSpec(`a spec of ${owner}`, spec));
-  return keepIgnored(copy, [
-    ...ignoredIn(settings),
-    ...ignoredDefaults(owner, options),
-    ...idleLoss(owner, options.lossPercent),
-    ...inSpecs,
-  ]);
+  return Object.create(Object.getPrototypeOf(scenario) as object, fields) as S;
 }

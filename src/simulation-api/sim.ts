@@ -9,9 +9,9 @@ import type { Invariant } from '../core/invariant.js';
 import type { Micros, Platform, Random } from '../core/ports.js';
 import type { ProgramOptions } from '../core/environment.js';
 import type { HostGroup, HostHandle, HostOptions, RestartPolicy } from '../core/hosts.js';
-import type { Defaults } from '../core/defaults.js';
 import type { RolloutKind } from '../core/rollout.js';
 import type { FaultName, FaultPattern } from '../core/fault-ids.js';
+import type { RetiredOptions } from '../core/options.js';
 
 /** A function that runs on a host of its own. It runs again when the host restarts. A host that handles requests stays up after it returns. */
 export type HostProgram<T> = (host: HostContext) => Promise<T> | T;
@@ -136,7 +136,7 @@ export interface Sim {
   always(name: string, check: () => boolean | string | void): void;
   /**
    * Polls `check` until it returns true or resolves to true. Instead of false, it may give a string that says what is missing. Fails the
-   * simulation after `withinMs` without faults. It polls every `intervalMs`, by default 10. With `retriesAssertions`, it may consist of assertions.
+   * simulation after `withinMs` without faults. It polls every `intervalMs`, by default 10. It may consist of assertions.
    */
   eventually(
     name: string,
@@ -180,7 +180,7 @@ export interface OperationHistory {
   operation<T extends JsonValue | void>(client: string, f: string, value: JsonValue, work: () => Promise<T>): Promise<T>;
 }
 
-export interface SimulationOptions {
+export interface SimulationOptions extends RetiredOptions {
   /** Which faults to inject: `none` (default), `calm`, `swarm`, or the ids of faults ('kelpie-dst list faults'). */
   readonly faults?: 'none' | 'calm' | 'swarm' | readonly FaultName[];
   /** Faults that the system does not claim to survive, by id or as a family such as `clock/*`. Seeds get them only if `faults` or a flag names them. */
@@ -213,19 +213,11 @@ export interface SimulationOptions {
   readonly invariants?: readonly (Invariant | readonly Invariant[])[];
   /** TLA+ specs that must allow every step of a run. Their paths are relative to the file that names them. */
   readonly specs?: readonly (SpecOptions | LoggedSpec)[];
-  /** Turns on the stricter defaults of a release, such as `strict` with `'0.7'`. A single option overrides it. By default, the project's config decides. */
-  readonly defaults?: Defaults;
-  /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
-  readonly strict?: boolean;
-  /** Fails a run in which a host dies of an uncaught error, even if it would restart. By default, the project's config decides. */
+  /** A host that dies of an uncaught error fails the run, even if it would restart. False allows that. */
   readonly failsOnCrash?: boolean;
-  /** Fails a run in which an assertion throws inside `host.handle`. Otherwise its client gets an error, and the run a caveat. */
-  readonly failsOnHandlerAssertion?: boolean;
-  /** `sim.eventually` tries again after a failed `expect` or `node:assert`, and reports the last one. */
-  readonly retriesAssertions?: boolean;
-  /** Makes a storm undecided if no run of the simulation has passed, even if all failures are accepted. */
+  /** A storm is undecided if no run of the simulation has passed, even if all failures are accepted. False turns that off. */
   readonly needsPassingRun?: boolean;
-  /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. */
+  /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ. False turns that off. */
   readonly timeInCallbacks?: boolean;
 }
 

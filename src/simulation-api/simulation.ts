@@ -1,6 +1,5 @@
 /** `simulation()`: a scenario whose one client is the user's function, which starts the hosts itself. */
 import { Attached } from '../core/attached.js';
-import { NEWEST_DEFAULTS } from '../core/defaults.js';
 import type { HostHandle, HostOptions } from '../core/hosts.js';
 import type { Scenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
@@ -19,15 +18,14 @@ import { repeatingRandom } from './repeating-random.js';
 import { micros, type Sim, type SimulationOptions, type SimulationProgram } from './sim.js';
 import { Callers } from './callers.js';
 import { drawValue, FIRST_VALUE, type ValuePath } from './values.js';
-import { checkOptions, type OptionNames, unknownOptions } from '../core/options.js';
-import { lateOptions, SIMULATION_OPTIONS, withSettings } from './settings.js';
+import { checkOptions, checkTestOptions, type OptionNames, rejectInput } from '../core/options.js';
+import { checkNoLateOptions, SIMULATION_OPTIONS, withSettings } from './settings.js';
 import { ANY_POINT } from '../sim/injection/buggify-points.js';
 import { FIRST_RUN_PASSES } from '../sim/run/asked.js';
 import { linkControl } from './links.js';
 import { randomOf } from '../sim/random.js';
-import { type Ignored, keepIgnored, reportIgnored } from '../core/ignored-input.js';
 import { drawRollout } from '../core/rollout.js';
-import { nothingToRollOut, rolloutKindsIn, versionIn } from './host-versions.js';
+import { nothingToRollOut, rolloutKindsIn } from './host-versions.js';
 
 /** The machine on which the user's function runs. Faults never act on it. */
 const TEST_HOST: NodeId = 'test';
@@ -95,7 +93,6 @@ interface Definition {
   readonly owner: string;
   readonly name: string;
   readonly options: SimulationOptions;
-  readonly ignored: readonly Ignored[];
   readonly program: (sim: Sim) => unknown;
   readonly driver?: Driver;
 }
@@ -115,12 +112,12 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   if (typeof program !== 'function')
     throw new UsageError(`simulation '${name}' needs a function, as in simulation('${name}', async (sim) => { ... })`);
   const owner = `simulation '${name}'`;
-  const ignored =
-    typeof first === 'function' ? lateOptions('simulation', name, second) : unknownOptions(owner, options, SIMULATION_OPTIONS);
-  return simulationOf({ owner, name, options: options ?? {}, ignored, program });
+  if (typeof first === 'function') checkNoLateOptions('simulation', name, second);
+  else if (options !== undefined) checkTestOptions(owner, options, SIMULATION_OPTIONS);
+  return simulationOf({ owner, name, options: options ?? {}, program });
 }
 
-export function simulationOf({ owner, name, options, ignored, program, driver }: Definition): Simulation {
+export function simulationOf({ owner, name, options, program, driver }: Definition): Simulation {
   const id = idOf(name);
   let discovery: Discovery = {
     hosts: [],
@@ -159,25 +156,20 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
       if (given.restart === 'always') repeating.add(node);
       started.set(node, { handle, options: given });
     };
-    const failsOnAssertion = stage.option?.('failsOnHandlerAssertion');
-    const assertions = {
-      ...(failsOnAssertion === true && { fail: (error: Error) => running.thrown(error) }),
-      ...(failsOnAssertion === undefined && { remedy: ` With ${NEWEST_DEFAULTS}, a failed assertion in a handler fails the run.` }),
-    };
     const atEnd: (() => void)[] = [];
     const reports: ProgramReports = {
       asked: (asked) => stage.asked?.(asked),
       caveat: (caveat) => stage.caveat(caveat),
       atEnd: (callback) => void atEnd.push(callback),
     };
-    const host = hostStarter(stage.hosts, scenario.environment, callers, onStart, assertions, reports);
+    const host = hostStarter(stage.hosts, scenario.environment, callers, onStart, (error) => running.thrown(error), reports);
     const sim = simOf(platform, stage, running, callers, host);
     const returned: unknown = await stage.parts.program(sim);
     if (driver !== undefined) await driver.run({ sim, checks: running, stage, started }, returned);
-    const hasPrevious = [...started.values()].some(({ options: given }) => 'previous' in given && versionIn(given.previous) !== undefined);
+    const hasPrevious = [...started.values()].some(({ options: given }) => 'previous' in given);
     if (discovery.upgraded.length === 0 && hasPrevious) stage.caveat(UNSEEN_PREVIOUS);
     if (discovery.upgraded.length === 0 && !hasPrevious && (discovery.callsRollOut || this?.rollouts !== undefined))
-      reportIgnored([nothingToRollOut(owner, discovery.callsRollOut ? 'sim.rollOut()' : 'rollouts', "the option 'previous' of a host")]);
+      rejectInput(nothingToRollOut(owner, discovery.callsRollOut ? 'sim.rollOut()' : 'rollouts', "the option 'previous' of a host"));
     if (discovery.upgraded.length > 0 && this?.rollouts?.length !== 0)
       stage.asked?.({ id: 'rollout', ...(stage.rollout === undefined && { missing: NO_ROLLOUT }) });
     if (discovery.failure !== undefined) stage.asked?.({ id: FIRST_RUN_PASSES, missing: failedAtFirst(discovery.failure) });
@@ -185,7 +177,7 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     running.ended();
   }
 
-  const defaults: Simulation = {
+  const usual: Simulation = {
     id,
     name,
     summary: name,
@@ -271,7 +263,7 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     client: runTestFunction,
     settled: (stage) => checks.get(stage)?.settled(),
   };
-  const scenario = withSettings(owner, keepIgnored(defaults, ignored), options);
+  const scenario = withSettings(owner, usual, options);
   return scenario;
 }
 
@@ -303,9 +295,7 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
     eventually(name, check, options) {
       checkOptions('sim.eventually', options, EVENTUALLY_OPTIONS);
       const intervalMicros = options?.intervalMs === undefined ? undefined : micros(options.intervalMs);
-      // Only the cases of 0.5.0 have `slowsPolling`. They keep their pace, and so their trace.
-      const polling = { withinMicros: micros(options?.withinMs), intervalMicros, slows: workloadOf(stage)['slowsPolling'] === true };
-      return checks.eventually(name, check, polling, callers.pauser());
+      return checks.eventually(name, check, { withinMicros: micros(options?.withinMs), intervalMicros }, callers.pauser());
     },
     history: (model, options) => checks.history(model, options),
     // `a?.b` may be undefined, which is no omitted condition.

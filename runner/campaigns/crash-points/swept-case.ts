@@ -5,7 +5,6 @@ import { workloadOf } from '../../cases/draw.js';
 import { effectLimitsIn } from '../../cases/draw-effects.js';
 import { PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import type { Sweep } from './crash-points.js';
-import { defaultsIn } from '../../../src/core/defaults.js';
 import { HASH_VERSION } from '../../../src/core/trace.js';
 import { searchedSettings } from '../../cases/searched-settings.js';
 
@@ -23,7 +22,6 @@ export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sw
       seed,
       scenario: scenario.id,
       profile: 'none',
-      ...defaultsIn(scenario),
       ...(bug === undefined ? {} : { bug }),
       strategy: { kind: 'fifo' },
       quantumMicros: PLAIN_QUANTUM_MICROS,

@@ -6,7 +6,6 @@ import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { Case, FaultDraw } from '../../../src/core/run.js';
 import { plainNetworkOf } from '../../cases/plain-world.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import { defaultsIn } from '../../../src/core/defaults.js';
 import { HASH_VERSION } from '../../../src/core/trace.js';
 import { searchedSettings } from '../../cases/searched-settings.js';
 
@@ -41,7 +40,6 @@ export function smallCase(
     seed,
     scenario: scenario.id,
     profile: 'none',
-    ...defaultsIn(scenario),
     ...(bug === undefined ? {} : { bug }),
     strategy: { kind: 'fifo' },
     quantumMicros: LOCKSTEP_MICROS,

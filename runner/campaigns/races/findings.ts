@@ -33,7 +33,6 @@ import type { Recorded } from './running/order.js';
 import { explainsBreach } from './search/declared-rules.js';
 import { codeOf } from './same-code.js';
 import { cellsOf, gapOf, handlerOf, haveOtherData, haveOtherSubjects, shareHandler, type Site } from './sites.js';
-import { passesByName } from '../../../src/races/trials/concurrent/harmless.js';
 
 /** A finding before it is saved. Its `count` and `alsoWith` still grow. */
 export interface Found extends Saved {
@@ -304,7 +303,6 @@ export class Findings {
     const cause = causeOf(suspicion, comparer);
     const { level, kind, culprit, released, asError } = cause;
     const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${cause.rule ?? describedName(culprit.name)}`;
-    const mayPassByName = objection !== undefined && level === 'warning' && comparer.rules.ignoresNames !== true;
     const steps = recorded.recording?.steps ?? [];
     const { reason = '', remedy } = adviceOf(cause, objection, steps);
     const finding = {
@@ -318,7 +316,6 @@ export class Findings {
       outcomes: objection === undefined ? [] : compare(planned.trial, objection, comparer),
       remedy: `${remedy} ${assumptionOf(suspicion) ?? ''}`.trim(),
       ...declaration,
-      ...(mayPassByName && passesByName(objection, planned.profiles, wrongChangesOf(suspicion, comparer)) && { passesByName: true }),
       count: 1,
       alsoWith: [],
     };

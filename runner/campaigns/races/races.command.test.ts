@@ -400,7 +400,7 @@ describe('a small description', () => {
     [`url: 'http://app:81', ${COUNTS}`, /does not listen on port 81, but on 80/],
     [`app: './broken.js', ${COUNTS}`, /no configuration[\s\S]*starting up/],
     ["requests: { add: 'POST /' }", /the request 'add' must look like/],
-    [`strict: true, host: {}, ${COUNTS}`, /'host'.*hosts/],
+    [`host: {}, ${COUNTS}`, /'host'.*hosts/],
     ["openapi: './small.js'", /small\.js' (?:is no OpenAPI document|cannot be read)/],
   ])('with a mistake is a usage error: %s', { tags: 'full' }, (fields, message) => {
     project.write({ 'broken.js': "console.log('starting up'); throw new Error('no configuration');" });

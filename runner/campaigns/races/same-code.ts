@@ -30,8 +30,6 @@ interface Cause {
 /** Undefined if the finding stands alone. */
 export function codeOf({ level, steps }: Pick<RaceFinding, 'level' | 'steps'>, cause: Cause): string | undefined {
   const { kind, isRace, sources, culprit, site, rule } = cause;
-  // One decision about an audit log settles those of all routes.
-  if (kind === 'further entry') return canonical([level, kind, sources]);
   const lines = linesOf(steps, culprit.name, sources);
   // One trial may break two rules.
   if (lines === undefined || rule !== undefined) return undefined;

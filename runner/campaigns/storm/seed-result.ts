@@ -17,6 +17,7 @@ import { asBeforeSteps, failedCheckOf, identityOf } from '../../runs/case-verdic
 import { messageOf, signatureOf } from '../../runs/signature.js';
 import { formKindOf, isKnownByFields, kindOfSignature } from './causes/kind.js';
 import type { StepSightings } from './step-coverage.js';
+import { upgradedCase } from '../../stored/case.js';
 
 export interface SeedResult {
   /** Position in the plan. */
@@ -130,7 +131,10 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   twin: z.string().nullable(),
   tried: z.array(z.string()).optional(),
   steps: z.partialRecord(z.enum(['seen', 'crashed', 'paused', 'isolated']), z.array(z.string())).optional(),
-  case: CASE_SCHEMA.transform((run) => run as Case).optional(),
+  case: z
+    .preprocess(upgradedCase, CASE_SCHEMA)
+    .transform((run) => run as Case)
+    .optional(),
 });
 
 /** What a storm keeps in memory of a run that failed. */

@@ -25,7 +25,6 @@ import { IdleInvariants } from '../../runs/idle-invariants.js';
 import { Unmet } from '../../runs/unmet.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import type { Stopped } from './storm-options.js';
-import { optionOf } from '../../../src/core/defaults.js';
 import { hashFlag } from '../../runs/logged-run.js';
 
 /** A fault that fewer seeds drew may have had nothing to affect. */
@@ -148,7 +147,7 @@ export class Tally {
       ...sharedIdCaveats(kinds),
     ];
     const steps = this.#steps.figures();
-    const needsPass = (id: string): boolean => scenarios.some((one) => one.id === id && optionOf(one, 'needsPassingRun') === true);
+    const needsPass = (id: string): boolean => scenarios.some((one) => one.id === id && one.needsPassingRun !== false);
     const withoutPass = ran.filter(({ id, seeds, failed }) => seeds > 0 && failed === seeds && needsPass(id)).map(({ id }) => id);
     return {
       ...(origin === undefined ? {} : { origin }),

@@ -14,7 +14,7 @@ import { type Expected, expectedOf, verdictOf } from '../../runs/case-verdict.js
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
 import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
-import { openOneWithNotice } from '../built-in-notice.js';
+import { openWithNotice } from '../built-in-notice.js';
 import { type Debugging, debuggingOf } from '../debug-flags.js';
 import type { EarlyReport } from '../early-report.js';
 import { wantsColour } from '../flags.js';
@@ -82,7 +82,7 @@ async function beforeOf(
   }
 
   if (isWrittenAsSeed(what)) {
-    const project = await openOneWithNotice(namedBy(flags), flags.json);
+    const project = await openWithNotice(namedBy(flags), flags.json);
     const run = seedCase(what, flags, project);
     return unsaved(project, run, [what, ...seedFlagsOf(run, project)]);
   }

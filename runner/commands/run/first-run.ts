@@ -7,7 +7,6 @@ import type { KeptThread } from '../../runs/kept-thread.js';
 import { refusedRunText } from '../../runs/refused-run.js';
 import { type CaseOutcome, drawAndRun, runCase } from '../../runs/run-case.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
-import { placeOfOne } from '../built-in-notice.js';
 import { type Debugging, printLogs, printOutput } from '../debug-flags.js';
 import { caseFor, crossCheckerOf } from '../tlc-flags.js';
 import type { Request } from './request.js';
@@ -79,12 +78,11 @@ async function runInWorker(request: Request): Promise<FirstRun> {
   const outcome = usesTlc ? undefined : await drawAndRun(asked, { ...running, keep }, (drawn) => printOpening(drawn, request));
   if (outcome !== undefined) return { outcome, project: new LazyProject(asked, bounds.signal), kept };
   // If the worker could not generate the case, trying here shows the user why.
-  const placed = { ...asked, project: await placeOfOne(asked.project, args.json) };
   // Before the graphs of specs are read or explored, so that a wrong name is refused at once.
-  const loaded = await loadProject(placed.project);
-  const drawn = drawAsked(placed, loaded);
+  const loaded = await loadProject(asked.project);
+  const drawn = drawAsked(asked, loaded);
   const checker = await crossCheckerOf(args, loaded.catalogue, [drawn.scenario], bounds.signal);
   printOpening(drawn, request);
-  const project = new LazyProject(placed, bounds.signal);
+  const project = new LazyProject(asked, bounds.signal);
   return { outcome: await runCase(caseFor(checker, drawn), { ...(await project.get()).workers, ...running }), project, checker };
 }

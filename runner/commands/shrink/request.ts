@@ -13,7 +13,7 @@ import { isWrittenAsSeed } from '../../cases/seed.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { probeWritable } from '../../files/write-whole.js';
 import { FailureFile } from '../../pages/failure-file.js';
-import { openOneWithNotice } from '../built-in-notice.js';
+import { openWithNotice } from '../built-in-notice.js';
 import { parseDuration } from '../duration.js';
 import { EarlyReport } from '../early-report.js';
 import { wholeNumber, workersOf } from '../flags.js';
@@ -67,7 +67,7 @@ interface Given {
 
 async function givenOf({ what, scenario, bug, out, json }: ShrinkArguments): Promise<Given> {
   if (isWrittenAsSeed(what)) {
-    const project = await openOneWithNotice(namedBy({ scenario, bug }), json);
+    const project = await openWithNotice(namedBy({ scenario, bug }), json);
     const run = seedCase(what, { bug }, project);
     const name = [run.scenario, ...(run.bug === undefined ? [] : [run.bug]), what].join('-');
     const withBug = run.bug === undefined ? '' : ` with bug ${run.bug}`;

@@ -26,8 +26,8 @@ export async function exploreFirst(
     throw error instanceof ModelCheckError ? new UsageError(`runs cannot be checked against a spec: ${error.message}`) : error;
   }
   // In a thread, the error would look like a crash of the run.
-  for (const [id, all] of specified ?? []) {
+  for (const all of specified?.values() ?? []) {
     const own = all.filter(({ model }) => model !== undefined);
-    await requireTlc(await waysOf(own, scenarios.find((scenario) => scenario.id === id) ?? {}));
+    await requireTlc(await waysOf(own));
   }
 }

@@ -1,7 +1,7 @@
 /** Finds the steps of a state graph that an observation stands for. Logged values match as they do for TLC, see `follow/logged-values.ts`. */
 import type { LoggedStep, Mapping, Observation, SpecState } from '../../../src/core/mapping.js';
 import { isObject } from '../../../src/core/values.js';
-import { lineOf, type ReadStep, stepsOf, stepText } from '../follow/follow.js';
+import { lineOf, stepsOf, stepText } from '../follow/follow.js';
 import { followerOf } from '../follow/followers.js';
 import { isWhole, itemsOf, pairsOf, scalarText } from '../follow/logged-values.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
@@ -32,7 +32,6 @@ function pairsUp(fitting: readonly (readonly unknown[])[]): boolean {
 interface Reading {
   /** The model values that `null` may stand for. `logged-nulls.ts` refuses a step in which several are possible. */
   readonly nulls: readonly unknown[];
-  readonly hasSomeKeys: boolean;
 }
 
 /** Whether a value of the spec matches what was logged of it. */
@@ -48,22 +47,21 @@ function matches(value: unknown, logged: unknown, reading: Reading): boolean {
   if (items !== undefined)
     return pairs.length === items.length && pairs.every(([key, part], at) => key === at + 1 && fits(part, items[at]));
   const fields = pairsOf(logged);
-  if (isWhole(logged) && !reading.hasSomeKeys && !pairs.every(([key]) => fields.some(([name]) => fits(key, name)))) return false;
+  if (isWhole(logged) && !pairs.every(([key]) => fields.some(([name]) => fits(key, name)))) return false;
   return fields.every(([name, field]) => pairs.some(([key, part]) => fits(key, name) && fits(part, field)));
 }
 
-const readingOf = ({ hasSomeKeys }: ReadStep, mapping: Mapping): Reading => ({
+const readingOf = (mapping: Mapping): Reading => ({
   nulls: mapping.written === undefined ? [] : followerOf(mapping).spec.nulls,
-  hasSomeKeys: hasSomeKeys === true,
 });
 
 /** Throws RangeError for a hidden step, and for one that the module does not have. */
-function actionsOf(step: ReadStep, graph: StateGraph, mapping: Mapping): readonly number[] {
+function actionsOf(step: LoggedStep, graph: StateGraph, mapping: Mapping): readonly number[] {
   const { module, hidden } = mapping;
   const { action, args = [] } = step;
   if (action === undefined) return [...graph.actions.keys()];
   const named = [...graph.actions.entries()].filter(([, { name }]) => name === action);
-  const fitting = named.filter(([, call]) => matches(call.args.slice(0, args.length), args, readingOf(step, mapping)));
+  const fitting = named.filter(([, call]) => matches(call.args.slice(0, args.length), args, readingOf(mapping)));
   if (fitting.length === 0) {
     const message = `the mapping of ${module} reports the step ${stepText([{ action, args }])}, which the module does not have`;
     throw named.length === 0 ? new BeyondGraph(message) : new RangeError(message);
@@ -77,8 +75,8 @@ export function graphStepsOf(observation: Observation<LoggedStep>, graph: StateG
   const steps = stepsOf(lineOf(observation.steps)).map((step) => ({ ...step, ids: actionsOf(step, graph, mapping) }));
   const actions = [...new Set(steps.flatMap(({ ids }) => ids))];
   if (steps.every(({ state }) => state === undefined)) return { actions, still: observation.still };
-  const has = (state: SpecState, step: ReadStep): boolean =>
-    Object.entries(step.state ?? {}).every(([name, value]) => name in state && matches(state[name], value, readingOf(step, mapping)));
+  const has = (state: SpecState, step: LoggedStep): boolean =>
+    Object.entries(step.state ?? {}).every(([name, value]) => name in state && matches(state[name], value, readingOf(mapping)));
   const stutters = steps.filter(({ action }) => action === undefined);
   return {
     actions,

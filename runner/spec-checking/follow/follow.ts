@@ -6,12 +6,6 @@
 import type { LoggedStep } from '../../../src/core/mapping.js';
 import type { Verdict } from '../../../src/core/run.js';
 
-/** A logged step with the way in which its values are read. */
-export interface ReadStep extends LoggedStep {
-  /** Its `{}` and `$fn` name only some keys of a function, as other objects do. */
-  readonly hasSomeKeys?: true | undefined;
-}
-
 /** What a run shows of one instance, as little data that is quick to send to another thread. */
 export interface StepList {
   readonly instance: string;
@@ -70,13 +64,13 @@ function plain(_key: string, value: unknown): unknown {
   return value instanceof Map ? { $fn: [...value] } : value;
 }
 
-export const lineOf = (steps: readonly ReadStep[]): string =>
+export const lineOf = (steps: readonly LoggedStep[]): string =>
   JSON.stringify(
-    steps.map(({ action, args, state, hasSomeKeys }) => ({ action, args, state, hasSomeKeys })),
+    steps.map(({ action, args, state }) => ({ action, args, state })),
     plain,
   );
 
-export const stepsOf = (line: string): readonly ReadStep[] => JSON.parse(line) as readonly ReadStep[];
+export const stepsOf = (line: string): readonly LoggedStep[] => JSON.parse(line) as readonly LoggedStep[];
 
 /** `Grant("ann")`, or `Earn with {"cash":1}`. */
 export const stepText = (steps: readonly LoggedStep[]): string =>

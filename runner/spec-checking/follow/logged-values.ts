@@ -52,19 +52,16 @@ export function literalOf(value: unknown, named: (name: string | null) => string
  * A tuple whose first item is its kind: `is` with the text of a scalar and, for an integer, its value; `null`; `items` for an array or set; and
  * `fields` or `whole` with the pairs of an object. Throws RangeError.
  */
-export function patternOf(value: unknown, hasSomeKeys: boolean): string {
-  const patterns = (values: readonly unknown[]): string => patternsOf(values, hasSomeKeys);
+export function patternOf(value: unknown): string {
   if (value === null) return '<<"null">>';
   const items = Array.isArray(value) ? value : itemsOf(value, '$set');
-  if (items !== undefined) return `<<"items", ${patterns(items)}>>`;
-  if (isObject(value))
-    return `<<"${isWhole(value) && !hasSomeKeys ? 'whole' : 'fields'}", <<${pairsOf(value).map(patterns).join(', ')}>>>>`;
+  if (items !== undefined) return `<<"items", ${patternsOf(items)}>>`;
+  if (isObject(value)) return `<<"${isWhole(value) ? 'whole' : 'fields'}", <<${pairsOf(value).map(patternsOf).join(', ')}>>>>`;
   const text = scalarText(value);
   return `<<"is", ${stringOf(text)}${isInteger(text) ? `, ${text}` : ''}>>`;
 }
 
-export const patternsOf = (values: readonly unknown[], hasSomeKeys: boolean): string =>
-  `<<${values.map((value) => patternOf(value, hasSomeKeys)).join(', ')}>>`;
+export const patternsOf = (values: readonly unknown[]): string => `<<${values.map((value) => patternOf(value)).join(', ')}>>`;
 
 /** The operators that patterns and literals need. They compare what TLC prints, since `=` is an error for values of different types. */
 export const VALUE_OPERATORS = String.raw`

@@ -1,10 +1,11 @@
 /** Divides a logged step into its shape, which becomes a formula of the generated module, and its values, which become data. */
 import { nearest } from '../../../src/core/nearest.js';
 import { isObject } from '../../../src/core/values.js';
-import { NO_STEP, type ReadStep } from './follow.js';
+import { NO_STEP } from './follow.js';
 import type { FollowedSpec } from './followed-spec.js';
 import { literalOf, patternOf, patternsOf } from './logged-values.js';
 import { type Ways, waysTo } from './ways.js';
+import type { LoggedStep } from '../../../src/core/mapping.js';
 
 /** A spec, and how a mapping's steps are read. */
 export interface Follower {
@@ -52,7 +53,7 @@ function knownWays(action: string, spec: FollowedSpec): Ways | undefined {
 }
 
 /** Throws RangeError for a step that does not fit the spec. */
-export function shapedStep({ action, args = [], state = {}, hasSomeKeys }: ReadStep, follower: Follower): ShapedStep {
+export function shapedStep({ action, args = [], state = {} }: LoggedStep, follower: Follower): ShapedStep {
   const { spec } = follower;
   const { module } = spec.model;
   if (!Array.isArray(args) || !isObject(state) || Array.isArray(state))
@@ -60,7 +61,7 @@ export function shapedStep({ action, args = [], state = {}, hasSomeKeys }: ReadS
   const variables = Object.keys(state).sort();
   const unknown = variables.find((name) => !spec.variables.includes(name));
   if (unknown !== undefined) throw new RangeError(`${module} has no variable ${unknown}${suggestion(unknown, spec.variables)}`);
-  const patterns = variables.map((name) => patternOf(state[name], hasSomeKeys === true));
+  const patterns = variables.map((name) => patternOf(state[name]));
   if (action === NO_STEP) return { shape: { action, args: 0, needsNext: false, variables }, values: patterns };
   if (action === undefined) {
     if (variables.length === 0 || args.length > 0) throw new RangeError('a step without an action needs a state, and takes no args');
@@ -69,7 +70,7 @@ export function shapedStep({ action, args = [], state = {}, hasSomeKeys }: ReadS
   if (isMatched(action, args, follower))
     return {
       shape: { action, args: 'matched', needsNext: false, variables },
-      values: [patternsOf(args, hasSomeKeys === true), ...patterns],
+      values: [patternsOf(args), ...patterns],
     };
   const literals = args.map((arg) => literalOf(arg, (name) => modelValueOf(name, spec)));
   return { shape: { action, args: args.length, needsNext: !follower.isExact, variables }, values: [...literals, ...patterns] };

@@ -6,7 +6,7 @@ import { mistakeOf } from '../conformance/conformance-check.js';
 import { whyAmbiguous } from '../logged-nulls.js';
 import type { WatchfulInstances } from '../logged-steps.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
-import { lineOf, type ReadStep, type SpecSteps, stepsOf } from './follow.js';
+import { lineOf, type SpecSteps, stepsOf } from './follow.js';
 import { followerOf } from './followers.js';
 import { shapedStep } from './shapes.js';
 
@@ -23,15 +23,10 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
   mistake: Violation | undefined;
   /** The first observation with a condition that is a function. */
   unreadable: Violation | undefined;
-  /** Why a field `state` was not compared. */
-  foreign: string | undefined;
   /** Whether a line names an action, and is no step. */
   hasUnreadLine = false;
-  /** See `ReadStep.hasSomeKeys`. */
-  hasSomeKeys = false;
   /** Whether an event has had the testimony of the mapping's witness. Traces from before 0.8.0 have none. */
   isWitnessed = false;
-  readonly #isStrict: boolean;
   readonly #graph: StateGraph | undefined;
   readonly #types: ReadonlySet<string> | undefined;
   readonly #observer: { observe(event: TraceEvent): void };
@@ -43,11 +38,9 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
   #actions = 0;
   #steps = 0;
 
-  /** @param isStrict whether a foreign `state` is a mistake */
-  constructor(mapping: Mapping, isStrict: boolean, graph?: StateGraph) {
+  constructor(mapping: Mapping, graph?: StateGraph) {
     const source = mapping.withValues ?? mapping;
     this.mapping = mapping;
-    this.#isStrict = isStrict;
     this.#graph = graph;
     this.#types = source.eventTypes && new Set(source.eventTypes);
     this.#observer = source.start(this);
@@ -64,7 +57,7 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
     }
   }
 
-  see(instance: string, { key, steps, still }: Observation<ReadStep>): void {
+  see(instance: string, { key, steps, still }: Observation<LoggedStep>): void {
     const line = lineOf(steps);
     if (line.includes('null') && !this.#fitting.has(line)) this.#refuseAmbiguous(line);
     if (still !== undefined && this.#event !== undefined) {
@@ -75,7 +68,6 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
     if (steps.length === 0) throw new RangeError(`the observation '${key}' has neither steps nor a condition`);
     if (!this.#fitting.has(line)) for (const step of stepsOf(line)) shapedStep(step, followerOf(this.mapping));
     this.#fitting.add(line);
-    this.hasSomeKeys ||= steps.some((step) => step.hasSomeKeys);
     this.#add(instance, line, steps);
   }
 
@@ -102,14 +94,9 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
     this.#recordingOf(instance).left ??= why;
   }
 
-  foreignState(why: string): void {
-    this.foreign ??= why;
-    if (this.#isStrict) throw new RangeError(why);
-  }
-
   /** A graph does not notice that mistake. */
   get isMistakeOfState(): boolean {
-    return this.#isAmbiguous || (this.#isStrict && this.foreign !== undefined);
+    return this.#isAmbiguous;
   }
 
   steps(): SpecSteps {

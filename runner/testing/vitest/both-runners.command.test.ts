@@ -7,7 +7,7 @@ import { UserProject } from '../../fixtures/user-project.js';
 const fixture = (name: string): string => readFileSync(new URL(`./fixtures/${name}`, import.meta.url), 'utf8');
 
 const project = new UserProject({
-  'kelpie-dst.config.js': "export default { defaults: '0.10' };",
+  'kelpie-dst.config.js': 'export default {};',
   'wrong.test.js': fixture('wrong.js'),
   'kept.test.js': fixture('kept.js'),
   'hidden.test.js': `import { simTest } from 'kelpie-dst/vitest';

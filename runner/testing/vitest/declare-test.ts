@@ -1,17 +1,14 @@
 /** Turns the arguments of `simTest` into tests of Vitest. */
 import { beforeAll, type RunnerTestCase, type TestContext } from 'vitest';
 import type { Callable } from '../../../src/core/ambient.js';
-import { optionOf, type Switches } from '../../../src/core/defaults.js';
-import { isOn, keepIgnored } from '../../../src/core/ignored-input.js';
-import { knownOptions, type OptionNames, unknownOptions } from '../../../src/core/options.js';
+import { checkTestOptions, knownOptions, type OptionNames } from '../../../src/core/options.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { simulation } from '../../../src/node/simulation.js';
-import { lateOptions } from '../../../src/simulation-api/settings.js';
+import { checkNoLateOptions } from '../../../src/simulation-api/settings.js';
 import type { Sim, SimulationProgram } from '../../../src/simulation-api/sim.js';
 import { CHECK_OPTIONS, type CheckOptions, checkOf } from '../check.js';
 import { seedsOf } from '../check-seeds.js';
-import { configOfTest } from '../config-checks.js';
 import { vitestCommand } from '../runner-command.js';
 import { withProgramsKnown } from '../vitest-programs.js';
 import { checkVitest, collecting, runtimeConfig } from './internals.js';
@@ -26,7 +23,6 @@ import { withNodeBytes } from './node-bytes.js';
 export interface Declarer {
   /** Takes a name, options and a function, whose last argument is the context. */
   readonly declare: Callable;
-  readonly hasFixtures: boolean;
   /** Whether the function of the test names fixtures in the place where Vitest looks for them. */
   readonly readsFixtures: boolean;
   argumentsOf(row: unknown, sim: Sim, body: Callable): readonly unknown[];
@@ -49,7 +45,7 @@ const OF_VITEST = {
   tags: true,
   meta: true,
 } as const;
-const OPTIONS: OptionNames<SimTestOptions> = { ...CHECK_OPTIONS, ...OF_VITEST, hooksInRuns: true };
+const OPTIONS: OptionNames<SimTestOptions> = { ...CHECK_OPTIONS, ...OF_VITEST };
 
 interface Task {
   readonly name: string;
@@ -86,30 +82,15 @@ function runTimeoutOf({ timeout, timeoutMs }: SimTestOptions, last: unknown): Te
   return typeof last === 'number' ? { ms: last, isOwn: true } : { ms: usual, isOwn: false };
 }
 
-/** The config can be loaded only after the tests are declared. */
-function takeHooksIfWanted(task: RunnerTestCase, own: Switches): void {
-  beforeAll(async () => {
-    if (task.mode === 'skip' || task.mode === 'todo') return;
-    const config = await withNodeBytes(() => configOfTest(task.file.filepath));
-    const switches = { defaults: own.defaults ?? config?.defaults, hooksInRuns: own.hooksInRuns ?? config?.hooksInRuns };
-    if (isOn(optionOf(switches, 'hooksInRuns'))) takeHooks(task);
-  }, TIMEOUT_MS);
-}
-
 export function declareTest(declarer: Declarer, first: unknown, second: unknown = {}, third?: unknown): void {
   const isBodyFirst = typeof second === 'function';
-  const given = (isBodyFirst ? {} : second) as SimTestOptions;
+  const options = (isBodyFirst ? {} : second) as SimTestOptions;
   const body = (isBodyFirst ? second : third) as Callable | undefined;
   const scenario = givenScenario(first, body);
   const name = scenario?.summary ?? (typeof first === 'function' ? first.name : String(first));
-  const ignored = isBodyFirst
-    ? lateOptions('simTest', name, typeof third === 'number' ? undefined : third)
-    : unknownOptions(`simTest '${name}'`, given, OPTIONS);
-  const options: SimTestOptions = knownOptions(given, OPTIONS);
-  if (declarer.hasFixtures && options.hooksInRuns === false) {
-    throw new UsageError(`simTest '${name}' has fixtures, which need their hooks in each run; remove hooksInRuns: false`);
-  }
-  const ofRuns = keepIgnored(knownOptions<CheckOptions>(options, CHECK_OPTIONS), ignored);
+  if (isBodyFirst) checkNoLateOptions('simTest', name, typeof third === 'number' ? undefined : third);
+  checkTestOptions(`simTest '${name}'`, options, OPTIONS);
+  const ofRuns = knownOptions<CheckOptions>(options, CHECK_OPTIONS);
   const runTimeout = runTimeoutOf(options, third);
   const checks = new Map<RunnerTestCase, ReturnType<typeof checkOf>>();
 
@@ -137,6 +118,7 @@ export function declareTest(declarer: Declarer, first: unknown, second: unknown 
   for (const task of tasks.slice(declaredBefore)) {
     if ((scenario ?? body) === undefined && (task.mode === 'todo' || task.mode === 'skip')) continue;
     checks.set(task, task.name === name && early !== undefined ? early : checkNamed(task.name));
-    takeHooksIfWanted(task, { defaults: options.defaults ?? scenario?.defaults, hooksInRuns: declarer.hasFixtures || options.hooksInRuns });
+    // Hooks may still be declared after the test.
+    beforeAll(() => takeHooks(task));
   }
 }

@@ -6,7 +6,7 @@ import { fullOnly } from '../../../src/fixtures/effort.js';
 import { UserProject } from '../../fixtures/user-project.js';
 
 const project = new UserProject({
-  'kelpie-dst.config.js': "export default { defaults: '0.8' };",
+  'kelpie-dst.config.js': 'export default {};',
   'imports.test.js': readFileSync(new URL('./fixtures/imports.js', import.meta.url), 'utf8'),
   'counter.js': 'let count = 0; export const next = () => ++count;',
   'clock.js': 'export const loadedAt = Date.now(); export const age = () => Date.now() - loadedAt;',

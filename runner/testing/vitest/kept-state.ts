@@ -49,10 +49,6 @@ export class KeptState {
     return randomUses > this.#usesBefore;
   }
 
-  get hasPool(): boolean {
-    return pools.size > 0;
-  }
-
   /**
    * What to call in a simulation of its own after a run. Undefined if the run has left nothing.
    * @param firesTimers a module that waits for its timer would otherwise wait in all later runs.

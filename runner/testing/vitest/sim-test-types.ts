@@ -8,8 +8,6 @@ import type { CheckOptions } from '../check.js';
 export interface SimTestOptions extends CheckOptions, TestOptions {
   /** Real time that the test may take in milliseconds; 120,000 when left out. */
   readonly timeout?: number;
-  /** Each run calls `beforeEach`, `afterEach` and cleanups, and has its own mocks and snapshots. By default, the project's config decides. */
-  readonly hooksInRuns?: boolean;
 }
 
 /** The argument of a test: `sim`, with Vitest's context and the fixtures. */
@@ -72,7 +70,7 @@ export interface SimTest<Fixtures = object> extends SuiteMembers<Fixtures> {
   each<Row>(rows: readonly Row[]): RowTest<[Row, SimTestContext]>;
   for(table: TemplateStringsArray, ...cells: readonly unknown[]): RowTest<[TemplateRow, SimTestContext<Fixtures>]>;
   for<Row>(rows: readonly Row[]): RowTest<[Row, SimTestContext<Fixtures>]>;
-  /** Each run sets the fixtures up, and they may use `sim`. It turns `hooksInRuns` on. */
+  /** Each run sets the fixtures up, and they may use `sim`. */
   extend<Key extends string, Value>(name: Key, build: Built<Value, Fixtures>): Extended<Fixtures, Record<Key, Value>>;
   extend<Key extends string, Value>(
     name: Key,

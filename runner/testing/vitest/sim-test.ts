@@ -31,7 +31,7 @@ export function simTestOn(test: Callable, hasFixtures = false): SimTest {
   const declaring =
     (declare: Callable, argumentsOf: Declarer['argumentsOf'], readsFixtures = hasFixtures) =>
     (first: unknown, second?: unknown, third?: unknown): void =>
-      declareTest({ declare, hasFixtures, readsFixtures, argumentsOf }, first, second, third);
+      declareTest({ declare, readsFixtures, argumentsOf }, first, second, third);
   const overriding =
     (name: string) =>
     (...args: readonly unknown[]): SimTest => {

@@ -48,8 +48,6 @@ export function takeHooks(task: RunnerTestCase): void {
   }
 }
 
-export const hasOwnHooks = (task: RunnerTestCase): boolean => testsWithOwnHooks.has(task);
-
 const originalOf = <T extends object>(hook: T): T => (originals.get(hook) as T | undefined) ?? hook;
 
 /** For what runs after a test. */

@@ -1,7 +1,6 @@
 /** The runs of one test. It resets Vitest's state between them, and gives Vitest what the reported run has left. */
 import { dirname } from 'node:path';
 import { expect, type TestContext } from 'vitest';
-import { behaves, NEWEST_DEFAULTS, stageBehaves } from '../../../src/core/defaults.js';
 import { shortDigest } from '../../../src/core/failure-identity.js';
 import type { Caveat, Run } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
@@ -11,7 +10,7 @@ import { frozenValue } from '../../../src/node/assertions/frozen-value.js';
 import { simulation } from '../../../src/node/simulation.js';
 import { simulate } from '../../../src/sim/simulate.js';
 import type { Simulated } from '../../../src/sim/simulate-options.js';
-import { lateTurnOf, plainCase } from '../../../src/simulation-api/discovery.js';
+import { plainCase } from '../../../src/simulation-api/discovery.js';
 import type { Sim } from '../../../src/simulation-api/sim.js';
 import { surroundRuns, watched } from '../run-here.js';
 import type { SharedModules } from '../unrepeated.js';
@@ -22,7 +21,7 @@ import { RunTimeout, type TestTimeout } from './run-timeout.js';
 import { AssertionCounts } from './assertion-counts.js';
 import { RunHooks } from './run-hooks.js';
 import { watchMocks } from './run-mocks.js';
-import { hasOwnHooks, hooksOf, type SuiteHooks } from './suite-hooks.js';
+import { hooksOf, type SuiteHooks } from './suite-hooks.js';
 import { type SoftError, TestRun } from './test-run.js';
 import { testEnvironment } from '../../../src/node/environment.js';
 import { TestFiles } from '../../../src/node/fs/test-files.js';
@@ -33,7 +32,8 @@ import { progressReported } from '../vitest-imports.js';
 import { hasUnloadedModules, keepImports, withImports } from '../vitest-modules.js';
 import { HiddenEffects } from './hidden-effects.js';
 
-const HOOKS_RAN_ONCE = `The hooks of this test ran only once for all seeds. To run them for each, set hooksInRuns: true or ${NEWEST_DEFAULTS}.`;
+/** What a cleanup leaves may change the state of later runs, so it gets time for only a few timers and requests. */
+const CLEANUP_LATE_MICROS = 100_000;
 const LOADED_AGAIN =
   'The modules that an earlier test has imported were loaded again, since one of them reads a clock. If this test needs their state, set it up in the test.';
 
@@ -47,7 +47,9 @@ async function cleanUpApart(cleanup: () => unknown): Promise<Simulated> {
   apart ??= simulation('cleanup', () => undefined);
   const scenario = apart;
   const parts = { program: async () => void (await cleanup()) };
-  return watched((watching) => simulate({ ...plainCase(scenario), ...lateTurnOf(scenario) }, { scenario, parts, faults: [], ...watching }));
+  return watched((watching) =>
+    simulate({ ...plainCase(scenario), lateMicros: CLEANUP_LATE_MICROS }, { scenario, parts, faults: [], ...watching }),
+  );
 }
 
 /** Equal for no two tests that may share modules, nor for two tries of one. */
@@ -71,7 +73,7 @@ export class TestRuns {
   readonly #body: ((sim: Sim) => unknown) | undefined;
   readonly #suites: readonly SuiteHooks[];
   readonly #counts: AssertionCounts;
-  readonly #files: TestFiles | undefined;
+  readonly #files: TestFiles;
   readonly #timeout: TestTimeout;
   readonly #kept = new KeptState();
   readonly #snapshots = new RunSnapshots();
@@ -91,18 +93,17 @@ export class TestRuns {
     this.#body = body;
     this.#suites = hooksOf(task);
     this.#counts = new AssertionCounts(task.context);
-    this.#files = hasOwnHooks(task) ? new TestFiles(dirname(task.file.filepath)) : undefined;
+    this.#files = new TestFiles(dirname(task.file.filepath));
   }
 
   adapt(scenario: Scenario): Scenario {
     const body = this.#body;
     const client: Scenario['client'] = (platform, stage, operations) => {
-      const isLimited = body !== undefined && stageBehaves(stage, 'appliesTestTimeout');
-      if (isLimited && this.#current !== undefined) this.#current.timeout = new RunTimeout(this.#timeout, platform.clock, stage);
+      if (body !== undefined && this.#current !== undefined) this.#current.timeout = new RunTimeout(this.#timeout, platform.clock, stage);
       const running = scenario.client(platform, stage, operations);
       return this.#current?.finish(running, platform.clock) ?? running;
     };
-    const servers = hasOwnHooks(this.#task) ? listeningServers() : [];
+    const servers = listeningServers();
     const program = (sim: Sim): unknown => {
       this.#kept.beginRun();
       serveInRun(servers);
@@ -120,7 +121,7 @@ export class TestRuns {
     const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };
     const adapted = Object.create(Object.getPrototypeOf(scenario) as object, fields) as Scenario;
     surroundRuns(adapted, (work) => {
-      const around = (): ReturnType<typeof work> => this.#around(work, behaves(scenario, 'firesLeftTimers'));
+      const around = (): ReturnType<typeof work> => this.#around(work);
       // The hooks of a simulation from a file import in the real world.
       return body === undefined ? around() : withImports(around, this);
     });
@@ -133,7 +134,6 @@ export class TestRuns {
     return {
       label: labelOf(this.#task),
       hasUsedRandomness: () => this.#hasUsedRandomness,
-      hasPool: () => this.#kept.hasPool,
       kept: () => this.#kept.named(),
     };
   }
@@ -145,9 +145,8 @@ export class TestRuns {
   reported(run: Run, isFirst: boolean, trace: readonly TraceEvent[]): readonly string[] {
     this.#current = this.#failed.get(run) ?? (isFirst ? this.#first : this.#current);
     const ofModules = hasUnloadedModules() ? ['', LOADED_AGAIN] : [];
-    const advice = this.#files && earlierFiles.get(this.#task.file)?.adviceFor(trace, this.#files.written);
-    if (advice !== undefined) return ['', advice, ...ofModules];
-    return hasOwnHooks(this.#task) || this.#suites.length === 0 ? ofModules : ['', HOOKS_RAN_ONCE, ...ofModules];
+    const advice = earlierFiles.get(this.#task.file)?.adviceFor(trace, this.#files.written);
+    return advice === undefined ? ofModules : ['', advice, ...ofModules];
   }
 
   /** Runs all seeds. The test is skipped if each of them has skipped itself. */
@@ -172,7 +171,7 @@ export class TestRuns {
     } finally {
       keepImports(this);
       const earlier = earlierFiles.get(task.file) ?? new EarlierFiles();
-      earlier.add(task, this.#files?.written ?? []);
+      earlier.add(task, this.#files.written);
       earlierFiles.set(task.file, earlier);
       Object.assign(context, { annotate });
       for (const args of this.#current?.annotations ?? []) await annotate(...args);
@@ -180,25 +179,25 @@ export class TestRuns {
     if (!this.#hasRunToItsEnd && this.#current?.skip !== undefined) throw this.#current.skip;
   }
 
-  async #around<T extends Simulated | void>(work: () => Promise<T>, firesTimers: boolean): Promise<T> {
+  async #around<T extends Simulated | void>(work: () => Promise<T>): Promise<T> {
     await progressReported();
     const task = this.#task;
     // Vitest has gone on to the next test, which shrinking would disturb.
     task.context.signal.throwIfAborted();
-    const hooks = hasOwnHooks(task) ? new RunHooks(task, this.#suites) : undefined;
+    const hooks = new RunHooks(task, this.#suites);
     const areHooksInside = this.#body !== undefined;
     const run = new TestRun(task, this.#counts, areHooksInside ? hooks : undefined);
     const callbacksBefore = task.onFailed?.length ?? 0;
-    const undoMocks = hooks && watchMocks();
-    const unwatchSnapshots = hooks && this.#snapshots.watch();
+    const undoMocks = watchMocks();
+    const unwatchSnapshots = this.#snapshots.watch();
     this.#current = run;
     this.#first ??= run;
     this.#counts.beginRun();
-    if (hooks !== undefined) expect.getState().snapshotState.clearTest(task.id);
+    expect.getState().snapshotState.clearTest(task.id);
     let isDiscarded = false;
     let hasReturned = false;
     try {
-      if (!areHooksInside) await hooks?.setUp();
+      if (!areHooksInside) await hooks.setUp();
       const result = await work();
       this.#hasUsedRandomness = this.#kept.hasUsedRandomness;
       hasReturned = run.isOver;
@@ -212,14 +211,14 @@ export class TestRuns {
       return result;
     } finally {
       try {
-        for (const cleanup of hooks?.cleanups() ?? []) await (areHooksInside ? cleanUpApart(cleanup) : cleanup());
-        await this.#close(run, firesTimers && hasReturned);
+        for (const cleanup of hooks.cleanups()) await (areHooksInside ? cleanUpApart(cleanup) : cleanup());
+        await this.#close(run, hasReturned);
       } finally {
         if (isDiscarded) run.takeSoftErrors();
         run.onFailed = task.onFailed?.splice(callbacksBefore);
         this.#counts.endRun();
-        unwatchSnapshots?.();
-        this.#hidden.undone(undoMocks?.() ?? []);
+        unwatchSnapshots();
+        this.#hidden.undone(undoMocks());
       }
     }
   }

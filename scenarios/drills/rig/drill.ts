@@ -69,6 +69,8 @@ export const drill = ({ id, summary, steps }: Drill): Scenario<KelpieParts> & Dr
   endsWithClients: true,
   chaosMicros: [CHAOS_MICROS],
   convergenceMicros: CHAOS_MICROS,
+  // Steps expect exact times.
+  timeInCallbacks: false,
   parts: correctParts,
   topicOf: kelpieTopicOf,
   budget: kelpieBudget,

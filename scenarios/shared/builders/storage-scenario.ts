@@ -221,6 +221,7 @@ export function storageScenario(
     faultFactor: FAULT_FACTOR,
     parts: correctParts,
     convergenceMicros: CONVERGENCE_MICROS,
+    timeInCallbacks: false,
     topicOf: kelpieTopicOf,
     rounds: [1, 2],
     draw: (random, chaosMicros, rounds = 1) => drawStorageWorkload(random, rounds * chaosMicros, lyingDisks),

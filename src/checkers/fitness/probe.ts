@@ -2,7 +2,6 @@
  * Runs a probe before the faults and again later. Chance must not fail a healthy system, so messages take equal times meanwhile, the worst
  * round before the faults sets the limits, and one later round within them is enough.
  */
-import { stageBehaves } from '../../core/defaults.js';
 import type { Figures, MeasurementEvent } from '../../core/measurement.js';
 import type { Clock, Micros, Platform } from '../../core/ports.js';
 import type { Caveat } from '../../core/run.js';
@@ -27,10 +26,7 @@ export const USER_PROBE: ProbeDesign = { name: 'an operation', roundsBefore: 3, 
 export type RoundFigures = Figures & { readonly kinds?: ReadonlyMap<string, Figures> };
 export type Round = () => Promise<RoundFigures>;
 
-type ProbeStage = Pick<Stage<unknown>, 'evenOutNetwork' | 'caveat' | 'asked' | 'hasDefaultsOf'>;
-
-/** One kind has fewer operations than a round, and so varies more. Older defaults allow it this many times the margin. */
-const OLDER_MARGINS = 5;
+type ProbeStage = Pick<Stage<unknown>, 'evenOutNetwork' | 'caveat' | 'asked'>;
 
 const PAUSE_MICROS_FIRST: Micros = SECOND / 4;
 const PAUSE_MICROS_MAX: Micros = 4 * SECOND;
@@ -92,7 +88,7 @@ export class Probe {
     const limits = limitsAfter(before, margins);
     const restore = this.#stage.evenOutNetwork?.();
     const untilMicros = clock.monotonicMicros() + recoveryMicros;
-    const kindMargins = { micros: (margins.micros ?? 0) * (stageBehaves(this.#stage, 'hasTightMarginPerKind') ? 1 : OLDER_MARGINS) };
+    const kindMargins = { micros: margins.micros ?? 0 };
     /** The kinds that have been too slow in every round so far. */
     const slow = new Map<string, Pick<MeasurementEvent, 'before' | 'after' | 'limits'>>();
     const recovered = new Set<string>();

@@ -8,9 +8,8 @@ import { type Json, toJsonText } from '../values/json.js';
 import { unshared } from '../values/unshared.js';
 import { checkedBy, checkIsSchema, type Schema } from './schema.js';
 import { type SchemaContext, strippedField } from './stripped-fields.js';
-import { misspelledFields, type OptionNames, wrongShape } from '../../core/options.js';
+import { type OptionNames, wrongField } from '../../core/options.js';
 import { isObject } from '../../core/values.js';
-import { type Ignored, ignoredField, keepIgnored } from '../../core/ignored-input.js';
 
 /** What the code of an actor may use while it runs. */
 export interface Context<State> extends Omit<ActorContext<State>, 'actor'> {
@@ -108,10 +107,9 @@ type Run = ((ctx: object, argument: unknown) => unknown) & { readonly [ARGUMENT]
 export function defineActor<const Name extends string, State, Operations extends Readonly<Record<string, Operation<State>>>>(
   options: ActorOptions<Name, State, Operations>,
 ): ActorDefinition<Name, State, Operations> {
-  const wrong = wrongShape('defineActor', options, FIELDS);
+  const wrong = wrongField('defineActor', options, FIELDS);
   if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
   const { name, state, stateSchema, operations, ...others } = options;
-  const ignored = [...misspelledFields(`actor ${name}`, options, FIELDS), ...removeUnusable(name, others)];
   const { namespace } = actorRef(name, 'any');
   checkFields(options as ActorOptions<string, unknown, unknown>);
   const runs = new Map(Object.entries(operations) as unknown as readonly (readonly [string, Run])[]);
@@ -162,7 +160,7 @@ export function defineActor<const Name extends string, State, Operations extends
           },
         }),
   };
-  return keepIgnored({ ...others, namespace: namespace as string as Name, operations, create: () => actor }, ignored);
+  return { ...others, namespace: namespace as string as Name, operations, create: () => actor };
 }
 
 /** For programs without types, which would otherwise learn of these mistakes at the first call. Errors: `invalid-argument`. */
@@ -174,23 +172,10 @@ function checkFields(options: ActorOptions<string, unknown, unknown>): void {
   if (typeof state !== 'function') refuse('state', 'a function that returns the initial state, as in state: () => ({ count: 0 })');
   if (!isObject(operations)) refuse('operations', 'an object of functions, as in operations: { add: (ctx) => ++ctx.state.count }');
   checkIsSchema(stateSchema, `defineActor: stateSchema of ${name}`);
-}
-
-/** Removes the optional fields whose values cannot act, and returns the reasons. */
-function removeUnusable(name: string, fields: Record<string, unknown>): readonly Ignored[] {
-  const ignored: Ignored[] = [];
-  const remove = (field: string, expected: string): void => {
-    Reflect.deleteProperty(fields, field);
-    ignored.push(ignoredField(`actor ${name}`, field, `defineActor: ${field} of ${name} must be ${expected}, so it has no effect`));
-  };
-  const { version = 0 } = fields;
-  if (version === null || Number.isNaN(Number(version))) remove('version', 'a number');
-  if (typeof (fields['strictCalls'] ?? false) !== 'boolean') remove('strictCalls', 'true or false');
-  for (const hook of ['onActivate', 'onDeactivate', 'onEnd', 'onReminder']) {
-    const given = fields[hook];
-    if (given !== undefined && given !== null && typeof given !== 'function') remove(hook, 'a function');
-  }
-  return ignored;
+  if (options.version === null || Number.isNaN(Number(options.version ?? 0))) refuse('version', 'a number');
+  if (typeof (options.strictCalls ?? false) !== 'boolean') refuse('strictCalls', 'true or false');
+  for (const hook of ['onActivate', 'onDeactivate', 'onEnd', 'onReminder'] as const)
+    if (options[hook] !== undefined && options[hook] !== null && typeof options[hook] !== 'function') refuse(hook, 'a function');
 }
 
 /** Checks what the next activation will load. A `Date` that passed `z.date()` would come back as a string, and fail every activation. */

@@ -3,7 +3,7 @@ import type { Json } from '../values/json.js';
 import { AGENT_PAUSE_MICROS_MAX, type AgentTool } from './agent-state.js';
 import { integer, type JsonSchema, type ModelTool, objectSchema, text } from './tool-schemas.js';
 import { SECOND } from '../../core/time.js';
-import { ignoredField, reportIgnored } from '../../core/ignored-input.js';
+import { KelpieError } from '../values/errors.js';
 
 const ANYTHING: JsonSchema = {};
 const KEY = text('Name of the value');
@@ -67,12 +67,11 @@ export const BUILT_IN_TOOLS: readonly Required<ModelTool>[] = [
 
 const BY_NAME = new Map(BUILT_IN_TOOLS.map((tool) => [tool.name, tool]));
 
-/** A call of such a name reaches the built-in tool. */
+/** A call of such a name would reach the built-in tool. Errors: `invalid-argument`. */
 export function checkOwnTools(tools: readonly ModelTool[]): void {
-  for (const { name } of tools.filter((tool) => BY_NAME.has(tool.name))) {
-    const message = `tools: every agent has a built-in tool ${name}, which gets the calls of this name; leave this one out, or rename it`;
-    reportIgnored([ignoredField('tools', name, message)]);
-  }
+  const name = tools.find((tool) => BY_NAME.has(tool.name))?.name;
+  if (name === undefined) return;
+  throw new KelpieError('invalid-argument', `tools: every agent has a built-in tool ${name}; leave this one out, or rename it`);
 }
 
 /** The tools that can run without the `lacking` services. Built-in ones have only their names, since the driver knows the rest. */

@@ -22,7 +22,6 @@ import { thrownLog } from './thrown-log.js';
 import { homeIn } from './home.js';
 import type { OpenHttpFront } from './http-front/open-front.js';
 import type { RuntimeSettings } from './runtime-settings.js';
-import { ignoredIn, reportIgnored } from '../../core/ignored-input.js';
 
 /** How a node ended: as it was asked to, or because no member let it into the cluster. */
 export type NodeEnd = StopOutcome | { readonly kind: 'not-admitted'; readonly reason: string };
@@ -70,7 +69,6 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     if (!AGENT_SERVICES.includes(name))
       log.warn(`services.${name} is ignored, because agents call only ${AGENT_SERVICES.join(', ')}; rename or remove it`);
   }
-  reportIgnored(ignoredIn(...own));
   const home = await homeIn(config.dataDirectory);
   const agents = new AgentNode(platform, correctParts, settings.agents);
   const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });

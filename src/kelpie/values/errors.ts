@@ -1,7 +1,7 @@
 /**
  * Errors of Kelpie. Each has a code for callers to switch on, says whether a retry may succeed, and whether the call may have taken effect.
  */
-import { checkOptions, wrongShape } from '../../core/options.js';
+import { rejectInput, wrongOption } from '../../core/options.js';
 import type { NodeId } from '../../core/ports.js';
 import { messageOf } from '../../core/values.js';
 
@@ -152,12 +152,11 @@ function thrownMessage(thrown: unknown): string {
   }
 }
 
-/** Reports unknown options. Errors: `invalid-argument` for null. */
-export const checkCallOptions: typeof checkOptions = (owner, given, known, tolerated) => {
-  const wrong = given === null ? wrongShape(owner, given, known) : undefined;
-  if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
-  checkOptions(owner, given, known, tolerated);
-};
+/** Errors: `invalid-argument` for an unknown option. In a simulation, that also fails the run. */
+export function checkCallOptions(...given: Parameters<typeof wrongOption>): void {
+  const wrong = wrongOption(...given);
+  if (wrong !== undefined) rejectInput(wrong, new KelpieError('invalid-argument', wrong));
+}
 
 /** Whether a retry with the same request id may succeed. */
 export const isRetriable = (code: KelpieErrorCode): boolean => RETRIABLE.has(code);

@@ -66,9 +66,8 @@ export const RULES = z.strictObject({
   ignored: NAMES,
   /** Patterns of paths in which a write may be missing or extra. */
   bestEffort: NAMES.optional(),
-  /** These two are as in the description. */
+  /** As in the description. */
   looseResponses: NAMES.optional(),
-  ignoresNames: z.literal(true).optional(),
 });
 
 export type GeneratedNames = z.infer<typeof GENERATED_NAMES>;

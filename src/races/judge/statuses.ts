@@ -1,7 +1,6 @@
 /** Whether a request has succeeded, by its status and, as in GraphQL, by its body. */
 import { isObject } from '../../core/values.js';
 import type { Result } from '../observation.js';
-import { failsByWords } from '../word-lists.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
 
 type Response = Pick<Result, 'status' | 'body' | 'failsInBody'>;
@@ -33,7 +32,7 @@ export function failsByProtocol(body: unknown): boolean {
   return matchesBody(body, isGraphQl ? OF_GRAPHQL : OF_JSON_RPC);
 }
 
-const failsInBody = (response: Response): boolean => response.failsInBody ?? failsByWords(response.body);
+const failsInBody = (response: Response): boolean => response.failsInBody ?? failsByProtocol(response.body);
 
 export const isAccepted = (response: Response): boolean => isSuccess(response) && !failsInBody(response);
 

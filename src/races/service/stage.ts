@@ -14,9 +14,8 @@ import type { Service } from './service.js';
 import { passTime } from './settling.js';
 import type { Aim, Tap } from './tap.js';
 import { sleep } from './waiting.js';
-import { failsByWords } from '../word-lists.js';
 import type { RaceResponse } from '../race-request.js';
-import type { JsonValue } from '../../simulation-api/sim.js';
+import { looksLikeRejection } from './apparent-rejection.js';
 
 /** Runs differ by a random wait, so that whatever depends on the time shows as volatile. */
 const SHIFT_MS_MAX = 2_000;
@@ -188,10 +187,9 @@ export class TrialStage {
   #meaningOf(response: RaceResponse): Pick<Result, 'failsInBody'> {
     const { body } = response;
     const { rejections } = this.service.definition;
-    if (Array.isArray(rejections) && rejections.some((pattern: JsonValue) => matchesBody(body, pattern))) return { failsInBody: true };
-    if (this.tap.habits.ignoresNames !== true) return {};
+    if (rejections?.some((pattern) => matchesBody(body, pattern)) === true) return { failsInBody: true };
     const failsInBody = failsByProtocol(body);
-    if (!failsInBody && rejections === undefined && isSuccess(response) && failsByWords(body))
+    if (!failsInBody && rejections === undefined && isSuccess(response) && looksLikeRejection(body))
       currentProcess('races').caveat(UNDECLARED_REJECTION);
     return { failsInBody };
   }

@@ -253,8 +253,7 @@ export class Tap {
 
   /** The HTTP requests and mails that programs have sent to other hosts than the app. */
   calls(): readonly Call[] {
-    const calls = this.#conversations.flatMap((conversation) => callsIn(conversation).slice(conversation.earlier));
-    return calls.map((call) => ({ ...call, ignoresNames: this.habits.ignoresNames }));
+    return this.#conversations.flatMap((conversation) => callsIn(conversation).slice(conversation.earlier));
   }
 
   /** The calls so far are no part of the trial. */

@@ -5,7 +5,7 @@ import { sleep } from '../service/waiting.js';
 import { type Sent, TRIAL_FIELDS } from '../trial.js';
 import { assessInterruption, neverOnceAndTwice } from './interrupted/assess.js';
 import { INTERRUPTED } from './interrupted/play.js';
-import { oneOfEachRoute, sending } from './known-problem.js';
+import { oneOfEachHandler, sending } from './known-problem.js';
 import type { TrialKind } from './trial-kind.js';
 
 const WAIT_MS = { beforeDisconnect: 200, forCleanup: 3_000 };
@@ -24,11 +24,8 @@ export const abortKind: TrialKind<Abort> = {
   rounds: [
     {
       rank: 42,
-      plan: ({ profiles, habits }) =>
-        oneOfEachRoute(
-          profiles.filter(({ body }) => body !== 'none'),
-          habits,
-        ).map((profile) => ({
+      plan: ({ profiles }) =>
+        oneOfEachHandler(profiles.filter(({ body }) => body !== 'none')).map((profile) => ({
           trial: { kind: 'abort', ...sending(profile), readsInterrupted: true },
           profiles: [profile],
         })),

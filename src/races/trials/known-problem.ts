@@ -6,7 +6,6 @@ import type { Trial } from '../trial.js';
 import type { Assessment, Diagnosis, Objection, PlannedTrial, Problem } from './planned-trial.js';
 import { remedyFor } from './remedies.js';
 import type { Baselines } from './trial-kind.js';
-import type { Habits } from '../habits.js';
 
 export interface KnownProblem extends Problem, Omit<Diagnosis, 'culprit'> {}
 
@@ -32,13 +31,7 @@ export function withoutBaselines(problem: Problem | undefined, outcome: Outcome)
 /** The fields of a trial that sends this request to one instance. */
 export const sending = ({ name }: Profile): Omit<Trial, 'kind'> => ({ before: [], sent: [{ name }], instances: 1 });
 
-/** Requests with the same route run the same code. But `/step1` and `/step2` look like one route, so `ignoresNames` goes by what they do. */
-export const oneOfEachRoute = (profiles: readonly Profile[], { ignoresNames }: Habits): readonly Profile[] =>
-  ignoresNames === true
-    ? oneOfEachHandler(profiles)
-    : profiles.filter((profile) => profiles.find(({ route }) => route === profile.route) === profile);
-
-/** One route may have several handlers, as in RPC. Their messages tell them apart. */
+/** One route may have several handlers, as in RPC, and `/step1` and `/step2` look like one route. Their messages tell them apart. */
 export function oneOfEachHandler(profiles: readonly Profile[]): readonly Profile[] {
   const handlerOf = ({ route, result }: Profile): string =>
     JSON.stringify([route, unique(result.messages.map(({ signature }) => signature))]);

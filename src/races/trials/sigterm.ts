@@ -15,7 +15,7 @@ import { inTurn, MESSAGE_NAME, nameOfMessage, type Sent, TRIAL_FIELDS } from '..
 import { hasFailed } from './disturbed/play.js';
 import { INTERRUPTED } from './interrupted/play.js';
 import { recordedFailureOf } from './interrupted/recorded-failure.js';
-import { diagnoseKnown, type KnownProblem, oneOfEachRoute, sending, stepsBeforeResponse } from './known-problem.js';
+import { diagnoseKnown, type KnownProblem, oneOfEachHandler, sending, stepsBeforeResponse } from './known-problem.js';
 import { type Assessment, type PlannedTrial, type Planning, shownMessage } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
@@ -111,7 +111,7 @@ async function plan(search: Planning): Promise<readonly PlannedTrial<Sigterm>[]>
     const steps = stepsBeforeResponse(profile);
     return new Set(steps.map(({ protocol }) => protocol)).size + steps.filter(({ commits }) => commits).length;
   };
-  const exposed = oneOfEachRoute(search.profiles, search.habits).toSorted((a, b) => exposureOf(b) - exposureOf(a));
+  const exposed = oneOfEachHandler(search.profiles).toSorted((a, b) => exposureOf(b) - exposureOf(a));
   const plannedTrials = exposed.slice(0, ROUTES_MAX).flatMap((profile) => signalsOf(profile, search.habits));
   // A signal at the last step of a long request would leave it too little to do.
   const { gracePeriodMs = GRACE_PERIOD_MS, drainMs = 0 } = search.survey.options;

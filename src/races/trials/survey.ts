@@ -80,7 +80,6 @@ export const surveyPlayer: Player<typeof SURVEY> = {
         diskBytes,
         hasSetup,
         looseResponses: service.definition.looseResponses,
-        ignoresNames: service.definition.ignoresNames,
         date: service.definition.date,
       },
     };

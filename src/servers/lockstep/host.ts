@@ -1,8 +1,7 @@
 /** The program of a host that stands for a real server. Unmodified clients reach it over the simulated network. */
 import type { RunningProcess } from '../../core/environment.js';
 import type { HostHandle } from '../../core/hosts.js';
-import { keepIgnored } from '../../core/ignored-input.js';
-import { type OptionNames, unknownOptions } from '../../core/options.js';
+import { checkOptions, type OptionNames } from '../../core/options.js';
 import { isServerError } from '../../core/real-servers.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import { NotReadyError, type ServerProgram } from '../../simulation-api/sim.js';
@@ -81,9 +80,9 @@ export function lockstepProgram<Methods extends object>(
   methodsOf: (handle: HostHandle<unknown>) => Methods,
 ): ServerProgram<Methods & { readonly ready: Promise<void> }> {
   const { maker } = product;
-  const ignored = unknownOptions(`${maker}()`, options, OPTIONS);
+  checkOptions(`${maker}()`, options, OPTIONS);
   const { port = product.port, schema } = options;
-  const ignoredInSchema = checkSchema(schema, maker);
+  checkSchema(schema, maker);
   const hosts = new Map<string, Host>();
 
   const program = async (): Promise<void> => {
@@ -97,7 +96,7 @@ export function lockstepProgram<Methods extends object>(
     new Sessions(product, host.lockstep, running).listen(port);
   };
 
-  return Object.assign(keepIgnored(program, [...ignored, ...ignoredInSchema]), {
+  return Object.assign(program, {
     product: product.name,
     methodsOf(handle: HostHandle<unknown>): Methods & { readonly ready: Promise<void> } {
       const host: Host = { product };

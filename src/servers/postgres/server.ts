@@ -3,7 +3,7 @@ import net from 'node:net';
 import { dirname } from 'node:path';
 import type { RunningProcess } from '../../core/environment.js';
 import type { HostHandle } from '../../core/hosts.js';
-import { checkOptions, type OptionNames, unknownOptions } from '../../core/options.js';
+import { checkOptions, type OptionNames } from '../../core/options.js';
 import type { Caveat } from '../../core/run.js';
 import { UsageError } from '../../core/usage-error.js';
 import { fileOfCaller } from '../../node/loader/entry-file.js';
@@ -25,7 +25,6 @@ import { checkSchema, isProgram, type Schema, scriptsOf } from '../schema/schema
 import { scriptSetup } from './setup/scripts.js';
 import { type PostgresInstance, startInstance } from './single-session/instance.js';
 import { SingleSessionServer } from './single-session/session.js';
-import { keepIgnored } from '../../core/ignored-input.js';
 
 const PORT = 5_432;
 
@@ -149,9 +148,9 @@ export function startFrom(handle: PostgresMethods, data: FileTree): void {
  * sim.always('nobody is overdrawn', () => db.query('select from accounts where balance < 0').length === 0);
  */
 export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresMethods> {
-  const ignored = unknownOptions('postgres()', options, OPTIONS);
+  checkOptions('postgres()', options, OPTIONS);
   const { port = PORT, schema } = options;
-  const ignoredInSchema = checkSchema(schema, 'postgres');
+  checkSchema(schema, 'postgres');
   const directory = typeof schema === 'object' ? dirname(fileOfCaller(postgres) ?? '.') : '.';
   const hosts = new Map<string, Host>();
 
@@ -193,5 +192,5 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
       },
     };
   };
-  return Object.assign(keepIgnored(program, [...ignored, ...ignoredInSchema]), { methodsOf, product: 'PostgreSQL' });
+  return Object.assign(program, { methodsOf, product: 'PostgreSQL' });
 }

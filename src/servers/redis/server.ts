@@ -5,7 +5,7 @@ import { APPEND_ONLY, type AppendOnly, AppendOnlyFile, type FileHistory } from '
 import { currentProcess } from '../../node/process/current-process.js';
 import { RedisState } from './redis-state.js';
 import { Session } from './session.js';
-import { type OptionNames, unknownOptions } from '../../core/options.js';
+import { checkOptions, type OptionNames } from '../../core/options.js';
 import type { EventDescription } from '../../core/event-descriptions.js';
 import type { Handled } from '../../simulation-api/simulation-events.js';
 import type { HostHandle } from '../../core/hosts.js';
@@ -16,7 +16,6 @@ import { MAPPED } from '../../node/net/addresses.js';
 import type { Peer } from './connection.js';
 import { Replica } from './replica.js';
 import { SETTING_NAMES, Settings } from './settings.js';
-import { keepIgnored } from '../../core/ignored-input.js';
 
 const PORT = 6379;
 /** Of keep-alive. */
@@ -66,9 +65,7 @@ function checkValues({ appendOnly, replicaLagMs, config = {} }: RedisOptions): v
       'redis(): after a crash the replica takes over, so appendOnly would have no effect; remove one of the two options',
     );
   }
-  // A real Redis may act on a setting that this one lacks, so it cannot be ignored.
-  const [unknown] = unknownOptions('the config of redis()', config, Object.fromEntries(SETTING_NAMES.map((name) => [name, true])));
-  if (unknown !== undefined) throw new UsageError(unknown.text);
+  checkOptions('the config of redis()', config, Object.fromEntries(SETTING_NAMES.map((name) => [name, true])));
 }
 
 /** Throws UsageError for a wrong value. */
@@ -121,7 +118,7 @@ interface Host extends FileHistory {
  * cache.command('SET', 'stock', 5);
  */
 export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
-  const ignored = unknownOptions('redis()', options, OPTIONS);
+  checkOptions('redis()', options, OPTIONS);
   checkValues(options);
   settingsOf(options);
   const { port = PORT, appendOnly, replicaLagMs } = options;
@@ -153,7 +150,7 @@ export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
       host.state?.process.tcp.isListening() === true ? host.state : undefined,
     );
   };
-  return Object.assign(keepIgnored(program, ignored), {
+  return Object.assign(program, {
     methodsOf,
     product: 'Redis',
     restart: appendOnly === undefined ? 'never' : 'on-failure',

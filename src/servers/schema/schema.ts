@@ -1,8 +1,7 @@
 /** The option `schema` of the database servers. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
-import { type Ignored, ignoredField } from '../../core/ignored-input.js';
-import { type OptionNames, unknownOptions } from '../../core/options.js';
+import { checkOptions, type OptionNames, rejectInput } from '../../core/options.js';
 import type { Caveat } from '../../core/run.js';
 import { UsageError } from '../../core/usage-error.js';
 import { WALL_EPOCH_MICROS } from '../../sim/hosts/clock.js';
@@ -75,27 +74,24 @@ const OTHER_MIGRATION =
 const TOOLING = /^(?:\.|(?:index|migrate|migrations|schema|relations)\.[cm]?[jt]s$)|\.(?:d|config|test|spec|sim|races)\.\w+$/;
 const NAMED_MAX = 10;
 
-function unusedOptions(schema: Partial<SchemaProgram>, owner: string): readonly Ignored[] {
-  return (['modules', 'addons'] as const).flatMap((option) => {
+function checkProgramOptions(schema: Partial<SchemaProgram>, owner: string): void {
+  for (const option of ['modules', 'addons'] as const) {
     const hasProgram = schema.program !== undefined;
-    if (schema[option] === undefined || (hasProgram && SHAPES[option]?.fits(schema[option]) === true)) return [];
-    const expected = hasProgram ? `must look like ${SHAPES[option]?.example}` : "needs a 'program'";
-    return ignoredField(owner, option, `${owner}: ${option} ${expected}, so it has no effect`);
-  });
+    if (schema[option] === undefined || (hasProgram && SHAPES[option]?.fits(schema[option]) === true)) continue;
+    rejectInput(`${owner}: ${option} ${hasProgram ? `must look like ${SHAPES[option]?.example}` : "needs a 'program'"}`);
+  }
 }
 
-/** Returns its unknown fields. Throws UsageError if it names no schema. */
-export function checkSchema(schema: unknown, maker: string): readonly Ignored[] {
-  if (schema === undefined || typeof schema === 'string') return [];
+/** Throws UsageError for an unknown field, and if it names no schema. */
+export function checkSchema(schema: unknown, maker: string): void {
+  if (schema === undefined || typeof schema === 'string') return;
   const owner = `the option 'schema' of ${maker}()`;
-  const ignored = unknownOptions(owner, schema, OPTIONS);
+  checkOptions(owner, schema, OPTIONS);
   const { program, files, args, env } = schema as Partial<SchemaProgram>;
   const paths = program === undefined ? [files].flat() : [program, files ?? []].flat();
   if (paths.every((path) => typeof path === 'string') && (program !== undefined || (args ?? env) === undefined))
-    return [...ignored, ...unusedOptions(schema as Partial<SchemaProgram>, owner)];
-  throw new UsageError(
-    ignored[0]?.text ?? `${owner} must be SQL, { files: './migrations' }, or { program: './migrate.js', args, env, files }`,
-  );
+    return checkProgramOptions(schema as Partial<SchemaProgram>, owner);
+  throw new UsageError(`${owner} must be SQL, { files: './migrations' }, or { program: './migrate.js', args, env, files }`);
 }
 
 /** Throws UsageError if there is nothing at the path. */

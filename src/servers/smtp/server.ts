@@ -1,8 +1,7 @@
 /** A fake mail server. Tests of a service usually mock its mailer, and a simulated service needs a host to send to. */
 import net from 'node:net';
 import type { HostHandle } from '../../core/hosts.js';
-import { keepIgnored } from '../../core/ignored-input.js';
-import { type OptionNames, unknownOptions } from '../../core/options.js';
+import { checkOptions, type OptionNames } from '../../core/options.js';
 import { UsageError } from '../../core/usage-error.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import type { ServerProgram } from '../../simulation-api/sim.js';
@@ -50,10 +49,10 @@ function serve(socket: net.Socket, accept: (mail: ReceivedMail) => void): void {
  * await sim.eventually('a mail arrives', () => mail.mails().length > 0, { withinMs: 60_000 });
  */
 export function smtp(options: SmtpOptions = {}): ServerProgram<SmtpMethods> {
+  checkOptions('smtp()', options, OPTIONS);
   const { port } = options;
   if (port !== undefined && !(Number.isInteger(port) && port > 0 && port <= PORT_MAX))
     throw new UsageError(`smtp(): port must be a whole number from 1 to ${PORT_MAX}, not ${String(port)}`);
-  const ignored = unknownOptions('smtp()', options, OPTIONS);
   const mailsByHost = new Map<string, ReceivedMail[]>();
 
   const program = (): Promise<void> => {
@@ -67,5 +66,5 @@ export function smtp(options: SmtpOptions = {}): ServerProgram<SmtpMethods> {
     mailsByHost.set(name, mails);
     return { mails: () => [...mails] };
   };
-  return Object.assign(keepIgnored(program, ignored), { methodsOf });
+  return Object.assign(program, { methodsOf });
 }

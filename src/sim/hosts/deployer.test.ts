@@ -131,9 +131,9 @@ describe('the report', () => {
 
 test.each<[string, object, SimulationProgram, RegExp]>([
   ['an unknown rollout', { rollouts: ['canary'] }, cluster, /rollouts must be an array with some of 'all-at-once'/],
-  ['rollouts of nothing', { rollouts: ['mixed'], strict: true }, (sim) => sim.sleep(1), /rollouts has no effect without a previous/],
+  ['rollouts of nothing', { rollouts: ['mixed'] }, (sim) => sim.sleep(1), /rollouts has no effect without a previous/],
   ['a missing file', {}, (sim) => void sim.host('a', serving('new'), { previous: './none.js' }), /no entry module '.\/none.js'/],
-  ['a number as a version', { strict: true }, (sim) => sim.host('a', serving('new')).restart(2 as never), /restart\(\) takes a path/],
+  ['a number as a version', {}, (sim) => sim.host('a', serving('new')).restart(2 as never), /restart\(\) takes a path/],
 ])('%s is refused', (_, options, program, message) => expect(check(simulation('wrong', options, program))).rejects.toThrow(message));
 
 test('programs that use these names for something else still pass', () => {

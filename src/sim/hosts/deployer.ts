@@ -1,6 +1,5 @@
 /** Carries out the rollout of a case, as a careful operator would: it shuts hosts down gracefully, and only while the others are up. */
 import { allowsEffect } from '../../core/effect-limits.js';
-import { behaves } from '../../core/defaults.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import { type RolloutStep, stepsOf, type Version } from '../../core/rollout.js';
 import type { AdvisedCaveat } from '../../core/option-advice.js';
@@ -20,7 +19,7 @@ export const idleRollout = (rollout: Case['rollout']): readonly Caveat[] => (rol
 
 export interface DeployerOptions {
   readonly kernel: Kernel;
-  readonly run: Pick<Case, 'rollout' | 'effectLimits' | 'defaults' | 'rounds' | 'chaosMicros'>;
+  readonly run: Pick<Case, 'rollout' | 'effectLimits' | 'rounds' | 'chaosMicros'>;
   /** Without `previous-version` or `current-version`, the same restarts keep the other one. Without `rollout`, there are none. */
   readonly disabled: readonly string[];
   /** Whether the hosts are programs of a simulation, which may well ignore SIGTERM. */
@@ -149,7 +148,7 @@ export class Deployer {
     const step = this.#steps[position] as RolloutStep; // the callers have checked that there is one
     const isLast = position + 1 === this.#steps.length;
     const next = (): void => {
-      const failure = this.#failure(isLast);
+      const failure = this.#failure();
       if (failure !== undefined) this.#options.failRun(failure);
       else if (isLast) this.#end();
       else this.#after(this.#options.run.rollout?.gapMicros ?? 0, () => this.#perform(position + 1));
@@ -158,12 +157,9 @@ export class Deployer {
     this.#whenAllUp(() => this.#restart(step, () => this.#whenAllUp(next)));
   }
 
-  /** With older defaults, a test may expect a version to exit, or to come up only after a later wave. */
-  #failure(isLast: boolean): string | undefined {
-    const { run, audit, isInService } = this.#options;
-    const isStrict = behaves(run, 'failsStalledRollout');
-    if (!isStrict && !isLast) return undefined;
-    return audit()?.failure((machine) => (isInService(machine) ? !this.#isAwaited(machine) : !isStrict));
+  #failure(): string | undefined {
+    const { audit, isInService } = this.#options;
+    return audit()?.failure((machine) => isInService(machine) && !this.#isAwaited(machine));
   }
 
   #restart(step: RolloutStep, then: () => void): void {

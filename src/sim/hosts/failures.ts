@@ -15,8 +15,6 @@ import type { Kernel } from '../kernel/kernel.js';
 import type { Machine } from './machine.js';
 import type { Process } from '../kernel/process.js';
 import { failedExit, restarted, UncaughtErrors } from './restart-caveats.js';
-import { type Ignored, isOn, strictError } from '../../core/ignored-input.js';
-import { ignoredCaveat, optionOf, type Switches } from '../../core/defaults.js';
 
 /** What a run says about the error that has ended it. */
 export type Thrown = Pick<Run, 'thrown' | 'assertion'>;
@@ -25,9 +23,7 @@ export interface FailuresOptions {
   readonly kernel: Kernel;
   readonly hosts: HostControl;
   readonly plan: FaultPlan;
-  readonly scenario: Pick<Scenario, 'judgesRestarts' | 'environment'> & Switches;
-  /** Those of the scenario, with the defaults of the case. */
-  readonly switches: Switches;
+  readonly scenario: Pick<Scenario, 'judgesRestarts' | 'environment' | 'failsOnCrash'>;
   readonly ledger: Ledger | undefined;
   readonly machines: ReadonlyMap<NodeId, Machine>;
   readonly caveat: (caveat: Caveat) => void;
@@ -111,18 +107,11 @@ export class Failures {
     this.#options.failRun(`${message}\n${stack}`);
   }
 
-  /** A call got input that has no effect. Returns false if no process made it. A strict run fails even if the program catches the error. */
-  ignored(input: Ignored): boolean {
-    const { kernel, scenario, caveat, failRun } = this.#options;
-    if (kernel.current === undefined) return false;
-    if (isOn(optionOf(scenario, 'strict'))) {
-      const error = strictError(input);
-      this.#badInput = error.message;
-      failRun(error.message);
-      throw error;
-    }
-    caveat(ignoredCaveat(input, scenario));
-    return true;
+  /** A call got input that it does not take. The run fails even if the program catches the error. */
+  rejected(message: string): void {
+    if (this.#options.kernel.current === undefined) return;
+    this.#badInput = message;
+    this.#options.failRun(message);
   }
 
   /** A program has ended itself. Returns false if it starts again. */
@@ -159,13 +148,13 @@ export class Failures {
 
   /** A process that is restarted has died of this error. Returns whether the run goes on. @param whole with its stack */
   #reportUncaught({ node }: Process, error: string, whole = error, described?: Thrown): boolean {
-    const { scenario, switches, caveat, failRun } = this.#options;
+    const { scenario, caveat, failRun } = this.#options;
     if (scenario.judgesRestarts === true) return true;
-    if (isOn(optionOf(switches, 'failsOnCrash'))) {
+    if (scenario.failsOnCrash !== false) {
       failRun(`${node} crashed: ${whole}\n${FOR_INTENDED_CRASH}`, described);
       return false;
     }
-    const named = this.#uncaught.caveatOf(node, error, scenario.failsOnCrash === false);
+    const named = this.#uncaught.caveatOf(node, error);
     if (named !== undefined) caveat(named);
     return true;
   }

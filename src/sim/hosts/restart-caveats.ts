@@ -1,14 +1,13 @@
 /** A restart hides why a program died. These caveats name the error. */
-import { NEWEST_DEFAULTS } from '../../core/defaults.js';
 import type { NodeId } from '../../core/ports.js';
 import type { AdvisedCaveat } from '../../core/option-advice.js';
+import type { Caveat } from '../../core/run.js';
 
 const ERROR_CHARACTERS_MAX = 200;
 /** Bounds the report of a program whose messages differ in words. */
 const ERRORS_PER_HOST_MAX = 3;
 const WORD = /[^\s'"`()]*[^\s'"`(),.:;]/g;
 const VARIES = /\b\d|\b[\da-f-]*\d[\da-f-]{4,}\b/i;
-const CRASH_ADVICE = `Handle the error, or set 'failsOnCrash: true' or ${NEWEST_DEFAULTS} to fail such runs and see their stacks.`;
 
 export const restarted = (node: NodeId): AdvisedCaveat => ({
   id: `restarted/${node}`,
@@ -33,8 +32,8 @@ function generalised(error: string): string {
 export class UncaughtErrors {
   readonly #named = new Map<NodeId, Set<string>>();
 
-  /** Undefined once the host has died of many different errors. A test that allows crashes gets no advice against them. */
-  caveatOf(node: NodeId, thrown: string, isAllowed: boolean): AdvisedCaveat | undefined {
+  /** Undefined once the host has died of many different errors. */
+  caveatOf(node: NodeId, thrown: string): Caveat | undefined {
     const error = generalised(thrown);
     const named = this.#named.get(node) ?? new Set();
     if (named.size === ERRORS_PER_HOST_MAX) return undefined;
@@ -42,7 +41,6 @@ export class UncaughtErrors {
     return {
       id: `uncaught/${node}/${error}`,
       text: `The program of '${node}' died of an uncaught error, and was restarted: ${error}.`,
-      ...(!isAllowed && { optionAdvice: CRASH_ADVICE }),
     };
   }
 }

@@ -3,11 +3,7 @@ import type { RunnableScenario } from '../../core/scenario.js';
 import type { RunnableFault } from '../../core/fault.js';
 import type { Case } from '../../core/run.js';
 import { UsageError } from '../../core/usage-error.js';
-import type { SimulateOptions } from '../simulate-options.js';
-import type { Budget } from '../../core/seams.js';
-import { type Ignored, ignoredIn, refuseIfStrict } from '../../core/ignored-input.js';
 import { modeOf } from '../../core/scenario-mode.js';
-import { ignoredCaveat, optionOf } from '../../core/defaults.js';
 
 const isWhole = (value: unknown, min: number): value is number => Number.isSafeInteger(value) && (value as number) >= min;
 
@@ -51,13 +47,4 @@ export function checkBudget(run: Case, scenario: RunnableScenario, nodes: readon
   throw new UsageError(
     `scenario '${scenario.id}': the budget names the servers ${nodes.join(', ') || 'none'}, and the workload has ${servers.join(', ') || 'none'}; both must be the same`,
   );
-}
-
-/** The ignored input of the definitions that a run uses. Throws UsageError for any if the scenario is `strict`. */
-export function ignoredParts<Parts>(run: Case, options: SimulateOptions<Parts>, budget: Budget): readonly Ignored[] {
-  const { scenario } = options;
-  const faults = options.faults.filter((fault) => run.faults.some(({ id }) => id === fault.id));
-  const inputs = ignoredIn(options, scenario, budget, ...scenario.invariants, ...faults);
-  refuseIfStrict(optionOf(scenario, 'strict'), inputs);
-  return inputs.map((input) => ignoredCaveat(input, scenario));
 }

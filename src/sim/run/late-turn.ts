@@ -2,7 +2,6 @@
  * A test runner fails a file for an error in a callback that a test has not awaited. So the process of a simulation's function outlives that
  * function, and what it has left pending gets a turn after the last phase. Other hosts respond meanwhile, but only the test is judged.
  */
-import { behaves, NEWEST_DEFAULTS } from '../../core/defaults.js';
 import type { Micros } from '../../core/ports.js';
 import type { TraceEvent } from '../../core/trace.js';
 import type { Thrown } from '../hosts/failures.js';
@@ -20,9 +19,9 @@ const LOOK_MICROS_MIN: Micros = 100;
 /** From here on, the rate of events says something about the rest of the turn. */
 const STEADY_MICROS: Micros = 100_000;
 
-const lateError = (micros: Micros, error: string, remedy: string): Caveat => ({
+const lateError = (micros: Micros, error: string): Caveat => ({
   id: 'fails-later',
-  text: `What the test has left behind fails ${micros < 1_000_000 ? 'within a second' : `about ${Math.round(micros / 1_000_000)} s`} after its end: ${error}. Await it, or cancel it.${remedy}`,
+  text: `What the test has left behind fails ${micros < 1_000_000 ? 'within a second' : `about ${Math.round(micros / 1_000_000)} s`} after its end: ${error}. Await it, or cancel it.`,
 });
 
 export class LateTurn {
@@ -30,19 +29,14 @@ export class LateTurn {
   hasBegun = false;
   readonly #kernel: Kernel;
   readonly #micros: Micros | undefined;
-  readonly #failingMicros: Micros;
-  /** Otherwise only failed assertions count. */
-  readonly #countsAllErrors: boolean;
   readonly #caveat: (caveat: Caveat) => void;
   #begunMicros: Micros = 0;
   #kept: { readonly machine: Machine; readonly process: Process } | undefined;
 
-  constructor(kernel: Kernel, run: Pick<Case, 'lateMicros' | 'lateFailingMicros' | 'defaults'>, caveat: (caveat: Caveat) => void) {
+  constructor(kernel: Kernel, run: Pick<Case, 'lateMicros'>, caveat: (caveat: Caveat) => void) {
     this.#caveat = caveat;
     this.#kernel = kernel;
     this.#micros = run.lateMicros;
-    this.#failingMicros = run.lateFailingMicros ?? FAILING_MICROS;
-    this.#countsAllErrors = behaves(run, 'failsOnLateError');
   }
 
   /** Call it when the function has returned. The result never resolves if the process must go on. */
@@ -57,7 +51,7 @@ export class LateTurn {
   /** Whether the error of the running process leaves the verdict as it is. One of the test is a caveat then. */
   excuses(reason: string, thrown: Thrown | undefined): boolean {
     if (this.#kept === undefined || this.#kernel.current !== this.#kept.process) return this.hasBegun;
-    if (this.#canFail() && (this.#countsAllErrors || thrown?.assertion !== undefined)) return false;
+    if (this.#canFail()) return false;
     const [line = ''] = reason.split('\n');
     const error = thrown?.assertion?.summary ?? line.replace(`${this.#kept.machine.node} crashed: `, '');
     this.#warn(error);
@@ -114,12 +108,11 @@ export class LateTurn {
   }
 
   #canFail(): boolean {
-    return !this.#kernel.isUnreferenced && this.#elapsed() <= this.#failingMicros;
+    return !this.#kernel.isUnreferenced && this.#elapsed() <= FAILING_MICROS;
   }
 
   #warn(error: string): void {
-    const wouldFail = !this.#kernel.isUnreferenced && this.#elapsed() <= FAILING_MICROS;
-    this.#caveat(lateError(this.#elapsed(), error, wouldFail ? ` With ${NEWEST_DEFAULTS}, that fails the run.` : ''));
+    this.#caveat(lateError(this.#elapsed(), error));
   }
 
   /** Sockets are among its holds. Callbacks that wait for the end of a computation are no events. */

@@ -13,7 +13,7 @@ import { SimCluster } from '../database/cluster.js';
 import { correctCauses } from '../trace/causes.js';
 import { spreadOf } from '../hosts/clock.js';
 import { failingOnError, Failures, type Thrown } from '../hosts/failures.js';
-import { checkBudget, checkInput, ignoredParts } from './check-input.js';
+import { checkBudget, checkInput } from './check-input.js';
 import { unknownHostCaveats } from '../injection/effect-filter.js';
 import { FaultPlan } from '../injection/fault-plan.js';
 import type { SharedWorld } from '../injection/shared-world.js';
@@ -41,12 +41,11 @@ import { OutputHash } from '../../core/printed-output.js';
 import type { Simulated, SimulateOptions, Tracking } from '../simulate-options.js';
 import type { Watching } from '../../core/watching.js';
 import { BuggifyPoints } from '../injection/buggify-points.js';
-import { listenForIgnored } from '../../core/ignored-input.js';
 import { listenForSearches } from '../../core/search-progress.js';
 import { hostsOf, modeOf, type ScenarioMode } from '../../core/scenario-mode.js';
 import { checkIdentity, type FailedCheck, placeIdentity, wentPast } from '../../core/failure-identity.js';
-import { hasDefaultsOf, ON_SINCE, optionOf, switchesIn } from '../../core/defaults.js';
 import { Deployer, idleRollout, versionsRunBy } from '../hosts/deployer.js';
+import { listenForRejectedInput, type Switches } from '../../core/options.js';
 
 export class Simulation<Parts> {
   readonly #case: Case;
@@ -98,7 +97,6 @@ export class Simulation<Parts> {
     this.#options = options;
     this.#scenario = scenario;
     this.#mode = modeOf(scenario);
-    const switches = { ...switchesIn(scenario, ON_SINCE), defaults: run.defaults };
     const { redraw } = options;
     const isRedrawn = redraw === undefined ? undefined : (): boolean => this.#now() > redraw.afterMicros;
     const random = redraw === undefined || isRedrawn === undefined ? randomOf(run.seed) : redrawnRandomOf(run.seed, isRedrawn, redraw.nth);
@@ -174,7 +172,6 @@ export class Simulation<Parts> {
     this.#kernel.steps = this.#plan.watchSteps(options.onStep, scenario.environment?.callSite);
     this.#budget = scenario.budget(run.workload, run.chaosMicros);
     checkBudget(run, scenario, this.#budget.nodes);
-    for (const input of ignoredParts(run, options, this.#budget)) this.#caveats.set(input.id, input);
     for (const caveat of idleRollout(run.rollout)) this.#caveats.set(caveat.id, caveat);
     const machines = random.fork('machines');
     this.#servers = [];
@@ -204,7 +201,6 @@ export class Simulation<Parts> {
       ...parts,
       plan: this.#plan,
       scenario,
-      switches,
       ledger: this.#audit?.ledger,
       caveat: (caveat) => this.#stage.caveat(caveat),
       failRun: (reason, thrown) => this.#crash(reason, thrown),
@@ -238,10 +234,9 @@ export class Simulation<Parts> {
         ),
       caveat: (caveat) => void (this.#late.hasBegun || this.#caveats.set(caveat.id, caveat)),
       asked: (asked) => noteAsked(this.#asked, asked),
-      hasDefaultsOf: (release) => hasDefaultsOf(run, release),
       evenOutNetwork: () => this.#network.evenOut(),
       pointName: (name, machine) => this.#names.add(name, machine),
-      option: (name) => optionOf(switches, name),
+      option: (name) => (scenario as Switches)[name],
       held: (name, times) => this.#invariants.held(name, times),
       goesPast,
     };
@@ -296,7 +291,7 @@ export class Simulation<Parts> {
     let badInput: string | undefined;
     let refusal: string | undefined;
     this.#rejections.install();
-    listenForIgnored((input) => this.#failures.ignored(input));
+    listenForRejectedInput((message) => this.#failures.rejected(message));
     try {
       this.#options.calls?.begin();
       this.#guard.install();
@@ -312,7 +307,7 @@ export class Simulation<Parts> {
         this.#guard.uninstall();
       }
     } finally {
-      listenForIgnored(undefined);
+      listenForRejectedInput(undefined);
       this.#options.calls?.end();
       this.#rejections.uninstall();
     }

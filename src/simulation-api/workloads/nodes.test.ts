@@ -153,9 +153,9 @@ test.each<[Options, RegExp]>([
 });
 
 test.each<[object, RegExp]>([
-  [{ everyNode: 'yes', strict: true }, /everyNode must be true or false/],
+  [{ everyNode: 'yes' }, /everyNode must be true or false/],
   [{ idleMs: -1 }, /idleMs must be a number from 0/],
-  [{ workers: 2, strict: true }, /workers must be true, false or an array of names/],
+  [{ workers: 2 }, /workers must be true, false or an array of names/],
   [{ lateJoins: ['c'] }, /lateJoins needs a host 'c'/],
   [{ readOnlyNodes: ['c'] }, /readOnlyNodes names 'c'/],
   [{ readOnlyNodes: nodes }, /names every node/],

@@ -20,8 +20,6 @@ export interface RecorderOptions {
   readonly nodes: readonly string[];
   readonly timeoutMs: number;
   readonly functions: Readonly<Record<string, string | null>>;
-  /** Called when an operation begins. The result is called when it ends. */
-  readonly watch: (name: string, node: string) => ((isOk: boolean) => void) | undefined;
 }
 
 export class Recorder {
@@ -86,12 +84,10 @@ export class Recorder {
       describeEvent(call, { operation: () => String(position) });
     }
     host.tracer.emit(call);
-    const ended = this.#options.watch(name, node);
     const timed = (): Promise<T> => this.#timed(host, node, work);
     try {
       const value = await (f === null || this.history === undefined ? timed() : this.history.operation(host.name, f, input, timed));
       this.successes.set(name, (this.successes.get(name) ?? 0) + 1);
-      ended?.(true);
       end('ok', value === null ? '' : shownBody(value));
       return value;
     } catch (error) {
@@ -100,7 +96,6 @@ export class Recorder {
       const short = message.slice(0, ERROR_LENGTH_MAX);
       this.lastProblem = `${text} at ${node}: ${short}`;
       this.hasMetNamesake ||= isNamesake(error);
-      ended?.(false);
       end(isOperationFailed(error) ? 'failed' : 'unknown', short, message);
       return undefined;
     }

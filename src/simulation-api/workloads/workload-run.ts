@@ -7,7 +7,7 @@ import { checkWeak, isWeak } from '../../checkers/weak/check-weak.js';
 import { CONSISTENCY_DEFAULT } from '../../checkers/transactions/transaction.js';
 import type { HostHandle } from '../../core/hosts.js';
 import type { Random } from '../../core/ports.js';
-import type { WrongValue } from '../../core/run.js';
+import type { Caveat, WrongValue } from '../../core/run.js';
 import { startedMicrosOf } from '../../sim/hosts/hosts.js';
 import type { Evidence } from '../checks.js';
 import { NAMESAKE, RecordedHistory, weakViolation } from '../history.js';
@@ -22,7 +22,6 @@ import type { Operations } from './operations.js';
 import { probePlan, probeRound } from './probe-round.js';
 import { Recorder } from './recorder.js';
 import type { Roles } from './roles.js';
-import { caveatsOfNodes, HIDDEN_WORKERS } from './working-nodes.js';
 import type { GuaranteeName, WorkloadOptions, WorkloadSystem } from './workload-types.js';
 import { lostValues, type NodeOf, valuesOfFindings } from './wrong-values.js';
 
@@ -56,6 +55,11 @@ export type Settings = WorkloadOptions & Required<Pick<WorkloadOptions, 'operati
 
 const evidenceOf = (wrongValues: readonly WrongValue[]): Evidence => (wrongValues.length === 0 ? {} : { wrongValues });
 
+const HIDDEN_WORKERS: Caveat = {
+  id: 'never-checked/every-worker',
+  text: "No worker had to work alone, so healthy ones would hide a dead one. Set 'workers' to true or to the hosts that run handlers, or to false if they need each other.",
+};
+
 export class WorkloadRun<Name extends GuaranteeName> {
   readonly #running: Running;
   readonly #guarantee: Guarantee<Name>;
@@ -68,8 +72,6 @@ export class WorkloadRun<Name extends GuaranteeName> {
   readonly #session: Session<unknown>;
   readonly #planned: readonly PlannedOperation[];
   readonly #nodeOf: NodeOf = (invocation) => this.#recorder.nodeOf(invocation);
-  /** For each node that got an update without faults, whether one has succeeded. */
-  readonly #calmUpdates = new Map<string, boolean>();
   /** The latest final reads, while they lack something. */
   #wrongViews: ReadonlyMap<string, unknown> | undefined;
 
@@ -85,7 +87,6 @@ export class WorkloadRun<Name extends GuaranteeName> {
       nodes: system.nodes,
       timeoutMs: settings.operationTimeoutMs,
       functions: guarantee.functions,
-      watch: (name, node) => this.#watch(name, node),
     });
     let values = 0;
     this.#absences = new Absences(system.nodes, roles, () => values);
@@ -110,7 +111,6 @@ export class WorkloadRun<Name extends GuaranteeName> {
     this.#recorder.history = this.#newHistory();
     const measureAgain = this.#settings.asGoodAsBefore === true ? await this.#measureBefore() : undefined;
     this.#recorder.successes.clear();
-    this.#calmUpdates.clear();
     await stage.phases?.beginChaos();
     await this.#work();
     for (let waited = 0; waited < LINGER_MS_MAX && stage.quietSinceMicros() === undefined; waited += LINGER_STEP_MS)
@@ -120,7 +120,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
     await sim.host(FINAL_CLIENT, async (host) => {
       await this.#finalReads(host, false);
       await this.#moreOperations(host);
-      if (this.#settings.everyNode === true) await this.#updateAtEachNode(host);
+      if (this.#settings.everyNode !== false) await this.#updateAtEachNode(host);
       if (measureAgain !== undefined) await measureAgain(host);
       for (const worker of this.#roles.workers) await this.#workAlone(host, worker);
       await host.sleep(this.#settings.settleMs);
@@ -128,8 +128,6 @@ export class WorkloadRun<Name extends GuaranteeName> {
     }).finished;
     if (this.#recorder.hasMetNamesake) stage.caveat(NAMESAKE);
     this.#checkWeakHistory();
-    if (this.#settings.everyNode === undefined)
-      for (const caveat of caveatsOfNodes(this.#roles.writable, this.#calmUpdates)) stage.caveat(caveat);
     if (this.#guarantee.sharesWork === true && this.#settings.workers === undefined) stage.caveat(HIDDEN_WORKERS);
     const whyUndecided = this.#session.whyUndecided?.();
     if (whyUndecided !== undefined) stage.caveat(undecidedCheck(this.#settings.guarantee, whyUndecided));
@@ -153,11 +151,6 @@ export class WorkloadRun<Name extends GuaranteeName> {
     if (this.#session.weak !== undefined) return new RecordedHistory(model, CONSISTENCY_DEFAULT);
     const { consistency = CONSISTENCY_DEFAULT } = this.#settings;
     return this.#running.checks.history(model, model === 'list-append' ? { consistency } : {});
-  }
-
-  #watch(name: string, node: string): ((isOk: boolean) => void) | undefined {
-    if (name !== this.#guarantee.kinds[0] || this.#running.stage.quietSinceMicros() === undefined) return undefined;
-    return (isOk) => void this.#calmUpdates.set(node, isOk || this.#calmUpdates.get(node) === true);
   }
 
   /** The nodes that can take this kind of operation now. */

@@ -132,10 +132,7 @@ export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> ext
   readonly settleMs?: number;
   /** Lets a host with the option `restart` die of an uncaught error. By default that fails the run. */
   readonly mayCrash?: boolean;
-  /**
-   * After healing, an update must succeed at each node. Set it to false if only some node must take updates, such as a leader. It is true by
-   * default for `lock`, `jobs`, `rate-limit` and `unique-ids`. The other guarantees only give a caveat when it is left out.
-   */
+  /** After healing, an update must succeed at each node. Set it to false if only some node must take updates, such as a leader. */
   readonly everyNode?: boolean;
   /**
    * Measures rounds of operations before the faults and after healing. Within 30 s, they must again take at most twice as long, and succeed at

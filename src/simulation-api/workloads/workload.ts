@@ -2,7 +2,7 @@
 import { fitnessEvents, fitnessInvariant } from '../../checkers/fitness/comparison.js';
 import { CONSISTENCY_MODELS } from '../../checkers/transactions/transaction.js';
 import { nearest } from '../../core/nearest.js';
-import { checkShape, unknownOptions } from '../../core/options.js';
+import { checkShape, checkTestOptions } from '../../core/options.js';
 import { UsageError } from '../../core/usage-error.js';
 import { checkNumber, SIMULATION_OPTIONS } from '../settings.js';
 import { type Simulation, simulationOf } from '../simulation.js';
@@ -25,9 +25,7 @@ import { uniqueIds } from './unique-ids.js';
 import { workloadEvents } from './workload-events.js';
 import { clientNames, type Settings, WorkloadRun } from './workload-run.js';
 import type { CallableSetUp, GuaranteeName, WorkloadOptions } from './workload-types.js';
-import { optionOf } from '../../core/defaults.js';
-import { usableOptions } from './later-options.js';
-import { micros } from '../sim.js';
+import { checkOptionTypes } from './option-types.js';
 
 const GUARANTEES: { readonly [Name in GuaranteeName]: Guarantee<Name> } = {
   register,
@@ -44,19 +42,6 @@ const GUARANTEES: { readonly [Name in GuaranteeName]: Guarantee<Name> } = {
   'rate-limit': rateLimit,
   'unique-ids': uniqueIds,
 };
-
-/** Tests of these guarantees are older than `everyNode`, and keep their verdicts unless they set it or `defaults`. */
-const BEFORE_EVERY_NODE: readonly GuaranteeName[] = [
-  'register',
-  'list-append',
-  'bank',
-  'counter',
-  'set',
-  'queue',
-  'broadcast',
-  'convergence',
-  'once',
-];
 
 const COMMON_OPTIONS = {
   guarantee: true,
@@ -116,7 +101,7 @@ const isOn = (hosts: WorkloadOptions['restarts']): boolean => hosts === true || 
 function timeoutOf(settings: Settings, operations: number): number {
   const { durationMs = 0, withinMs, settleMs, operationTimeoutMs, everyNode, workers, lateJoins, restarts } = settings;
   const workerCount = workers === true ? USUAL_WORKERS_MAX : (workers || []).length;
-  const waits = WAITS + 1 + Number(everyNode === true) + 2 * workerCount + Number(isOn(lateJoins));
+  const waits = WAITS + 1 + Number(everyNode !== false) + 2 * workerCount + Number(isOn(lateJoins));
   const absencesMs = [lateJoins, restarts].filter(isOn).length * (ABSENCE_BOUNDS.ms + ABSENCE_BOUNDS.operations * operationTimeoutMs);
   const probeMs = settings.asGoodAsBefore === true ? PROBE_MS : 0;
   return durationMs + probeMs + waits * withinMs + settleMs + operations * operationTimeoutMs + absencesMs;
@@ -124,51 +109,40 @@ function timeoutOf(settings: Settings, operations: number): number {
 
 export function workload<Name extends GuaranteeName>(
   name: string,
-  written: WorkloadOptions<Name>,
+  options: WorkloadOptions<Name>,
   setUp: CallableSetUp<Name>,
   callExport?: CallExport,
 ): Simulation {
   const owner = `workload '${name}'`;
-  checkShape(owner, written, COMMON_OPTIONS);
-  const { options, unusable } = usableOptions(owner, written);
+  checkShape(owner, options, COMMON_OPTIONS);
   const guarantee = guaranteeOf(owner, options.guarantee);
   if (typeof setUp !== 'function') throw new UsageError(`${owner} needs a function that starts the hosts and returns the operations`);
   const ownOptions = Object.fromEntries((guarantee.options ?? []).map((option) => [option, true] as const));
-  const ignored = [...unknownOptions(owner, options, { ...COMMON_OPTIONS, ...ownOptions }), ...unusable];
+  checkTestOptions(owner, options, { ...COMMON_OPTIONS, ...ownOptions });
+  checkOptionTypes(owner, options);
   checkValues(owner, options);
   guarantee.checkOptions?.(owner, options);
   const withinMs = (options.withinMs ?? 60_000) + (guarantee.expiryMs?.(options) ?? 0);
   const { clients = 3, operations = 40, durationMs, operationTimeoutMs = 5_000, settleMs = 2_000, faults = 'swarm' } = options;
-  /** @param isDefault whether `defaults` turns `everyNode` on. A config or a test may still set that. */
-  const settingsWith = (isDefault = false): Settings => {
-    const byDefault = isDefault || !BEFORE_EVERY_NODE.includes(options.guarantee) ? { everyNode: options.everyNode ?? true } : {};
-    return { ...options, ...byDefault, operationTimeoutMs, withinMs, settleMs };
-  };
+  const settings: Settings = { ...options, operationTimeoutMs, withinMs, settleMs };
+  const timeoutMs = options.timeoutMs ?? timeoutOf(settings, operations);
   const absent = { lateJoins: isOn(options.lateJoins), restarts: isOn(options.restarts) };
   const hasProbe = options.asGoodAsBefore === true;
   const made = simulationOf({
     owner,
     name,
-    ignored,
-    options: { ...options, faults, ...(hasProbe && { invariants: [fitnessInvariant, options.invariants ?? []].flat() }) },
+    options: { ...options, faults, timeoutMs, ...(hasProbe && { invariants: [fitnessInvariant, options.invariants ?? []].flat() }) },
     program: setUp,
     driver: {
       clients,
       clientHosts: clientNames(clients, hasProbe),
       ...planOf({ kinds: guarantee.kinds, clients, operations, durationMs, idleMs: options.idleMs ?? 0, ...absent }),
       run(running, given) {
-        const settings = settingsWith(running.stage.option?.('everyNode'));
         const offered = operationsOf(owner, guarantee, given, running, callExport);
         return new WorkloadRun(running, guarantee, offered, rolesOf(owner, settings, offered.system.nodes, running), settings).run();
       },
     },
   });
-  if (options.timeoutMs === undefined)
-    Object.defineProperty(made, 'convergenceMicros', {
-      get(this: Simulation) {
-        return micros(timeoutOf(settingsWith(optionOf(this, 'everyNode')), operations));
-      },
-    });
   return Object.assign(made, {
     events: { ...workloadEvents, ...fitnessEvents },
     failsOnCrash: options.failsOnCrash ?? options.mayCrash !== true,

@@ -120,7 +120,7 @@ export async function declarationFor(
 ): Promise<Declaration | undefined> {
   const { rules } = comparer;
   const isOpen = isError(result.objection);
-  const rejection = isOpen && rules.ignoresNames === true ? rejectionFor(result, baselines, comparer, known) : undefined;
+  const rejection = isOpen ? rejectionFor(result, baselines, comparer, known) : undefined;
   if (rejection !== undefined) return { rejections: [rejection] };
   const ofData = await bestEffortFor(result, baselines, comparer, known);
   if (ofData !== undefined || !isOpen) return ofData && { bestEffort: ofData };
@@ -131,8 +131,7 @@ export async function declarationFor(
   for (const looseResponses of [...routes, unique(routes.flat())]) {
     const loose = new Comparer({ ...rules, looseResponses: [...(rules.looseResponses ?? []), ...looseResponses] });
     if (!isError(assessedBy(result, baselines, loose).objection)) return { looseResponses };
-    // Otherwise the word lists have already excused what looks like an audit entry.
-    const bestEffort = rules.ignoresNames === true ? await bestEffortFor(result, baselines, loose, known) : undefined;
+    const bestEffort = await bestEffortFor(result, baselines, loose, known);
     if (bestEffort !== undefined) return { bestEffort, looseResponses };
   }
   return undefined;

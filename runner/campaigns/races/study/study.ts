@@ -36,7 +36,6 @@ import {
 import { cachesOf, isServedFromMemory } from '../../../../src/races/tolerances/caches.js';
 import { rearranged } from '../../../../src/races/tolerances/order.js';
 import { serialOf } from '../../../../src/races/trial.js';
-import { auditsOf, onlyEnds } from '../../../../src/races/trials/concurrent/harmless.js';
 import { EVERY_REQUEST } from '../running/app-memory.js';
 import type { Lane } from '../running/lane.js';
 import type { Basics } from './basics.js';
@@ -183,7 +182,7 @@ function profilesOf(
   all: readonly Studied[],
   reads: readonly Studied[],
   { steps: idleSteps, survey }: Idle,
-  { records, isConsulted }: Usage & { readonly records: readonly Allowance[] },
+  { records }: Usage & { readonly records: readonly Allowance[] },
   effectsOf: (state: readonly Fact[]) => Effects,
 ): readonly Profile[] {
   const idle = idleSteps.filter(({ kind }) => kind === 'timer' || kind === 'disk').map(({ object }) => object);
@@ -194,8 +193,6 @@ function profilesOf(
   return all.map((one) => {
     const { request, result, again, twice, steps, workerSteps, workerMessages, observation, state, second } = one;
     const effects = effectsOf(state);
-    const readsNames = survey.options.ignoresNames !== true;
-    const audits = readsNames ? auditsOf(one, isConsulted) : [];
     return profileOf({
       ...request,
       result,
@@ -206,8 +203,6 @@ function profilesOf(
       ...effects,
       isRepeated: isAccepted(again) && second.some(isWork),
       isCounted: isAccepted(again) && second.length > 0,
-      onlyEnds: request.method === 'DELETE' || (readsNames && onlyEnds(one, audits)),
-      audits,
       feedsJob: polledIn(survey).some((source) => joined(result.messages).writes.has(source)),
       usesCacheInMemory:
         result.messages.length > 0 && [readSource(request.name), ...effects.changed].some((source) => fromMemory.includes(source)),

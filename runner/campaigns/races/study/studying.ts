@@ -123,10 +123,13 @@ export class Studying {
     const survey = observationOf(played, 'without any request').survey as Survey;
     setEpoch(survey.options.date);
     const restless = restlessIn(survey);
-    const { ignoresNames, looseResponses } = survey.options;
-    if (ignoresNames === true) this.learn({ ignoresNames });
-    const declared = { ...(ignoresNames === true && { ignoresNames }), ...(looseResponses && { looseResponses }) };
-    const comparer = new Comparer({ ...restless, ...declared, dataFiles: [], ignored: [...restless.ignored, ...survey.options.ignore] });
+    const { looseResponses } = survey.options;
+    const comparer = new Comparer({
+      ...restless,
+      ...(looseResponses && { looseResponses }),
+      dataFiles: [],
+      ignored: [...restless.ignored, ...survey.options.ignore],
+    });
     const unprompted = survey.messages.filter(({ isStep }) => isStep);
     return { survey, steps: played.steps, comparer, unprompted };
   }

@@ -4,7 +4,6 @@ import { decoded } from '../../bodies.js';
 import { callSource, structured } from '../../sources.js';
 import { type Mail, mailsIn } from './mail.js';
 import { SMTP } from './protocol.js';
-import { CREDENTIAL_HEADER } from '../../word-lists.js';
 
 export interface Conversation {
   readonly peer: string;
@@ -23,8 +22,6 @@ export interface Call {
   /** The body of its response, if one has come. */
   readonly reply?: string | undefined;
   readonly status?: number | undefined;
-  /** As in the description. Only HTTP's `Authorization` then presents a credential. */
-  readonly ignoresNames?: true | undefined;
 }
 
 /** Providers take a key as a header, under a name of their own, or as a field of the body. */
@@ -34,12 +31,10 @@ export const sourceOfCall = ({ method, peer, path }: Call): string => callSource
 
 export const contentOfCall = ({ body, headers }: Call): unknown => structured(body, headers.get('content-type'));
 
-/** The credentials that a call presents, without their schemes, such as `Bearer`. */
-export function credentialsOf({ headers, ignoresNames }: Call): readonly string[] {
-  const presented = [...headers].filter(([name]) =>
-    ignoresNames === true ? name === 'authorization' : CREDENTIAL_HEADER.test(name) && !IDEMPOTENCY_FIELD.test(name),
-  );
-  return presented.map(([, value]) => value.replace(/^\S+ /, ''));
+/** The credential that a call presents, without its scheme, such as `Bearer`. */
+export function credentialsOf({ headers }: Call): readonly string[] {
+  const presented = headers.get('authorization');
+  return presented === undefined ? [] : [presented.replace(/^\S+ /, '')];
 }
 
 const textOf = ({ body, headers }: HttpMessage): string => decoded(body, headers.get('content-encoding'));

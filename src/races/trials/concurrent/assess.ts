@@ -15,13 +15,6 @@ export const RACE_PROBLEMS = {
   state: { level: 'error', id: 'state', says: 'left a state that no serial order leaves', label },
   status: { level: 'error', id: 'status', says: 'got statuses that no serial order gets', ...ofResponses },
   deletedTwice: { level: 'warning', id: 'status', says: 'got statuses that no serial order gets', ...ofResponses },
-  furtherEntry: {
-    level: 'warning',
-    id: 'further-entry',
-    says: 'left the right data, apart from a further entry',
-    label,
-    isDeclarable: true,
-  },
   noResponse: { level: 'error', id: 'no-response', says: 'got no response', ...ofResponses },
   body: { level: 'warning', id: 'body', says: 'got a body that fits no serial order', ...ofResponses },
   bodies: {
@@ -142,7 +135,7 @@ export function assessRace(outcome: Observation, judge: Judge, deleting: readonl
   const { objection, excuses } = assessExactly(outcome, judge);
   if (objection === undefined || (objection.problem !== RACE_PROBLEMS.status && !isOfBodies(objection))) return { objection, excuses };
 
-  const { looseResponses = [], ignoresNames } = judge.comparer.rules;
+  const { looseResponses = [] } = judge.comparer.rules;
   const loose = outcome.results.map(({ name }) => name).filter((name) => looseResponses.includes(describedName(name)));
   const fitsWithout = (names: readonly string[]): boolean =>
     names.length > 0 && assessLoosely(outcome, judge, names).objection === undefined;
@@ -150,6 +143,6 @@ export function assessRace(outcome: Observation, judge: Judge, deleting: readonl
     const why = "it is declared in 'looseResponses'";
     return { excuses: [...excuses, ...loose.map((name) => ({ what: `the response to ${describedName(name)}`, why }))] };
   }
-  const isRaised = ignoresNames === true && isOfBodies(objection) && !fitsWithout([...loose, ...deleting]);
+  const isRaised = isOfBodies(objection) && !fitsWithout([...loose, ...deleting]);
   return { objection: { ...objection, ...(isRaised && { isRaised }) }, excuses };
 }

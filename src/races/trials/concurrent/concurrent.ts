@@ -9,7 +9,7 @@ import { type Assessment, type FollowUp, levelOf, type PlannedTrial, shownMessag
 import type { TrialKind } from '../trial-kind.js';
 import { assessRace, RACE_PROBLEMS, serialOrders } from './assess.js';
 import { diagnoseRace } from './diagnose.js';
-import { isOnlyEndedTwice, withoutFurtherAudits } from './harmless.js';
+import { isOnlyEndedTwice } from './harmless.js';
 import type { Race } from './pairs.js';
 import { type Concurrent, CONCURRENT, isOverlapping, playConcurrent } from './play.js';
 import { RACE_ROUNDS } from './rounds.js';
@@ -67,15 +67,11 @@ async function withWaitingJobs(result: TrialResult<Concurrent>, search: FollowUp
 
 /** An error becomes a warning if the data and the answers are right all the same. */
 function assessHarm(trial: Concurrent, observation: Observation, judge: Judge): Assessment {
-  const { deleting, audits = [] } = trial;
+  const { deleting } = trial;
   const { objection, excuses } = assessRace(observation, judge, deleting);
   if (objection?.problem === RACE_PROBLEMS.status && deleting !== undefined && isOnlyEndedTwice(observation, deleting, judge))
     return { objection: { ...objection, problem: RACE_PROBLEMS.deletedTwice }, excuses };
-  if (objection?.problem !== RACE_PROBLEMS.state) return { objection, excuses };
-
-  const rest = withoutFurtherAudits(observation, audits, judge);
-  const isHarmless = rest !== undefined && assessHarm(trial, rest.outcome, rest.judge).objection?.problem.level !== 'error';
-  return { objection: isHarmless ? { ...objection, problem: RACE_PROBLEMS.furtherEntry } : objection, excuses };
+  return { objection, excuses };
 }
 
 function overlapText(race: Race): string {

@@ -16,8 +16,6 @@ import { type GapKind, refinedKind, writesBack } from './refine.js';
 const REMEDIES = {
   'deleted twice':
     'The data is right, so this is harmless unless a client acts on the status. If only one may succeed, put the condition into the write, and respond with 404 if that changes nothing.',
-  'further entry':
-    'This is harmless if the entry is only a log. Otherwise put the condition into the write before it, and add the entry only if that has changed a row.',
   'lost update':
     'Compute the new value in the store (set n = n + $1, INCRBY), lock the row when it is read (select ... for update), or write only if a version is unchanged.',
   'check then insert':
@@ -219,11 +217,11 @@ export function diagnoseRace(race: Race, objection: Objection, sources: readonly
   const [held, other] = race.profiles as readonly [Profile, Profile];
   const isInPipeline = held.touches.some((message) => !message.isStep && isNamed(message, race.trial.sent[0]?.holdAt));
   if (isInPipeline) return withRemedy({ kind: 'pipeline that is not atomic', culprit: held });
-  if (problem === RACE_PROBLEMS.deletedTwice || problem === RACE_PROBLEMS.furtherEntry) {
+  if (problem === RACE_PROBLEMS.deletedTwice) {
     const asError = diagnoseRace(race, { ...objection, problem: RACE_PROBLEMS.state }, sources);
     const { kind, culprit } = gapOf(race, evidenceOf(objection, sources));
     return {
-      ...withRemedy({ kind: problem === RACE_PROBLEMS.furtherEntry ? 'further entry' : 'deleted twice', culprit }),
+      ...withRemedy({ kind: 'deleted twice', culprit }),
       released: { kind, level: 'error' },
       asError: asError.kind,
     };

@@ -18,12 +18,9 @@ import { hasEffect, withResult } from '../participants/work.js';
 import type { Planning } from '../planned-trial.js';
 import { bodyOf, type Fields, isFields } from './json-body.js';
 import { holdPoints, holds, type Race, raceOf } from './pairs.js';
-import { NO_DATA } from '../../word-lists.js';
 import { shareItem } from './refine.js';
 
-/** Each takes a serial run, since the service may reject or ignore the field. */
-const TRIES_MAX = 3;
-/** With `ignoresNames`, every field is tried, up to so many. */
+/** Each field takes a serial run, since the service may reject or ignore it. */
 const FIELDS_MAX = 24;
 
 /** The same in every run. Undefined for ids, times and structures. */
@@ -36,8 +33,8 @@ function otherValue(value: JsonValue): JsonValue | undefined {
 }
 
 /** Strings come first, since a number or a flag more often has a rule. */
-function changedFields(fields: Fields, readsNames: boolean): readonly (readonly [string, JsonValue])[] {
-  const data = Object.entries(fields).filter(([name, value]) => !(readsNames && NO_DATA.test(name)) && otherValue(value) !== undefined);
+function changedFields(fields: Fields): readonly (readonly [string, JsonValue])[] {
+  const data = Object.entries(fields).filter(([, value]) => otherValue(value) !== undefined);
   const sorted = data.toSorted(([, a], [, b]) => Number(typeof b === 'string') - Number(typeof a === 'string'));
   return sorted.map(([name, value]) => [name, otherValue(value) as JsonValue]);
 }
@@ -52,7 +49,6 @@ function resourceIn({ results, state }: Outcome, own: Fields): Fields {
 
 /** The pairs of updates that are to meet. Empty if the service takes no other body. */
 async function updatesOf(profile: Profile, search: Planning): Promise<readonly (readonly Profile[])[]> {
-  const readsNames = search.habits.ignoresNames !== true;
   const body = bodyOf(profile);
   const [base, once] = await Promise.all([[], [profile.name]].map((names) => search.observe(serialOf(names))));
   if (body === undefined || base === undefined || once === undefined) return [];
@@ -67,24 +63,11 @@ async function updatesOf(profile: Profile, search: Planning): Promise<readonly (
       ? [{ ...withResult(profile, result, effects), name }]
       : [];
   };
-  /** The first so many of these bodies that change stored data. */
-  const accepted = async (bodies: readonly object[], wanted: number): Promise<readonly Profile[]> => {
-    const found: Profile[] = [];
-    for (const fields of bodies.slice(0, TRIES_MAX)) if (found.push(...(await updateWith(fields))) === wanted) return found;
-    return [];
-  };
   const withOriginal = (updates: readonly Profile[]): readonly (readonly Profile[])[] => updates.map((one) => [profile, one]);
   const singly = (fields: ReturnType<typeof changedFields>): readonly object[] => fields.map(([name, value]) => ({ [name]: value }));
 
-  const own = changedFields(body.fields, readsNames);
-  const others = changedFields(resourceIn(once, body.fields), readsNames).filter(([name]) => !(name in body.fields));
-  if (readsNames) {
-    const ofOtherField = await accepted(singly(others), 1);
-    if (ofOtherField.length > 0 || own.length < 2) return withOriginal(ofOtherField);
-    const ofOwnFields = await accepted(singly(own), 2);
-    return ofOwnFields.length > 0 ? [ofOwnFields] : withOriginal(await updateWith(Object.fromEntries(own), true));
-  }
-
+  const own = changedFields(body.fields);
+  const others = changedFields(resourceIn(once, body.fields)).filter(([name]) => !(name in body.fields));
   if (Math.max(own.length, others.length) > FIELDS_MAX)
     search.notTried(`other values for more than ${FIELDS_MAX} fields of %s`, [profile.name]);
   const ofEach = (fields: typeof own, keepsOthers: boolean): Promise<readonly (readonly Profile[])[]> =>

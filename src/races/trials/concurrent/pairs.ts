@@ -1,6 +1,5 @@
 /** The interleavings of two requests, from their profiles. */
 import { ANY, conflict, joined } from '../../access.js';
-import { unique } from '../../judge/paths.js';
 import type { Message } from '../../observation.js';
 import { DATA_FILES, FILES, MEMORY, type Profile, withoutLastTimers } from '../../profile.js';
 import { isInStoreOf, isMultiplexed, isToStore } from '../../stores/lookup.js';
@@ -35,12 +34,8 @@ export function holdMsOf(profiles: readonly Profile[]): number {
 export function raceOf(profiles: readonly Profile[], timings: readonly Timing[], before: readonly string[] = []): Race {
   const holdMs = holdMsOf(profiles);
   const sent = profiles.map(({ name }, at) => ({ name, ...timings[at] }));
-  const deleting = profiles.filter(({ onlyEnds }) => onlyEnds === true).map(({ name }) => name);
-  // Of an approval and a rejection that both succeed, one is lost.
-  const haveOneAim = unique(deleting).length === 1 || profiles.every(({ method, onlyEnds }) => onlyEnds !== true || method === 'DELETE');
-  const audits = unique(profiles.flatMap((profile) => profile.audits ?? []));
-  const harmless = { ...(deleting.length > 1 && haveOneAim && { deleting }), ...(audits.length > 0 && { audits }) };
-  return { trial: { kind: 'concurrent', before, sent, instances: 1, holdMs, ...harmless }, profiles };
+  const deleting = profiles.filter(({ method }) => method === 'DELETE').map(({ name }) => name);
+  return { trial: { kind: 'concurrent', before, sent, instances: 1, holdMs, ...(deleting.length > 1 && { deleting }) }, profiles };
 }
 
 /** Whether it is unknown at which step the held request uses what the other one changes. */

@@ -25,10 +25,8 @@ export const CONCURRENT = z.strictObject({
   isRare: z.literal(true).optional(),
   /** The orders in which both requests may come before their jobs. */
   waiting: z.array(JOB).readonly().optional(),
-  /** The requests that only end something, as a DELETE does. */
+  /** The requests with the method DELETE. */
   deleting: NAMES.optional(),
-  /** The sources in which the requests only note their work. */
-  audits: NAMES.optional(),
 });
 
 export type Concurrent = z.infer<typeof CONCURRENT>;

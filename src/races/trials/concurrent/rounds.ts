@@ -41,7 +41,7 @@ function lastingChangeIn(values: readonly unknown[]): number {
 async function limitsOf({ name }: Profile, search: Planning): Promise<readonly number[]> {
   const { results = [] } = (await search.observe(repetitionsOf(name, search.habits))) ?? {};
   const ofStatus = statusOf(results.at(-1)) === statusOf(results[0]) ? 0 : results.length - 1;
-  const signs = search.habits.ignoresNames === true ? [writeCountOf, flagsOf, phrasesOf] : [];
+  const signs = [writeCountOf, flagsOf, phrasesOf];
   const places = [ofStatus, ...signs.map((sign) => lastingChangeIn(results.map((result) => sign(result))))];
   return [...new Set(places)].filter((place) => place > 0);
 }
