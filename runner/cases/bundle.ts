@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Metafile, Plugin } from 'esbuild';
+import { notePrivateValues } from '../../src/node/ignored-files.js';
 import { compileError } from '../../src/node/loader/bundling.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { writeWhole } from '../files/write-whole.js';
@@ -134,5 +135,8 @@ const bundled = new Set<string>();
 export const bundledFiles = (): ReadonlySet<string> => bundled;
 
 export function noteBundled({ inputs }: Metafile): void {
-  for (const path of Object.keys(inputs)) bundled.add(resolve(path));
+  for (const path of Object.keys(inputs).map((input) => resolve(input))) {
+    bundled.add(path);
+    notePrivateValues(path);
+  }
 }

@@ -2,9 +2,10 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { BroadcastChannel, isMainThread, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
-import { noteVariable } from '../../src/core/secrets/references.js';
-import { addSecret, exchangeSecrets, noteSecrets } from '../../src/core/secrets/known-secrets.js';
+import { noteVariable, readPrivateValuesBy } from '../../src/core/secrets/references.js';
+import { addSecret, exchangeSecrets, noteSecrets, type Secret } from '../../src/core/secrets/known-secrets.js';
 import { isEnvFile, variablesIn } from '../../src/node/env-files.js';
+import { notePrivateValues, privateValuesIn } from '../../src/node/ignored-files.js';
 import { projectFolder } from '../../src/node/loader/project-folder.js';
 import { unguarded } from '../../src/sim/guard/gate.js';
 import { exact, findFilesBy } from '../../src/core/secrets/exact-text.js';
@@ -24,11 +25,19 @@ function readable<T>(read: () => readonly T[]): readonly T[] {
   }
 }
 
-function variablesOfFiles(directory: string): ReturnType<typeof variablesIn> {
+function envFilesIn(directory: string): readonly string[] {
   const names = readable(() => readdirSync(directory)).filter(isEnvFile);
   const paths = names.sort().map((name) => join(directory, name));
   // Password managers provide `.env` as a pipe, which would block.
-  return paths.flatMap((path) => readable(() => (statSync(path).isFile() ? variablesIn(readFileSync(path)) : [])));
+  return paths.flatMap((path) => readable(() => (statSync(path).isFile() ? [path] : [])));
+}
+
+function noteEnvFile(path: string): void {
+  for (const content of readable(() => [readFileSync(path)])) {
+    for (const [name, value] of variablesIn(content)) noteVariable(name, value);
+    // A test may pass its values on without reading it in a run.
+    notePrivateValues(path, content);
+  }
 }
 
 /** Called again after a user's modules have loaded, since they may set variables. A replay reads its case before that, and lacks those. */
@@ -38,7 +47,8 @@ export function noteEnvironment(): void {
   if (hasNotedVariables) return;
   hasNotedVariables = true;
   const directories = new Set([process.cwd(), projectFolder(process.cwd())]);
-  for (const [name, value] of [...directories].flatMap(variablesOfFiles)) noteVariable(name, value);
+  for (const path of [...directories].flatMap(envFilesIn)) noteEnvFile(path);
+  readPrivateValuesBy((file) => readable(() => privateValuesIn(resolve(projectFolder(process.cwd()), file))));
   for (const directory of directories) exact(directory);
   findFilesBy((path) => existsIn([...directories], path));
 }
@@ -56,18 +66,18 @@ export function keepPathsExact(flags: Readonly<Record<string, unknown>>): void {
 }
 
 /** A channel that stayed open would get the messages of all other workers during runs. */
-function send(secret: string): void {
+function send(secret: Secret): void {
   const channel = new BroadcastChannel(CHANNEL);
   channel.postMessage(secret);
   channel.close();
 }
 
 /** A result can overtake the message with its secret in the event loop, so the queue is also read before each output. */
-function* queuedIn(channel: BroadcastChannel): Iterable<string> {
+function* queuedIn(channel: BroadcastChannel): Iterable<Secret> {
   for (;;) {
     const received = unguarded(() => receiveMessageOnPort(channel as unknown as MessagePort));
     if (received === undefined) return;
-    yield String(received.message);
+    yield received.message as Secret;
   }
 }
 
@@ -76,7 +86,10 @@ export function collectSecrets(): void {
   noteEnvironment();
   if (!isMainThread) return exchangeSecrets({ send: (secret) => unguarded(() => send(secret)) });
   const channel = new BroadcastChannel(CHANNEL);
-  channel.onmessage = (event) => addSecret((event as { readonly data: string }).data);
+  channel.onmessage = (event) => {
+    const { value, file } = (event as { readonly data: Secret }).data;
+    addSecret(value, file);
+  };
   channel.unref();
   exchangeSecrets({ receive: () => queuedIn(channel) });
 }

@@ -11,14 +11,22 @@ export const shownMask: Mask = (found, text, at) => (isExactAt(found, text, at) 
 /** Only runs that generate tokens reach it. Real credentials are the same in every run, so they come first. */
 const SECRETS_MAX = 5_000;
 
+export interface Secret {
+  readonly value: string;
+  /** The ignored file that has it, relative to the project. */
+  readonly file?: string | undefined;
+}
+
 /** Runs see secrets in worker threads, and the main thread writes the reports. */
 export interface SecretExchange {
-  send?(secret: string): void;
+  send?(secret: Secret): void;
   /** What other threads have sent since the last call. */
-  receive?(): Iterable<string>;
+  receive?(): Iterable<Secret>;
 }
 
 const known = new Set<string>();
+/** These have a bound for each file, so that a data set leaves room for credentials. */
+const filesByValue = new Map<string, string>();
 /** Indexed at the next output, so that runs do not pay for it. */
 const unindexed: string[] = [];
 const finder = new SecretFinder();
@@ -28,11 +36,22 @@ export function exchangeSecrets(through: SecretExchange): void {
   exchange = through;
 }
 
-export function addSecret(secret: string): void {
-  if (known.has(secret) || known.size >= SECRETS_MAX) return;
-  known.add(secret);
-  unindexed.push(secret);
-  exchange.send?.(secret);
+export function addSecret(value: string, file?: string): void {
+  if (filesByValue.has(value) || (file === undefined && (known.has(value) || known.size >= SECRETS_MAX))) return;
+  if (file === undefined) known.add(value);
+  else filesByValue.set(value, file);
+  unindexed.push(value);
+  exchange.send?.({ value, file });
+}
+
+function receiveSecrets(): void {
+  for (const { value, file } of exchange.receive?.() ?? []) addSecret(value, file);
+}
+
+/** The values of ignored files, each with its file. */
+export function secretsOfFiles(): ReadonlyMap<string, string> {
+  receiveSecrets();
+  return filesByValue;
 }
 
 /** Remembers the credentials in a variable, a header or a field, if it has any. */
@@ -41,7 +60,7 @@ export function noteSecrets(name: string, value: unknown): void {
 }
 
 export function withoutSecrets(text: string, mask: Mask = shownMask): string {
-  for (const secret of exchange.receive?.() ?? []) addSecret(secret);
+  receiveSecrets();
   for (const secret of unindexed.splice(0)) finder.add(secret);
   return finder.replace(text, mask);
 }

@@ -1,20 +1,25 @@
 /**
  * A mask would change what a later command reads back. So stored data refers to a credential instead: by its variable, as in `***{API_KEY}`, or
- * without one by a digest, as in `***{#1f0c9a7e}`. Different values then stay different.
+ * without one by a digest, as in `***{#1f0c9a7e}`. Different values then stay different. A case must find the value again, so
+ * there the digest follows the name of its file, as in `***{config/local.json#1f0c9a7e}`.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import type { Case } from '../run.js';
 import { UsageError } from '../usage-error.js';
 import { mapStrings } from '../values.js';
-import { addSecret, MASK } from './known-secrets.js';
+import { addSecret, MASK, secretsOfFiles } from './known-secrets.js';
 import { credentialsIn } from './named-values.js';
 
 const REFERENCE = /\*\*\*\{(\w+)(?:\.\d+)?\}/g;
-const ANY_REFERENCE = /\*\*\*\{(?:\w+(?:\.\d+)?|#[\da-f]+)\}/g;
+const FILE_REFERENCE = /\*\*\*\{([^\s{}#]+)#[\da-f]+\}/g;
+const ANY_REFERENCE = /\*\*\*\{(?:\w+(?:\.\d+)?|[^\s{}#]*#[\da-f]+)\}/g;
 const DIGEST_LENGTH = 8;
 
 const secretsByReference = new Map<string, string>();
+
+const byDigest = (value: string, file = ''): string =>
+  `${MASK}{${encodeURI(file).replaceAll('#', '%23')}#${bytesToHex(sha256(utf8ToBytes(value))).slice(0, DIGEST_LENGTH)}}`;
 
 /** For a variable that a later command can read too. Of two values with one name, the reference stands for the first. */
 export function noteVariable(name: string, value: string): void {
@@ -33,12 +38,29 @@ const changed = (run: Case, change: (text: string) => string): Case => ({
 });
 
 export function withReferences(run: Case): Case {
-  const longestFirst = [...secretsByReference].sort(([, one], [, other]) => other.length - one.length);
+  const whole = JSON.stringify([run.workload, run.faults]);
+  const ofFiles = [...secretsOfFiles()]
+    .filter(([value]) => whole.includes(JSON.stringify(value).slice(1, -1)))
+    .map(([value, file]) => [byDigest(value, file), value] as const);
+  const longestFirst = [...secretsByReference, ...ofFiles].sort(([, one], [, other]) => other.length - one.length);
   return changed(run, (text) => longestFirst.reduce((rest, [reference, secret]) => rest.replaceAll(secret, reference), text));
 }
 
-/** Throws UsageError if a variable is missing. @param owner names the case in that error */
+let valuesOfFile: (file: string) => readonly string[] = () => [];
+
+/** @param read gets a path that is relative to the project. */
+export function readPrivateValuesBy(read: (file: string) => readonly string[]): void {
+  valuesOfFile = read;
+}
+
+/** Throws UsageError if a variable or a value of a file is missing. @param owner names the case in that error */
 export function withoutReferences(run: Case, owner: string): Case {
+  const valueOf = (reference: string, encoded: string): string => {
+    const file = decodeURIComponent(encoded);
+    const value = valuesOfFile(file).find((one) => byDigest(one, file) === reference);
+    if (value !== undefined) return value;
+    throw new UsageError(`${owner} needs a value of '${file}', which was not saved because Git ignores that file; use the same file here`);
+  };
   const secretOf = (reference: string, name: string): string => {
     const secret = secretsByReference.get(reference);
     if (secret !== undefined) return secret;
@@ -46,10 +68,8 @@ export function withoutReferences(run: Case, owner: string): Case {
       `${owner} needs the credential in the variable ${name}, which was not saved; set it in the environment or in .env`,
     );
   };
-  return changed(run, (text) => text.replace(REFERENCE, secretOf));
+  return changed(run, (text) => text.replace(REFERENCE, secretOf).replace(FILE_REFERENCE, valueOf));
 }
-
-const byDigest = (value: string): string => `${MASK}{#${bytesToHex(sha256(utf8ToBytes(value))).slice(0, DIGEST_LENGTH)}}`;
 
 export function referenceTo(found: string): string {
   for (const [reference, secret] of secretsByReference) if (secret === found) return reference;

@@ -5,6 +5,7 @@ import { noteSecrets } from '../../core/secrets/known-secrets.js';
 import type { LowerDirectory, LowerEntry } from '../../sim/disk/tree.js';
 import { loading } from '../../sim/guard/gate.js';
 import { isEnvFile, variablesIn } from '../env-files.js';
+import { notePrivateValues } from '../ignored-files.js';
 import { noteAbsentInput, noteInput } from '../real-inputs.js';
 import { isWithin } from './places.js';
 import type { Manner } from './resolution.js';
@@ -46,6 +47,7 @@ export function readProjectFile(real: string): Buffer {
   noteInput(real);
   const content = readFileSync(real);
   if (isEnvFile(basename(real))) for (const [name, value] of variablesIn(content)) noteSecrets(name, value);
+  notePrivateValues(real, content);
   return content;
 }
 
