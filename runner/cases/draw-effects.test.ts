@@ -63,7 +63,7 @@ describe('in a swarm', () => {
     expect(hostsWith('kill', 'stop')).toEqual(['b']);
     expect(hostsWith('clock')).toContain('b');
     expect(hostsWith('clock')).not.toContain('a');
-    expect(hostsWith('pause')).toEqual(['a', 'b']);
+    expect(hostsWith('pause')).toEqual(['a', 'b', 'test']);
     expect(runs.some((run) => run.case.faults.some(({ before }) => before !== undefined))).toBe(true);
     expect(CASE_SCHEMA.parse(JSON.parse(JSON.stringify(runs[0]?.case))).effectLimits?.without).toEqual({
       a: ['kill', 'shutdown', 'clock'],

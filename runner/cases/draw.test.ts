@@ -8,7 +8,6 @@ import { CAPABILITIES } from '../../src/core/seams.js';
 import { canonical } from '../../src/core/trace.js';
 import { scaled } from '../../src/fixtures/effort.js';
 import { type DrawableScenario, type DrawOptions, DRAWN_STRATEGIES, draw } from './draw.js';
-import { ignoredIn } from '../../src/core/ignored-input.js';
 import { defineScenario } from '../entries/definitions.js';
 
 const scenario: DrawableScenario = {
@@ -330,10 +329,7 @@ describe('rounds', () => {
     for (const seed of seeds(10)) expect(inRounds(seed, [1])).toEqual(inRounds(seed, undefined));
   });
 
-  test.each([[[]], [[0]], [[1.5]], [2]])('are a field of the scenario, with a warning, as %j', (rounds) => {
-    expect(inRounds(1, rounds)).toEqual(inRounds(1, undefined));
-    const defined = defineScenario({ id: 'own', rounds, client: async () => {} });
-    expect(defined.rounds).toBe(rounds);
-    expect(JSON.stringify(ignoredIn(defined))).toMatch(/must list integers from 1 to 100/);
+  test.each([[[]], [[0]], [[1.5]], [2]])('are rejected as %j', (rounds) => {
+    expect(() => defineScenario({ id: 'own', rounds, client: async () => {} })).toThrow('must list integers from 1 to 100');
   });
 });

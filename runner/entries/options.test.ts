@@ -3,13 +3,12 @@
  * own messages, so a new function or option fails here until it has a case.
  */
 // @module-tag slow
-// @own-process A process prints each warning once.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
-import { afterAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { checkNodeConfig } from '../../src/real/node-config.js';
 import { partsOf } from '../cases/project-parts.js';
 import { prepareHere } from '../testing/run-here.js';
@@ -19,7 +18,6 @@ import * as actorSimulation from './kelpie-simulation.js';
 import * as kelpie from './kelpie.js';
 import * as real from './real.js';
 import * as vitest from './vitest.js';
-import { ignoredIn } from '../../src/core/ignored-input.js';
 
 const { defineConfig, defineFault, defineInvariant, defineScenario, draw, loadSpec, postgres, redis, simulate, simulation, smtp } = library;
 const { actorModel, kelpieSimulation } = actorSimulation;
@@ -422,14 +420,6 @@ const settled = async (call: () => unknown): Promise<unknown> => {
     return String(error);
   }
 };
-/** Each is printed only once, so a test needs a wrong name of its own. */
-async function warningsOf(call: () => unknown): Promise<string> {
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
-  const ended = await settled(call);
-  const warnings = warn.mock.calls.join('\n');
-  warn.mockRestore();
-  return warnings || String(ended);
-}
 const namesIn = (message: unknown): string[] =>
   (/Its options are ([\w, ]*\w)/.exec(String(message))?.[1] ?? String(message)).split(', ').sort();
 
@@ -439,10 +429,10 @@ const OF_RACES = ['defineRaces', 'checkRaces'];
 const REAL_SERVERS = ['mysql', 'mongodb'];
 /** It hands the options of a simulation on, and its own have their cases in `src/simulation-api/workloads/workload.test.ts`. */
 const WORKLOAD = 'workload';
-/** Only commands read these options. `runner/cases/defaults.command.test.ts` has their cases. */
-const OF_COMMANDS = ['needsPassingRun', 'ignoresNames'];
-/** `runner/testing/vitest/habits.command.test.ts` has the cases of `hooksInRuns`, and of the options that Vitest reads. */
-const OF_VITEST = ['hooksInRuns', 'retry', 'repeats', 'concurrent', 'sequential', 'skip', 'only', 'todo', 'fails', 'tags', 'meta'];
+/** Only commands read it. `runner/cases/config.command.test.ts` has its case. */
+const OF_COMMANDS = ['needsPassingRun'];
+/** `runner/testing/vitest/habits.command.test.ts` has the cases of the options that Vitest reads. */
+const OF_VITEST = ['retry', 'repeats', 'concurrent', 'sequential', 'skip', 'only', 'todo', 'fails', 'tags', 'meta'];
 
 test('every exported function is covered here', () => {
   const exported = Object.entries({ ...library, ...actorSimulation, ...kelpie, ...real, ...vitest });
@@ -455,9 +445,9 @@ test.each(Object.entries(SUBJECTS))(
   '%s reports a misspelled option, and each of its options has a case',
   async (name, { observe, base, changes }) => {
     const known = Object.keys({ ...changes, ...EFFECTS[name] }).sort();
-    const message = await warningsOf(() => observe({ ...base, ...(known.includes('strict') && {}), [`${known[0]}x`]: 1 } as never));
+    const message = await settled(() => observe({ ...base, [`${known[0]}x`]: 1 } as never));
     expect(message).toContain(`has no option '${known[0]}x'; did you mean '${known[0]}'`);
-    expect(namesIn(message).filter((option) => ![...OF_COMMANDS, 'hooksInRuns'].includes(option))).toEqual(known);
+    expect(namesIn(message).filter((option) => !OF_COMMANDS.includes(option))).toEqual(known);
   },
 );
 
@@ -524,8 +514,8 @@ describe.each(['name', 'scenario'])('simTest with a %s', (form) => {
   });
 });
 
-test.each(DEFINITIONS)('%s notes a misspelled field, and keeps the own fields of its author', (_, define, base, wrong, right) => {
-  expect(ignoredIn(define({ ...base, [wrong]: 1 } as never))[0]?.text).toContain(`has no option '${wrong}'; did you mean '${right}'`);
+test.each(DEFINITIONS)('%s rejects a misspelled field, and keeps the own fields of its author', (_, define, base, wrong, right) => {
+  expect(() => define({ ...base, [wrong]: 1 } as never)).toThrow(`has no option '${wrong}'; did you mean '${right}'`);
   expect(define({ ...base, owningTeam: 'payments' } as never)).toMatchObject({ owningTeam: 'payments' });
 });
 
@@ -536,9 +526,9 @@ test('the settings of a real node are rejected with a suggestion, at any depth',
 });
 
 test('one object may hold the options of draw and simulate, unless the case contradicts them', async () => {
-  const shared = { scenario: plain, profile: 'none', record: true, muted: [] } as const;
+  const shared = { scenario: plain, profile: 'none', record: true } as const;
   expect((await simulate(draw(1, plain, shared), shared)).run.verdict).toBe('pass');
-  expect(await warningsOf(() => simulate(killed, shared))).toContain("simulate has no option 'profile'");
+  expect(await settled(() => simulate(killed, shared))).toContain("simulate has no option 'profile'");
 });
 
 test.each<readonly [string, (sim: library.Sim) => unknown]>([

@@ -54,7 +54,6 @@ describe.each([
     project.write({
       'habits/package.json': '{ "type": "module" }',
       'habits/vitest.config.js': 'export default {};',
-      'habits/kelpie-dst.config.js': "export default { defaults: '0.7' };",
       'habits/habits.test.js': readFileSync('runner/testing/vitest/fixtures/habits.js', 'utf8'),
     });
     const { code, output } = project.shell('cd habits && KELPIE_SEEDS=3 vitest run');

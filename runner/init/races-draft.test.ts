@@ -44,7 +44,7 @@ const draftOf = (scripts: object, files: Files, entry = ''): string => {
 };
 
 test.each<[object, Files, RegExp]>([
-  [{ start: 'node ./bin/www' }, { 'bin/www': '' }, /app: '\.\/bin\/www',\n {2}defaults/],
+  [{ start: 'node ./bin/www' }, { 'bin/www': '' }, /app: '\.\/bin\/www',\n/],
   [{ start: 'cms start --title "a b"' }, {}, /app: '\.\/node_modules\/cms\/bin\/cms',\n {2}args: \['start', '--title', 'a b'\]/],
   [{ start: 'cms start', 'start:prod': 'node dist/main' }, { 'src/main.ts': '' }, /app: '\.\/src\/main\.ts'/],
   [

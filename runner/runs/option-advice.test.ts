@@ -13,7 +13,7 @@ test.each([
   [[], `${FACT} To see more, leave out its option 'restart'.`],
   [['retried'], FACT],
 ])('with the built-in scenarios %j, a caveat says: %s', async (ids, text) => {
-  const scenario = simulation('retried', { faults: 'none' }, async (sim) => {
+  const scenario = simulation('retried', { faults: 'none', failsOnCrash: false }, async (sim) => {
     let starts = 0;
     const program = () => {
       if (starts++ === 0) throw new Error('not yet');

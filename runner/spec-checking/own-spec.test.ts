@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { defineScenario, draw, loadSpec, type LoadedSpec, simulate, type SpecMapping, type SpecRun } from '../entries/index.js';
 import { embeddedChecker } from './model-checkers/embedded.js';
+import { tlcPlace } from '../fixtures/installed-tlc.js';
 
 const LOCK = `---- MODULE Lock ----
 EXTENDS Naturals
@@ -19,8 +20,7 @@ Spec == Init /\\ [][Next]_vars
 Free == holder = NoOne
 ====
 `;
-/** The invariant does not hold, and the steps of runs can be checked all the same. */
-const CONFIG = 'SPECIFICATION Spec\nCONSTANTS\n  Clients = {c1, c2}\n  NoOne = NoOne\nINVARIANT Free\n';
+const CONFIG = 'SPECIFICATION Spec\nCONSTANTS\n  Clients = {c1, c2}\n  NoOne = NoOne\n';
 
 type LockEvent = { readonly type: 'locked' | 'unlocked'; readonly by: string };
 
@@ -113,6 +113,15 @@ describe('the runs of an own scenario', { timeout: 60_000 }, () => {
     expect(check.violations()[0]?.seen).toMatch(/^Grant c\d by locked, in the instance the lock after /);
     expect(check.traces().map(({ isAllowed }) => isAllowed)).toContain(false);
   });
+});
+
+test.skipIf(tlcPlace === undefined)('a run must satisfy the invariants of a loaded spec', { tags: 'slow' }, async () => {
+  const config = join(folder, 'Free.cfg');
+  writeFileSync(config, `${CONFIG}INVARIANT Free\n`);
+  const scenario = lockScenario(false);
+  const loaded = await loadSpec({ module: join(folder, 'Lock.tla'), config, mapping });
+  const { run } = await simulate(draw(0, scenario, { profile: 'none' }), { scenario, conformance: loaded.run() });
+  expect([run.verdict, JSON.stringify(run.violations)]).toEqual(['spec-divergence', expect.stringContaining('Free')]);
 });
 
 test.each([

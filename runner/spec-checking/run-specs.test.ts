@@ -70,13 +70,9 @@ function specOf(module, source, config, options = {}) {
 const logOf = (...steps) => steps.map((one) => JSON.stringify(one));
 
 describe.for([false, ...(tlcPlace === undefined ? [] : [true])])('logged values, with TLC: %s', (tlc) => {
-  test.for([{}, { $fn: [['ann', 0]] }])('%j is a whole function only with the defaults of 0.10', async (cash) => {
+  test.for([{}, { $fn: [['ann', 0]] }])('%j is a whole function', async (cash) => {
     const bank = specOf('Bank', 'VARIABLE cash\nInit == cash = [ann |-> 0, ben |-> 0]\nLook == UNCHANGED cash\nNext == Look', '');
     const lines = logOf({ action: 'Look', state: { cash } });
-    expect(await concluded([bank], lines, { tlc })).toMatchObject({
-      verdict: 'pass',
-      caveats: [{ id: 'spec/Bank/keys', text: expect.stringContaining("defaults: '0.10'") }],
-    });
     expect((await concluded([bank], lines, { tlc })).verdict).toBe('spec-divergence');
   });
 

@@ -23,13 +23,3 @@ test.each<[string, Invariant[], RegExp]>([
   warn.mockRestore();
   expect(printed.join('\n')).toMatch(expected);
 });
-
-test.each([
-  ["did you mean 'seeds'", { seed: 1 }, {}],
-  ["did you mean 'restart'?", {}, { restrt: 'never' }],
-])('a strict config makes an unknown option fail a test: %s', async (message, ofTest, ofHost) => {
-  const project = projectWith({ 'kelpie-dst.config.mjs': 'export default {};' });
-  const shop = simulation('shop', (sim) => sim.host('till', () => undefined, ofHost as never).finished);
-  const run = checkOf('check', shop, { seeds: 1, ...ofTest }, false);
-  await expect(run({ file: join(project, 'shop.test.js'), again: () => '' })).rejects.toThrow(message);
-});

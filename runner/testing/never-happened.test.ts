@@ -81,7 +81,6 @@ test('a version that never comes up fails its rollout', async () => {
   const failed = "the rollout failed: the current version of 'shop' did not come up";
   expect(await outcomeOf(broken('always'), { rollouts: ['all-at-once'] })).toContain(failed);
   expect(await outcomeOf(broken('never'), { rollouts: ['all-at-once'] })).toContain(failed);
-  expect(await outcomeOf(broken('never'), { rollouts: ['all-at-once'] })).not.toContain(failed);
 });
 
 test('a host that has ended is not upgraded', async () => {

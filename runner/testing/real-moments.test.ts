@@ -93,8 +93,4 @@ describe('ten calls share a millisecond', () => {
     };
     expect((await firstRun({}, program, fails))?.case.fastMachines).toBe(true);
   });
-
-  test('not with earlier defaults', async () => {
-    expect(await firstRun({ defaults: '0.7' }, takingTime('files'), fails)).toBeUndefined();
-  });
 });

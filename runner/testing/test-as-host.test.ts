@@ -39,9 +39,8 @@ const readsTwice: SimulationProgram = async (sim) => {
 };
 
 describe('faults reach the test', () => {
-  test('with the new defaults, and otherwise the result says that none has acted', async () => {
+  test('and make its timers early', async () => {
     expect(await outcomeOf({ faults: 'swarm' }, measuresTimer, 100)).toBe('early');
-    expect(await outcomeOf({ defaults: '0.7', faults: 'swarm' }, measuresTimer)).toBe('pass never-happened/faults');
   });
 
   test('unless its effects are left out', async () => {
@@ -64,7 +63,6 @@ describe('faults reach the test', () => {
     };
     expect(await outcomeOf({ faults: [fault] }, readsTwice)).toBe('paused');
     expect(await outcomeOf({ faults: [fault], withoutEffects: { test: ['pause'] } }, inServer)).toBe('paused');
-    expect(await outcomeOf({ defaults: '0.7', faults: [fault] }, inServer)).toBe('pass');
   });
 });
 
@@ -76,7 +74,6 @@ test('the seed chooses the time of day, which all hosts share', async () => {
     sim.assert(later.getUTCDate() === before, 'another day');
   };
   expect(await outcomeOf({}, sameDay)).toBe('another day');
-  expect(await outcomeOf({ defaults: '0.7' }, sameDay)).toBe('pass');
 });
 
 describe('what the test leaves pending', () => {
@@ -90,28 +87,24 @@ describe('what the test leaves pending', () => {
     throw new Error('late');
   };
 
-  test('fails it with an assertion, and with the new defaults with any error', async () => {
+  test('fails it with an assertion, or with any other error', async () => {
     expect(
       await outcomeOf(
         {},
         after(20, () => assert.fail('late')),
       ),
     ).toContain('late');
-    expect(await outcomeOf({}, after(20, throws))).toBe('pass fails-later');
     expect(await outcomeOf({}, after(20, throws))).toContain('late');
   });
 
   test.each([
-    ['0.7', 1_000, /^pass$/],
-    ['0.8', 90, /Error: late/],
-    ['0.8', 3_900, /^pass fails-later$/],
-    ['0.10', 3_900, /Error: late/],
-    ['0.10', 4_200, /^pass fails-later$/],
-    ['0.8', 4_200, /^pass fails-later$/],
-    ['0.8', 59_000, /^pass fails-later$/],
-    ['0.8', 61_000, /^pass$/],
-  ] as const)('with defaults %s, an error after %i ms', async (defaults, ms, outcome) => {
-    expect(await outcomeOf({ defaults, timeoutMs: 1_000 }, after(ms, throws))).toMatch(outcome);
+    [90, /Error: late/],
+    [3_900, /Error: late/],
+    [4_200, /^pass fails-later$/],
+    [59_000, /^pass fails-later$/],
+    [61_000, /^pass$/],
+  ] as const)('an error after %i ms', async (ms, outcome) => {
+    expect(await outcomeOf({ timeoutMs: 1_000 }, after(ms, throws))).toMatch(outcome);
   });
 
   test.each<[string, (sim: Sim) => unknown]>([
@@ -165,7 +158,7 @@ describe('what the test leaves pending', () => {
   });
 
   test('is nothing if it has only read a clock', async () => {
-    expect(await outcomeOf({ defaults: '0.7' }, () => void Date.now())).toBe('pass');
+    expect(await outcomeOf({}, () => void Date.now())).toBe('pass');
   });
 });
 
@@ -200,9 +193,9 @@ describe('sim.eventually with a result of undefined', () => {
   let attempts = 0;
   const listJobs = () => (assert(++attempts % 2 === 0), [{ state: 'stuck' }]);
   const findJob = () => listJobs().find(({ state }) => state === 'done');
-  const outcome = (check: () => unknown, defaults: '0.7' | '0.8') =>
+  const outcome = (check: () => unknown) =>
     outcomeOf(
-      { defaults },
+      {},
       (sim) => {
         attempts = 0;
         return sim.eventually('done', check, { withinMs: 100 });
@@ -226,11 +219,10 @@ describe('sim.eventually with a result of undefined', () => {
       /^pass$/,
     ],
   ])('%s', async (check, expected) => {
-    for (const defaults of ['0.7', '0.8'] as const) expect(await outcome(check, defaults)).toMatch(expected);
+    expect(await outcome(check)).toMatch(expected);
   });
 
-  test('from a function that may be a search is a caveat, and no success with the new defaults', async () => {
-    expect(await outcome(() => findJob(), '0.7')).toBe('pass unclear-result/done');
-    expect(await outcome(() => findJob(), '0.8')).not.toContain('pass');
+  test('from a function that may be a search is no success', async () => {
+    expect(await outcome(() => findJob())).not.toContain('pass');
   });
 });

@@ -7,9 +7,9 @@ import { defineActor } from '../../src/kelpie/actor/define-actor.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 
 test.each([
-  ['0.8', 'pass'],
-  ['0.10', 'violation'],
-])('a repeat that skips its record has, with the defaults %s, the verdict %s', async (defaults, verdict) => {
+  [false, 'pass'],
+  [undefined, 'violation'],
+])('a repeat that skips its record has, with failsOnCallMismatch: %s, the verdict %s', async (failsOnCallMismatch, verdict) => {
   const refunded = new Set();
   async function cancel(ctx) {
     if (refunded.has(ctx.request)) return;
@@ -21,7 +21,7 @@ test.each([
   const scenario = kelpieSimulation('orders', {
     actors: [Order],
     strictCalls: true,
-    defaults,
+    failsOnCallMismatch,
     faults: 'none',
     operations,
   });

@@ -4,7 +4,6 @@ import { defineActor } from '../../src/kelpie/actor/define-actor.js';
 import type { ProgramEvent } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { actorModel } from './model.js';
-import { ignoredIn } from '../../src/core/ignored-input.js';
 
 const Counter = defineActor({
   name: 'counter',
@@ -59,11 +58,9 @@ describe('a model of an actor', () => {
     expect(() => judgedWithStep(step, 1)).toThrow('value in the model of counter must return { state, answer }');
   });
 
-  test('gives a caveat for an operation that the actor does not have', () => {
+  test('rejects an operation that the actor does not have', () => {
     const operations = { ad: () => ({ state: 0 }) } as never;
-    expect(ignoredIn(actorModel(Counter, { initial: () => 0, operations }))[0]?.text).toContain(
-      'operation ad, but the actor has only add, reset, value',
-    );
+    expect(() => actorModel(Counter, { initial: () => 0, operations })).toThrow('operation ad, but the actor has only add, reset, value');
   });
 
   test('accepts answers that some order gives', () => {

@@ -124,7 +124,7 @@ test.each([
 ])('%s with %j has the caveats %j', async (text, options, ids) => {
   const entry = join(projectWith({ 'main.cjs': text }), 'main.cjs');
   const runs: Run[] = [];
-  const scenario = simulation('tried', async (sim) => {
+  const scenario = simulation('tried', { failsOnCrash: false }, async (sim) => {
     const host = sim.host('one', entry, options);
     await sim.sleep(1_000);
     await host.stop();

@@ -8,10 +8,13 @@ import type { HostOptions } from '../core/hosts.js';
 
 /** The exit code and the output of one process. */
 const run = (task: string, options: HostOptions & ProgramOptions = {}) =>
-  resultOf(async (sim) => {
-    const host = sim.host('one', './fixtures/program.ts', { args: [task, 'and', 'more'], ...options });
-    return [await host.finished, host.logs] as const;
-  });
+  resultOf(
+    async (sim) => {
+      const host = sim.host('one', './fixtures/program.ts', { args: [task, 'and', 'more'], ...options });
+      return [await host.finished, host.logs] as const;
+    },
+    { timeInCallbacks: false },
+  );
 
 describe('a program ends', () => {
   test('when nothing is left to do, with what it printed', async () => {

@@ -31,20 +31,13 @@ const THROWS = client('() => { throw new Error(`lost the peer at ${Date.now()}`)
 const crashesOf = ({ trace }) => trace.filter(({ body }) => body.type === 'crash').length;
 const idsOf = ({ run }) => (run.caveats ?? []).map(({ id }) => id);
 
-test('an uncaught error after a fault is one caveat that names it, in every run that has one', async () => {
-  const results = await runsOf(THROWS, {}, 4);
+test('with failsOnCrash: false, an uncaught error after a fault is one caveat that names it, in every run that has one', async () => {
+  const results = await runsOf(THROWS, { failsOnCrash: false }, 4);
   expect(results.some(crashesOf)).toBe(true);
   for (const result of results) {
     expect(result.run.verdict).toBe('pass');
     expect(idsOf(result)).toEqual(crashesOf(result) === 0 ? [] : ['uncaught/node/Error: lost the peer at N']);
   }
-});
-
-test('with strict, it is still a caveat, which names the option that fails the run', async () => {
-  const crashed = (await runsOf(THROWS, {}, 4)).filter(crashesOf);
-  expect(crashed.length).toBeGreaterThan(0);
-  for (const { run } of crashed)
-    expect(run).toMatchObject({ verdict: 'pass', caveats: [{ text: expect.stringContaining("'failsOnCrash: true'") }] });
 });
 
 test('where the test allows crashes, a caveat names the error, and asks for no change', async () => {
@@ -54,8 +47,8 @@ test('where the test allows crashes, a caveat names the error, and asks for no c
   expect(uncaught).toEqual([{ id: expect.stringMatching(/late$/), text: expect.stringMatching(/restarted: .*late\.$/) }]);
 });
 
-test('with failsOnCrash, it fails the run', async () => {
-  const failed = (await runsOf(THROWS, { failsOnCrash: true }, 4)).filter(crashesOf);
+test('by default, it fails the run', async () => {
+  const failed = (await runsOf(THROWS, {}, 4)).filter(crashesOf);
   expect(failed.length).toBeGreaterThan(0);
   for (const { run } of failed) expect(run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('lost the peer') });
 });
@@ -63,7 +56,7 @@ test('with failsOnCrash, it fails the run', async () => {
 test.each([1, 0])('a handler that logs the error and exits with %d does not hide it', async (code) => {
   const program = `process.on('uncaughtException', () => setTimeout(process.exit, 5, ${code}));
     setTimeout(() => { throw new Error("no key 'correct-horse-9', port 80.") }, 4000)`;
-  const [[plain], [failed]] = [await runsOf(program, { faults: [] }), await runsOf(program, { faults: [], failsOnCrash: true })];
+  const [[plain], [failed]] = [await runsOf(program, { faults: [], failsOnCrash: false }), await runsOf(program, { faults: [] })];
   expect(plain.run.verdict).toBe('pass');
   expect(idsOf(plain)).toContain("uncaught/node/Error: no key 'N', port N.");
   expect(failed.run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('no key') });
@@ -71,13 +64,13 @@ test.each([1, 0])('a handler that logs the error and exits with %d does not hide
 
 test('an error that a program has survived is not the cause of a much later exit', async () => {
   const program = `process.on('uncaughtException', () => {}); setTimeout(() => missing(), 10); setTimeout(process.exit, 40000, 1)`;
-  const [result] = await runsOf(program, { faults: [], failsOnCrash: true }, 1, 60_000);
+  const [result] = await runsOf(program, { faults: [] }, 1, 60_000);
   expect(result.run.verdict).toBe('pass');
   expect(idsOf(result)).toEqual(['restarted/node']);
 });
 
 test('a program that exits on purpose after a fault has no caveat', async () => {
-  const results = await runsOf(client('() => process.exit(1)'), { failsOnCrash: true }, 4);
+  const results = await runsOf(client('() => process.exit(1)'), {}, 4);
   expect(results.some(({ trace }) => trace.filter(({ node, body }) => node === 'node' && body.type === 'boot').length > 1)).toBe(true);
   expect(results.flatMap(idsOf)).toEqual([]);
 });

@@ -227,11 +227,14 @@ test.each([
   [10, 1, ['restarted/payer', 'uncaught/payer/Error: broken']],
   [10, 25, ['restarted/payer', 'uncaught/payer/Error: broken']],
 ])('a host that fails %d ms after each of %d starts gives %j', async (afterMs, failures, expected) => {
-  const run = await runOf(async (sim) => {
-    let starts = 0;
-    sim.host('payer', (host) => host.sleep(afterMs).then(++starts <= failures ? fail : never), { restart: 'always' });
-    await sim.sleep(300_000);
-  });
+  const run = await runOf(
+    async (sim) => {
+      let starts = 0;
+      sim.host('payer', (host) => host.sleep(afterMs).then(++starts <= failures ? fail : never), { restart: 'always' });
+      await sim.sleep(300_000);
+    },
+    { latencyMs: 1, failsOnCrash: false },
+  );
   expect(remarksOf(run)).toEqual(expected);
   if (run.verdict === 'crash') expect(run.reason).toMatch(/^payer failed at each of its last \d+ starts: Error: broken/);
 });

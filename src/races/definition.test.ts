@@ -15,7 +15,7 @@ test.each([
 ])('%j is refused', (more, message) => expect(check(more)).toThrow(message));
 
 test('a host and an event can be declared as sent once', () => {
-  expect(check({ events: [['push']], redelivers: { github: false, push: false } })()).toEqual([]);
+  expect(check({ events: [['push']], redelivers: { github: false, push: false } })).not.toThrow();
 });
 
 test.each<[RaceRequest, string]>([
@@ -26,11 +26,12 @@ test.each<[RaceRequest, string]>([
   [['POST', '/orders', { sku: 'mug', amount: 2 }], ''],
 ])('the operation of %j is %j', (request, operation) => expect(operationOf(request)).toBe(operation));
 
-test.each([
-  [{ program: './worker.js', instances: 3 }, []],
-  [{ program: './worker.js', instances: 0 }, ['it must be a whole number from 1, not 0']],
-  [{ program: './fake.js', outside: true, instances: 2 }, ['only a worker has it']],
-  [{ program: () => {}, instances: 2 }, ['only a worker has it']],
-])('the instances of %j give the caveats %j', (host, texts) => {
-  expect(check({ hosts: { host } })().map(({ text }) => text)).toEqual(texts.map((text) => expect.stringContaining(text)));
+test('a worker may have any number of instances', () => {
+  expect(check({ hosts: { host: { program: './worker.js', instances: 3 } } })).not.toThrow();
 });
+
+test.each([
+  [{ program: './worker.js', instances: 0 }, 'it must be a whole number from 1, not 0'],
+  [{ program: './fake.js', outside: true, instances: 2 }, 'only a worker has it'],
+  [{ program: () => {}, instances: 2 }, 'only a worker has it'],
+])('the instances of %j are rejected', (host, message) => expect(check({ hosts: { host } })).toThrow(message));

@@ -4,10 +4,10 @@ import { simulate } from '../sim/simulate.js';
 import { simulation } from './simulation.js';
 
 /** Waits for a condition that never holds. */
-async function polled(isAsync: boolean, interval: { readonly intervalMs?: number }, saved: object = {}) {
+async function polled(isAsync: boolean, interval: { readonly intervalMs?: number }) {
   let attempts = 0;
   let lastMs = 0;
-  const scenario = simulation('never', { timeoutMs: 100_000 }, async (sim) => {
+  const scenario = simulation('never', { timeoutMs: 100_000, timeInCallbacks: false }, async (sim) => {
     const check = (): boolean => {
       [attempts, lastMs] = [attempts + 1, sim.now()];
       return false;
@@ -15,16 +15,9 @@ async function polled(isAsync: boolean, interval: { readonly intervalMs?: number
     await sim.eventually('it holds', isAsync ? async () => check() : check, { withinMs: 30_000, ...interval });
   });
   const drawn = draw(0, scenario, { faults: [] });
-  const workload = { ...drawn.workload, ...saved };
-  await simulate({ ...drawn, quantumMicros: 1, workload }, { scenario, faults: [] });
+  await simulate({ ...drawn, quantumMicros: 1 }, { scenario, faults: [] });
   return { attempts, lastMs };
 }
-
-test('in a case of 0.5.0, an async check slows down, and still has an attempt at its limit', async () => {
-  const { attempts, lastMs } = await polled(true, {}, { slowsPolling: true });
-  expect(attempts).toBeLessThan(600);
-  expect(Math.abs(lastMs - 30_000)).toBeLessThanOrEqual(10);
-});
 
 test('intervalMs sets the pace', async () => expect(await polled(true, { intervalMs: 7_000 })).toEqual({ attempts: 6, lastMs: 30_000 }));
 

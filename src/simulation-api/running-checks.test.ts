@@ -83,9 +83,9 @@ test.each<[string, (sim: Sim) => unknown, RegExp | undefined]>([
     (sim) => sim.eventually('done', () => unready(sim), WITHIN),
     /returned undefined/,
   ],
-  ['eventually accepts a function from elsewhere', (sim) => sim.eventually('locked', (() => tryLock()) as never, WITHIN), undefined],
+  ['eventually refuses a function from elsewhere', (sim) => sim.eventually('locked', (() => tryLock()) as never, WITHIN), /call it first/],
   ['eventually refuses a function in its check', (sim) => sim.eventually('done', (() => () => false) as never, WITHIN), /call it first/],
-  ['assert accepts a function from elsewhere', (sim) => sim.assert(tryLock(), 'locked'), undefined],
+  ['assert refuses a function from elsewhere', (sim) => sim.assert(tryLock(), 'locked'), /call it first/],
   ['always refuses a promise', (sim) => sim.always('holds', (async () => false) as never), /cannot wait for a promise/],
   ['assert refuses a function', (sim) => sim.assert(() => false, 'holds'), /call it first/],
   [
@@ -119,9 +119,9 @@ test('a coverage goal is reached without a condition or with a truthy one, and n
   expect(runs).toEqual([{ omitted: 1, truthy: 1, undefined: 0 }]);
 });
 
-test("a failed expectation in a request handler is a caveat, since it fails only the client's request", async () => {
+test("a TypeError in a request handler is a caveat, since it fails only the client's request", async () => {
   const scenario = simulation('expecting', async (sim) => {
-    sim.host('server', (host) => host.handle((body) => (expect(body).toBe(1), null)));
+    sim.host('server', (host) => host.handle((body) => (body === 1 ? null : body.missing.field)));
     await sim.host('client', (host) => host.request('server', 2).catch(() => host.request('server', 1))).finished;
   });
   const ids: string[] = [];
@@ -133,15 +133,6 @@ test.each<[string[], (sim: Sim) => unknown]>([
   [['empty-array/assert'], (sim) => sim.assert([], 'has rows')],
   [['empty-array/eventually'], (sim) => sim.eventually('has rows', (() => []) as never, WITHIN)],
   [[], (sim) => sim.assert([1], 'has rows')],
-  [['function/assert'], (sim) => sim.assert(Math.abs, 'exists')],
-  [
-    ['function/assert'],
-    (sim) =>
-      sim.assert(() => {
-        if (sim.now() > 0) return;
-        sim.heal();
-      }, 'the lock has given a function that releases it'),
-  ],
   [['host-not-awaited'], (sim) => sim.host('client', (host) => host.sleep(5))],
   [[], (sim) => sim.host('client', () => undefined).finished],
 ])('a check that tests nothing has the caveats %j: case %#', async (expected, check) => {

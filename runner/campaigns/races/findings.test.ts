@@ -138,11 +138,4 @@ test('partial writes through one function are one finding only if their handlers
   expect(codeFor('refund', ['ledger', 'refunds'])).not.toBe(pay);
 });
 
-test('further entries of all routes are one finding for each table', () => {
-  const codeIn = (name: string, source: string) => codeFor(name, [source], { kind: 'further entry', sources: [source] });
-  expect(codeIn('delete', 'audits')).toBeDefined();
-  expect(codeIn('restore', 'audits')).toBe(codeIn('delete', 'audits'));
-  expect(codeIn('delete', 'events')).not.toBe(codeIn('delete', 'audits'));
-});
-
 test('two rules that the same lines break stay two findings', () => expect(codeFor('pay', ['ledger'], { rule: 'totals' })).toBeUndefined());

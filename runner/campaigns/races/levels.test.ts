@@ -16,22 +16,14 @@ async function found(kind: string, SERVICE: string, more = {}) {
 }
 
 test.each([
-  ['removes', 'warning, deleted twice'],
-  ['removes, and says so', 'warning, deleted twice'],
-  ['marks', 'warning, deleted twice'],
-  ['marks and notes', 'warning, further entry'],
-  ['marks and pays', 'error, check then update'],
-  ['hands out its secret', 'error, check then update'],
-  ['hands out a token', 'error, check then update'],
-  ['hands out a cookie', 'error, check then update'],
-  ['takes it for its caller', 'error, check then update'],
-  ['changes other data', 'error, check then update'],
-])('two requests both succeed, and each %s', async (service, finding) => {
-  expect(await found('concurrent', service)).toEqual([finding]);
-});
-
-test('a code that is only checked off must not work twice', async () => {
-  expect(await found('concurrent', 'removes', { requests: { act: ['POST', '/', { code: 7 }] } })).toEqual(['error, check then update']);
+  ['DELETE', 'removes', 'warning, deleted twice'],
+  ['DELETE', 'marks', 'warning, deleted twice'],
+  ['DELETE', 'marks and pays', 'error, check then update'],
+  ['DELETE', 'marks and notes', 'error, check then update'],
+  ['POST', 'removes', 'error, check then update'],
+  ['POST', 'marks', 'error, check then update'],
+])('two requests with %s both succeed, and each %s', async (method, service, finding) => {
+  expect(await found('concurrent', service, { requests: { act: [method, '/'] } })).toEqual([finding]);
 });
 
 test.each([

@@ -1,4 +1,4 @@
-/** With the defaults of 0.7, a service has the same findings whatever it calls things. */
+/** A service has the same findings whatever it calls things. */
 // @module-tag slow
 // @without-recorded-runs
 import http from 'node:http';
@@ -9,7 +9,7 @@ import { searchHere } from './fixtures/search.js';
 const provider = () => void http.createServer((_request, response) => response.end()).listen(80);
 
 async function found(SERVICE: string, WORD: string, more = {}) {
-  const description = { defaults: '0.7', app: './fixtures/named.js', env: { SERVICE, WORD }, hosts: { provider }, instances: 1 };
+  const description = { app: './fixtures/named.js', env: { SERVICE, WORD }, hosts: { provider }, instances: 1 };
   return (await searchHere({ ...description, requests: { act: ['POST', `/${WORD}`] }, ...more }, import.meta.filename, 'concurrent'))
     .findings;
 }
@@ -38,9 +38,4 @@ test.each(['ticket', 'voucher'])('HTTP excuses two DELETEs of a %s', async (serv
 test('an update meets one of a field whose name resembles a password', async () => {
   const [first] = await found('update', 'passengers', { requests: { act: ['PATCH', '/', { title: 'c' }] } });
   expect(first).toMatchObject({ level: 'error', requests: ['act', 'act {"passengers":"changed"}'] });
-});
-
-test('without the defaults, the word decides, and the finding says so', async () => {
-  expect(await found('ticket', 'scan', { defaults: undefined })).toMatchObject([{ level: 'warning', passesByName: true }]);
-  expect(await found('ticket', 'redeem', { defaults: undefined })).toMatchObject([{ level: 'error' }]);
 });

@@ -60,9 +60,6 @@ const OF_DESCRIPTION: Cases = {
   data: [{ nobody: { db: './a.sql' } }, /nobody/],
   looseResponses: [['nobody'], /'looseResponses': there is no request 'nobody'/],
   rejections: [[{}], /'rejections' must be/],
-  ignoresNames: [true, /looks like a rejection/, { requests: { one: ['POST', '/declines'] } }],
-  defaults: ['0.7', /because 'strict' is set/, { unknown: 1 }],
-  strict: [true, /because 'strict' is set/, { unknown: 1 }],
 };
 const OF_CHECK: Cases = {
   only: [['one'], /"pairs":1\b/],

@@ -8,7 +8,6 @@ import { UserProject } from '../../fixtures/user-project.js';
 const fixture = (name: string): string => readFileSync(new URL(`./fixtures/${name}`, import.meta.url), 'utf8');
 
 const project = new UserProject({
-  'kelpie-dst.config.js': "export default { defaults: '0.7' };",
   'habits.test.js': fixture('habits.js'),
   'failures.test.js': fixture('failures.js'),
   'parallel-hooks.test.js': fixture('parallel-hooks.js'),
@@ -48,8 +47,6 @@ describe('a failure', () => {
   test.each([
     ['diff', /seed 500, after 1 seed \(failed assertion\)[^]*^- +"cup",\n\+ +"mug",[^]*\| +expect\(lines\)/m],
     ['own assertion', /\(violation\)\n\nthere are 1 lines[^]*\d\| +simTest\('own/],
-    ['hooks once', /ran only once/],
-    ['outside the run', /expected 'hook' to be 'right'/],
     ['soft in a host', /expected 7 to be \+0[^]*KELPIE_SEED=500/],
     ['eventually', /it is paid within 200 ms[^]*Received: "open"/],
     ['nothing found', /the check returned undefined/],

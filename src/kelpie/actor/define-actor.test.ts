@@ -10,7 +10,6 @@ import { simulateCluster, type Stage } from '../fixtures/simulated-cluster.js';
 import { actorRef } from '../values/ids.js';
 import { KelpieNode } from '../node.js';
 import { correctParts } from '../parts.js';
-import { ignoredBy } from '../../fixtures/ignored-by.js';
 
 const Item = z.object({ sku: z.string(), count: z.number().int().min(1).default(1) });
 type Item = z.infer<typeof Item>;
@@ -122,11 +121,8 @@ describe('a defined actor', () => {
     ['deadlineMicros', (ctx) => ctx.call(actorRef('cart', 'a'), 'list', null, { deadlineMicros: 1 } as never)],
     ['everyMs', (ctx) => ctx.reminders.set('tick', { afterMicros: 0, everyMs: 1_000 } as never)],
     ['max', (ctx) => ctx.kv.list('', { max: 1 } as never)],
-  ])('is warned of the unknown option %s by its context', async (name, code) => {
-    let warnings: readonly string[] = [];
-    // Not awaited, because this node has no clock for reminders.
-    await outcomeOfCode(async (ctx) => void (warnings = await ignoredBy(() => void Promise.allSettled([code(ctx)]))));
-    expect(warnings).toEqual([expect.stringContaining(`has no option '${name}'`)]);
+  ])('is told of the unknown option %s by its context', async (name, code) => {
+    expect(await outcomeOfCode(code)).toContain(`has no option '${name}'`);
   });
 
   test('takes null where its schema does', async () => {

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { KelpieError } from '../values/errors.js';
 import { type AgentPage, AgentService, type AgentView } from './agent-service.js';
-import { ignoredBy } from '../../fixtures/ignored-by.js';
 
 function agentsWithoutCluster(): AgentService {
   return new AgentService({ invoke: () => Promise.resolve({ kind: 'ok', result: null }) }, undefined as never);
@@ -15,12 +14,6 @@ test.each<[string, (agents: AgentService) => Promise<unknown>]>([
   ["has no option 'model'", (agents) => agents.create('a', { name: 'A', model: 'large' } as never)],
   ["a tool of an agent has no option 'schema'", (agents) => agents.create('a', { name: 'A', tools: [{ name: 't', schema: {} } as never] })],
   ["a block of an agent has no option 'limit'", (agents) => agents.update('a', { blocks: [{ label: 'l', text: '', limit: 1 } as never] })],
-])('input without an effect gives one warning, and the call is made: %s', async (message, call) => {
-  const warnings = await ignoredBy(async () => expect(await call(agentsWithoutCluster())).toMatchObject({ kind: 'ok' }));
-  expect(warnings).toEqual([expect.stringContaining(message)]);
-});
-
-test.each<[string, (agents: AgentService) => Promise<unknown>]>([
   ['actor id must be one or more of', (agents) => agents.create('my agent', { name: 'A' })],
   ['the result of agents.send', (agents) => agents.message('a', undefined as never)],
   ['not as null', (agents) => agents.message('a', { incarnation: 'i', message: 1 }, null as never)],

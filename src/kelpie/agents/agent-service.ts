@@ -2,7 +2,7 @@
  * The public interface of agents. A successful change is durable, and later calls of `get` and `list` see it on every node. A request with
  * an idempotency key takes effect once, even if another process repeats it.
  */
-import { knownOptions, type OptionNames } from '../../core/options.js';
+import type { OptionNames } from '../../core/options.js';
 import type { Clock, Micros } from '../../core/ports.js';
 import { isObject } from '../../core/values.js';
 import type { CallResult, ClientCallOptions } from '../calls/client.js';
@@ -182,13 +182,7 @@ export class AgentService {
         'agents.message takes the result of agents.send as its second argument: { incarnation, message }',
       );
     };
-    return this.#call(
-      agent,
-      'message',
-      { incarnation, message, ...(turnsAfter === undefined ? {} : { turnsAfter }) },
-      knownOptions(rest, CALL_OPTIONS),
-      check,
-    );
+    return this.#call(agent, 'message', { incarnation, message, ...(turnsAfter === undefined ? {} : { turnsAfter }) }, rest, check);
   }
 
   /**
@@ -233,7 +227,7 @@ export class AgentService {
   }
 }
 
-/** Reports unknown fields. The agent checks the values. */
+/** Rejects unknown fields. The agent checks the values. */
 function checkProfile(profile: AgentChanges | undefined): void {
   checkCallOptions('an agent', profile, PROFILE_FIELDS, TOLERATED_FIELDS);
   for (const tool of objectsIn(profile?.tools)) checkCallOptions('a tool of an agent', tool, TOOL_FIELDS);

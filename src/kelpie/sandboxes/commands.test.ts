@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { commandOf, outcomeOf } from './commands.js';
-import { ignoredBy } from '../../fixtures/ignored-by.js';
 
 test('output that is not UTF-8 gets replacement characters', () => {
   const bytes = Uint8Array.of(0x61, 0xff);
@@ -13,7 +12,6 @@ test('output that no response can hold is a failure of the program', () => {
   expect(() => outcomeOf(result)).toThrow(expect.objectContaining({ name: 'SandboxError', code: 'too-large' }));
 });
 
-test('a command with an unknown field gives a warning', async () => {
-  const warnings = await ignoredBy(() => commandOf({ program: 'append', timeoutMs: 5 }));
-  expect(warnings).toEqual([expect.stringContaining("has no option 'timeoutMs'; did you mean 'timeoutMicros'?")]);
+test('a command with an unknown field is rejected', () => {
+  expect(() => commandOf({ program: 'append', timeoutMs: 5 })).toThrow("has no option 'timeoutMs'; did you mean 'timeoutMicros'?");
 });

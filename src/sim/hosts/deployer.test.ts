@@ -131,16 +131,17 @@ describe('the report', () => {
 
 test.each<[string, object, SimulationProgram, RegExp]>([
   ['an unknown rollout', { rollouts: ['canary'] }, cluster, /rollouts must be an array with some of 'all-at-once'/],
-  ['rollouts of nothing', { rollouts: ['mixed'] }, (sim) => sim.sleep(1), /rollouts has no effect without a previous/],
+  ['rollouts of nothing', { rollouts: ['mixed'] }, (sim) => sim.sleep(1), /rollouts needs a previous version/],
   ['a missing file', {}, (sim) => void sim.host('a', serving('new'), { previous: './none.js' }), /no entry module '.\/none.js'/],
   ['a number as a version', {}, (sim) => sim.host('a', serving('new')).restart(2 as never), /restart\(\) takes a path/],
+  ['a name as a version', {}, (sim) => void sim.host('a', serving('new'), { previous: 'b' }), /previous takes a path/],
 ])('%s is refused', (_, options, program, message) => expect(check(simulation('wrong', options, program))).rejects.toThrow(message));
 
-test('programs that use these names for something else still pass', () => {
+test('restart may be the callback of a promise', () => {
   const program: SimulationProgram = async (sim) => {
-    const host = sim.host('b', () => 7, { previous: 'a' });
+    const host = sim.host('b', () => 7);
     await host.finished.then(host.restart.bind(undefined));
     await sim.sleep(100);
   };
-  return expect(check(simulation('chain', { rollouts: 3 } as object, program), { seeds: 2 })).resolves.toBeUndefined();
+  return expect(check(simulation('chain', program), { seeds: 2 })).resolves.toBeUndefined();
 });

@@ -6,7 +6,6 @@ import type { Sim } from '../sim.js';
 import type { Simulation } from '../simulation.js';
 import { workload } from './workload.js';
 import type { WorkloadClient, WorkloadOptions } from './workload-types.js';
-import { withSettings } from '../settings.js';
 
 const nodes = ['a', 'b'];
 type Options = Partial<WorkloadOptions<'set'>>;
@@ -48,14 +47,12 @@ const sharedStore = (rejecting: string) => (sim: Sim) => {
 };
 
 test.each<[string, Options, RegExp]>([
-  ['b', { everyNode: true }, /^no add succeeds at b; .*read only/],
-  ['b', {}, /^pass never-checked\/every-node\/b$/],
+  ['b', {}, /^no add succeeds at b; .*read only/],
   ['b', { everyNode: false }, /^pass$/],
-  ['b', { everyNode: true, readOnlyNodes: ['b'] }, /^pass$/],
-  ['b', { everyNode: true, readOnlyNodes: ['a'] }, /read only/],
-  ['', { everyNode: true }, /^pass$/],
+  ['b', { readOnlyNodes: ['b'] }, /^pass$/],
+  ['b', { readOnlyNodes: ['a'] }, /read only/],
   ['', {}, /^pass$/],
-  ['', { faults: ['network/isolate'] }, /^pass never-checked\/every-node$/],
+  ['', { faults: ['network/isolate'] }, /^pass$/],
 ])('if %j rejects updates, %j ends as %s', async (rejecting, options, expected) => {
   expect(outcomeOf(await runOf(setOn(options, sharedStore(rejecting))))).toMatch(expected);
 });
@@ -87,7 +84,7 @@ test.each<[string, Options, RegExp]>([
   ['healthy', { workers: true }, /^pass$/],
   ['greedy', { workers: true }, /^pass$/],
 ])('with a %s worker, %j ends as %s', async (kind, options, expected) => {
-  expect(outcomeOf(await runOf(setOn({ staleReads: true, everyNode: true, ...options }, jobQueue(kind))))).toMatch(expected);
+  expect(outcomeOf(await runOf(setOn({ staleReads: true, ...options }, jobQueue(kind))))).toMatch(expected);
 });
 
 /** Replicas load a snapshot from a hub, and then follow its log. */
@@ -120,11 +117,11 @@ test.each<[string, Options, RegExp]>([
   ['', { lateJoins: true, restarts: true }, /^pass$/],
   ['needs all', { lateJoins: true }, /^pass$/],
 ])('replicas with the bug %j and %j end as %s', async (bug, options, expected) => {
-  expect(outcomeOf(await runOf(setOn({ staleReads: true, everyNode: true, ...options }, replicas(bug)), 12))).toMatch(expected);
+  expect(outcomeOf(await runOf(setOn({ staleReads: true, ...options }, replicas(bug)), 12))).toMatch(expected);
 });
 
 test('a run can be repeated without its late joins', async () => {
-  const scenario = setOn({ staleReads: true, everyNode: true, lateJoins: true }, replicas('no snapshot'));
+  const scenario = setOn({ staleReads: true, lateJoins: true }, replicas('no snapshot'));
   const run = await runOf(scenario, 12);
   const verdictWithout = async (absence: string) => (await simulate(run.case, { scenario, disabled: [absence] })).run.verdict;
   expect(await verdictWithout('late-join')).toBe('pass');
@@ -135,7 +132,7 @@ test.each<[Options, RegExp]>([
   [{}, /^pass$/],
   [{ idleMs: 60_000 }, /lacks|stale/],
 ])('a store that forgets everything after 40 idle seconds ends with %j as %s', async (options, expected) => {
-  const scenario = setOn({ everyNode: true, ...options }, (sim) => {
+  const scenario = setOn({ ...options }, (sim) => {
     let members: number[] = [];
     let usedMs = 0;
     for (const node of nodes) {
@@ -166,23 +163,8 @@ test.each<[object, RegExp]>([
   await expect(async () => runOf(setOn(options, sharedStore('')))).rejects.toThrow(message);
 });
 
-test.each(['workers', 'lateJoins', 'restarts', 'readOnlyNodes', 'idleMs', 'defaults'])(
-  "a program's own %s is only a caveat",
-  async (name) => {
-    const run = await runOf(setOn({ everyNode: true, [name]: { count: 2 } }, sharedStore('')));
-    expect(outcomeOf(run)).toBe(`pass ignored/workload/${name}`);
-  },
-);
-
-test('defaults that come later act like everyNode, unless that is false', async () => {
-  const later = (options: Options) => withSettings('check', setOn(options, sharedStore('b')), { defaults: '0.7' });
-  expect((await runOf(later({}))).verdict).toBe('violation');
-  expect((await runOf(later({ everyNode: false }))).verdict).toBe('pass');
-  expect(later({}).convergenceMicros).toBe(setOn({ everyNode: true }, sharedStore('')).convergenceMicros);
-});
-
 test('a late node is not stopped first, and gives no caveat about crashesMax', async () => {
-  const scenario = setOn({ everyNode: true, lateJoins: true, faults: ['crash/kill-process'] }, sharedStore(''));
+  const scenario = setOn({ lateJoins: true, faults: ['crash/kill-process'] }, sharedStore(''));
   await scenario.prepare?.();
   const lateStarts: string[] = [];
   for (let seed = 0; seed < 8; seed++) {
@@ -200,7 +182,7 @@ test('a late node is not stopped first, and gives no caveat about crashesMax', a
 
 /** `b` must start only once. With `stopMs`, it may start again after a graceful stop, which takes that long. */
 const forgetful = (options: Options, { awaits = false, stopMs = 0 } = {}): Simulation =>
-  workload('w', { guarantee: 'set', faults: 'none', withinMs: 5_000, everyNode: true, ...options }, async (sim) => {
+  workload('w', { guarantee: 'set', faults: 'none', withinMs: 5_000, ...options }, async (sim) => {
     const members: number[] = [];
     let starts = 0;
     let isClean = true;
@@ -271,7 +253,7 @@ test('a dead worker is found although clients repeat their requests', async () =
 test.each([{ guarantee: 'queue' }, { guarantee: 'broadcast', bestEffort: true }] as const)(
   '%j sends a read-only node no update',
   async (given) => {
-    const scenario = workload('w', { ...given, faults: 'none', withinMs: 5_000, everyNode: true, readOnlyNodes: ['b'] }, (sim) => {
+    const scenario = workload('w', { ...given, faults: 'none', withinMs: 5_000, readOnlyNodes: ['b'] }, (sim) => {
       const values: number[] = [];
       const update =
         <T>(change: (value: number) => T) =>
@@ -292,7 +274,7 @@ test.each<[Options, RegExp]>([
   [{}, /unsynced bytes are lost/],
   [{ withoutEffects: ['unsynced-loss'] }, /^\[\]$/],
 ])('a restart that must kill its node ends with %j as %s', async (options, expected) => {
-  const scenario = setOn({ everyNode: true, restarts: ['writer'], operations: 4, ...options }, (sim) => {
+  const scenario = setOn({ restarts: ['writer'], operations: 4, ...options }, (sim) => {
     sharedStore('')(sim);
     let written = 0;
     sim.host('writer', async (host) => {

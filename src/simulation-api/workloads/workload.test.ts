@@ -239,8 +239,7 @@ test('wrong use is named', async () => {
   await expect(outcomeOf(onStore('set', 'strings'))).rejects.toThrow(/'read' must resolve to numbers, not \["/);
   await expect(outcomeOf(onStore('convergence', 'map'))).rejects.toThrow('without a Map');
   await expect(outcomeOf(workload('w', { guarantee: 'set' }, () => ({ nodes })))).rejects.toThrow("'add' is missing");
-  const [run] = await runsOf(onStore('set', '', { bestEffort: true }), 1);
-  expect(run?.caveats?.[0]?.text).toContain("has no option 'bestEffort'");
+  expect(() => onStore('set', '', { bestEffort: true })).toThrow("has no option 'bestEffort'");
 });
 
 /** A server that forgets its members when it restarts. */

@@ -489,12 +489,12 @@ describe('input that cannot be stored as it was sent', () => {
   });
 });
 
-test('a read may have an idempotency key, and a tool an unknown field', async () => {
+test("a read may have an idempotency key, and an unknown field of a tool is the client's error", async () => {
   await ask('POST', '/v1/agents', { id: 'keyed-reads', name: 'K', blocks: [{ label: 'l', text: '' }] });
   for (const path of ['', '/keyed-reads', '/keyed-reads/blocks', '/keyed-reads/blocks/l']) {
     expect((await ask('GET', `/v1/agents${path}`, undefined, { 'idempotency-key': 'k' })).status).toBe(200);
   }
-  expect((await ask('PATCH', '/v1/agents/keyed-reads', { tools: [{ name: 't', repeatible: true }] })).status).toBe(200);
+  expect((await ask('PATCH', '/v1/agents/keyed-reads', { tools: [{ name: 't', repeatible: true }] })).status).toBe(400);
 });
 
 test.each(['wait=0', 'respond-async, wait=0'])('a message with Prefer: %s is stored', async (prefer) => {
