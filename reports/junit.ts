@@ -55,7 +55,7 @@ const groupText = (group: ListedGroup): string =>
   [group.title, ...causeLines(group), counted(group.count, 'seed'), printedCommand(group)].join('\n  ');
 
 function undecidedCases(storm: StormReport): TestCase[] {
-  const message = whyUndecided(storm);
+  const message = storm.failedBeforeSeeds?.join(' ') ?? whyUndecided(storm);
   return message === undefined ? [] : [{ name: 'the storm has results', failure: { message, text: message } }];
 }
 

@@ -112,6 +112,10 @@ export interface StormReport {
   readonly chosenBySeed?: true;
   /** The scenarios with `needsPassingRun` of which every run has failed. */
   readonly withoutPass?: readonly string[];
+  /** For each simulation whose run before the seeds has failed, although it needs no faults and no seed fails: that failure. */
+  readonly failedBeforeSeeds?: readonly string[];
+  /** What a simulation has asked to check, and no run has checked, in one sentence each. The storm is then undecided. */
+  readonly unjudged?: readonly string[];
   readonly profile: Profile;
   /** No profile was named, so each simulation had its own faults. `profile` is `swarm` if these differ or are a list. */
   readonly ownFaults?: true;
@@ -219,10 +223,8 @@ export const lacksFaultEffects = ({ coverage, withoutEffect }: StormReport): boo
 
 /** Why the storm cannot pass even if no run failed. Undefined if it can. */
 export function whyUndecided(storm: StormReport): string | undefined {
-  const { missingShards, shard, seeds, stopped, notRun } = storm;
-  // The report of a single shard has the exit code of that shard's storm.
-  if (missingShards !== undefined && shard.of === 1)
-    return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
+  const { missingShards, seeds, stopped, notRun } = storm;
+  if (missingShards !== undefined) return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
   if (seeds === 0) return 'No run has finished, so nothing was tested.';
   if (wasSerialized(storm.caveats)) return 'Transactions of postgres() could not overlap, so their races were not tested.';
   if (storm.undecided !== undefined) return `TLC gave no verdict on ${counted(storm.undecided, 'run')}.`;
@@ -232,6 +234,7 @@ export function whyUndecided(storm: StormReport): string | undefined {
   const hasOnlyAccepted = storm.failed > 0 && newFailuresOf(storm) === 0;
   if (hasOnlyAccepted && storm.withoutPass !== undefined)
     return `No run has passed in ${storm.withoutPass.join(', ')}: each has an accepted failure. Fix one of those, or set 'needsPassingRun: false'.`;
+  if (storm.unjudged !== undefined) return `The storm is undecided. ${storm.unjudged.join(' ')}`;
   // The user asked for these ends.
   if (stopped === 'budget' || (stopped === 'fail-fast' && !hasOnlyAccepted)) return undefined;
   if (notRun > 0) return `The storm did not finish: ${counted(notRun, 'run')} ${notRun === 1 ? 'has' : 'have'} no result.`;
@@ -248,11 +251,3 @@ export function examinationText({ examination, failed }: StormReport): string | 
   if (notExamined === 0) return `${failed === 1 ? 'the failure' : `all ${grouped(failed)} failures`}, in ${spent}`;
   return `${grouped(failed - notExamined)} of ${counted(failed, 'failure')}, in ${spent}; ${grouped(notExamined)} not examined: raise --reruns`;
 }
-
-/** What `report` says when it gets one shard of several. */
-export const singleShardCaveats = ({ missingShards, shard }: StormReport): readonly string[] =>
-  missingShards === undefined || shard.of === 1
-    ? []
-    : [
-        `This is only shard ${shard.index} of ${shard.of}, and the others are missing. Name the directories of all shards to check the whole storm.`,
-      ];

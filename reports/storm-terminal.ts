@@ -12,7 +12,6 @@ import {
   lacksFaultEffects,
   needsFaultEffects,
   newFailuresOf,
-  singleShardCaveats,
   type SpecFigures,
   type StepFigures,
   type StormChecks,
@@ -61,7 +60,9 @@ function verdictText(storm: StormReport, paint: ChalkInstance): string {
   const { undecided = 0 } = storm;
   const open = undecided === 0 ? '' : `, ${grouped(undecided)} undecided`;
   if (failed > undecided) return accepted + paint.red.bold(`${grouped(failed - undecided)} failed`) + open;
+  if (storm.failedBeforeSeeds !== undefined) return accepted + paint.red.bold('but the run before the seeds failed');
   if (undecided > 0) return accepted + paint.yellow.bold(`${grouped(undecided)} undecided`);
+  if (storm.unjudged !== undefined) return accepted + paint.yellow.bold('but the storm is undecided');
   if (whyUndecided(storm) !== undefined) return accepted + paint.yellow.bold('but the storm is incomplete');
   return accepted + paint.green.bold(accepted === '' ? 'none failed' : 'no other failed');
 }
@@ -106,9 +107,11 @@ function specText(module: string, { statesVisited, statesReachable, transitionsV
 function caveatsOf(storm: StormReport): readonly string[] {
   const undecided = whyUndecided(storm);
   return [
-    ...(undecided === undefined ? [] : [undecided]),
-    ...singleShardCaveats(storm),
-    ...joinedCaveats(storm.caveats).map(({ text, runs }) => `in ${counted(runs, 'run')}: ${printable(text)}`),
+    ...(storm.failedBeforeSeeds ?? []).map(printable),
+    ...(undecided === undefined ? [] : [printable(undecided)]),
+    ...joinedCaveats(storm.caveats?.filter(({ text }) => undecided?.includes(text) !== true)).map(
+      ({ text, runs }) => `in ${counted(runs, 'run')}: ${printable(text)}`,
+    ),
     ...(lacksFaultEffects(storm)
       ? ['Whether each fault has an effect was not checked: the storm ended early, or a shard had too few seeds.']
       : []),

@@ -7,7 +7,6 @@ import {
   type FaultFigures,
   faultsText,
   newFailuresOf,
-  singleShardCaveats,
   type StormReport,
   whyUndecided,
 } from '../storm-report.js';
@@ -36,14 +35,16 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
   const headline = `${found} in ${counted(seeds, 'run')}.`;
   const accepted = failed - newFailuresOf(storm);
   const examined = examinationText(storm);
-  const objection = whyUndecided(storm) ?? (failsCoverage(storm) ? 'The storm fails because of a gap in its coverage.' : undefined);
+  const objection =
+    storm.failedBeforeSeeds?.join(' ') ??
+    whyUndecided(storm) ??
+    (failsCoverage(storm) ? 'The storm fails because of a gap in its coverage.' : undefined);
   const body = [
     '<div class="storm">',
     `<header class="summary"><h1><b class="${failed === accepted && objection === undefined ? 'passes' : ''}">Storm:</b> ${text(headline)}</h1>`,
     `<p>${text(`${grouped(passed)} passed, ${accepted === 0 ? '' : `${grouped(accepted)} accepted, `}${grouped(failed - accepted)} failed. Seeds from ${storm.from}, ${faultsText(storm)}${storm.bug === null ? '' : `, with the known bug ${storm.bug}`}.${storm.notRun === 0 ? '' : ` It ended early: ${counted(storm.notRun, 'run')} not done.`}`)}</p>`,
     ...(storm.tlc === undefined ? [] : [`<p>${text(`${stormCrossCheckLines(storm.tlc).join('; ')}.`)}</p>`]),
     ...(objection === undefined ? [] : [`<p class="caveat">${text(objection)}</p>`]),
-    ...singleShardCaveats(storm).map((caveat) => `<p class="caveat">${text(caveat)}</p>`),
     ...(storm.caveats ?? []).map((caveat) => `<p class="caveat">${text(`Caveat in ${counted(caveat.runs, 'run')}: ${caveat.text}`)}</p>`),
     `<p class="hint">${text(`The seeds belong to ${storedOriginText(storm.origin)}.`)}</p></header>`,
     ...(groups.length === 0

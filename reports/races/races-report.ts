@@ -109,7 +109,7 @@ export interface RuleChecks {
 export interface RacesReport {
   readonly file: string;
   readonly seed: number;
-  /** `unknown`: no error so far, but it was stopped, or no request has anything to race for. */
+  /** `unknown`: no error so far, but it was stopped, or it had nothing to judge. `notTried` begins with the reason. */
   readonly verdict: 'pass' | 'violation' | 'unknown';
   /** Present if warnings fail the command too. */
   readonly failOn?: 'warning';

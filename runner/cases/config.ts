@@ -16,13 +16,13 @@ export interface ConfigSpec extends SpecOptions {
 /** The same for a spec that needs no mapping. */
 export interface LoggedConfigSpec extends LoggedSpec, Pick<ConfigSpec, 'scenarios'> {}
 
-/** The catalogue of a project, for commands. `check` and `simTest` apply only its switches, and name the checks that they leave out. */
+/** The catalogue of a project. `check` and `simTest` apply its switches, invariants and specs. */
 export interface Config extends RetiredOptions {
   /** Simulations and scenarios, or paths of modules that export them. A path with `*` or `**` selects among the `*.sim.*` files. */
   readonly scenarios?: readonly (Scenario | string)[];
   /** Added to the faults of the package. */
   readonly faults?: readonly Fault[];
-  /** Commands check them in every `simulation()`. A scenario from `defineScenario` names its own. */
+  /** Commands and tests check them in every `simulation()`. A scenario from `defineScenario` names its own. */
   readonly invariants?: readonly Invariant[];
   /** Runs are checked against them. */
   readonly specs?: readonly (ConfigSpec | LoggedConfigSpec)[];

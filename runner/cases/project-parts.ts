@@ -14,6 +14,7 @@ import { discoveredFor } from './discoveries.js';
 import { checkConfigModule, isConfig, scenariosIn, valuesOf, withOwnModules } from './exported-scenarios.js';
 import { currentScenario } from './former-names.js';
 import { programModules } from './program-bundle.js';
+import { simulationFiles } from './simulation-files.js';
 
 export interface ProjectModules {
   /** Bundled modules, each with its path as the user knows it. */
@@ -124,6 +125,11 @@ async function specsOf(configs: readonly ConfigAt[]): Promise<readonly (readonly
   );
 }
 
+function hasOtherSimulations(configs: readonly Config[], pathOf: ReadonlyMap<string, string>): boolean {
+  const loaded = [...pathOf.values()].map((path) => resolve(path));
+  return configs.some(({ scenarios }) => scenarios !== undefined) || simulationFiles().some((path) => !loaded.includes(resolve(path)));
+}
+
 /** Throws UsageError for a module without a scenario or config, and for a spec that cannot be read or names an unknown scenario. */
 export async function partsOf({ modules, withBuiltIn }: ProjectModules): Promise<ProjectParts> {
   const { scenarios, configs, pathOf } = await exportsOf(modules);
@@ -157,6 +163,7 @@ export async function partsOf({ modules, withBuiltIn }: ProjectModules): Promise
   const catalogue: Catalogue = {
     scenarios: all,
     builtIn: new Set(all.slice(own.length).map(({ id }) => id)),
+    ...(invariants.length > 0 && { isPartial: scenarios.length < pathOf.size || (!isWhole && hasOtherSimulations(configs, pathOf)) }),
     faults: [...faults, ...configs.flatMap((config) => config.faults ?? [])],
     invariants: [...invariants, ...(builtIn?.invariants ?? [])],
     bugs: [...configs.flatMap((config) => config.bugs ?? []), ...(builtIn?.bugs ?? [])],

@@ -76,7 +76,7 @@ async function exploreSchedules(args: ExploreArguments, signal: AbortSignal): Pr
   if (unwritten !== undefined) throw unwritten;
   if (found.cutShort === 'interrupted') return EXIT.interrupted;
   if (found.failure !== undefined) return EXIT.bug;
-  return wasSerialized(found.caveats) ? EXIT.undecided : EXIT.clean;
+  return verdictOfSearch(found) === 'pass' ? EXIT.clean : EXIT.undecided;
 }
 
 /** Only a search that went through all of it knows that nothing breaks. A run that took its worker with it has no verdict of its own. */

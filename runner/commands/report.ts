@@ -4,7 +4,7 @@ import type { InferredOptionTypes } from 'yargs';
 import { jsonDocument } from '../../reports/json-document.js';
 import { findingText, summaryText } from '../../reports/races/races-text.js';
 import { stormJson } from '../../reports/storm-json.js';
-import { whyUndecided } from '../../reports/storm-report.js';
+import { type StormReport, whyUndecided } from '../../reports/storm-report.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { withStoredCrossCheck } from '../campaigns/cross-check/stored.js';
@@ -88,6 +88,11 @@ async function reportRaces({ folders, out, scenario, verbose, json, color }: Rep
   return EXIT_OF_VERDICT[merged.verdict];
 }
 
+/** Whether it is undecided for lack of runs. */
+function isUnfinished({ missingShards: _others, unjudged: _checks, ...own }: StormReport): boolean {
+  return (own.notRun > 0 || own.stopped !== null) && whyUndecided(own) !== undefined;
+}
+
 async function report({ folders, out, scenario, json, color, verbose }: ReportArguments): Promise<number> {
   const { plan, origins, missingShards, tally, stopped, wallMs, runs, machines, faultEffects, tlc } = await readStorms(folders);
   const [origin] = origins;
@@ -112,7 +117,7 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
   const document = withStoredCrossCheck(missingShards.length === 0 ? tallied : { ...tallied, missingShards }, tlc);
   if (json) printJson(stormJson.report(document));
   else printText(printableStorm(stormTerminal({ colour: wantsColour(color, process.stdout, process.env), verbose })).report(document));
-  if (!json && (missingShards.length === 0 || folders.length === 1) && whyUndecided(document) !== undefined)
+  if (!json && (missingShards.length === 0 || folders.length === 1) && isUnfinished(document))
     printText('\nTo finish the storm, add --resume to its command.\n');
   const folder = out ?? (folders.length === 1 ? folders[0] : undefined);
   if (folder !== undefined) {

@@ -222,9 +222,7 @@ async function sourceOf(file: string, args: Arguments, signal: AbortSignal): Pro
   const { catalogue } = project;
   const scenario = (saved === undefined ? project : catalogue).scenarios.find(({ id }) => id === traced) ?? onlyScenario(project);
   if (traced !== undefined && traced !== scenario.id && args.scenario === undefined)
-    printError(
-      `'${file}' is a run of '${traced}', which is unknown here, so it is judged as '${scenario.id}'. Name its simulation with --scenario.`,
-    );
+    throw new UsageError(`'${file}' is a run of '${traced}', which is unknown here; name the file of that simulation with --scenario`);
   const mappings = mappingsOf(catalogue, scenario.id);
   const isOwn = ({ spec }: Invariant): boolean =>
     mappings.some(({ module: name, model }) => model !== undefined && spec?.startsWith(`${name}!`));

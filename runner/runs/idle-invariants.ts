@@ -4,9 +4,9 @@ import type { RunnableScenario } from '../../src/core/scenario.js';
 import { WORLD_SENTENCES } from '../../src/core/trace.js';
 import type { CountedCaveat } from './caveat-counts.js';
 
-type Scenarios = readonly Pick<RunnableScenario, 'id' | 'invariants'>[];
+export type Scenarios = readonly Pick<RunnableScenario, 'id' | 'invariants'>[];
 
-interface Result {
+export interface IdleResult {
   readonly scenario: string;
   readonly idleInvariants?: readonly string[] | undefined;
   readonly eventTypes?: readonly string[] | undefined;
@@ -16,18 +16,14 @@ export class IdleInvariants {
   readonly #byScenario = new Map<string, { readonly runs: number; readonly idle: readonly string[] }>();
   readonly #seenTypes = new Set<string>();
 
-  add({ scenario, idleInvariants = [], eventTypes = [] }: Result): void {
+  add({ scenario, idleInvariants = [], eventTypes = [] }: IdleResult): void {
     for (const type of eventTypes) this.#seenTypes.add(type);
     const { runs, idle } = this.#byScenario.get(scenario) ?? { runs: 0, idle: idleInvariants };
     this.#byScenario.set(scenario, { runs: runs + 1, idle: idle.filter((id) => idleInvariants.includes(id)) });
   }
 
-  caveats(scenarios: Scenarios): readonly CountedCaveat[] {
-    return [...this.#idle(scenarios), ...this.#misspelled(scenarios)];
-  }
-
   /** A type that never occurred may only be rare. It is suspect if a similar one occurred that the invariant does not read. */
-  #misspelled(scenarios: Scenarios): readonly CountedCaveat[] {
+  misspelled(scenarios: Scenarios): readonly CountedCaveat[] {
     const caveats = new Map<string, CountedCaveat>();
     for (const scenario of scenarios) {
       const { runs, idle } = this.#byScenario.get(scenario.id) ?? { runs: 0, idle: [] as readonly string[] };
@@ -47,7 +43,7 @@ export class IdleInvariants {
   }
 
   /** An invariant that several scenarios share needs events in only one of them. */
-  #idle(scenarios: Scenarios): readonly CountedCaveat[] {
+  idle(scenarios: Scenarios): readonly (CountedCaveat & { readonly invariant: string })[] {
     const ids = new Set([...this.#byScenario.values()].flatMap(({ idle }) => idle));
     return [...ids].sort().flatMap((id) => {
       const owners = scenarios.filter(({ invariants }) => invariants.some((one) => one.id === id));
@@ -55,6 +51,7 @@ export class IdleInvariants {
       const types = owners[0]?.invariants.find((one) => one.id === id)?.eventTypes;
       if (types === undefined || !results.every(({ idle }) => idle.includes(id))) return [];
       return {
+        invariant: id,
         id: `idle-invariant/${id}`,
         text: `Invariant '${id}' got no event, because none had a type of [${types.join(', ')}]. Correct its eventTypes, or set allowsNoEvents if that is expected.`,
         runs: results.reduce((sum, { runs }) => sum + runs, 0),

@@ -24,8 +24,10 @@ import { WaitingRuns } from './waiting-runs.js';
 import { WORK_PER_SECOND, WorkBudget } from '../runs/work.js';
 import { differenceOf, type Printed } from '../../src/core/printed-output.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
+import { hasFirstRunFailed } from '../../src/simulation-api/discovery.js';
 import type { Shrunk } from '../campaigns/shrink/shrinking.js';
 import { versionsAlone } from '../campaigns/explain/versions-alone.js';
+import { counted } from '../../reports/text.js';
 import { explain } from '../../reports/explain.js';
 import { currentOrigin } from '../files/current-origin.js';
 import type { FaultName } from '../../src/core/fault-ids.js';
@@ -157,12 +159,14 @@ export interface TestContext {
   /** Called with what concerns the runs together, and so many of them. */
   readonly onCaveat?: (caveat: Caveat, runs: number) => void;
   readonly sharedModules?: SharedModules | undefined;
+  /** Ids of the invariants that come from the config, and may well concern only other tests. */
+  readonly configInvariants?: readonly string[];
 }
 
 /** Loaded only where a test has case files. */
 const keptCases = () => import('./kept-cases.js');
 
-/** Throws UsageError for a kept case that no longer fits, and for a named fault or an upgrade that no seed could have. */
+/** Throws UsageError for a kept case that no longer fits, and for a test that is undecided. */
 export async function checkSeeds(
   scenario: Scenario,
   options: SeedOptions,
@@ -176,7 +180,8 @@ export async function checkSeeds(
   await prepareHere(scenario, {
     firstRun: { ...(label !== undefined && { randomLabel: `${label} first` }), ran: (run) => void ran.push(run) },
   });
-  const [first] = ran;
+  // A second run counts only if it fails.
+  const first = ran.at(-1);
   const failure = await firstFailingSeed(
     scenario,
     seeds,
@@ -191,11 +196,10 @@ export async function checkSeeds(
     const isPoisoned = failsAlike(verdictOf(again), verdictOf(failure.run));
     return isPoisoned ? { ...failure, keptState: passedAtFirst(sharedModules) } : failure;
   }
-  // A test may assert or await its faults. Each seed has a caveat about that run.
-  if (asksForFaults(options.faults ?? scenario.faults)) return undefined;
-  // It has less time than some seeds, so it counts only if the test still waits at its end.
-  const isUndecided = first?.verdict === 'unknown' && first.pending.length === 0;
-  const ofFirst = first === undefined || isUndecided ? undefined : await failureOf(first, scenario, false, true, context);
+  // A test may assert or await its faults, unless it is a workload. Each seed has a caveat about that run.
+  const mayNeedFaults = asksForFaults(options.faults ?? scenario.faults) && modeOf(scenario).phasesLedBy !== 'client';
+  if (first === undefined || mayNeedFaults || (first.verdict !== 'pass' && !hasFirstRunFailed(first))) return undefined;
+  const ofFirst = await failureOf(first, scenario, false, true, context);
   return ofFirst && { seed: seeds.find((entry) => !isCaseFile(entry)) ?? 0, tried: seeds.length, isFirst: true, ...ofFirst };
 }
 
@@ -209,8 +213,6 @@ async function firstFailingSeed(
   const { directory = process.cwd(), signal, onRun, onSlowFailure, onCaveat } = context;
   const unmet = new Unmet();
   const drawing = drawOptions(options.faults);
-  const named = options.faults ?? scenario.faults;
-  const asleep = new Set(modeOf(scenario).isDiscovered && typeof named === 'object' ? named : []);
   // Reading it for each seed would slow small ones down.
   const begunMs = cpuMs();
   const waiting = new WaitingRuns();
@@ -232,8 +234,6 @@ async function firstFailingSeed(
     unmet.add(first);
     if (first.verdict !== 'pass' && first.verdict !== 'hang' && (cpuMs() - begunMs) / (index + 1) >= SLOW_RUN_MS)
       onSlowFailure?.(first, file !== undefined);
-    // The case of the result lacks a fault that has chosen steps.
-    for (const { id } of [...first.case.faults, ...run.faults.filter(({ dormant }) => dormant === undefined)]) asleep.delete(id);
     const failure = await failureOf(first, scenario, index % CHECKED_ONE_IN === CHECKED_ONE_IN - 1, file === undefined, context);
     if (failure !== undefined)
       return { seed: run.seed, tried: index + 1, ...(file === undefined ? {} : { file, isNearby: first.case !== own.case }), ...failure };
@@ -245,15 +245,11 @@ async function firstFailingSeed(
   }
   // A single seed is run to look at it, and may well lack what others have.
   if (options.isSingle === true) return undefined;
-  if (asleep.size > 0) {
-    throw new UsageError(
-      `the faults ${[...asleep].join(', ')} had nothing to act on in any of ${seeds.length} runs of '${scenario.summary}': no host used what they affect, or no host keeps running. Remove them from faults, or run more seeds`,
-    );
-  }
-  for (const caveat of unmet.caveats()) {
-    if (caveat.isRequired === true) throw new UsageError(`simulation '${scenario.summary}': ${caveat.text}`);
-    onCaveat?.(caveat, caveat.runs);
-  }
+  // The caller reports a failure of the run before the seeds, with its story.
+  const { undecided, caveats } = unmet.shortfall({ scenarios: [scenario], shared: context.configInvariants ?? [], isTest: true });
+  if (undecided.length > 0)
+    throw new UsageError(`simulation '${scenario.summary}' is undecided after ${counted(seeds.length, 'run')}. ${undecided.join(' ')}`);
+  for (const caveat of caveats) onCaveat?.(caveat, caveat.runs);
   return undefined;
 }
 

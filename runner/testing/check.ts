@@ -13,9 +13,8 @@ import type { SimulationOptions } from '../../src/simulation-api/sim.js';
 import { noteEnvironment } from '../output/secret-sources.js';
 import { CaveatCounts } from '../runs/caveat-counts.js';
 import { tuneEngine } from '../runs/engine-flags.js';
-import { IdleInvariants } from '../runs/idle-invariants.js';
 import { checkSeeds, type SeedOptions, seedNotice, seedsOf } from './check-seeds.js';
-import { applyConfigSwitches, configCaveat } from './config-checks.js';
+import { withConfig } from './config-checks.js';
 import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
 import { joinedCaveats } from '../../reports/caveat-lines.js';
@@ -93,7 +92,6 @@ export function checkOf(
   return async (test) => {
     const { file, signal } = test;
     const caveats = new CaveatCounts();
-    const idle = new IdleInvariants();
     const output: Printed[] = [];
     const printOutput = (): void => {
       if (output.length > 0) console.log(outputLines(output).join('\n'));
@@ -102,10 +100,7 @@ export function checkOf(
       onOutput: (printed: Printed) => void output.push(printed),
       directory: dirname(file),
       signal,
-      onRun: (run: Run) => {
-        caveats.add(run.caveats);
-        idle.add(run);
-      },
+      onRun: (run: Run) => caveats.add(run.caveats),
       onCaveat: (caveat: Caveat, runs: number) => caveats.add([caveat], runs),
       sharedModules: test.runs?.sharedModules,
       onSlowFailure: (run: Run, isKeptCase: boolean) =>
@@ -115,20 +110,18 @@ export function checkOf(
     if (notice !== undefined) console.warn(`${name}: ${notice}`);
     noteEnvironment();
     tuneEngine(1);
-    const own = await besideTest(file);
-    await applyConfigSwitches(own, file);
+    const { scenario: own, configInvariants } = await withConfig(await besideTest(file), file).catch(throwMasked);
     const loaded = isVariant(given) ? own : await withFreshModules(own, file);
-    const failure = await checkSeeds(test.runs?.adapt(loaded) ?? loaded, options, process.env, context).catch((error: unknown) => {
-      printOutput();
-      throwMasked(error);
-    });
+    const failure = await checkSeeds(test.runs?.adapt(loaded) ?? loaded, options, process.env, { ...context, configInvariants }).catch(
+      (error: unknown) => {
+        printOutput();
+        throwMasked(error);
+      },
+    );
     if (failure === undefined) {
       printOutput();
       caveats.add(test.runs?.caveats());
-      for (const caveat of joinedCaveats([...caveats.all(), ...idle.caveats([scenario])]))
-        console.warn(withoutSecrets(caveatMessage(name, caveat)));
-      const skipped = await configCaveat(own, file);
-      if (skipped !== undefined) console.warn(withoutSecrets(`${name}: caveat: ${skipped}`));
+      for (const caveat of joinedCaveats(caveats.all())) console.warn(withoutSecrets(caveatMessage(name, caveat)));
       return;
     }
     const again = test.again(failure.file === undefined ? failure.seed : undefined);

@@ -1,7 +1,10 @@
-/** Commands check the invariants and specs of `kelpie-dst.config`, and a test only those that it is given. A passing test names the rest. */
+/** A test applies the switches, invariants and specs of `kelpie-dst.config`, as commands do. */
 import { readFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import type { Scenario } from '../../src/core/scenario.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import { withSettings } from '../../src/simulation-api/settings.js';
+import type { SimulationOptions } from '../../src/simulation-api/sim.js';
 import { messageOf } from '../../src/core/values.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
 import { applySwitches, type Config, defineConfig } from '../cases/config.js';
@@ -28,35 +31,34 @@ function configAt(path: string): Promise<Config> {
   return config;
 }
 
-/** The switches of the config hold in tests too. `configCaveat` reports a config that does not load. */
-export async function applyConfigSwitches(scenario: Scenario, testFile: string): Promise<void> {
-  const path = configFile(dirname(testFile));
-  const config = path === undefined ? undefined : await configAt(path).catch(() => undefined);
-  if (config !== undefined) applySwitches(scenario, [config]);
-}
-
 const nameOf = ({ module }: { readonly module: string }): string => basename(module, '.tla');
 
-function missingChecks({ invariants = [], specs = [] }: Config, scenario: Scenario): string[] {
-  const ownInvariants = scenario.invariants.map(({ id }) => id);
-  const ownSpecs = [...(scenario.specs ?? []), ...(scenario.mappings ?? [])].map(nameOf);
-  const dueInvariants = modeOf(scenario).takesProjectChecks ? invariants.map(({ id }) => id) : [];
-  const dueSpecs = specs.filter(({ scenarios }) => scenarios?.includes(scenario.id) !== false).map(nameOf);
-  return [
-    ...dueInvariants.filter((id) => !ownInvariants.includes(id)).map((id) => `the invariant '${id}'`),
-    ...dueSpecs.filter((name) => !ownSpecs.includes(name)).map((name) => `the spec ${name}`),
-  ];
+/** Those that describe the scenario, and that it lacks. A test may well take none of their steps. */
+async function specsFor(scenario: Scenario, { specs = [] }: Config, path: string): Promise<NonNullable<SimulationOptions['specs']>> {
+  const own = [...(scenario.specs ?? []), ...(scenario.mappings ?? [])].map(nameOf);
+  const due = specs.filter((spec) => spec.scenarios?.includes(scenario.id) !== false && !own.includes(nameOf(spec)));
+  if (due.length === 0) return [];
+  const { located } = await import('../spec-checking/spec-mapping.js');
+  return due.map(({ scenarios, ...spec }) => located({ ...(scenarios === undefined && { allowEmptyRuns: true }), ...spec }, [path]));
 }
 
-/** The text of the caveat. Undefined if the test checks all that a command would. */
-export async function configCaveat(scenario: Scenario, testFile: string): Promise<string | undefined> {
+export interface Configured {
+  readonly scenario: Scenario;
+  /** Ids of the invariants that only the config has given it. */
+  readonly configInvariants: readonly string[];
+}
+
+/** Rejects with UsageError if the config does not load. */
+export async function withConfig(given: Scenario, testFile: string): Promise<Configured> {
   const path = configFile(dirname(testFile));
-  if (path === undefined) return undefined;
-  try {
-    const missing = missingChecks(await configAt(path), scenario);
-    if (missing.length === 0) return undefined;
-    return `This test does not check ${missing.join(', ')} of ${basename(path)}, which only commands apply. Pass each in the test's option 'invariants' or 'specs'.`;
-  } catch (error) {
-    return `${basename(path)} could not be loaded, so it may have checks that this test lacks: ${messageOf(error)}`;
-  }
+  if (path === undefined) return { scenario: given, configInvariants: [] };
+  const config = await configAt(path).catch((error: unknown) => {
+    throw new UsageError(`${basename(path)} does not load, and tests apply its checks; repair it: ${messageOf(error)}`, { cause: error });
+  });
+  const due = modeOf(given).takesProjectChecks ? (config.invariants ?? []) : [];
+  const invariants = due.filter(({ id }) => !given.invariants.some((own) => own.id === id));
+  const specs = await specsFor(given, config, path);
+  const scenario = withSettings(basename(path), given, { invariants, ...(specs.length > 0 && { specs }) });
+  applySwitches(scenario, [config]);
+  return { scenario, configInvariants: invariants.map(({ id }) => id) };
 }

@@ -43,7 +43,7 @@ export interface HereOptions extends Variation, Pick<SimulateOptions, 'listeners
   readonly endsAt?: NonNullable<SimulateOptions['endsAt']>;
 }
 
-/** Calls `work`, which makes one run. No other simulation has the thread meanwhile. Only the run of `prepareHere` has no result. */
+/** Calls `work`, which makes one run. No other simulation has the thread meanwhile. Only the runs of `prepareHere` have no result. */
 export type AroundRun = <T extends Simulated | void>(work: () => Promise<T>) => Promise<T>;
 
 const surroundings = new WeakMap<Scenario, AroundRun>();
@@ -92,10 +92,12 @@ export function rerunHere(
 export function prepareHere(scenario: Scenario, discovered?: Discovered): Promise<void> {
   const { progress } = preparation;
   const outside: Watching = progress === undefined ? {} : { onProgress: progress.write.bind(progress) };
-  // What follows is loading again.
-  return inTurn(() => surrounded(scenario, async (watching) => scenario.prepare?.({ ...outside, ...watching }, discovered))).finally(() =>
-    progress?.write(0, 0, ''),
-  );
+  return inTurn(async () => {
+    const runs: ((watching: Watching) => Promise<void> | undefined)[] = [];
+    runs.push((watching) => scenario.prepare?.(watching, discovered, (run) => void runs.push(run)));
+    for (const run of runs) await surrounded(scenario, async (watching) => run({ ...outside, ...watching }));
+    // What follows is loading again.
+  }).finally(() => progress?.write(0, 0, ''));
 }
 
 /** Hands over options that end a run which never returns. Other threads have a watchdog outside. */

@@ -8,14 +8,20 @@ import { parseActorKey } from '../../src/kelpie/values/ids.js';
 const CHECK = 'repeats-make-the-same-calls';
 const SKIP_REMEDY = 'commit the intent with a reminder, and do the work there, so that no other operation can make a repeat skip it';
 
-export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'option' | 'caveat'>): Tracer => ({
+/** @param mayGiveUp whether this request is a reminder that has read how often it has failed. Returning without a call is how one gives up. */
+export const judgingMismatches = (
+  tracer: Tracer,
+  stage: Pick<Stage<unknown>, 'option' | 'caveat'>,
+  mayGiveUp: (actor: string, request: string) => boolean,
+): Tracer => ({
   count: (...given) => tracer.count(...given),
   emit(event: ProgramEvent, error) {
     tracer.emit(event, error);
     const body = event as KelpieEvent;
     if (body.type !== 'call.mismatch') return;
     const advice = body.how === 'skipped' ? SKIP_REMEDY : MISMATCH_REMEDY;
-    if (stage.option?.('failsOnCallMismatch') !== false) {
+    const hasGivenUp = body.how === 'skipped' && mayGiveUp(body.actor, body.request);
+    if (!hasGivenUp && stage.option?.('failsOnCallMismatch') !== false) {
       const seen = `${mismatchText(body)}; ${advice}. If the difference is harmless, set failsOnCallMismatch: false`;
       const failure = { type: 'check.failed', check: CHECK, expected: 'an operation that runs again makes the same calls', seen } as const;
       return tracer.emit(failure);
@@ -25,7 +31,7 @@ export const judgingMismatches = (tracer: Tracer, stage: Pick<Stage<unknown>, 'o
     const target = parseActorKey(body.target).namespace;
     stage.caveat({
       id: `call-mismatch/${actor}/${target}/${body.how}`,
-      text: `${mismatchText({ ...body, actor, target })}. Unless that is harmless, ${advice}.`,
+      text: `${mismatchText({ ...body, actor, target })}. ${hasGivenUp ? 'Its reminder has given up; undo that call if it must not stay' : `Unless that is harmless, ${advice}`}.`,
     });
   },
 });

@@ -35,7 +35,7 @@ export interface ActorModelOptions<Type extends CallableActor, State> {
   readonly operations: {
     readonly [Name in keyof Type['operations']]?: (state: State, argument: ArgumentOf<Type['operations'][Name]>) => ModelStep<State>;
   };
-  /** Fails a run in which the actor rejects a client's call although the model's step has no `rejects: true`. False by default. */
+  /** Fails a run in which the actor rejects a client's call although the model's step has no `rejects: true`. With false, the model ignores rejected calls. */
   readonly checkRejections?: boolean;
 }
 
@@ -74,7 +74,7 @@ export const actorModel = <Type extends CallableActor, State>(type: Type, option
   checkShape('actorModel', options, OPTIONS);
   checkOptions('actorModel', options, OPTIONS);
   const { namespace } = type;
-  const { initial, operations, checkRejections = false } = options;
+  const { initial, operations, checkRejections = true } = options;
   // A plain `ActorType` does not list its operations.
   const { operations: known = operations } = type as Partial<CallableActor>;
   const unknown = Object.keys(operations).find((name) => !Object.hasOwn(known, name));
@@ -210,8 +210,13 @@ class ModelChecker implements Checker {
     };
     return [...new Set(ended.map(({ input }) => input.operation))].filter(isUnjudged).map((operation) => ({
       id: `only-rejected/${name}/${operation}`,
-      text: `The model of ${name} checked no call of ${operation}, because the actor rejected them all. If that is right, return { state, rejects: true } for such calls and set checkRejections.`,
+      text: `The model of ${name} checked no call of ${operation}, because the actor rejected them all. If that is right, return { state, rejects: true } for such calls, and remove checkRejections: false.`,
     }));
+  }
+
+  whyIdle(): string | undefined {
+    if ([...this.#calls.values()].some(({ end, refused }) => end !== undefined && refused !== true)) return undefined;
+    return `The model of ${this.#model.name} judged no call, because none of its operations got a response. Call them in 'operations'.`;
   }
 
   #judge(): ViolationDetails | undefined {
@@ -236,10 +241,11 @@ class ModelChecker implements Checker {
     const { part, prefix, stuck } = result;
     const { state, changes } = this.#replay(part, prefix);
     const answer = this.#model.apply(state, stuck.input).output ?? null;
+    const remedy = stuck.output === REJECTED ? '. If the actor is right, return { state, rejects: true } for such calls' : '';
     return {
       ...violationAt(
         this.#endOf(stuck) ?? eventOf(stuck),
-        `an order of the calls of ${part} that explains every response`,
+        `an order of the calls of ${part} that explains every response${remedy}`,
         `${inWords(stuck)}, but the model ${answer === REJECTED ? 'rejects the call' : `returns ${answerText(answer)}`}`,
         undefined,
         changes.slice(-SHOWN_MAX).map((operation) => eventOf(operation).index),

@@ -37,8 +37,8 @@ import { judgingMismatches } from './call-mismatches.js';
 import { recordedClient, type SharedRequest } from './recorded-client.js';
 import { UnfiredReminders } from './unfired-reminders.js';
 import { Days } from '../shared/days/days.js';
-import { unseenErrors, watchedDelivery, watchedTracer } from './unseen-errors.js';
-import { checkServed, watchedActors } from './watched-actors.js';
+import { failingOnMistakes, unseenErrors, watchedDelivery, watchedTracer } from './unseen-errors.js';
+import { type ActorWatch, checkServed, watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
 import { checkShape, checkTestOptions, type OptionNames, switchesIn } from '../../src/core/options.js';
 import { checkFaults } from '../../src/simulation-api/settings.js';
@@ -176,11 +176,19 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       const served = stage.isPrevious === true ? previousActors : actors.map((type) => migrationsIn(stage.hosts).watched(type));
       const { kelpie } = stage.parts;
       const report = unseenErrors((caveat) => stage.caveat(caveat));
+      const countingReminders = new Set<string>();
+      const mayGiveUp = (actor: string, request: string): boolean => countingReminders.has(`${actor} ${request}`);
+      const watch: ActorWatch = {
+        tracer: platform.tracer,
+        report,
+        judge: failingOnMistakes(platform.tracer, this.environment),
+        readsFailures: (actor, request) => void countingReminders.add(`${actor} ${request}`),
+      };
       await serveKelpie(
-        { ...platform, tracer: watchedTracer(judgingMismatches(platform.tracer, stage), (caveat) => stage.caveat(caveat)) },
+        { ...platform, tracer: watchedTracer(judgingMismatches(platform.tracer, stage, mayGiveUp), (caveat) => stage.caveat(caveat)) },
         { ...stage, parts: { ...kelpie, callForReminder: watchedDelivery(kelpie.callForReminder, report) } },
         {
-          actors: watchedActors(served, [...actors, ...previousActors], platform.tracer, report),
+          actors: watchedActors(served, [...actors, ...previousActors], watch),
           services: clusterServices(serverIds(stage.workload)),
           strictCalls,
         },

@@ -1,9 +1,13 @@
 /**
- * Failures of a user's actors that reach no client: those of reminders, `onDeactivate` and `onEnd`. They are caveats and fail no run, because
- * throwing is how a reminder asks for another attempt.
+ * Failures of a user's actors that reach no client: those of reminders, `onDeactivate` and `onEnd`. A programming error or a failed assertion fails the
+ * run. Others are caveats, because throwing is how a reminder asks for another attempt.
  */
 import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
 import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import type { Environment } from '../../src/core/environment.js';
+import { isProgrammingError } from '../../src/core/programming-errors.js';
+import { keepEvidence, placeEvidence } from '../../src/simulation-api/checks.js';
+import { isAssertion } from '../../src/simulation-api/running-checks.js';
 import type { Caveat } from '../../src/core/run.js';
 import { isRetriable, type KelpieErrorData } from '../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
@@ -35,6 +39,24 @@ export const unseenErrors =
       id: `failed-hook/${namespace}/${hook}/${error}`,
       text: `${hook} of ${namespace} failed (${error}). ${EFFECTS[hook]}. No client sees this error, so it fails no run; assert the hook's effect in 'check'.`,
     });
+  };
+
+export type JudgeThrown = (actor: ActorRef, hook: string, error: unknown) => void;
+
+/** No further attempt repairs a mistake in the code. The errors of operations and of `onActivate` reach a client. */
+export const failingOnMistakes =
+  (tracer: Tracer, environment: Environment | undefined): JudgeThrown =>
+  ({ namespace }, hook, error) => {
+    if (!Object.hasOwn(EFFECTS, hook) || !(isAssertion(error) || isProgrammingError(error, environment?.placeOf))) return;
+    const seen = `${hook} of ${namespace} threw ${String(error)}`;
+    const failure = {
+      type: 'check.failed',
+      check: 'hooks-have-no-mistakes',
+      expected: 'a hook has no programming error, and its assertions hold',
+      seen,
+    } as const;
+    keepEvidence(failure, placeEvidence(environment, error as Error));
+    tracer.emit(failure);
   };
 
 /** The response to a delivery also has the errors from outside of `onReminder`, such as a state that cannot be stored. */

@@ -1,7 +1,7 @@
 /**
  * Actors whose code emits what it does, so that a report can show the lines of a user that led to a failure.
  */
-import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor/actor.js';
+import type { Actor, ActorContext, ActorType, Reminder } from '../../src/kelpie/actor/actor.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { type ActorRef, completeRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
@@ -9,15 +9,20 @@ import type { Tracer } from '../../src/core/ports.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { keepBeside } from '../../src/simulation-api/simulation-events.js';
 import { asJson, type CodeEvent } from './call-events.js';
-import type { ReportUnseen } from './unseen-errors.js';
+import type { JudgeThrown, ReportUnseen } from './unseen-errors.js';
+
+/** Takes what the code of actors does. */
+export interface ActorWatch {
+  readonly tracer: Tracer;
+  readonly report: ReportUnseen;
+  readonly judge: JudgeThrown;
+  /** A reminder that has failed before looks at that. */
+  readonly readsFailures: (actor: string, request: string | null) => void;
+}
 
 /** @param known with the types that only other nodes have. */
-export const watchedActors = (
-  types: readonly ActorType[],
-  known: readonly ActorType[],
-  tracer: Tracer,
-  report: ReportUnseen,
-): readonly ActorType[] => types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), actor, known, tracer, report) }));
+export const watchedActors = (types: readonly ActorType[], known: readonly ActorType[], watch: ActorWatch): readonly ActorType[] =>
+  types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), actor, known, watch) }));
 
 /** The cluster would call it retriable, as during a rolling update, and the run would pass without a single result. Throws UsageError. */
 export function checkServed(types: readonly ActorType[], caller: string, target: ActorRef): void {
@@ -25,7 +30,8 @@ export function checkServed(types: readonly ActorType[], caller: string, target:
   throw new UsageError(`${caller} calls ${target.key}, but the simulation has no such actors; add their type to 'actors'`);
 }
 
-function watched(actor: Actor<unknown>, self: ActorRef, types: readonly ActorType[], tracer: Tracer, report: ReportUnseen): Actor<unknown> {
+function watched(actor: Actor<unknown>, self: ActorRef, types: readonly ActorType[], watch: ActorWatch): Actor<unknown> {
+  const { tracer, report, judge, readsFailures } = watch;
   const emit = (event: CodeEvent): void => tracer.emit(event);
   const within = async <T>(ctx: ActorContext<unknown>, operation: string, code: (ctx: ActorContext<unknown>) => T): Promise<Awaited<T>> => {
     try {
@@ -34,6 +40,7 @@ function watched(actor: Actor<unknown>, self: ActorRef, types: readonly ActorTyp
       const event: CodeEvent = { type: 'code.error', actor: ctx.actor.key, operation, error: textOf(error) };
       if (error instanceof Error) keepBeside(event, { stack: error.stack ?? '' });
       emit(event);
+      judge(ctx.actor, operation, error);
       if (operation === 'onDeactivate' && !ctx.signal.aborted) report(ctx.actor, operation, KelpieError.from(error).toData());
       throw error;
     }
@@ -51,13 +58,37 @@ function watched(actor: Actor<unknown>, self: ActorRef, types: readonly ActorTyp
           });
       }
       const hook = value.bind(target) as (...given: readonly unknown[]) => unknown;
-      if (key === 'onEnd') return watchedEnd(hook, (error) => report(self, key, KelpieError.from(error).toData()));
+      if (key === 'onEnd') {
+        return watchedEnd(hook, (error) => {
+          judge(self, key, error);
+          report(self, key, KelpieError.from(error).toData());
+        });
+      }
+      if (key === 'onReminder') {
+        return (ctx: ActorContext<unknown>, reminder: Reminder) =>
+          within(ctx, key, (watching) =>
+            hook(
+              watching,
+              watchedReminder(reminder, () => readsFailures(self.key, ctx.request)),
+            ),
+          );
+      }
       // The other hooks take a context first.
       if (typeof key !== 'string' || !key.startsWith('on')) return hook;
       return (ctx: ActorContext<unknown>, ...given: readonly unknown[]) => within(ctx, key, (watching) => hook(watching, ...given));
     },
   });
 }
+
+const watchedReminder = (reminder: Reminder, readsFailures: () => void): Reminder =>
+  reminder.failures === 0
+    ? reminder
+    : Object.defineProperty({ ...reminder }, 'failures', {
+        get() {
+          readsFailures();
+          return reminder.failures;
+        },
+      });
 
 /** The runtime still gets each error, and emits it. */
 const watchedEnd = (onEnd: () => unknown, report: (error: unknown) => void) => (): unknown => {

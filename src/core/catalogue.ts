@@ -26,6 +26,8 @@ export interface Catalogue {
   readonly whyUnavailable?: (scenario: string) => string | undefined;
   /** Of a storm of such seeds. It tells a gap in the coverage of another one from chance. */
   readonly usualCoverage?: UsualCoverage | undefined;
+  /** The project has further simulations, which were not loaded. Only for a config with invariants, which may concern only those. */
+  readonly isPartial?: boolean;
   readonly faults: readonly Fault[];
   readonly invariants: readonly Invariant[];
   readonly bugs: readonly KnownBug[];

@@ -34,6 +34,8 @@ export interface Checker<Body extends ProgramEvent = ProgramEvent | WorldEvent> 
   finish?(): ViolationDetails | 'unknown' | undefined;
   /** Called after `finish`, if the invariant holds: what it could not check in this run. */
   readonly caveats?: () => readonly Caveat[];
+  /** For a checker that can read events and still judge nothing: why it has not, or undefined if it has. Called like `caveats`. */
+  readonly whyIdle?: () => string | undefined;
 }
 
 /** Limits and time-outs of the program under test, by name. */
@@ -51,7 +53,7 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
   readonly whenUnknown?: string;
   /** The event types that the checker reads. By default all except packets. */
   readonly eventTypes?: readonly Body['type'][];
-  /** Correct runs may have no event of `eventTypes`. Without this, a storm or test in which none occurred has a caveat. */
+  /** Correct runs may have no event of `eventTypes`. Without this, a storm or test is undecided if none occurs in 20 runs or more. */
   readonly allowsNoEvents?: boolean;
   /** For an invariant that is a table of rules. */
   readonly rows?: InvariantRows;

@@ -340,7 +340,7 @@ export interface FollowedByTlc {
   readonly reason?: string;
 }
 
-/** A way in which a run differed from the real system, so a pass may miss bugs. */
+/** Something that correct programs do too, or in which a run differed from the real system, and that may hide a bug. */
 export interface Caveat {
   /** Stable, as `postgres/serialized-transactions`. */
   readonly id: string;
@@ -348,13 +348,15 @@ export interface Caveat {
   readonly text: string;
 }
 
-/** Something that a simulation has asked for, such as faults or an upgrade. One run may well lack it, but not all of them. */
+/** Something that a simulation has asked for, such as faults, an upgrade or a check. One run may well lack it, but not all of them. */
 export interface Asked {
   readonly id: string;
   /** What to say if it happens in no run. Absent if it has happened in this one. */
   readonly missing?: string | undefined;
-  /** Without it, the runs test nothing that the user meant, so a test fails. */
+  /** Without it, the runs test nothing that the user meant. A test then fails, and a storm of 20 runs or more is undecided. */
   readonly isRequired?: true | undefined;
+  /** It is a check that needs something to judge. A test or storm is undecided if 20 runs or more have the check, and none gives it that. */
+  readonly isCheck?: true | undefined;
 }
 
 /** What real servers have answered in some runs, encrypted. With these, the same runs need no server. */

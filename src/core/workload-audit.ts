@@ -29,12 +29,26 @@ export interface HostProgress {
   readonly assertions: number;
 }
 
+/** Work that the simulation has begun and not awaited. Its hosts keep running after the end. */
+export interface Unawaited {
+  /** The hosts whose function has returned before its requests or timers. Their processes keep running too. */
+  readonly returned: readonly NodeId[];
+}
+
 /** What the audit found in the run without faults. */
 export interface AuditBaseline {
   /** Ids of the gaps in its workload. */
   readonly gaps: readonly string[];
   /** The hosts that finished. */
   readonly clients: ReadonlyMap<NodeId, HostProgress>;
+  /** Present if an assertion fails when that work continues. It then does so in every run, so that seeds show and repeat the failure. */
+  readonly continues?: Unawaited;
 }
 
 export const NO_BASELINE: AuditBaseline = { gaps: [], clients: new Map() };
+
+/** What the run without faults hands on. */
+export interface Learned {
+  readonly baseline: AuditBaseline;
+  readonly unawaited?: Unawaited;
+}

@@ -121,10 +121,13 @@ export interface RacesDefinition<Setup = unknown, Methods = Record<string, unkno
   readonly instances?: 1 | 2;
   /** The work of a request has ended when the service sends nothing for so many simulated milliseconds. By default 1,500, or more if it polls. */
   readonly settleMs?: number;
+  /** If false, an uncaught error that ends the app when a dependency fails is only a warning. By default, the project's config decides. */
+  readonly failsOnCrash?: boolean;
 }
 
 const OPTIONS: OptionNames<RacesDefinition> = {
   ...PROGRAM_OPTIONS,
+  failsOnCrash: true,
   app: true,
   url: true,
   hosts: true,

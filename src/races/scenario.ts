@@ -71,6 +71,8 @@ export interface Observed extends Played {
   readonly exported?: ExportedTrial;
   /** For an app in TypeScript that has never listened. */
   readonly buildAdvice?: string;
+  /** The description or its config has `failsOnCrash: false`. */
+  readonly mayCrash?: true;
 }
 
 export interface WarmPlayed extends Played {
@@ -285,6 +287,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     // Trials leave requests unanswered on purpose, and judge the responses themselves.
     auditBaseline: undefined,
     judgesRestarts: true,
+    ...(definition.failsOnCrash !== undefined && { failsOnCrash: definition.failsOnCrash }),
     prepare: () => Promise.resolve(),
     preparedAnswers: () => (prepared?.answers === 'warm' ? undefined : prepared?.answers),
     draw() {
@@ -327,6 +330,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
         ...(playing?.played ?? NOT_PLAYED),
         run,
         ...(buildAdvice !== undefined && { buildAdvice }),
+        ...(scenario.failsOnCrash === false && { mayCrash: true }),
         mistake: badInput ?? mistake,
         ...(exported && { exported }),
       };

@@ -11,7 +11,7 @@ import type { TraceEvent, TraceListener } from '../core/trace.js';
 import type { Explorer } from './kernel/explorer.js';
 import type { Watching } from '../core/watching.js';
 import type { Witness } from '../core/witness.js';
-import type { AuditBaseline } from '../core/workload-audit.js';
+import type { Learned } from '../core/workload-audit.js';
 
 /** Checks the events of a run against specs. It only reads, so the trace is the same with and without it. */
 export interface RunConformance {
@@ -92,7 +92,7 @@ interface Learning {
   ended(): void;
   /** The hosts keep running beyond that end, so the verdict no longer counts. */
   goesOn(): void;
-  learned(baseline: AuditBaseline): void;
+  learned(found: Learned): void;
 }
 
 export interface Simulated {

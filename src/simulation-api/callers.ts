@@ -6,6 +6,7 @@ import { Attached } from '../core/attached.js';
 import type { HostHandle } from '../core/hosts.js';
 import type { Micros, NodeId, Platform } from '../core/ports.js';
 import { framesBelow, running } from '../sim/guard/gate.js';
+import { watchEnd } from '../sim/hosts/hosts.js';
 import { micros } from './sim.js';
 import { sleeper } from './sleeper.js';
 
@@ -23,10 +24,18 @@ interface Host extends Caller {
   handovers: Set<() => void> | undefined;
 }
 
+/** Who waits in a loop. */
+export interface Waiter {
+  pause(duration: Micros): Promise<void>;
+  /** False for a host whose function has not returned. */
+  isTest(): boolean;
+}
+
 const results = new Attached<object, () => Promise<unknown>>();
 
 /** One getter for all handles. V8 would keep a getter for each, and with it the whole run, until a full collection. */
 function finished(this: object): Promise<unknown> | undefined {
+  watchEnd(this);
   return results.get(this)?.();
 }
 
@@ -57,10 +66,10 @@ export class Callers {
     return host === undefined ? this.#test.sleep(ms) : this.#wait(host, host.sleep(ms), micros(ms));
   }
 
-  /** A plain sleep for the present caller, for a loop whose later rounds have another stack. */
-  pauser(): (duration: Micros) => Promise<void> {
+  /** The present caller, for a loop whose later rounds have another stack. */
+  waiter(): Waiter {
     const host = this.#host();
-    return (duration) => this.#pause(host, duration);
+    return { pause: (duration) => this.#pause(host, duration), isTest: () => host?.handovers === undefined };
   }
 
   /** Lets other hosts than the one that has started this one await its `finished`. */

@@ -1,4 +1,5 @@
 /** What a simulation states about itself while it runs: assertions, invariants, liveness and coverage goals, as events of the trace. */
+import type { Environment } from '../core/environment.js';
 import { type Invariant, violationAt } from '../core/invariant.js';
 import type { CoverageGoal } from '../core/scenario.js';
 import type { FailurePlace, Violation } from '../core/run.js';
@@ -6,7 +7,7 @@ import type { TraceEvent } from '../core/trace.js';
 import type { CheckEvent } from './simulation-events.js';
 
 export type Evidence = Partial<
-  Pick<Violation, 'history' | 'wrongValues' | 'statement' | 'expected' | 'finding' | 'place' | 'isTimeout' | 'assertion'>
+  Pick<Violation, 'history' | 'wrongValues' | 'statement' | 'expected' | 'seen' | 'finding' | 'place' | 'isTimeout' | 'assertion'>
 >;
 
 /** Evidence of failed checks. It is no part of their events, because it would change the hash of the trace. */
@@ -14,7 +15,15 @@ const evidenceOf = new WeakMap<object, Evidence>();
 export const keepEvidence = (event: CheckEvent, evidence: Evidence): void => void evidenceOf.set(event, evidence);
 
 const stacks = new WeakMap<FailurePlace, string>();
-export const keepStack = (place: FailurePlace, stack: string): void => void stacks.set(place, stack);
+
+/** Where the user's code has made this error. @param message of the failure, if it has one */
+export function placeEvidence(environment: Environment | undefined, error: Error, message?: unknown): Evidence {
+  const place = environment?.placeOf?.(error, typeof message === 'string' ? message : undefined);
+  const assertion = environment?.assertionOf?.(error);
+  if (place !== undefined) stacks.set(place, error.stack ?? '');
+  return { ...(place && { place }), ...(assertion && { assertion }) };
+}
+
 /** The stack of a check that has failed in this thread, from which a test runner prints its code frame. */
 export const stackAt = (place: FailurePlace): string | undefined => stacks.get(place);
 

@@ -10,7 +10,8 @@ import type { TraceEvent } from '../core/trace.js';
 import type { Scenario } from '../core/scenario.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Watching } from '../core/watching.js';
-import { type AuditBaseline, NO_BASELINE } from '../core/workload-audit.js';
+import { type AuditBaseline, type Learned, NO_BASELINE } from '../core/workload-audit.js';
+import { failureOfUnawaited } from './unawaited-work.js';
 import { type Pace, PaceMeter } from './pace.js';
 import { HASH_VERSION } from '../core/trace.js';
 
@@ -81,6 +82,22 @@ export const plainCase = ({ id, convergenceMicros }: Pick<Scenario, 'id' | 'conv
   limits: { events: 5_000_000, simMicros: convergenceMicros, queueLength: 200_000 },
 });
 
+/** What a run before the seeds has found. */
+export interface Found {
+  readonly discovery: Discovery;
+  /** Undefined if its verdict says nothing. */
+  readonly run: Run | undefined;
+  /** Present if it has left work behind: makes the run in which that continues. Resolves to undefined unless that fails. */
+  readonly withUnawaited?: (watching: Watching | undefined) => Promise<Found | undefined>;
+}
+
+/** It has less time than some seeds, so its limit counts only if the test still waits then. */
+export const hasFirstRunFailed = ({ verdict, pending }: Run): boolean =>
+  verdict !== 'pass' && (verdict !== 'unknown' || pending.length > 0);
+
+const failureOf = (run: Run): string | undefined =>
+  hasFirstRunFailed(run) ? (run.violations[0]?.seen ?? run.reason)?.split('\n')[0] : undefined;
+
 /**
  * Throws UsageError for a wrong use of `sim`, if a server such as `postgres()` cannot start with what it was given, or if an `import()` is refused.
  * @param driven for a workload: its operations, and the hosts that perform them. They are clients even if this run fails before they end.
@@ -92,7 +109,7 @@ export async function discover(
   repeating: ReadonlySet<NodeId>,
   driven: { readonly workload: Workload; readonly clientHosts: readonly NodeId[] } | undefined,
   randomLabel: Case['randomLabel'],
-): Promise<{ readonly discovery: Discovery; readonly run: Run | undefined }> {
+): Promise<Found> {
   const booted = new Set<NodeId>();
   const outside = new Set<NodeId>();
   const ended = new Set<NodeId>();
@@ -110,7 +127,7 @@ export async function discover(
   let hasGoneOn = false;
   /** Faults cannot act at the steps of a workload's setup and final reads. */
   let countsSteps = driven === undefined;
-  let baseline = NO_BASELINE;
+  let learned: Learned = { baseline: NO_BASELINE };
   const recorder = ({ node, body, at }: TraceEvent): void => {
     if (hasEnded) return;
     if (at <= timeoutMicros) endAt = at;
@@ -153,10 +170,11 @@ export async function discover(
       if (step.operation.verb === 'command') offers.add('redis');
       if (!hasEnded && countsSteps && step.atMicros <= timeoutMicros) meter.see(step);
     },
-    learning: { ended: () => void (hasEnded = true), goesOn: () => void (hasGoneOn = true), learned: (found) => void (baseline = found) },
+    learning: { ended: () => void (hasEnded = true), goesOn: () => void (hasGoneOn = true), learned: (found) => void (learned = found) },
     ...watching,
   });
   if (badInput !== undefined) throw new UsageError(`simulation '${simulation.summary}': ${badInput}`);
+  const { baseline, unawaited } = learned;
   for (const client of driven?.clientHosts ?? []) ended.add(client);
   const hosts = [...booted].filter((node) => !ended.has(node));
   if (hosts.length > 0) offers.add('process').add('resource');
@@ -174,8 +192,16 @@ export async function discover(
     pace: meter.paceOf(hosts),
     baseline,
     serverAnswers: serverAnswers?.(),
-    failure:
-      hasGoneOn || ['pass', 'unknown'].includes(result.verdict) ? undefined : (result.violations[0]?.seen ?? result.reason)?.split('\n')[0],
+    failure: hasGoneOn ? undefined : failureOf(result),
   };
-  return { discovery, run: hasGoneOn ? undefined : result };
+  const found = { discovery, run: hasGoneOn ? undefined : result };
+  if (unawaited === undefined) return found;
+  const left = { run, test: TEST_HOST, baseline: { ...baseline, continues: unawaited } };
+  return {
+    ...found,
+    async withUnawaited(again) {
+      const failed = await failureOfUnawaited(simulation, left, again);
+      return failed && { discovery: { ...discovery, baseline: left.baseline, failure: failureOf(failed) }, run: failed };
+    },
+  };
 }

@@ -7,8 +7,10 @@ import { sleeper } from './sleeper.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
-import type { RunningProcess } from '../core/environment.js';
+import type { Environment, RunningProcess } from '../core/environment.js';
 import type { Caveat } from '../core/run.js';
+import { isProgrammingError } from '../core/programming-errors.js';
+import { keepEvidence, type Evidence, placeEvidence } from './checks.js';
 import { isAssertion } from './running-checks.js';
 import { handleUnder } from './service-faults.js';
 
@@ -61,9 +63,8 @@ export function topicOfMessage(bytes: Uint8Array): string | undefined {
   return about === undefined ? name : `${name} ${about}`;
 }
 
-/** `fetch` reports a failure of the network as a TypeError with a cause. */
-const isProgrammingError = (error: unknown): error is Error =>
-  error instanceof ReferenceError || (error instanceof TypeError && error.cause === undefined) || isAssertion(error);
+/** A TypeError may reject bad input on purpose. `fetch` reports a failure of the network as one with a cause. */
+const isSuspect = (error: unknown): error is Error => (error instanceof TypeError && error.cause === undefined) || isAssertion(error);
 
 const brokenHandler = (node: string, error: Error): Caveat => ({
   id: `handler/${node}`,
@@ -86,6 +87,7 @@ export function hostContext(
   hostNames: () => readonly string[],
   simulated?: Pick<RunningProcess, 'judgeRequest' | 'caveat' | 'work' | 'names'>,
   fail?: (error: Error) => void,
+  environment?: Environment,
 ): OwnContext {
   const { transport, clock, node, tracer, random } = platform;
   const session = random.fork('session').int(SESSIONS);
@@ -95,8 +97,11 @@ export function hostContext(
   let questions = 0;
 
   /** Programs catch the errors of requests, so a mistake in the use of this package also fails the run directly. */
-  const failRun = (check: string, expected: string, seen: string): void =>
-    tracer.emit({ type: 'check.failed', check, expected, seen } satisfies CheckEvent);
+  const failRun = (check: string, expected: string, seen: string, evidence: Evidence = {}): void => {
+    const event: CheckEvent = { type: 'check.failed', check, expected, seen };
+    keepEvidence(event, evidence);
+    tracer.emit(event);
+  };
 
   const answer = async (from: string, question: Question & Address): Promise<void> => {
     const reply = (message: Answer): void =>
@@ -115,7 +120,14 @@ export function hostContext(
     } catch (error) {
       if (error instanceof UsageError) failRun('usage', 'correct use of kelpie-dst', error.message);
       else if (fail !== undefined && isAssertion(error)) fail(error as Error);
-      else if (isProgrammingError(error)) simulated?.caveat(brokenHandler(node, error));
+      else if (isProgrammingError(error, environment?.placeOf)) {
+        // The messages of the engine differ between versions of Node, so they stay out of the trace.
+        const seen = `the request handler of '${node}' threw`;
+        failRun('handler', 'a request handler has no programming error', seen, {
+          ...placeEvidence(environment, error),
+          seen: `${seen} ${String(error)}`,
+        });
+      } else if (isSuspect(error)) simulated?.caveat(brokenHandler(node, error));
       reply({ kind: 'failed', message: messageOf(error) });
     }
   };

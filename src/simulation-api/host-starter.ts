@@ -61,7 +61,7 @@ export function hostStarter(
       throw new UsageError(`host '${name}' needs a function or a path as a string, as in sim.host('${name}', './server.js')`);
     const start = async (own: Platform, process: RunningProcess): Promise<unknown> => {
       watch.starts();
-      const { context, handles } = hostContext(own, () => started, process, onAssertion);
+      const { context, handles } = hostContext(own, () => started, process, onAssertion, environment);
       const returned = callers?.add({ platform: own, sleep: (ms) => context.sleep(ms), isAlive: () => process.isAlive() });
       const value = await program(context);
       if (handles() || process.tcp.isServing()) await new Promise<never>(() => undefined);

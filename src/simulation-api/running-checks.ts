@@ -9,7 +9,8 @@ import { type HistoryOptions, NotReadyError } from './sim.js';
 import type { Micros, Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Caveat } from '../core/run.js';
-import { type Evidence, keepEvidence, keepStack } from './checks.js';
+import { type Evidence, keepEvidence, placeEvidence } from './checks.js';
+import type { Waiter } from './callers.js';
 import { type HistoryViolation, NAMESAKE, RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames, rejectInput } from '../core/options.js';
@@ -49,17 +50,42 @@ export const isAssertion = (error: unknown): boolean => (error as Partial<Error>
 const isPromise = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
 
-/** `a && b` may give these where its author meant false. A check that only calls assertions may return anything, so they fail no run. */
-const falsyResult = (name: string, seen: unknown): Caveat => ({
-  id: `falsy-result/${name}`,
-  text: `The invariant '${name}' returned ${String(seen)}, which counts as holding. To fail, return false or a string.`,
-});
+/** What `expect(...)` of Chai or Vitest returns. */
+const isAssertionObject = (value: unknown): boolean => typeof value === 'object' && value !== null && '__flags' in value;
+
+/**
+ * Names a result of an invariant that could mean either: `a && b` gives the falsy ones, and a query gives rows. A check that only makes assertions
+ * may return what they do.
+ */
+function unclearResult(seen: unknown): string | undefined {
+  if (seen === null || seen === 0 || Number.isNaN(seen)) return String(seen);
+  if (!Array.isArray(seen)) return undefined;
+  return seen.length > 0 && seen.every((one) => one === undefined || isAssertionObject(one)) ? undefined : 'an array';
+}
+
+const isEmptyArray = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
+
+/** A call of `eventually` that has not seen its condition. */
+interface Wait {
+  readonly name: string;
+  readonly waiter: Waiter;
+  /** Ends its pause. */
+  wake?: () => void;
+  /** The simulation's function has returned without it. */
+  isLeftBehind?: true;
+}
+
+/** Ends a wait that the test has left behind. The loser of `Promise.race` or `Promise.any` has a handler, so only a forgotten wait fails the run. */
+function notAwaited(name: string, call: Error): Error {
+  const error = new UsageError(`sim.eventually('${name}') was still waiting when the simulation's function returned; await it`);
+  return Object.assign(error, { stack: String(call.stack).replace(/^.*/, () => String(error)) });
+}
 
 const ONLY_ASSERTS = 'If the function that it calls only makes assertions, do not return its result';
 
 const EMPTY_HISTORY: Caveat = {
   id: 'empty-history',
-  text: 'No operation of a history succeeded, so it checked nothing. If that is so in every run, find out why the clients fail.',
+  text: 'No operation of a history succeeded, so it checked nothing. Find out why its operations fail.',
 };
 
 export const undecidedCheck = (check: string, { reason, remedy }: Undecided): Caveat => ({
@@ -114,8 +140,9 @@ export class Checks {
   readonly #always = new Map<string, { readonly check: () => boolean | string | void; readonly call: Error }>();
   /** Invariants that were never evaluated so far. */
   readonly #unchecked = new Set<string>();
-  /** Calls of `eventually` that have not seen their condition. */
-  readonly #waits = new Set<{ readonly name: string }>();
+  readonly #waits = new Set<Wait>();
+  /** The names of those that have ended. One that waits again belongs to a loop. */
+  readonly #met = new Set<string>();
   readonly #reached = new Map<string, boolean>();
   readonly #histories: RecordedHistory[] = [];
   /** The world of the test, for checks that run between two callbacks. */
@@ -135,6 +162,10 @@ export class Checks {
   assert(condition: unknown, message: string, finding?: string): void {
     if (typeof message !== 'string' || message === '') this.#refuse('sim.assert needs a message that says what went wrong');
     running()?.asserts?.();
+    if (isEmptyArray(condition)) {
+      const text = `sim.assert got an empty array for '${message}', which counts as true. Compare its length.`;
+      this.#stage.caveat({ id: 'empty-array/assert', text });
+    }
     if (this.#holds('assert', message, condition)) return this.#stage.held?.('assert', 1);
     const evidence = finding === undefined ? this.#located(callStack(), message) : { finding };
     if (this.#failUnlessPast('assert', 'the assertion holds', message, evidence)) throw new AssertionFailed(message);
@@ -147,18 +178,13 @@ export class Checks {
     this.#stage.held?.(name, 0);
   }
 
-  async eventually(
-    name: string,
-    check: () => unknown,
-    { withinMicros, intervalMicros }: Polling,
-    pause: (duration: Micros) => Promise<void>,
-  ): Promise<void> {
+  async eventually(name: string, check: () => unknown, { withinMicros, intervalMicros }: Polling, waiter: Waiter): Promise<void> {
     if (!(withinMicros > 0)) throw new UsageError(`sim.eventually('${name}') needs withinMs above 0`);
     if (intervalMicros !== undefined && !(intervalMicros > 0 && Number.isFinite(intervalMicros)))
       throw new UsageError(`sim.eventually('${name}') needs intervalMs above 0`);
     const { clock } = this.#platform;
     const call = callStack();
-    const wait = { name };
+    const wait: Wait = { name, waiter };
     this.#waits.add(wait);
     this.#stage.held?.(name, 0);
     let quietMicros = 0;
@@ -181,6 +207,7 @@ export class Checks {
       const meaning = seen === undefined ? meaningOfNothing?.(hasAsserted) : undefined;
       if (hasNoComplaintLeft || meaning === true || (typeof seen !== 'string' && this.#holds('eventually', name, seen))) {
         this.#waits.delete(wait);
+        this.#met.add(name);
         return this.#stage.held?.(name, 1);
       }
       hasComplained ||= typeof returned === 'string';
@@ -193,7 +220,7 @@ export class Checks {
           message,
           typeof seen === 'string'
             ? seen
-            : `it did not happen${seen === false ? '' : `; the check returned ${String(seen)}`}${meaning === 'unclear' ? `. ${ONLY_ASSERTS}` : ''}`,
+            : `it did not happen${seen === false ? '' : `; the check returned ${isEmptyArray(seen) ? 'an empty array' : String(seen)}`}${meaning === 'unclear' ? `. ${ONLY_ASSERTS}` : ''}`,
           { ...this.#located(assertion === undefined ? call : (error ?? call), seen), isTimeout: true },
         );
         throw new AssertionFailed(message);
@@ -204,7 +231,8 @@ export class Checks {
         // The last attempt comes at the limit, not long after it.
         const pauseMicros = Math.min(intervalMicros ?? LOOK_MICROS, Math.max(LOOK_MICROS, withinMicros - quietMicros));
         const callbacks = this.#stage.callbacks?.() ?? 0;
-        await pause(pauseMicros);
+        if (wait.isLeftBehind !== true) await this.#pause(wait, pauseMicros);
+        if (wait.isLeftBehind === true) throw notAwaited(name, call);
         // Another fault starts the limit again.
         if (before !== this.#stage.quietSinceMicros()) quietMicros = 0;
         if (this.#stage.quietSinceMicros() !== undefined) quietMicros += pauseMicros;
@@ -214,6 +242,13 @@ export class Checks {
         if (pausedMicros + LOOK_MICROS > slowedMicros(idleMicros) || quietMicros >= withinMicros) break;
       }
     }
+  }
+
+  #pause(wait: Wait, duration: Micros): Promise<void> {
+    return new Promise((resolve, reject) => {
+      wait.wake = resolve;
+      wait.waiter.pause(duration).then(resolve, reject);
+    });
   }
 
   /** An assertion of a library has thrown where only a client would learn of it. */
@@ -278,7 +313,9 @@ export class Checks {
         seen.then(undefined, () => undefined);
         seen = 'sim.always cannot wait for a promise; pass a function that is not async, or use sim.eventually';
       }
-      if (seen === null || seen === 0 || Number.isNaN(seen)) this.#stage.caveat(falsyResult(name, seen));
+      const unclear = unclearResult(seen);
+      if (unclear !== undefined)
+        seen = `sim.always got ${unclear}, which may mean true or false; return a boolean or a string, or nothing if the check only makes assertions`;
       if (seen === false || typeof seen === 'string') {
         const evidence = thrown?.place === undefined ? this.#located(call, seen) : thrown;
         if (this.#failUnlessPast(name, name, seen === false ? 'it does not hold' : seen, evidence)) return;
@@ -291,23 +328,28 @@ export class Checks {
     this.#hasEnded = true;
     // The run may stop within this step.
     this.#step();
-    for (const history of this.#histories) {
+    for (const [nth, history] of this.#histories.entries()) {
       if (history.hasMetNamesake) this.#stage.caveat(NAMESAKE);
-      if (!history.hasResult) this.#stage.caveat(EMPTY_HISTORY);
       const { violation, whyUndecided } = history.judge();
-      if (history.hasResult && whyUndecided !== undefined) this.#stage.caveat(undecidedCheck(history.check, whyUndecided));
+      this.#stage.judged?.(
+        `history/${nth}`,
+        history.hasResult ? whyUndecided && undecidedCheck(history.check, whyUndecided) : EMPTY_HISTORY,
+      );
       this.#stage.held?.(history.check, history.hasResult && whyUndecided === undefined && violation === undefined ? 1 : 0);
       if (violation === undefined || this.#failed) continue;
       if (violation === 'unknown') this.#emit({ type: 'history.undecided' });
       else this.#fail(violation.check, violation.expected, violation.seen, historyOf(violation));
     }
-    for (const name of this.#unchecked) {
+    for (const name of this.#always.keys()) {
       const text = `The invariant '${name}' was never checked: the simulation ended first, or its database was locked or not ready all the time.`;
-      this.#stage.caveat({ id: `never-checked/${name}`, text });
+      this.#stage.judged?.(`always/${name}`, this.#unchecked.has(name) ? { id: `never-checked/${name}`, text } : undefined);
     }
-    for (const { name } of this.#waits) {
-      const text = `The check '${name}' was never decided: the simulation or its host ended first. Await sim.eventually.`;
-      this.#stage.caveat({ id: `never-checked/${name}`, text });
+    for (const wait of this.#waits) {
+      const text = `The check '${wait.name}' was never decided: the simulation or its host ended first. Await sim.eventually.`;
+      this.#stage.caveat({ id: `never-checked/${wait.name}`, text });
+      if (!wait.waiter.isTest() || this.#met.has(wait.name)) continue;
+      wait.isLeftBehind = true;
+      wait.wake?.();
     }
     this.#always.clear();
   }
@@ -316,11 +358,8 @@ export class Checks {
   #holds(method: string, name: string, condition: unknown): boolean {
     if (isPromise(condition)) this.#refuse(`sim.${method} got a promise for '${name}'; await it first`);
     if (typeof condition === 'function') this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
-    if (Array.isArray(condition) && condition.length === 0) {
-      const text = `sim.${method} got an empty array for '${name}', which counts as true. Compare its length.`;
-      this.#stage.caveat({ id: `empty-array/${method}`, text });
-    }
-    return Boolean(condition);
+    // An assertion may test that a list exists.
+    return Boolean(condition) && (method === 'assert' || !isEmptyArray(condition));
   }
 
   /** Programs may catch the error, so it also fails the run directly. */
@@ -330,10 +369,7 @@ export class Checks {
   }
 
   #located(call: Error, message?: unknown): Evidence {
-    const place = this.#environment?.placeOf?.(call, typeof message === 'string' ? message : undefined);
-    const assertion = this.#environment?.assertionOf?.(call);
-    if (place !== undefined) keepStack(place, call.stack ?? '');
-    return { ...(place && { place }), ...(assertion && { assertion }) };
+    return placeEvidence(this.#environment, call, message);
   }
 
   /**

@@ -5,11 +5,12 @@ import type { Scenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
 import type { Caveat, Operation, Workload } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
+import type { Watching } from '../core/watching.js';
 import { UsageError } from '../core/usage-error.js';
 import { NO_BASELINE } from '../core/workload-audit.js';
 import { Checks } from './running-checks.js';
 import { statedChecks, statedGoal } from './checks.js';
-import { discover, type Discovery, firstLatencyOf } from './discovery.js';
+import { discover, type Discovery, type Found, firstLatencyOf } from './discovery.js';
 import { idOf } from './id.js';
 import { topicOfMessage } from './host-context.js';
 import { hostStarter, type ProgramReports } from './host-starter.js';
@@ -42,7 +43,7 @@ const UNSEEN_PREVIOUS: Caveat = {
 };
 
 const failedAtFirst = (failure: string): string =>
-  `No seed fails, but the run before them does, which has no faults: ${failure}. That is expected if the test needs its faults. Otherwise, run it with check or simTest and faults: 'none' for its report.`;
+  `No seed fails, but the run before them does, which has no faults: ${failure}. Unless the test needs its faults, run it with check or simTest and faults: 'none' for its report.`;
 
 const NO_ROLLOUT = 'No seed has a rollout, since some test only the current version. Run more seeds.';
 
@@ -63,7 +64,7 @@ interface SimulationWorkload extends Workload {
   readonly values: Readonly<Record<string, ValuePath>>;
 }
 
-interface StartedHost {
+export interface StartedHost {
   readonly handle: HostHandle<unknown>;
   readonly options: HostOptions;
 }
@@ -167,12 +168,14 @@ export function simulationOf({ owner, name, options, program, driver }: Definiti
     const returned: unknown = await stage.parts.program(sim);
     if (driver !== undefined) await driver.run({ sim, checks: running, stage, started }, returned);
     const hasPrevious = [...started.values()].some(({ options: given }) => 'previous' in given);
-    if (discovery.upgraded.length === 0 && hasPrevious) stage.caveat(UNSEEN_PREVIOUS);
+    if (discovery.upgraded.length === 0 && hasPrevious) stage.judged?.('previous', UNSEEN_PREVIOUS);
     if (discovery.upgraded.length === 0 && !hasPrevious && (discovery.callsRollOut || this?.rollouts !== undefined))
       rejectInput(nothingToRollOut(owner, discovery.callsRollOut ? 'sim.rollOut()' : 'rollouts', "the option 'previous' of a host"));
     if (discovery.upgraded.length > 0 && this?.rollouts?.length !== 0)
       stage.asked?.({ id: 'rollout', ...(stage.rollout === undefined && { missing: NO_ROLLOUT }) });
-    if (discovery.failure !== undefined) stage.asked?.({ id: FIRST_RUN_PASSES, missing: failedAtFirst(discovery.failure) });
+    // A simulation may assert or await its faults. A workload never does.
+    if (discovery.failure !== undefined)
+      stage.asked?.({ id: FIRST_RUN_PASSES, missing: failedAtFirst(discovery.failure), ...(driver && { isRequired: true }) });
     for (const callback of atEnd) callback();
     running.ended();
   }
@@ -213,15 +216,20 @@ export function simulationOf({ owner, name, options, program, driver }: Definiti
     preparedAnswers: () => discovery.serverAnswers,
     endsWithClients: true,
     convergenceMicros: micros(TIMEOUT_MS),
-    async prepare(watching, discovered = {}) {
+    async prepare(watching, discovered = {}, later) {
       repeating.clear();
-      const driven = driver && { workload: workloadNow(sample()), clientHosts: driver.clientHosts };
-      if (discovered.value === undefined) {
-        const found = await discover(this, watching, repeating, driven, discovered.firstRun?.randomLabel);
-        discovered.value = found.discovery;
+      if (discovered.value !== undefined) return void (discovery = discovered.value as Discovery);
+      const take = (found: Found | undefined): void => {
+        if (found === undefined) return;
+        discovered.value = discovery = found.discovery;
         if (found.run !== undefined) discovered.firstRun?.ran(found.run);
-      }
-      discovery = discovered.value as Discovery;
+      };
+      const driven = driver && { workload: workloadNow(sample()), clientHosts: driver.clientHosts };
+      const first = await discover(this, watching, repeating, driven, discovered.firstRun?.randomLabel);
+      take(first);
+      if (first.withUnawaited === undefined) return;
+      const second = async (own: Watching | undefined): Promise<void> => take(await first.withUnawaited?.(own));
+      await (later === undefined ? second(watching) : later(second));
     },
     topicOf: topicOfMessage,
     clientName: () => TEST_HOST,
@@ -295,7 +303,7 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
     eventually(name, check, options) {
       checkOptions('sim.eventually', options, EVENTUALLY_OPTIONS);
       const intervalMicros = options?.intervalMs === undefined ? undefined : micros(options.intervalMs);
-      return checks.eventually(name, check, { withinMicros: micros(options?.withinMs), intervalMicros }, callers.pauser());
+      return checks.eventually(name, check, { withinMicros: micros(options?.withinMs), intervalMicros }, callers.waiter());
     },
     history: (model, options) => checks.history(model, options),
     // `a?.b` may be undefined, which is no omitted condition.

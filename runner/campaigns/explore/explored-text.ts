@@ -34,7 +34,7 @@ function verdictText({ cutShort, failure, runs, routes, turns }: ExploreReport):
     case undefined:
       return 'exhausted: no schedule and no outcome of a commit within this bound violates an invariant';
     case 'runs':
-      return `not exhausted, no failure found: the search reached its bound on runs (${part}${fully}); --runs raises it`;
+      return `not exhausted, so undecided: the search reached its bound on runs without a failure (${part}${fully}); raise --runs, or lower --depth`;
     case 'interrupted':
       return `not exhausted, no failure found: the search was interrupted (${part}${fully})`;
     case 'failure':

@@ -4,11 +4,13 @@ import { failsSearch, type RaceFinding, type RacesReport } from '../../../report
 import { EXIT } from '../../../src/core/run.js';
 import { acceptedPathOf } from '../../files/accepted.js';
 import { type Located, oneOfEachCode } from './same-code.js';
-import type { Explored } from './search/tally.js';
+import { type Explored, untestedId } from './search/tally.js';
 import { currentOrigin } from '../../files/current-origin.js';
 
 export const EXIT_OF_VERDICT = { violation: EXIT.bug, pass: EXIT.clean, unknown: EXIT.undecided } as const;
 const NOTHING_WRITES = 'anything at all, because no request writes; add one that does';
+const NOTHING_COMPARED = 'anything at all, because no request changes what is compared; add a GET that shows the state';
+const NOTHING_RACED = 'any race, because no trial of one has tested what it was planned for';
 
 /** The reason for each id. */
 export type Accepted = ReadonlyMap<string, string>;
@@ -28,6 +30,8 @@ export interface Searched {
   readonly seed: number;
   /** Whether the search leaves trials out on purpose. */
   readonly isPartial: boolean;
+  /** Other machines have the rest of the trials. */
+  readonly isShard?: true;
   readonly failOn?: RacesReport['failOn'];
   readonly explored: Explored;
   /** What is left of it, and why. Empty if it has ended. */
@@ -74,14 +78,24 @@ function unmatchedNotes({ file, unmatched }: Searched, saved: readonly Saved[], 
   return [...unmatched.map(({ note }) => note), ...gone.map((id) => `${acceptedPathOf(file)} accepts ${id}, which was not found`)];
 }
 
+/** What a finished search was meant to check, and had nothing to judge for. */
+function unjudgedIn({ explored: { tried, hasNoEffect, rules = [], caveats }, isShard }: Searched): readonly string[] {
+  if (tried.pairs === 0) return [NOTHING_WRITES];
+  if (hasNoEffect === true) return [NOTHING_COMPARED];
+  if (isShard === true) return [];
+  const unchecked = rules.filter(({ trials }) => trials === 0).map(({ name }) => `the rule '${name}', because no trial could check it`);
+  const hasRaced = tried.interleavings > 0 || !caveats.some(({ id }) => id === untestedId('interleavings'));
+  return hasRaced ? unchecked : [NOTHING_RACED, ...unchecked];
+}
+
 export function reportOf(searched: Searched, saved: readonly Saved[], accepted: Accepted): RacesReport {
   const { file, seed, isPartial, failOn, unfinished, wallMs } = searched;
-  const { notes, notTried, ...explored } = searched.explored;
+  const { notes, notTried, hasNoEffect: _judged, ...explored } = searched.explored;
   const findings = findingsOf(saved, accepted);
   const hasErrors = findings.some((finding) => failsSearch(finding, failOn));
 
   const hasEnded = unfinished.length === 0;
-  const missing = hasEnded && explored.tried.pairs === 0 ? [NOTHING_WRITES] : unfinished;
+  const missing = hasEnded ? unjudgedIn(searched) : unfinished;
   const withoutErrors = missing.length === 0 ? 'pass' : 'unknown';
   // A part of the search says nothing about the rest.
   const unmatched = hasEnded && !isPartial ? unmatchedNotes(searched, saved, accepted) : [];

@@ -92,6 +92,13 @@ export const SPEC_CROSS_CHECK_SCHEMA = z.object({
   hasValues: z.literal(true).optional(),
 });
 
+const ASKED_SCHEMA = z.strictObject({
+  id: z.string(),
+  missing: z.string().optional(),
+  isRequired: z.literal(true).optional(),
+  isCheck: z.literal(true).optional(),
+});
+
 export const SEED_RESULT_SCHEMA = z.strictObject({
   position: z.int().min(0),
   scenario: z.string(),
@@ -125,7 +132,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   isUndecided: z.literal(true).optional(),
   tlc: z.literal(true).optional(),
   idleInvariants: z.array(z.string()).optional(),
-  asked: z.array(z.strictObject({ id: z.string(), missing: z.string().optional(), isRequired: z.literal(true).optional() })).optional(),
+  asked: z.array(ASKED_SCHEMA).optional(),
   eventTypes: z.array(z.string()).optional(),
   caveats: z.array(z.strictObject({ id: z.string(), text: z.string() })).optional(),
   twin: z.string().nullable(),

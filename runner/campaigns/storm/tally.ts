@@ -21,7 +21,6 @@ import type { Failure, SeedResult } from './seed-result.js';
 import type { Acceptance } from './causes/acceptance.js';
 import { Failures, type Grouping, type FailureCommands } from './causes/failures.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
-import { IdleInvariants } from '../../runs/idle-invariants.js';
 import { Unmet } from '../../runs/unmet.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import type { Stopped } from './storm-options.js';
@@ -56,7 +55,6 @@ export class Tally {
   readonly #missed = new Set<string>();
   readonly #caveats = new CaveatCounts();
   readonly #unmet = new Unmet();
-  readonly #idle = new IdleInvariants();
   readonly #checked = new CheckTally();
   readonly #tried = new Set<string>();
   readonly #steps = new StepTally();
@@ -92,7 +90,6 @@ export class Tally {
     for (const name of result.reached) count(this.#reached, name);
     for (const name of result.missed ?? []) this.#missed.add(name);
     this.#caveats.add(result.caveats);
-    this.#idle.add(result);
     this.#unmet.add(result);
     this.#checked.add(result);
     this.followed.add(result);
@@ -140,12 +137,10 @@ export class Tally {
     const untried = this.#tried.size === 0 ? undefined : untriedOf(scenarios, this.#tried);
     const goals = [...scenarios.flatMap((one) => Object.keys(one.sometimes ?? {})), ...this.#reached.keys(), ...this.#missed];
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
-    const caveats = [
-      ...this.#caveats.all(),
-      ...this.#idle.caveats(scenarios),
-      ...this.#unmet.caveats().map(({ isRequired: _ofTests, ...caveat }) => caveat),
-      ...sharedIdCaveats(kinds),
-    ];
+    const isWhole = catalogue.isPartial !== true && catalogue.scenarios.every(({ id }) => this.#scenarios.has(id));
+    const shared = isWhole ? [] : catalogue.invariants.map(({ id }) => id);
+    const { failed, undecided, caveats: unmet } = this.#unmet.shortfall({ scenarios, shared, isTest: false });
+    const caveats = [...this.#caveats.all(), ...unmet, ...sharedIdCaveats(kinds)];
     const steps = this.#steps.figures();
     const needsPass = (id: string): boolean => scenarios.some((one) => one.id === id && one.needsPassingRun !== false);
     const withoutPass = ran.filter(({ id, seeds, failed }) => seeds > 0 && failed === seeds && needsPass(id)).map(({ id }) => id);
@@ -165,6 +160,8 @@ export class Tally {
       failed: this.failed,
       ...(this.#undecided > 0 && { undecided: this.#undecided }),
       ...(withoutPass.length > 0 && { withoutPass }),
+      ...(failed.length > 0 && { failedBeforeSeeds: failed }),
+      ...(undecided.length > 0 && { unjudged: undecided }),
       failures: kinds,
       ...this.#causeFigures(kinds, acceptance),
       faults,
@@ -236,7 +233,8 @@ export class Tally {
 }
 
 /** Whether a storm with this report fails. */
-export const isBad = (report: StormReport): boolean => newFailuresOf(report) > (report.undecided ?? 0) || failsCoverage(report);
+export const isBad = (report: StormReport): boolean =>
+  newFailuresOf(report) > (report.undecided ?? 0) || report.failedBeforeSeeds !== undefined || failsCoverage(report);
 
 /** Of a storm with this report that was not interrupted. */
 export function exitCodeOf(report: StormReport): number {

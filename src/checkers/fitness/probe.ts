@@ -26,10 +26,12 @@ export const USER_PROBE: ProbeDesign = { name: 'an operation', roundsBefore: 3, 
 export type RoundFigures = Figures & { readonly kinds?: ReadonlyMap<string, Figures> };
 export type Round = () => Promise<RoundFigures>;
 
-type ProbeStage = Pick<Stage<unknown>, 'evenOutNetwork' | 'caveat' | 'asked'>;
+type ProbeStage = Pick<Stage<unknown>, 'evenOutNetwork' | 'judged' | 'asked'>;
 
 const PAUSE_MICROS_FIRST: Micros = SECOND / 4;
 const PAUSE_MICROS_MAX: Micros = 4 * SECOND;
+
+const CHECK = 'as-good-as-before';
 
 const NOTHING_TO_COMPARE: Caveat = {
   id: 'never-checked/as-good-as-before',
@@ -71,8 +73,8 @@ export class Probe {
       }
     }
     restore?.();
-    if (isEmpty(worst)) this.#stage.caveat(NO_CALLS);
-    else if (worst.successPercent === 0) this.#stage.caveat(NOTHING_TO_COMPARE);
+    if (isEmpty(worst)) this.#stage.judged?.(CHECK, NO_CALLS);
+    else if (worst.successPercent === 0) this.#stage.judged?.(CHECK, NOTHING_TO_COMPARE);
     else this.#before = worst;
   }
 
@@ -109,7 +111,8 @@ export class Probe {
       }
       if (isLast || (after !== undefined && slow.size === 0 && exceededFigure(after, limits) === undefined)) {
         restore?.();
-        if (after === undefined) return this.#stage.caveat(NO_CALLS);
+        this.#stage.judged?.(CHECK, after === undefined ? NO_CALLS : undefined);
+        if (after === undefined) return;
         const when = typeof occasion === 'string' ? occasion : occasion();
         tracer.emit({ type: 'fitness.measured', probe: name, when, before, after, limits } satisfies MeasurementEvent);
         if (exceededFigure(after, limits) !== undefined) return;

@@ -69,11 +69,12 @@ function stdioOf({ running, object }: OwnProcess, given: readonly unknown[]): re
 }
 
 /** An error that ends a child is a matter of its parent, as in Node. The run says so, since it may be the bug that a test looks for. */
-function noteFailure({ running }: OwnProcess, error: unknown): void {
+function noteFailure({ running }: OwnProcess, kind: ChildKind, error: unknown): void {
   const what = error instanceof Error ? `${error.name}: ${error.message.split('\n')[0]}` : inspect(error);
+  const advice = kind === 'cluster worker' ? '' : ' That does not fail the run: check its exit code.';
   running.caveat({
     id: `child-failed/${running.platform.node}`,
-    text: `A child process of ${running.platform.node} ended with an error that nothing caught (${what}). That does not fail the run: check its exit code.`,
+    text: `A child process of ${running.platform.node} ended with an error that nothing caught (${what}).${advice}`,
   });
 }
 
@@ -140,7 +141,7 @@ export class ChildProcess extends EventEmitter {
         failed: (error) => {
           // Without frames, whose paths and number differ between machines.
           child.console.error(error instanceof Error ? `${error.name}: ${error.message}` : error);
-          noteFailure(own, error);
+          noteFailure(own, kind, error);
         },
       }),
       (started) => {

@@ -10,7 +10,6 @@ const PREDICATE = { retryable: 50_000, maybeCommitted: 50_001 } as const;
 export class NativeModule {
   /** The package sets it. */
   FDBError!: ErrorClass;
-  hasApiVersion = false;
   readonly #running: RunningProcess;
   readonly #results: Results;
 
@@ -19,13 +18,10 @@ export class NativeModule {
     this.#results = new Results(running, () => this.FDBError);
   }
 
-  setAPIVersion(): void {
-    this.hasApiVersion = true;
-  }
+  /** The package itself refuses to open a database before one of these calls. */
+  setAPIVersion(): void {}
 
-  setAPIVersionImpl(): void {
-    this.setAPIVersion();
-  }
+  setAPIVersionImpl(): void {}
 
   /** These concern TLS, traces and threads of the client, none of which changes a result. */
   setNetworkOption(): void {}

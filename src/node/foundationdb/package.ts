@@ -3,25 +3,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { RunningProcess } from '../../core/environment.js';
-import type { Caveat } from '../../core/run.js';
 import { loading } from '../../sim/guard/gate.js';
 import { findRoot } from '../call-sites.js';
 import { NativeModule } from './native-module.js';
-
-interface Package {
-  setAPIVersion(version: number): void;
-  open: (...args: readonly unknown[]) => unknown;
-}
 
 type Evaluate = (...parameters: readonly unknown[]) => void;
 
 const DIRECTORY = '/app/node_modules/foundationdb/dist/lib';
 const PARAMETERS = ['module', 'exports', 'require', 'process', 'console', '__dirname'];
-const API_VERSION = 710;
-const WITHOUT_VERSION: Caveat = {
-  id: 'foundationdb/api-version',
-  text: 'A program opened FoundationDB without calling setAPIVersion, which works here but throws with the real package. Call it first.',
-};
 
 let evaluate: Evaluate | undefined;
 
@@ -35,17 +24,7 @@ export function foundationdb(running: RunningProcess, builtin: (name: string) =>
   evaluate ??= loading(compiled);
   const native = new NativeModule(running);
   const require = (name: string): unknown => (name === 'node-gyp-build' ? () => native : builtin(name));
-  const module = { exports: {} as Package };
+  const module = { exports: {} };
   evaluate(module, module.exports, require, builtin('process'), builtin('console'), DIRECTORY);
-
-  const { exports } = module;
-  const { open } = exports;
-  exports.open = (...args) => {
-    if (!native.hasApiVersion) {
-      running.caveat(WITHOUT_VERSION);
-      exports.setAPIVersion(API_VERSION);
-    }
-    return open(...args);
-  };
-  return exports;
+  return module.exports;
 }

@@ -38,8 +38,8 @@ export interface TrialKind<T extends Trial = Trial> extends Player<T> {
   followUp?(result: TrialResult<T>, search: FollowUp): Promise<readonly TrialResult[]>;
   /** @param sources where the state differs from the nearest serial one */
   diagnose(planned: PlannedTrial<T>, objection: Objection, sources: readonly string[]): Diagnosis;
-  /** What a crash of the app means in this trial, if it is no plain one. */
-  onCrash?(planned: PlannedTrial<T>): Crash;
+  /** What a crash of the app means in this trial, if it is no plain one. @param mayCrash see `failsOnCrash` */
+  onCrash?(planned: PlannedTrial<T>, mayCrash: boolean): Crash;
   /** What was done, as a sentence without its period. */
   describe(planned: PlannedTrial<T>): string;
 }

@@ -5,7 +5,7 @@
 import type { Names } from '../../core/environment.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import type { Caveat } from '../../core/run.js';
-import { type AuditBaseline, type HostProgress, NO_BASELINE } from '../../core/workload-audit.js';
+import { type AuditBaseline, type HostProgress, type Learned, NO_BASELINE } from '../../core/workload-audit.js';
 import type { HostControl } from '../hosts/hosts.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { Machine } from '../hosts/machine.js';
@@ -55,21 +55,28 @@ export class Audit {
   }
 
   /**
-   * Call it at the end of the run without faults. Where a gap is in doubt, the hosts keep running for up to `overtimeMicros`. No seed has
-   * such an overtime, so it changes no trace.
+   * Call it at the end of the run without faults. Where a gap is in doubt, the hosts keep running for up to `overtimeMicros`. Only seeds
+   * with `AuditBaseline.continues` have such an overtime, so it changes no other trace.
    */
-  async baseline(overtimeMicros: Micros, keepRunning: () => Promise<unknown>): Promise<AuditBaseline> {
+  async baseline(overtimeMicros: Micros, keepRunning: () => Promise<unknown>): Promise<Learned> {
     const clients = new Map<NodeId, HostProgress>();
     for (const node of this.#options.machines.keys()) {
       const { finishedAfterSteps: steps, assertions } = this.ledger.of(node);
       if (steps !== undefined) clients.set(node, { steps, assertions });
     }
     const gaps = this.#gapsByRule(NO_BASELINE).flat();
+    // A client may rightly fail once the test has taken its server away.
+    const isCalm = this.#options.hosts.calmPeriod !== undefined;
     if (gaps.some(({ isConfirmed }) => isConfirmed !== undefined)) {
-      this.#stopAfter(overtimeMicros);
+      this.stopAfter(overtimeMicros);
       await keepRunning();
     }
-    return { clients, gaps: gaps.filter((gap) => gap.isConfirmed?.() !== false).map(({ id }) => id) };
+    const confirmed = gaps.filter((gap) => gap.isConfirmed?.() !== false);
+    const unawaited = isCalm ? confirmed.flatMap((gap) => gap.unawaited ?? []) : [];
+    return {
+      baseline: { clients, gaps: confirmed.map(({ id }) => id) },
+      ...(unawaited.length > 0 && { unawaited: { returned: unawaited.flatMap(({ returned }) => returned) } }),
+    };
   }
 
   /** Of a run without faults that has crashed before its end. */
@@ -78,7 +85,8 @@ export class Audit {
     return { ...NO_BASELINE, gaps: crashed.map(hiddenCrashId) };
   }
 
-  #stopAfter(micros: Micros): void {
+  /** Bounds an overtime that begins now. */
+  stopAfter(micros: Micros): void {
     const { kernel } = this.#options;
     const begun = kernel.now();
     const eventsMax = kernel.eventsRun + OVERTIME_EVENTS_MAX;
@@ -99,6 +107,7 @@ export class Audit {
         account: this.ledger.of(node),
         restart: hosts.policyOf(node),
         isOutside: hosts.serviceKind(node) === 'outside',
+        isStarted: hosts.hasStarted(node),
         isExiting: machine.process?.idle !== undefined && kernel.isIdle(machine.process),
         baseline,
         outgoing: waiting.filter(({ process }) => process.node === node),

@@ -1,8 +1,9 @@
 /** The ways in which the work of a host can be left undone at the end of a run. Each rule reads the ledger. */
 import type { RestartPolicy } from '../../core/hosts.js';
 import type { Caveat } from '../../core/run.js';
-import type { AuditBaseline, HostProgress } from '../../core/workload-audit.js';
+import type { AuditBaseline, HostProgress, Unawaited } from '../../core/workload-audit.js';
 import { FAILED_STARTS_MAX, failedStartsText } from '../hosts/crashes.js';
+import { isEndWatched } from '../hosts/hosts.js';
 import type { Machine } from '../hosts/machine.js';
 import { type Account, isFromLastStep, type OpenRequest } from './ledger.js';
 
@@ -18,6 +19,8 @@ export interface Gap extends Caveat {
   readonly isConfirmed?: () => boolean;
   /** Then `text` is the reason of the verdict. */
   readonly failsRun?: boolean;
+  /** Present if the work could continue: what it takes besides more time. */
+  readonly unawaited?: Unawaited | undefined;
 }
 
 export interface AuditedHost {
@@ -25,6 +28,8 @@ export interface AuditedHost {
   readonly account: Account;
   readonly restart: RestartPolicy;
   readonly isOutside: boolean;
+  /** False for the test, whose own work continues anyway. */
+  readonly isStarted: boolean;
   /** Whether its program has nothing left to do but exit. */
   readonly isExiting: boolean;
   readonly baseline: AuditBaseline;
@@ -51,6 +56,7 @@ function neverStarted({ machine: { node, process } }: AuditedHost): Gap | undefi
     id: 'host-not-awaited',
     text: `The simulation ended right after it started the host '${node}', whose work is therefore not checked. Await its 'finished'.`,
     isCertain: true,
+    unawaited: { returned: [] },
   };
 }
 
@@ -66,6 +72,7 @@ function unfinished(host: AuditedHost): Gap | undefined {
     id: `host-not-awaited/${node}`,
     text: `The simulation ended before the host '${node}' had finished, so the rest of its work is not checked. Await its 'finished', or stop it.`,
     isCertain: !host.isExiting && usual !== undefined && isCutShort(progress, usual),
+    unawaited: { returned: [] },
     isConfirmed() {
       if (account.failures > failures) return true;
       if (!process.alive) return !host.isExiting && isCutShort(progress, { steps: process.steps, assertions: account.assertions });
@@ -74,15 +81,18 @@ function unfinished(host: AuditedHost): Gap | undefined {
   };
 }
 
-function abandoned({ machine: { node }, account }: AuditedHost): Gap | undefined {
+function abandoned({ machine: { node }, account, isStarted, restart }: AuditedHost): Gap | undefined {
   const requests = account.abandoned.filter((request) => isAwaitedBy(account, request));
   const [first] = requests;
   if (first === undefined && !account.droppedWork) return undefined;
   const work = first === undefined ? 'timers or I/O pending' : `a request to '${first.to}' in flight`;
+  const isCertain = account.droppedWork || requests.some(isFromLastStep);
   return {
     id: `work-not-awaited/${node}`,
     text: `The host '${node}' ended with ${work}, so what would have followed is not checked. Await that work, or cancel it.`,
-    isCertain: account.droppedWork || requests.some(isFromLastStep),
+    isCertain,
+    // An earlier request is usually the loser of a race.
+    unawaited: isCertain && isStarted && restart !== 'always' ? { returned: [node] } : undefined,
   };
 }
 
@@ -115,6 +125,17 @@ function onlyCrashed({ machine, account }: AuditedHost): Gap | undefined {
   return { ...gap, isCertain: false, isConfirmed: () => account.failures > failures };
 }
 
+/** An exit code is a result only for a simulation that asks for it. */
+function unnoticedExit({ machine, account: { failedExit } }: AuditedHost): Gap | undefined {
+  if (failedExit === undefined || isEndWatched(machine)) return undefined;
+  return {
+    id: `unnoticed-exit/${machine.node}`,
+    text: `${machine.node} ended unnoticed, and without a fault, with ${failedExit.why}\nIf that is intended, assert on the value of its 'finished'.`,
+    isCertain: failedExit.isUndisturbed,
+    failsRun: true,
+  };
+}
+
 export const hiddenCrashId = (node: string): string => `hidden-crash/${node}`;
 
 /** A fault can kill a broken server before it throws. */
@@ -134,5 +155,6 @@ export const GAP_RULES: readonly ((host: AuditedHost) => Gap | undefined)[] = [
   abandoned,
   neverServed,
   onlyCrashed,
+  unnoticedExit,
   hiddenCrash,
 ];

@@ -43,6 +43,8 @@ export class Account {
   lastFailure = '';
   /** Whether it failed while the scenario had disturbed the system by hand. */
   hasExcuse = false;
+  /** Present if it has ended for good with an exit code other than 0, and the scenario had done nothing to the system. */
+  failedExit: { readonly why: string; readonly isUndisturbed: boolean } | undefined;
 
   abandon(request: OpenRequest): void {
     if (this.abandoned.length < ABANDONED_MAX) this.abandoned.push(request);

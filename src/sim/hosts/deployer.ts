@@ -2,7 +2,6 @@
 import { allowsEffect } from '../../core/effect-limits.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import { type RolloutStep, stepsOf, type Version } from '../../core/rollout.js';
-import type { AdvisedCaveat } from '../../core/option-advice.js';
 import { withinRound } from '../../core/rounds.js';
 import type { Asked, Case, Caveat, Run } from '../../core/run.js';
 import { SECOND } from '../../core/time.js';
@@ -39,10 +38,9 @@ const USER_STOP_MICROS: Micros = 10 * SECOND;
 /** A host that is not up after this time without faults holds the rollout up no longer. */
 const START_MICROS_MAX: Micros = 30 * SECOND;
 
-const UNFINISHED: AdvisedCaveat = {
+const UNFINISHED: Caveat = {
   id: 'never-checked/rollout',
-  text: 'The simulation ended before its rollout did, so the result of that is not checked.',
-  optionAdvice: "Await 'sim.rollOut()' before the last checks.",
+  text: "The simulation ended before its rollout did, so the result of that is not checked. Await 'sim.rollOut()' before the last checks.",
 };
 
 /** See `Run.versions`. */
@@ -122,8 +120,8 @@ export class Deployer {
   }
 
   /** For a run that has reached its end. */
-  caveats(): readonly Caveat[] {
-    return this.isOver ? [] : [UNFINISHED];
+  whyUnchecked(): Caveat | undefined {
+    return this.isOver ? undefined : UNFINISHED;
   }
 
   /** For a run that has reached its end. */

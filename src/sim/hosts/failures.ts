@@ -1,12 +1,13 @@
 /** Decides what follows when a program fails: a handler of its own takes the error, its supervisor restarts it, or the run ends. */
 import type { Micros, NodeId } from '../../core/ports.js';
+import { comparableOutput } from '../../core/printed-output.js';
 import { refusalIn } from '../../core/refusal.js';
 import type { Caveat, Run } from '../../core/run.js';
 import type { Scenario } from '../../core/scenario.js';
 import type { TraceListener } from '../../core/trace.js';
 import { UsageError } from '../../core/usage-error.js';
 import type { Ledger } from '../audit/ledger.js';
-import { crashOf, FailedStarts } from './crashes.js';
+import { type Crash, crashOf, FailedStarts } from './crashes.js';
 import { textOf } from './error-text.js';
 import type { FaultPlan } from '../injection/fault-plan.js';
 import { type AmbientUse, REFUSED_IMPORT } from '../guard/gate.js';
@@ -26,6 +27,8 @@ export interface FailuresOptions {
   readonly scenario: Pick<Scenario, 'judgesRestarts' | 'environment' | 'failsOnCrash'>;
   readonly ledger: Ledger | undefined;
   readonly machines: ReadonlyMap<NodeId, Machine>;
+  /** What may explain a failure so far. See `Stage.isDisturbed`. */
+  readonly disturbance: () => 'by the test' | 'by the seed' | undefined;
   readonly caveat: (caveat: Caveat) => void;
   /** Ends the run with the verdict `crash`. */
   readonly failRun: (reason: string, thrown?: Thrown) => void;
@@ -48,6 +51,8 @@ const PRINTED_ERROR_LINES_MAX = 30;
 /** A handler of uncaught errors may flush logs and drain connections before it exits. A later exit has another cause. */
 const SHUTDOWN_MICROS_MAX = 30_000_000;
 const FOR_INTENDED_CRASH = "If its program is meant to crash and restart, set 'failsOnCrash: false', or 'mayCrash' in a workload.";
+
+const exitText = (code: number, printed = ''): string => `exit code ${code}, after printing ${JSON.stringify(printed)}`;
 
 export class Failures {
   /** The message of a refused function, if a program has died of it. */
@@ -77,14 +82,12 @@ export class Failures {
     let error = thrown;
     this.#handled.set(process, { text: textOf(thrown), at: kernel.now() });
     try {
-      if (process.alive && process.uncaught?.(thrown, rejected) === true) return;
+      if (process.alive && process.uncaught?.(thrown, rejected) === true) return this.#tookError(process, thrown);
     } catch (fromHandler) {
       error = fromHandler;
     }
     if (!process.alive && (!process.hasReturned || hosts.isSupervised(process.node))) return;
-    const { event, text, whole, kind } = crashOf(error);
-    const assertion = this.#options.scenario.environment?.assertionOf?.(error);
-    const described: Thrown = { thrown: kind, ...(assertion && { assertion: { ...assertion, host: process.node } }) };
+    const { event, text, whole, described } = this.#crashOf(process, error);
     kernel.emit(process, event, () => ({ error: text }));
     this.#options.ledger?.failed(process, whole);
     const machine = machines.get(process.node);
@@ -97,6 +100,21 @@ export class Failures {
     // A Node program has no `sim`, so its errors are those of the system.
     else if (error instanceof UsageError && process.idle === undefined) this.#misuse ??= error.message;
     failRun(`${process.node} crashed: ${whole}`, described);
+  }
+
+  #crashOf({ node }: Process, error: unknown): Crash & { readonly described: Thrown } {
+    const crash = crashOf(error);
+    const assertion = this.#options.scenario.environment?.assertionOf?.(error);
+    return { ...crash, described: { thrown: crash.kind, ...(assertion && { assertion: { ...assertion, host: node } }) } };
+  }
+
+  /** The error of a child is a matter of its parent. But workers of `node:cluster` are the server itself, and their primary is only a supervisor. */
+  #tookError(process: Process, error: unknown): void {
+    const { scenario } = this.#options;
+    if (process.cluster === undefined || process.alive || scenario.failsOnCrash === false) return;
+    const { text, whole, described } = this.#crashOf(process, error);
+    this.refusal ??= refusalIn(text);
+    this.#reportUncaught(process, text, whole, described);
   }
 
   /** A program has used something real. */
@@ -123,11 +141,26 @@ export class Failures {
       if (handled !== undefined) this.#reportUncaught(process, handled);
       return staysDown;
     }
-    const why = `exit code ${code}, after printing ${JSON.stringify(machine.logs.at(-1) ?? '')}`;
+    const why = exitText(code, machine.logs.at(-1));
     if (!process.stopping) this.#options.ledger?.failed(process, why);
     if (!staysDown) this.#restartsAfterExit(process, machine, why);
-    else if (!process.stopping) this.#options.caveat(failedExit(process.node));
+    else if (!process.stopping) this.#endedWithFailure(machine, code);
     return staysDown;
+  }
+
+  /** The audit fails the run if the simulation never asks for the code. */
+  #endedWithFailure({ node, logs }: Machine, code: number): void {
+    const { scenario, ledger, caveat, disturbance } = this.#options;
+    caveat(failedExit(node));
+    const cause = disturbance();
+    if (ledger !== undefined && scenario.failsOnCrash !== false && cause !== 'by the test')
+      ledger.of(node).failedExit = {
+        why: exitText(
+          code,
+          logs.findLast((line) => comparableOutput(line) !== ''),
+        ),
+        isUndisturbed: cause === undefined,
+      };
   }
 
   #restartsAfterExit(process: Process, { logs }: Machine, why: string): void {

@@ -82,6 +82,8 @@ export class HostControl implements Hosts {
   #interventions = 0;
   /** Undefined while the scenario keeps a host down or paused, or a link disturbed. Each time between such periods has its own number. */
   calmPeriod: number | undefined = 0;
+  /** Whether the scenario has ever stopped, paused or restarted a host, or changed a link. */
+  hasIntervened = false;
 
   constructor(options: HostControlOptions) {
     this.#options = options;
@@ -233,6 +235,7 @@ export class HostControl implements Hosts {
   #intervened(): void {
     const isOut = (machine: Machine): boolean => machine.isHalted || (this.#paused.has(machine) && machine.process?.paused === true);
     const isDisturbed = this.#options.network.links.isDisturbed || [...this.#started.values()].some(isOut);
+    this.hasIntervened = true;
     this.calmPeriod = isDisturbed ? undefined : (this.calmPeriod ?? ++this.#interventions);
   }
 
@@ -252,6 +255,11 @@ export class HostControl implements Hosts {
 
   policyOf(node: NodeId): RestartPolicy {
     return this.#policies.get(node) ?? 'never';
+  }
+
+  /** Whether the scenario has started this host. */
+  hasStarted(node: NodeId): boolean {
+    return this.#started.has(node);
   }
 
   isSupervised(node: NodeId): boolean {
@@ -328,6 +336,7 @@ export class HostControl implements Hosts {
       const look = (): boolean => {
         const listens = machine.isListening(port);
         if (!listens && !this.#ended.has(node)) return false;
+        if (!listens) watchedEnds.set(machine, true);
         const output = machine.logs.slice(-LOG_LINES_SHOWN).map((line) => `\n  ${line}`);
         const message = `host '${node}' has ended, and does not listen${port === undefined ? '' : ` on port ${port}`}${output.join('')}`;
         kernel.after(0, caller, 'listening', () => (listens ? resolve() : reject(new Error(message))));
@@ -417,6 +426,7 @@ export class HostControl implements Hosts {
 }
 
 const machines = new Attached<object, Machine>();
+const watchedEnds = new Attached<Machine, true>();
 const absenceControls = new Attached<object, AbsenceControl>();
 const versionControls = new Attached<object, VersionControl>();
 
@@ -432,10 +442,21 @@ export function absenceControlOf(handle: HostHandle<unknown>): AbsenceControl {
   return control;
 }
 
+/** Notes that the scenario has asked how the program of this host ends. */
+export function watchEnd(handle: object): void {
+  const machine = machines.get(handle);
+  if (machine !== undefined) watchedEnds.set(machine, true);
+}
+
+/** Whether the scenario has read `finished`, or has seen by `isUp` or `listening` that the program has ended. */
+export const isEndWatched = (machine: Machine): boolean => watchedEnds.get(machine) === true;
+
 /** When the program of its latest incarnation began. */
 export const startedMicrosOf = (handle: HostHandle<unknown>): Micros => machines.get(handle)?.startedMicros ?? 0;
 
 /** One getter for all handles. V8 would keep a getter for each, and with it the whole run, until a full collection. */
 function isUp(this: object): boolean {
-  return machines.get(this)?.isUp === true;
+  const machine = machines.get(this);
+  if (machine?.process === undefined) watchEnd(this);
+  return machine?.isUp === true;
 }

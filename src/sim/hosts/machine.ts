@@ -386,11 +386,14 @@ export class Machine {
     this.#options.ended(process, how);
   }
 
-  /** Counts the function of a process as finished, but leaves the process running until `died`. */
-  outlive(process: Process): void {
+  /** Counts the function of its process as finished, but leaves the process running until `died`. Return the result from that function. */
+  keepRunning(): Promise<never> | undefined {
+    const { process } = this;
+    if (process === undefined) return undefined;
     process.hasReturned = true;
     this.#options.kernel.emit(process, { type: 'exit' });
     this.#options.ledger?.finishes(process);
+    return new Promise(() => undefined);
   }
 
   #timersOf(process: Process): ProcessTimers {

@@ -15,11 +15,11 @@ export const restarted = (node: NodeId): AdvisedCaveat => ({
   optionAdvice: "To see more, leave out its option 'restart'.",
 });
 
-/** The code is a result that a simulation may expect, so it fails no run. */
+/** The code is a result that a simulation may expect, or that a fault may explain. */
 export const failedExit = (node: NodeId): AdvisedCaveat => ({
   id: `exit-code/${node}`,
-  text: `The program of '${node}' exited with a code other than 0, which does not fail a run.`,
-  optionAdvice: "If it should, assert on the value of its 'finished'.",
+  text: `The program of '${node}' exited with a code other than 0.`,
+  optionAdvice: "If that is wrong, assert on the value of its 'finished'.",
 });
 
 /** Words with digits are ports, ids or times. Without them, one error has one caveat in all runs of a storm. */

@@ -101,15 +101,16 @@ export class EffectFilter {
   }
 }
 
-/** A misspelled host would get other faults than its author thinks. Only a caveat, since some hosts start only in some runs. */
-export function unknownHostCaveats(limits: EffectLimits | undefined, known: readonly NodeId[]): readonly Caveat[] {
-  const unknown = limits === undefined ? [] : namedHosts(limits).filter((host) => !known.includes(host));
-  return unknown.map((host) => {
+/** Each host that the limits name, with a caveat if this run lacks it. A misspelled one gets other faults than its author thinks. */
+export function limitedHosts(
+  limits: EffectLimits | undefined,
+  known: readonly NodeId[],
+): readonly (readonly [NodeId, Caveat | undefined])[] {
+  return (limits === undefined ? [] : namedHosts(limits)).map((host) => {
+    if (known.includes(host)) return [host, undefined];
     const near = nearest(host, known);
     const remedy = near === '' ? 'Use the name that the host is started with.' : `Did you mean ${near}?`;
-    return {
-      id: `effects-of-unknown-host/${host}`,
-      text: `'onlyEffects' or 'withoutEffects' names the host '${host}', which this run did not have. ${remedy}`,
-    };
+    const text = `'onlyEffects' or 'withoutEffects' names the host '${host}', which was not started. ${remedy}`;
+    return [host, { id: `effects-of-unknown-host/${host}`, text }];
   });
 }

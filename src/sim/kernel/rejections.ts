@@ -10,7 +10,8 @@
  * - An error from a `nextTick` callback leaves `_tickCallback()` with Node's stack of async contexts unbalanced, and Node aborts
  *   the whole process soon after ("async hook stack has become corrupted"); the drain cannot repair it. So the error must
  *   not leave the callback at all. Errors of `EventTarget` listeners take the same way.
- * - An error from a `queueMicrotask` callback never reaches the drain: Node passes it to `uncaughtException` immediately.
+ * - An error from a `queueMicrotask` callback never reaches the drain: Node passes it to `uncaughtException` immediately. That event is all
+ *   that shows of it if a package has saved the function before the run.
  * - With the flag `--unhandled-rejections=strict`, Node raises `uncaughtException` before `unhandledRejection`, so run without it.
  */
 import { globalObject, isSimulating, syncImports } from '../guard/gate.js';
@@ -114,6 +115,7 @@ export class RejectionCatcher {
           lateHandlerCallbacks.get(subject as object)?.();
           return true;
         }
+        if (name === 'uncaughtException') return this.#takes(subject);
         if (name !== 'unhandledRejection' || !this.#takes(subject, promise as Promise<unknown>)) return false;
         this.#reported.add(promise as object);
         return true;

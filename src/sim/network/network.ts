@@ -36,6 +36,10 @@ export class Network implements StreamLink, PacketLink {
     return this.#paths.counts;
   }
 
+  get hasStraggled(): boolean {
+    return this.#paths.hasStraggled;
+  }
+
   /** See `Stage.evenOutNetwork`. */
   evenOut(): () => void {
     this.#paths.measurements++;

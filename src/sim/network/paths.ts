@@ -67,6 +67,8 @@ const EVEN_MICROS_MAX: Micros = 1_000;
 export class Paths {
   /** While any are under way, all messages take the same time. */
   measurements = 0;
+  /** Whether a message has taken the long time of the network's tail. */
+  hasStraggled = false;
   readonly shape: NetworkShape;
   readonly topicOf: TopicOf | undefined;
   readonly links: Links;
@@ -112,7 +114,10 @@ export class Paths {
     const { jitterMicros, tailOneIn, tailMicros, bytesPerSecond } = this.shape;
     let latency = pair.baseMicros;
     if (jitterMicros > 0) latency += pair.random.int(jitterMicros + 1);
-    if (tailOneIn > 0 && pair.random.chance(1, tailOneIn)) latency += tailMicros;
+    if (tailOneIn > 0 && pair.random.chance(1, tailOneIn)) {
+      latency += tailMicros;
+      this.hasStraggled = true;
+    }
     if (bytesPerSecond > 0) latency += this.queueing(pair, bytes, this.shape);
     return latency;
   }

@@ -39,13 +39,15 @@ export class LateTurn {
     this.#micros = run.lateMicros;
   }
 
-  /** Call it when the function has returned. The result never resolves if the process must go on. */
-  keep(machine: Machine): Promise<never> | undefined {
+  /**
+   * Call it when the function has returned. The result never resolves if the process must go on.
+   * @param isNeeded even if it has nothing pending, since the checks of other hosts report through it.
+   */
+  keep(machine: Machine, isNeeded: boolean): Promise<never> | undefined {
     const { process } = machine;
-    if (this.#micros === undefined || process === undefined || !this.#isPending(process)) return undefined;
+    if (process === undefined || !(isNeeded || (this.#micros !== undefined && this.#isPending(process)))) return undefined;
     this.#kept = { machine, process };
-    machine.outlive(process);
-    return new Promise(() => undefined);
+    return machine.keepRunning();
   }
 
   /** Whether the error of the running process leaves the verdict as it is. One of the test is a caveat then. */

@@ -14,7 +14,7 @@ import { correctCauses } from '../trace/causes.js';
 import { spreadOf } from '../hosts/clock.js';
 import { failingOnError, Failures, type Thrown } from '../hosts/failures.js';
 import { checkBudget, checkInput } from './check-input.js';
-import { unknownHostCaveats } from '../injection/effect-filter.js';
+import { limitedHosts } from '../injection/effect-filter.js';
 import { FaultPlan } from '../injection/fault-plan.js';
 import type { SharedWorld } from '../injection/shared-world.js';
 import { startOf } from '../injection/fault-start.js';
@@ -26,7 +26,7 @@ import { InvariantChecker, messageMicrosOf } from '../trace/invariant-checker.js
 import { type Ending, Kernel } from '../kernel/kernel.js';
 import { Machine, type MachineOptions } from '../hosts/machine.js';
 import { Network } from '../network/network.js';
-import { askedFaults, noteAsked } from './asked.js';
+import { askedCheck, askedFaults, askedTargets, noteAsked } from './asked.js';
 import { LateTurn } from './late-turn.js';
 import { Phases, phaseControl } from './phases.js';
 import { randomOf, redrawnRandomOf } from '../random.js';
@@ -202,6 +202,7 @@ export class Simulation<Parts> {
       plan: this.#plan,
       scenario,
       ledger: this.#audit?.ledger,
+      disturbance: () => this.#disturbance(),
       caveat: (caveat) => this.#stage.caveat(caveat),
       failRun: (reason, thrown) => this.#crash(reason, thrown),
     });
@@ -234,6 +235,8 @@ export class Simulation<Parts> {
         ),
       caveat: (caveat) => void (this.#late.hasBegun || this.#caveats.set(caveat.id, caveat)),
       asked: (asked) => noteAsked(this.#asked, asked),
+      judged: (check, nothing) => this.#judged(check, nothing),
+      isDisturbed: () => this.#disturbance() !== undefined,
       evenOutNetwork: () => this.#network.evenOut(),
       pointName: (name, machine) => this.#names.add(name, machine),
       option: (name) => (scenario as Switches)[name],
@@ -332,7 +335,7 @@ export class Simulation<Parts> {
     const baseline = this.#scenario.auditBaseline?.();
     if (baseline === undefined || this.#invariants.violations.length > 0) return;
     const { learning } = this.#options;
-    if (this.#verdict?.verdict === 'crash') return learning?.learned(audit.baselineOfCrash());
+    if (this.#verdict?.verdict === 'crash') return learning?.learned({ baseline: audit.baselineOfCrash() });
     if (this.#phases.current !== 'end') return;
     if (learning !== undefined) {
       learning.ended();
@@ -343,11 +346,31 @@ export class Simulation<Parts> {
       };
       return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, goOn));
     }
-    const hasActed = this.#plan.hasFired || [...this.#counts.keys()].some((name) => name.startsWith('choice.'));
-    for (const asked of [...askedFaults(this.#case, hasActed), ...this.#deployer.asked()]) this.#stage.asked?.(asked);
+    const ofFaults = [...askedFaults(this.#case, this.#hasFaultActed()), ...askedTargets(this.#case, this.#plan.awake())];
+    for (const asked of [...ofFaults, ...this.#deployer.asked()]) this.#stage.asked?.(asked);
+    if (this.#case.rollout !== undefined) this.#judged('rollout', this.#deployer.whyUnchecked());
     const { caveats, failure } = audit.judge(baseline, this.#plan.hasFired || this.#deployer.hasRestartedHosts);
-    for (const caveat of [...caveats, ...this.#deployer.caveats()]) this.#stage.caveat(caveat);
-    if (failure !== undefined) this.#decide('crash', failure);
+    for (const caveat of caveats) this.#stage.caveat(caveat);
+    if (failure !== undefined) return this.#decide('crash', failure);
+    if (baseline.continues === undefined) return;
+    audit.stopAfter(this.#scenario.convergenceMicros);
+    await this.#untilEnd();
+  }
+
+  #judged(check: string, nothing: Caveat | undefined): void {
+    noteAsked(this.#asked, askedCheck(check, nothing));
+    if (nothing !== undefined) this.#caveats.set(nothing.id, nothing);
+  }
+
+  #hasFaultActed(): boolean {
+    return this.#plan.hasFired || [...this.#counts.keys()].some((name) => name.startsWith('choice.'));
+  }
+
+  /** What has happened so far that can make a correct program fail. It lasts, as a connection that a fault has broken stays so. */
+  #disturbance(): 'by the test' | 'by the seed' | undefined {
+    const { lossPerMille = 0, connectionsMax = 0 } = this.#case.network;
+    if (this.#hosts.hasIntervened || lossPerMille > 0 || connectionsMax > 0) return 'by the test';
+    return this.#hasFaultActed() || this.#deployer.hasRestartedHosts || this.#network.hasStraggled ? 'by the seed' : undefined;
   }
 
   #checkGuards(): void {
@@ -440,7 +463,8 @@ export class Simulation<Parts> {
     const run = (platform: Platform): Promise<void> => {
       if (timeOfDayMicros !== undefined && this.#machines.size === 1) this.#calendar.setTimeOfDay(timeOfDayMicros);
       const ended = program(platform).then(done);
-      return lateMicros === undefined ? ended : ended.then(() => this.#late.keep(machine));
+      const isNeeded = this.#scenario.auditBaseline?.().continues !== undefined;
+      return lateMicros === undefined && !isNeeded ? ended : ended.then(() => this.#late.keep(machine, isNeeded));
     };
     const machine = this.#machine(node, run, this.#random.fork(`machines/${what}`));
     machine.boot('start');
@@ -453,7 +477,8 @@ export class Simulation<Parts> {
   }
 
   #machine(node: NodeId, program: MachineOptions['program'], random: Random, on?: Machine): Machine {
-    const machine = new Machine({
+    const outlives = this.#scenario.auditBaseline?.().continues?.returned.includes(node) === true;
+    const machine: Machine = new Machine({
       node,
       hardware: on?.hardware,
       hasEventLoop: this.#mode.serversStartedBy === 'scenario',
@@ -470,7 +495,7 @@ export class Simulation<Parts> {
       ledger: this.#audit?.ledger,
       environment: this.#scenario.environment,
       random: random.fork(node),
-      program,
+      program: outlives ? (...given) => program(...given).then(() => machine.keepRunning()) : program,
       logs: this.#mode.keepsLogs ? (this.#options.prints === true ? 'kept and printed' : 'kept') : 'printed',
       output: this.#output,
       onOutput: this.#options.onOutput,
@@ -512,8 +537,10 @@ export class Simulation<Parts> {
   #result(ending: Ending): Run {
     const pending = this.#phases.finish(ending);
     this.#invariants.catchUp();
-    for (const caveat of unknownHostCaveats(this.#case.effectLimits, this.#knownHosts())) this.#stage.caveat(caveat);
+    for (const [host, unknown] of limitedHosts(this.#case.effectLimits, this.#knownHosts())) this.#judged(`effects/${host}`, unknown);
     if (!this.#isEndedByViolation()) this.#invariants.finish(this.#withinBudget && this.#phases.current === 'end');
+    for (const [id, text] of this.#invariants.judged())
+      this.#judged(id, text === undefined ? undefined : { id: `never-checked/${id}`, text });
     return resultOf({
       run: this.#plan.changesCase ? { ...this.#case, faults: this.#plan.awake() } : this.#case,
       withinBudget: this.#withinBudget,

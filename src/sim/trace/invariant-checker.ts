@@ -138,6 +138,12 @@ export class InvariantChecker {
     return this.#checkers.flatMap(({ checker, judgement }) => (judgement === 'holds' ? (checker.caveats?.() ?? []) : []));
   }
 
+  /** The invariants that say themselves whether they had anything to judge, with the reason if they had not. */
+  judged(): (readonly [id: string, whyIdle: string | undefined])[] {
+    const reporting = this.#checkers.filter(({ checker, judgement }) => checker.whyIdle !== undefined && judgement !== 'violated');
+    return reporting.map(({ invariant, checker }) => [invariant.id, checker.whyIdle?.()]);
+  }
+
   judgements(): Record<string, Judgement> {
     const ofEntry = ({ invariant, judgement }: Entry): (readonly [string, Judgement])[] =>
       idsOf(invariant).map((id) => {

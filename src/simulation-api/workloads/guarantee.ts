@@ -84,6 +84,8 @@ export interface Guarantee<Name extends GuaranteeName, View = unknown> {
   /** The user's operations, each with its name in the model. Those with `null` are not recorded. */
   readonly functions: { readonly [Operation in keyof Required<WorkloadOperations[Name]>]: string | null };
   readonly optional?: readonly string[];
+  /** Operations that the workload also calls where they make no sense, so that a correct system may throw without a fault. */
+  readonly mayFail?: readonly string[];
   /** The operations to generate, each as often as it is listed. The first is the update of which enough must succeed. */
   readonly kinds: readonly [string, ...string[]];
   /** Undefined if no history is checked. */

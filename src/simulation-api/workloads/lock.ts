@@ -23,6 +23,7 @@ export const lock: Guarantee<'lock', boolean> = {
   statement: 'the lock can be taken at every node',
   functions: { acquire: 'acquire', release: 'release', renew: 'renew', holds: null },
   optional: ['renew', 'holds'],
+  mayFail: ['release'],
   kinds: ['acquire', 'acquire', 'acquire', 'release', 'release', 'renew'],
   model: 'mutex',
   options: ['permits', 'leaseMs'],

@@ -7,6 +7,7 @@ import { isNamesake, type RecordedHistory } from '../history.js';
 import { isAssertion } from '../running-checks.js';
 import { type HostContext, isOperationFailed, type JsonValue, micros } from '../sim.js';
 import { shownBody } from '../simulation-events.js';
+import type { CalmErrors } from './calm-errors.js';
 import type { Caller } from './guarantee.js';
 import type { WorkloadEvent, WorkloadOutcome } from './workload-events.js';
 import type { WorkloadClient } from './workload-types.js';
@@ -20,6 +21,11 @@ export interface RecorderOptions {
   readonly nodes: readonly string[];
   readonly timeoutMs: number;
   readonly functions: Readonly<Record<string, string | null>>;
+  readonly calmErrors: CalmErrors;
+  /** Operations whose errors never fail the run. */
+  readonly mayFail: readonly string[];
+  /** Fails the run for an error that nothing explains, and throws. */
+  readonly fail: (operation: string, node: string, error: unknown) => void;
 }
 
 export class Recorder {
@@ -84,10 +90,13 @@ export class Recorder {
       describeEvent(call, { operation: () => String(position) });
     }
     host.tracer.emit(call);
+    const { calmErrors, mayFail, fail } = this.#options;
+    const isUnexplained = calmErrors.begin(name, node);
     const timed = (): Promise<T> => this.#timed(host, node, work);
     try {
       const value = await (f === null || this.history === undefined ? timed() : this.history.operation(host.name, f, input, timed));
       this.successes.set(name, (this.successes.get(name) ?? 0) + 1);
+      calmErrors.succeeded(name, node);
       end('ok', value === null ? '' : shownBody(value));
       return value;
     } catch (error) {
@@ -97,6 +106,7 @@ export class Recorder {
       this.lastProblem = `${text} at ${node}: ${short}`;
       this.hasMetNamesake ||= isNamesake(error);
       end(isOperationFailed(error) ? 'failed' : 'unknown', short, message);
+      if (!mayFail.includes(name) && isUnexplained(error)) fail(name, node, error);
       return undefined;
     }
   }

@@ -8,14 +8,16 @@ import { CONSISTENCY_DEFAULT } from '../../checkers/transactions/transaction.js'
 import type { HostHandle } from '../../core/hosts.js';
 import type { Random } from '../../core/ports.js';
 import type { Caveat, WrongValue } from '../../core/run.js';
+import { messageWithCause } from '../../core/values.js';
 import { startedMicrosOf } from '../../sim/hosts/hosts.js';
 import type { Evidence } from '../checks.js';
 import { NAMESAKE, RecordedHistory, weakViolation } from '../history.js';
 import { undecidedCheck } from '../running-checks.js';
 import type { HostContext } from '../sim.js';
-import type { Running } from '../simulation.js';
+import type { Running, StartedHost } from '../simulation.js';
 import { Absences, isAbsence } from './absences.js';
 import { breachViolation } from './breach.js';
+import { CALM_ERRORS, CalmErrors } from './calm-errors.js';
 import { choiceOf, NUMBERS, type PlannedOperation } from './generate.js';
 import type { Guarantee, Session } from './guarantee.js';
 import type { Operations } from './operations.js';
@@ -68,12 +70,16 @@ export class WorkloadRun<Name extends GuaranteeName> {
   readonly #roles: Roles;
   readonly #absences: Absences;
   readonly #settings: Settings;
+  readonly #calmErrors: CalmErrors;
   readonly #recorder: Recorder;
   readonly #session: Session<unknown>;
   readonly #planned: readonly PlannedOperation[];
   readonly #nodeOf: NodeOf = (invocation) => this.#recorder.nodeOf(invocation);
   /** The latest final reads, while they lack something. */
   #wrongViews: ReadonlyMap<string, unknown> | undefined;
+
+  /** When every node was ready. */
+  #readyMs = 0;
 
   constructor(running: Running, guarantee: Guarantee<Name>, { system, complete }: Operations<Name>, roles: Roles, settings: Settings) {
     this.#running = running;
@@ -83,10 +89,14 @@ export class WorkloadRun<Name extends GuaranteeName> {
     this.#roles = roles;
     this.#settings = settings;
     this.#planned = running.stage.workload.operations as readonly PlannedOperation[];
+    this.#calmErrors = new CalmErrors(settings.mayThrow, () => running.stage.isDisturbed?.() === true || this.#hasAllowedCrash());
     this.#recorder = new Recorder({
       nodes: system.nodes,
       timeoutMs: settings.operationTimeoutMs,
       functions: guarantee.functions,
+      calmErrors: this.#calmErrors,
+      mayFail: guarantee.mayFail ?? [],
+      fail: (...given) => this.#failWithoutFault(...given),
     });
     let values = 0;
     this.#absences = new Absences(system.nodes, roles, () => values);
@@ -108,6 +118,8 @@ export class WorkloadRun<Name extends GuaranteeName> {
     const { sim, stage } = this.#running;
     if (this.#planned.some(isAbsence)) for (const caveat of await this.#absences.holdBack(this.#planned)) stage.caveat(caveat);
     await sim.host(SETUP_CLIENT, (host) => this.#awaitNodes(host)).finished;
+    this.#calmErrors.isReady = true;
+    this.#readyMs = sim.now();
     this.#recorder.history = this.#newHistory();
     const measureAgain = this.#settings.asGoodAsBefore === true ? await this.#measureBefore() : undefined;
     this.#recorder.successes.clear();
@@ -130,7 +142,23 @@ export class WorkloadRun<Name extends GuaranteeName> {
     this.#checkWeakHistory();
     if (this.#guarantee.sharesWork === true && this.#settings.workers === undefined) stage.caveat(HIDDEN_WORKERS);
     const whyUndecided = this.#session.whyUndecided?.();
-    if (whyUndecided !== undefined) stage.caveat(undecidedCheck(this.#settings.guarantee, whyUndecided));
+    stage.judged?.('guarantee', whyUndecided && undecidedCheck(this.#settings.guarantee, whyUndecided));
+  }
+
+  /** Whether a server that may crash has been down since the nodes were ready. */
+  #hasAllowedCrash(): boolean {
+    const { mayCrash, failsOnCrash = mayCrash !== true } = this.#settings;
+    const hasRestarted = ({ handle, options }: StartedHost): boolean =>
+      options.restart !== 'never' && (!handle.isUp || startedMicrosOf(handle) / 1_000 > this.#readyMs);
+    return !failsOnCrash && [...this.#running.started.values()].some(hasRestarted);
+  }
+
+  #failWithoutFault(operation: string, node: string, error: unknown): void {
+    const { check, expected, remedy } = CALM_ERRORS;
+    const seen = `${operation} at ${node} threw, although no fault had acted`;
+    // The message may be one of the engine, which differs between versions of Node.
+    const shown = { seen: `${seen}: ${messageWithCause(error)}. ${remedy}`, finding: operation };
+    this.#running.checks.judge(check, { check, expected, seen, evidence: undefined }, shown);
   }
 
   /** Resolves to the function that repeats the same operations. */

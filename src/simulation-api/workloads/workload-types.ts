@@ -17,7 +17,7 @@ export type TransactionStep = readonly ['append', key: string, value: number] | 
 
 /**
  * The operations of each guarantee. One that resolves is ok, one that throws `OperationFailed` has had no effect, and after any other error
- * or a timeout its outcome is unknown. Every generated `value` is a new positive integer.
+ * or a timeout its outcome is unknown. Without any fault, such an error fails the run. Every generated `value` is a new positive integer.
  */
 export interface WorkloadOperations {
   /** Linearizable registers, which start as `null`. */
@@ -132,6 +132,11 @@ export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> ext
   readonly settleMs?: number;
   /** Lets a host with the option `restart` die of an uncaught error. By default that fails the run. */
   readonly mayCrash?: boolean;
+  /**
+   * The errors that an operation may throw without any fault, as when its node is no longer the leader: all, or those for which the function
+   * returns true. Their outcome is unknown. By default, only `OperationFailed` and timeouts are allowed.
+   */
+  readonly mayThrow?: boolean | ((error: Error) => boolean);
   /** After healing, an update must succeed at each node. Set it to false if only some node must take updates, such as a leader. */
   readonly everyNode?: boolean;
   /**

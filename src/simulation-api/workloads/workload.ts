@@ -52,6 +52,7 @@ const COMMON_OPTIONS = {
   withinMs: true,
   settleMs: true,
   mayCrash: true,
+  mayThrow: true,
   everyNode: true,
   asGoodAsBefore: true,
   readOnlyNodes: true,

@@ -21,6 +21,7 @@ export interface RunResult extends Played {
   readonly run?: Run;
   readonly mistake?: string | undefined;
   readonly buildAdvice?: string;
+  readonly mayCrash?: true;
 }
 
 export const requestsIn = ({ before, sent }: Trial): readonly string[] => [

@@ -15,7 +15,12 @@ import type { Knowledge, TrialSummary } from './trial-runner.js';
 export type Explored = Pick<
   RacesReport,
   'tried' | 'requestsLeftOut' | 'rules' | 'participants' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'
->;
+> & {
+  /** There are requests that should write, and none changes anything that is compared. */
+  readonly hasNoEffect?: true;
+};
+
+export const untestedId = (count: string): string => `races/untested/${count}`;
 
 const distinct = (lines: readonly string[]): readonly string[] => [...new Set(lines)];
 
@@ -102,7 +107,9 @@ export class Tally {
     const repeated = profiles.filter((one) => one.isRepeated && !one.hasIdempotencyKey && !one.isRetried).map(({ name }) => name);
     // A count of 0 would say that the kind did not apply.
     const kinds = Object.fromEntries(Object.entries(this.#kinds).filter(([name, trials]) => trials > 0 || !this.#untested.has(name)));
+    const writers = studies.flatMap((study) => study.writers);
     return {
+      ...(writers.length > 0 && !writers.some(({ isVisible }) => isVisible) && { hasNoEffect: true }),
       tried: { requests: profiles.length, ...this.#counts, kinds, runs: counts.cold + counts.warm, warmRuns: counts.warm },
       ...(this.#rules.length > 0 && { rules: this.#rules }),
       participants: joinedParticipants([...profiles.map(({ name }) => ({ name, trials: {} })), ...this.#participants]),
@@ -143,7 +150,7 @@ export class Tally {
       const remedy =
         "Let tokens and signatures last longer or make them in a function of 'requests', and raise the app's timeouts in 'env'.";
       const text = `${untested} of ${untested + tested} ${trials} tested nothing; "not tried" says why. ${remedy}`;
-      return [{ id: `races/untested/${name}`, text }];
+      return [{ id: untestedId(name), text }];
     });
   }
 }

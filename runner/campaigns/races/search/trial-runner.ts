@@ -49,9 +49,9 @@ export interface TrialSummary {
   readonly notTried: string[];
 }
 
-export function unassessed<T extends Trial>(planned: PlannedTrial<T>, { observation, run }: RunResult): TrialResult<T> {
+export function unassessed<T extends Trial>(planned: PlannedTrial<T>, { observation, run, mayCrash }: RunResult): TrialResult<T> {
   const hasEnded = run === undefined || (observation !== undefined && run.verdict === 'pass');
-  const crash = run?.verdict === 'crash' ? trialKindOf(planned.trial).onCrash?.(planned) : undefined;
+  const crash = run?.verdict === 'crash' ? trialKindOf(planned.trial).onCrash?.(planned, mayCrash === true) : undefined;
   const failure = hasEnded ? undefined : { crash, isCrash: run.verdict === 'crash', reason: run.reason ?? run.pending.join('; ') };
   return { planned, observation, isCold: run !== undefined, objection: undefined, excuses: [], failure };
 }

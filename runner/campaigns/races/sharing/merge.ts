@@ -106,6 +106,7 @@ function exploredIn(shards: Shards): Explored {
   const rules = joinedChecks(all.flatMap((one) => one.rules ?? []));
   const requestsLeftOut = Math.min(...all.map((one) => one.requestsLeftOut ?? 0));
   return {
+    ...(all.every(({ hasNoEffect }) => hasNoEffect) && { hasNoEffect: true }),
     tried: triedIn(shards),
     ...(requestsLeftOut > 0 && { requestsLeftOut }),
     ...(rules.length > 0 && { rules }),

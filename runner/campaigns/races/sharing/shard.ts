@@ -78,6 +78,6 @@ export class Shard implements Share {
     if (of === 1) return searched;
     const text = `This is only shard ${index}/${of}. Merge all with 'kelpie-dst report DIR...', and take the ids to accept from there.`;
     const caveats = [...searched.explored.caveats, { id: 'races/shard', text }];
-    return { ...searched, isPartial: true, explored: { ...searched.explored, caveats } };
+    return { ...searched, isPartial: true, isShard: true, explored: { ...searched.explored, caveats } };
   }
 }

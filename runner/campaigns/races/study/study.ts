@@ -65,6 +65,8 @@ export interface Study {
   readonly notTried: readonly string[];
   readonly notes: readonly string[];
   readonly caveats: readonly Caveat[];
+  /** The requests that should write, each with whether a trial could show anything of its work. */
+  readonly writers: readonly { readonly name: string; readonly isVisible: boolean }[];
 }
 
 interface Sampled extends Alone {
@@ -211,12 +213,20 @@ function profilesOf(
   });
 }
 
-function caveatsOf(all: readonly Studied[], { caveats }: Basics): readonly Caveat[] {
-  const mustWrite = ({ request }: Alone): boolean => !request.isQuery && !caveats.some(({ id }) => id === lateWorkId(request.name));
-  const ineffective = all.filter(
-    (one) => mustWrite(one) && !hasEarlier(one) && one.first.length === 0 && !one.result.messages.some(({ isWrite }) => isWrite),
+/** Finds the requests that change nothing that is compared. */
+function effectsOfWriters(all: readonly Studied[], { caveats }: Basics, comparer: Comparer): Pick<Study, 'caveats' | 'writers'> {
+  const writing = all.filter(({ request }) => !request.isQuery);
+  const isLate = ({ request }: Alone): boolean => caveats.some(({ id }) => id === lateWorkId(request.name));
+  const ineffective = writing.filter(
+    (one) => !isLate(one) && !hasEarlier(one) && one.first.length === 0 && !one.result.messages.some(({ isWrite }) => isWrite),
   );
-  return [...caveats, ...ineffective.map(withoutEffect)];
+  // State in memory may show in the response alone, as the next number or as a rejection.
+  const respondsAlike = ({ inTurn, again }: Studied): boolean =>
+    inTurn[0]?.status === again.status && comparer.differing(responseFacts(inTurn.slice(0, 1)), responseFacts([again])).length === 0;
+  return {
+    caveats: [...caveats, ...ineffective.map(withoutEffect)],
+    writers: writing.map((one) => ({ name: one.request.name, isVisible: !ineffective.includes(one) || !respondsAlike(one) })),
+  };
 }
 
 export const noRequest = (notTried: readonly string[]): UsageError =>
@@ -285,6 +295,6 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
     ],
     notTried,
     notes: fresh.declined === undefined ? [] : [`Each start repeats the migrations and the setup, because ${fresh.declined}`],
-    caveats: caveatsOf(all, basics),
+    ...effectsOfWriters(all, basics, comparer),
   };
 }

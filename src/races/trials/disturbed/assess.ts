@@ -33,6 +33,9 @@ export const EXIT = {
     "Listen for 'error' on every pool, client and queue, including a client that you take from a pool. Catch the errors of handlers, loops and timers. Without that, each lost connection also ends all other work of the process.",
 } as const satisfies KnownProblem;
 
+/** The same end by an error that nothing has caught. An exit that the program has chosen may well be its way to recover. */
+export const crashOf = (mayCrash: boolean): KnownProblem => (mayCrash ? EXIT : { ...EXIT, level: 'error' });
+
 export const STOPPED = {
   level: 'error',
   kind: 'no recovery from a lost connection',
@@ -95,7 +98,7 @@ export const PROBLEMS = {
 } as const satisfies Record<string, KnownProblem>;
 
 /** A kill shows the same, under the same name. */
-const AS_AFTER_A_KILL: readonly Problem[] = [INTERRUPTION_PROBLEMS.retryBlocked, ...OF_MISSING_WORK];
+const AS_AFTER_A_KILL: readonly Problem[] = [INTERRUPTION_PROBLEMS.retryBlocked, INTERRUPTION_PROBLEMS.lostTtl, ...OF_MISSING_WORK];
 
 /** Most outcomes equal that of a run that does not wait. The others wait as long as the trial, so that the same jobs run. */
 export function undisturbed(trial: Disturbed): Baselines {

@@ -14,7 +14,7 @@ import { BASELINE_FIELDS, inTurn, type Sent, TRIAL_FIELDS } from '../../trial.js
 import { type KnownProblem, NO_BASELINES, withoutBaselines } from '../known-problem.js';
 import { type FollowUp, levelOf, type PlannedTrial, type Planning, type TrialResult } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
-import { EXIT, STOPPED } from './assess.js';
+import { crashOf, EXIT, STOPPED } from './assess.js';
 import { blamesClient, objectionToStatus, passesOnRejection } from './blame.js';
 import {
   BYSTANDER,
@@ -184,7 +184,7 @@ export const downtimeKind: TrialKind<Downtime> = {
     const culprit = (last ?? profiles[0]) as Profile;
     return { kind, remedy, culprit, scope, subject };
   },
-  onCrash: ({ trial }) => ({ ...EXIT, subject: trial.peer }),
+  onCrash: ({ trial }, mayCrash) => ({ ...crashOf(mayCrash), subject: trial.peer }),
 
   describe({ trial: { peer, sent, bystander } }) {
     const names = sent.map(({ name }) => name);

@@ -3,7 +3,7 @@ import { groupedBy } from '../../judge/paths.js';
 import { isMultiplexed, isToStore } from '../../stores/lookup.js';
 import { type PlannedTrial, type Planning, quoted } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
-import { EXIT } from './assess.js';
+import { crashOf } from './assess.js';
 import { afterWaiting, DISTURBANCE } from './kind.js';
 import { fatalDependencies } from './outage.js';
 import { type Disturbance, type Disturbed, disturbing, participantOf, workerOf } from './play.js';
@@ -93,7 +93,7 @@ export const dropKind: TrialKind<Disturbed> = {
   participantsOf: ({ trial }) => [[participantOf(trial.at, trial.sent), 'with a lost connection']],
   rounds: [{ rank: 53, plan }],
   followUp: async (result, search) => [await afterWaiting(result, search)],
-  onCrash: () => EXIT,
+  onCrash: (_planned, mayCrash) => crashOf(mayCrash),
   describe({ trial: { at, sent, losesReply, times } }) {
     const when = `${losesReply === true ? 'before the reply to' : 'at'} ${quoted(at.text)}`;
     return `${workerOf(at, sent)} lost its connection to ${at.peer} ${when}${times === undefined ? '' : `, up to ${times} times in turn`}`;

@@ -13,7 +13,7 @@ import { BASELINE_FIELDS, type Sent, type Trial, TRIAL_FIELDS } from '../../tria
 import { NO_BASELINES, withoutBaselines } from '../known-problem.js';
 import type { FollowUp, PlannedTrial, Planning, TrialResult } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
-import { EXIT, STOPPED } from './assess.js';
+import { crashOf, EXIT, STOPPED } from './assess.js';
 import { type Exits, exitsIn, hasExited, hasFailed } from './play.js';
 import { type Work, workOfHandlers } from './uses.js';
 
@@ -160,6 +160,6 @@ export const outageKind: TrialKind<Outage> = {
     const { kind, remedy } = problem === EXIT ? EXIT : STOPPED;
     return { kind, remedy, culprit: (failed ?? writer ?? profiles[0]) as Profile, scope: 'service', subject: trial.peer };
   },
-  onCrash: ({ trial }) => ({ ...EXIT, subject: trial.peer }),
+  onCrash: ({ trial }, mayCrash) => ({ ...crashOf(mayCrash), subject: trial.peer }),
   describe: ({ trial }) => `The service was idle when ${trial.peer} dropped its connections and restarted`,
 };

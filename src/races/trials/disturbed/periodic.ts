@@ -15,7 +15,7 @@ import { nameOfPeriodic, whenOf } from '../participants/job.js';
 import { type Periodic, periodicJobs, profileOfJob } from '../participants/periodic.js';
 import { type PlannedTrial, type Planning, quoted } from '../planned-trial.js';
 import type { Round, TrialKind } from '../trial-kind.js';
-import { EXIT, PROBLEMS, STOPPED } from './assess.js';
+import { crashOf, EXIT, PROBLEMS, STOPPED } from './assess.js';
 import { type Exits, exitsIn, MARGIN_MS, shownDelay } from './play.js';
 import { DELAY_MS_MAX } from './slow.js';
 import { doneTwiceIn } from './twice.js';
@@ -104,7 +104,7 @@ const COMMON = {
   play,
   baselines: (trial) => ({ usual: [{ ...trial, isBaseline: true }], others: [] }),
   labelOf: () => 'undisturbed',
-  onCrash: () => EXIT,
+  onCrash: (_planned, mayCrash) => crashOf(mayCrash),
   diagnose({ trial, profiles }, { problem }) {
     const { kind, remedy, scope = 'route' } = problem as KnownProblem;
     return { kind, remedy, scope, culprit: profiles[0] as Profile, ...(scope === 'route' && { subject: patternOf(trial.tick.text) }) };

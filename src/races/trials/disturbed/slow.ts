@@ -5,7 +5,7 @@
 import { isToStore } from '../../stores/lookup.js';
 import { type FollowUp, levelOf, type PlannedTrial, type Planning, quoted, type TrialResult } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
-import { EXIT } from './assess.js';
+import { crashOf } from './assess.js';
 import { afterWaiting, DISTURBANCE } from './kind.js';
 import { leaseOf } from './lease.js';
 import { type Disturbance, type Disturbed, disturbing, MARGIN_MS, participantOf, shownDelay, workerOf } from './play.js';
@@ -74,8 +74,8 @@ export const slowKind: TrialKind<Disturbed> = {
     return results;
   },
 
-  onCrash: () => ({
-    ...EXIT,
+  onCrash: (_planned, mayCrash) => ({
+    ...crashOf(mayCrash),
     kind: 'exit on a slow reply',
     remedy: 'Catch the error of the timeout, and that of the work that loses against it.',
   }),

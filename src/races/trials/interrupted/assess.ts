@@ -57,7 +57,7 @@ export const INTERRUPTION_PROBLEMS = {
     says: 'is done, but its retry got an error status that no serial order gets',
     label: 'retried',
   },
-  lostTtl: { level: 'warning', id: 'lost-ttl', says: 'left a key without its TTL, even after a retry', label: 'retried' },
+  lostTtl: { level: 'error', id: 'lost-ttl', says: 'left a key without its TTL, even after a retry', label: 'retried' },
 } as const satisfies Record<string, Problem>;
 
 const PROBLEMS = INTERRUPTION_PROBLEMS;
