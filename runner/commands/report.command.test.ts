@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { UserProject } from '../fixtures/user-project.js';
 
-test('a report of several shards is undecided while one is missing', () => {
+test('a report of shards is undecided while one is missing', () => {
   const project = new UserProject({
     'idle.sim.js': "import { simulation } from 'kelpie-dst'; export default simulation('idle', (sim) => sim.sleep(1));",
   });
@@ -11,10 +11,10 @@ test('a report of several shards is undecided while one is missing', () => {
   for (const index of [1, 2, 3]) kelpie(`storm --seeds 3 --workers 1 --shard ${index}/3 --out s${index}`);
   const { code, output } = kelpie('report s1 s3 --json');
   expect([code, JSON.parse(output)]).toMatchObject([3, { missingShards: [2] }]);
-  expect([kelpie('report s1').code, kelpie('report s1 s2 s3').code]).toEqual([0, 0]);
-  expect(kelpie('report s2').output).toMatch(/caveat +This is only shard 2 of 3, and the others are missing/);
+  expect([kelpie('report s1').code, kelpie('report s1 s2 s3').code]).toEqual([3, 0]);
+  expect(kelpie('report s2').output).toMatch(/caveat +No results of shard 1, 3/);
   expect(JSON.parse(project.read('s2/report.json'))).toMatchObject({ missingShards: [1, 3] });
-  expect(project.read('s2/index.html')).toContain('This is only shard 2 of 3');
+  expect(project.read('s2/index.html')).toContain('No results of shard 1, 3');
 });
 
 test('the command for a nondeterministic run fails too', { tags: 'full' }, () => {

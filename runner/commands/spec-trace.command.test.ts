@@ -16,7 +16,7 @@ test('a trace is judged by the specs of its own scenario, and may end in blank l
   expect([status, stdout.includes('KelpieActorState'), stdout.includes('KelpieLease')]).toEqual([0, true, false]);
 
   writeFileSync(join(cwd, 'other.jsonl'), readFileSync(join(cwd, 'run.jsonl'), 'utf8').replace('without-lease-check', 'renamed'));
-  expect(cli('spec trace other.jsonl --module lease').stderr).toContain("'renamed', which is unknown here");
+  expect(cli('spec trace other.jsonl')).toMatchObject({ status: 2, stderr: expect.stringContaining("'renamed', which is unknown here") });
 
   // A spec that the scenario leaves out may allow a run, but never fails one.
   const stderr = expect.stringContaining("does not describe 'without-lease-check'");

@@ -387,7 +387,7 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
   actorModel: {
     observe: (options) => observeActors({ ...ACTORS, actors: [Capped], operations: { addUpToCap }, models: [actorModel(Capped, options)] }),
     base: MODEL,
-    changes: { initial: () => 5, operations: { add: () => ({ state: 0, answer: 0 }) }, checkRejections: true },
+    changes: { initial: () => 5, operations: { add: () => ({ state: 0, answer: 0 }) }, checkRejections: false },
   },
 };
 file('program.cjs', "console.log(process.env.MODE, process.argv[2], require('node:fs').existsSync('data.txt'));");

@@ -34,8 +34,8 @@ test('a storm reports an invariant that got no event in any run of any scenario,
   }
   const { caveats } = tally.report(plan, { ...catalogue, scenarios }, { stopped: undefined, wallMs: 1, runs: 16, commandOf: () => '' });
   expect(caveats).toMatchObject([
-    { id: 'idle-invariant/slod', runs: 16 },
     { id: 'unseen-event-type/mixed/othr', runs: 8 },
+    { id: 'idle-invariant/slod', runs: 16 },
   ]);
 });
 

@@ -299,7 +299,7 @@ test('a named fault that no run could have is an error', async () => {
     sim.host('server', (host) => host.handle(() => 'ok'));
     return sim.sleep(500);
   };
-  await expect(check(program, 5, { faults: ['crash/kill', 'disk/full'] })).rejects.toThrow('the faults disk/full had nothing to act on');
+  await expect(check(program, 5, { faults: ['crash/kill', 'disk/full'] })).rejects.toThrow('The fault disk/full had nothing to act on');
   expect(await check(program, 5, { faults: ['crash/kill'] })).toBeUndefined();
 });
 

@@ -8,11 +8,11 @@ import { parseActorKey } from '../../src/kelpie/values/ids.js';
 const CHECK = 'repeats-make-the-same-calls';
 const SKIP_REMEDY = 'commit the intent with a reminder, and do the work there, so that no other operation can make a repeat skip it';
 
-/** @param mayGiveUp whether this request is a reminder that has read how often it has failed. Returning without a call is how one gives up. */
+/** @param counting the actors that run a reminder which has read how often it has failed. Returning without a call is how one gives up. */
 export const judgingMismatches = (
   tracer: Tracer,
   stage: Pick<Stage<unknown>, 'option' | 'caveat'>,
-  mayGiveUp: (actor: string, request: string) => boolean,
+  counting: ReadonlySet<string>,
 ): Tracer => ({
   count: (...given) => tracer.count(...given),
   emit(event: ProgramEvent, error) {
@@ -20,7 +20,7 @@ export const judgingMismatches = (
     const body = event as KelpieEvent;
     if (body.type !== 'call.mismatch') return;
     const advice = body.how === 'skipped' ? SKIP_REMEDY : MISMATCH_REMEDY;
-    const hasGivenUp = body.how === 'skipped' && mayGiveUp(body.actor, body.request);
+    const hasGivenUp = body.how === 'skipped' && counting.has(body.actor);
     if (!hasGivenUp && stage.option?.('failsOnCallMismatch') !== false) {
       const seen = `${mismatchText(body)}; ${advice}. If the difference is harmless, set failsOnCallMismatch: false`;
       const failure = { type: 'check.failed', check: CHECK, expected: 'an operation that runs again makes the same calls', seen } as const;

@@ -98,15 +98,17 @@ describe('a model of an actor', () => {
 describe('rejections', () => {
   const fails = (op: string, code = 'invalid-argument'): object => ({ type: 'op.fail', op, code });
   const add = (value: number, amount: number) => ({ state: value + amount, rejects: value + amount < 0 });
-  const strict = actorModel(Counter, { initial: () => 0, operations: { add }, checkRejections: true }).invariant;
+  const strict = actorModel(Counter, { initial: () => 0, operations: { add } }).invariant;
+  const lenient = actorModel(Counter, { initial: () => 0, operations: { add, value: (sum) => ({ state: sum }) }, checkRejections: false });
 
   test.each([
     [[asks('1', 'add', -1), fails('1'), asks('2', 'add', 0), gets('2', 0)], undefined],
     [[asks('1', 'add', 1), asks('2', 'add', -1), gets('1', 1), fails('2')], undefined],
     [[asks('1', 'add', 1), fails('1', 'overloaded')], undefined],
+    [[asks('1', 'add', 1), { ...fails('1'), isUnsent: true }], undefined],
     [[asks('1', 'add', 1), gets('1', 1), asks('2', 'add', -1), fails('2')], /gets a rejection for add\(-1\)/],
     [[asks('1', 'add', -1), gets('1', -1)], /the model rejects the call/],
-  ])('are checked like results with checkRejections: case %#', (events, seen) => {
+  ])('are checked like results: case %#', (events, seen) => {
     expect(judgedBy(strict.start(), events)).toEqual(seen && expect.objectContaining({ seen: expect.stringMatching(seen) as string }));
   });
 
@@ -116,9 +118,19 @@ describe('rejections', () => {
     [[...rejected, asks('4', 'value'), gets('4', 0)], ['only-rejected/counter/add']],
     [[...rejected, asks('4', 'add', 1), gets('4', 1)], []],
     [[asks('1', 'add', 1), fails('1', 'overloaded')], []],
-  ])('are otherwise a caveat if an operation has nothing else: case %#', (events, ids) => {
-    const checker = invariant.start();
+  ])('are a caveat with checkRejections: false, if an operation has nothing else: case %#', (events, ids) => {
+    const checker = lenient.invariant.start();
     expect(judgedBy(checker, events)).toBeUndefined();
     expect(checker.caveats?.().map(({ id }) => id)).toEqual(ids);
   });
+});
+
+test.each([
+  [[], true],
+  [[asks('1', 'add', 1)], true],
+  [[asks('1', 'add', 1), gets('1', 1)], false],
+])('a model says if no call has got a response: case %#', (events, isIdle) => {
+  const checker = invariant.start();
+  judgedBy(checker, events);
+  expect(checker.whyIdle?.()).toEqual(isIdle ? expect.stringContaining('The model of counter judged no call') : undefined);
 });

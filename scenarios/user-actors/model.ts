@@ -109,7 +109,7 @@ export const actorModel = <Type extends CallableActor, State>(type: Type, option
       id: `model-of-${namespace}`,
       statement: `The responses of ${namespace} actors are those of their model, in some order of the calls`,
       kind: 'always',
-      eventTypes: ['phase', 'op.invoke', 'op.ok', 'op.fail', 'op.info', 'code.call', 'code.result'],
+      eventTypes: ['phase', 'crash', 'op.invoke', 'op.ok', 'op.fail', 'op.info', 'code.call', 'code.result'],
       start: () =>
         new ModelChecker(model, ({ actor, operation }) => actor.startsWith(`${namespace}:`) && steps.has(operation), checkRejections),
     },
@@ -169,6 +169,10 @@ class ModelChecker implements Checker {
       // Before the check of the user, which may fail for the same reason and says less about it.
       case 'phase':
         return body.phase === 'verify' ? this.#judge() : undefined;
+      // A client that has died of a rejection ends the run with the actor's error, which says more.
+      case 'crash':
+        for (const call of this.#calls.values()) if (call.client === event.node && call.end?.result === REJECTED) call.refused = true;
+        return undefined;
       case 'op.invoke':
         if (isCall(body.args)) this.#begin(body.op, { client: body.client, input: body.args, begin: event });
         return undefined;
@@ -183,7 +187,8 @@ class ModelChecker implements Checker {
         return undefined;
       case 'op.fail': {
         const call = this.#calls.get(body.op);
-        const isRejection = REJECTIONS.includes(body.code);
+        // A call that its client could not send has never reached the actor.
+        const isRejection = REJECTIONS.includes(body.code) && body.isUnsent !== true;
         if (isRejection) this.#end(body.op, event, REJECTED);
         if (call !== undefined && !(isRejection && this.#checksRejections)) call.refused = true;
         return undefined;

@@ -43,7 +43,11 @@ export function recordedClient(
       const args: CallArguments = { actor: actor.key, operation, argument: asJson(payload) };
       const call = { kind: `${actor.namespace}.${operation}`, args: { ...args }, writes: [], refusals: REFUSALS, actor: actor.key };
       if (!isRepeated) emit({ type: 'op.invoke', op, client: node, ...call });
-      const result = await client.invoke(actor, operation, payload, { deadlineMicros, ...options }).catch(unsent);
+      let origin: { readonly isUnsent?: true } = {};
+      const result = await client.invoke(actor, operation, payload, { deadlineMicros, ...options }).catch((error: unknown) => {
+        origin = { isUnsent: true };
+        return unsent(error);
+      });
       shared.open -= 1;
       shared.mayHaveEffect ||= result.kind !== 'error';
       // A repetition may take effect in place of a first call that failed.
@@ -52,7 +56,7 @@ export function recordedClient(
       if (hasFailed && request !== undefined) requests.delete(request);
       if (isRepeated) return result;
       if (result.kind === 'ok') emit({ type: 'op.ok', op, actor: actor.key, result: result.result });
-      else emit({ type: hasFailed ? 'op.fail' : 'op.info', op, code: result.error.code });
+      else emit({ type: hasFailed ? 'op.fail' : 'op.info', op, code: result.error.code, ...origin });
       return result;
     },
   };

@@ -176,16 +176,10 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       const served = stage.isPrevious === true ? previousActors : actors.map((type) => migrationsIn(stage.hosts).watched(type));
       const { kelpie } = stage.parts;
       const report = unseenErrors((caveat) => stage.caveat(caveat));
-      const countingReminders = new Set<string>();
-      const mayGiveUp = (actor: string, request: string): boolean => countingReminders.has(`${actor} ${request}`);
-      const watch: ActorWatch = {
-        tracer: platform.tracer,
-        report,
-        judge: failingOnMistakes(platform.tracer, this.environment),
-        readsFailures: (actor, request) => void countingReminders.add(`${actor} ${request}`),
-      };
+      const judge = failingOnMistakes(platform.tracer, this.environment);
+      const watch: ActorWatch = { tracer: platform.tracer, report, judge, counting: new Set() };
       await serveKelpie(
-        { ...platform, tracer: watchedTracer(judgingMismatches(platform.tracer, stage, mayGiveUp), (caveat) => stage.caveat(caveat)) },
+        { ...platform, tracer: watchedTracer(judgingMismatches(platform.tracer, stage, watch.counting), (caveat) => stage.caveat(caveat)) },
         { ...stage, parts: { ...kelpie, callForReminder: watchedDelivery(kelpie.callForReminder, report) } },
         {
           actors: watchedActors(served, [...actors, ...previousActors], watch),

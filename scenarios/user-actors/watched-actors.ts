@@ -16,8 +16,8 @@ export interface ActorWatch {
   readonly tracer: Tracer;
   readonly report: ReportUnseen;
   readonly judge: JudgeThrown;
-  /** A reminder that has failed before looks at that. */
-  readonly readsFailures: (actor: string, request: string | null) => void;
+  /** The actors whose latest code is a reminder that has failed before, and has read how often. */
+  readonly counting: Set<string>;
 }
 
 /** @param known with the types that only other nodes have. */
@@ -31,9 +31,10 @@ export function checkServed(types: readonly ActorType[], caller: string, target:
 }
 
 function watched(actor: Actor<unknown>, self: ActorRef, types: readonly ActorType[], watch: ActorWatch): Actor<unknown> {
-  const { tracer, report, judge, readsFailures } = watch;
+  const { tracer, report, judge, counting } = watch;
   const emit = (event: CodeEvent): void => tracer.emit(event);
   const within = async <T>(ctx: ActorContext<unknown>, operation: string, code: (ctx: ActorContext<unknown>) => T): Promise<Awaited<T>> => {
+    counting.delete(self.key);
     try {
       return await code(watchedContext(ctx, types, emit));
     } catch (error) {
@@ -69,7 +70,7 @@ function watched(actor: Actor<unknown>, self: ActorRef, types: readonly ActorTyp
           within(ctx, key, (watching) =>
             hook(
               watching,
-              watchedReminder(reminder, () => readsFailures(self.key, ctx.request)),
+              watchedReminder(reminder, () => counting.add(self.key)),
             ),
           );
       }
@@ -80,15 +81,16 @@ function watched(actor: Actor<unknown>, self: ActorRef, types: readonly ActorTyp
   });
 }
 
-const watchedReminder = (reminder: Reminder, readsFailures: () => void): Reminder =>
-  reminder.failures === 0
-    ? reminder
-    : Object.defineProperty({ ...reminder }, 'failures', {
-        get() {
-          readsFailures();
-          return reminder.failures;
-        },
-      });
+/** The runtime may have put getters of its own on the reminder, so no field is read here. */
+function watchedReminder(reminder: Reminder, readsFailures: () => void): Reminder {
+  const { failures } = reminder;
+  if (failures === 0) return reminder;
+  const get = (): number => {
+    readsFailures();
+    return failures;
+  };
+  return Object.defineProperties({}, { ...Object.getOwnPropertyDescriptors(reminder), failures: { get, enumerable: true } }) as Reminder;
+}
 
 /** The runtime still gets each error, and emits it. */
 const watchedEnd = (onEnd: () => unknown, report: (error: unknown) => void) => (): unknown => {

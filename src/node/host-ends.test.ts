@@ -122,7 +122,7 @@ test.each(['stop', 'crash'] as const)('after %s(), neither a pending restart nor
 });
 
 test.each([
-  [new TypeError('x is not a function'), ['handler/server']],
+  [new TypeError('cents must be a number'), ['handler/server']],
   [new TypeError('fetch failed', { cause: new Error('reset') }), undefined],
   [new Error('sold out'), undefined],
 ])('a handler that throws %s has the caveats %j', async (error, caveats) => {

@@ -144,7 +144,7 @@ test('a host that starts after its name was looked up is no caveat', async () =>
 });
 
 test('a pending call of foundationdb keeps the program running', async () => {
-  const main = `const db = require('foundationdb').open(); const key = Buffer.from('key'); const write = db.rawCreateTransaction(); write.set(key, key);
+  const main = `const fdb = require('foundationdb'); fdb.setAPIVersion(720); const db = fdb.open(); const key = Buffer.from('key'); const write = db.rawCreateTransaction(); write.set(key, key);
     write.rawCommit().then(() => db.rawCreateTransaction().snapshot().get(key)).then((value) => console.log(String(value)));`;
   expect(await printed({ 'main.cjs': main })).toEqual(['key']);
 });

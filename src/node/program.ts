@@ -150,9 +150,11 @@ async function run(
     else await loader.main(main.path === program.entry.path ? main.path : loader.find(main.path, directory));
     if (isCallable) serveExports(own.running, loader.provided('node:http') as typeof http, await loader.import(program.entry.path));
   } catch (error) {
-    if (!own.takes(error)) throw error;
+    // That of a child takes the way of all its uncaught errors, so that the run learns of it.
+    if (own.launch.failed !== undefined || !own.takes(error)) throw error;
+  } finally {
+    isSettled = true;
   }
-  isSettled = true;
   return loader;
 }
 

@@ -17,30 +17,40 @@ test('a liveness check waits, and its failure says what is missing', async () =>
   expect(failure?.run.violations).toMatchObject([{ invariant: 'the count is 4', seen: 'the count is 3' }]);
 });
 
-test('an invariant that returns 0 or null instead of false is a caveat', async () => {
-  const scenario = simulation('falsy', async (sim) => {
-    for (const result of [0, null, 1, true, undefined]) sim.always(String(result), () => result as never);
-    await sim.sleep(10);
-  });
-  const ids: string[] = [];
-  await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
-  expect(ids).toEqual(['falsy-result/0', 'falsy-result/null']);
+test.each<[string, () => unknown, boolean]>([
+  ['0', () => 0, true],
+  ['null', () => null, true],
+  ['NaN', () => Number.NaN, true],
+  ['no rows', () => [], true],
+  ['rows', () => [{ id: 1 }], true],
+  ['1', () => 1, false],
+  ['nothing', () => undefined, false],
+  ['an assertion', () => expect(1).toBe(1), false],
+  ['assertions', () => [1, 2].map((one) => expect(one).toBeGreaterThan(0)), false],
+])('an invariant that returns %s', async (_name, check, isRefused) => {
+  const scenario = simulation('unclear', (sim) => sim.always('holds', check as never));
+  const failure = await checkSeeds(scenario, { seeds: 1 }, {});
+  expect(failure?.run.violations[0]?.seen).toEqual(isRefused ? expect.stringContaining('may mean true or false') : undefined);
 });
 
-test('a check that is skipped at every moment, or not awaited, is a caveat', async () => {
+test('a wait for rows is not over while there are none', async () => {
+  const scenario = simulation('rows', (sim) => sim.eventually('has rows', (() => []) as never, { withinMs: 100 }));
+  expect((await checkSeeds(scenario, { seeds: 1 }, {}))?.run.violations[0]?.seen).toContain('the check returned an empty array');
+});
+
+test('a check that is skipped at every moment, or loses a race, is a caveat', async () => {
   const scenario = simulation('skipping', async (sim) => {
     const readyAfter = (ms: number) => () => {
       if (sim.now() < ms) throw new NotReadyError('not yet');
     };
     sim.always('late', readyAfter(50));
     sim.always('never', readyAfter(Infinity));
-    void sim.eventually('not awaited', () => false, { withinMs: 1_000 });
-    await sim.eventually('awaited', () => true, { withinMs: 1_000 });
+    await Promise.any(['lost', 'won'].map((name) => sim.eventually(name, () => name === 'won', { withinMs: 1_000 })));
     for (const ms of [100, 100]) await sim.sleep(ms);
   });
   const ids: string[] = [];
   await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
-  expect(ids).toEqual(['never-checked/never', 'never-checked/not awaited']);
+  expect(ids).toEqual(['never-checked/lost', 'never-checked/never']);
 });
 
 test.each<[string, (state: { list?: number[] }) => void, (list: number[]) => boolean | void, boolean]>([
@@ -119,19 +129,22 @@ test('a coverage goal is reached without a condition or with a truthy one, and n
   expect(runs).toEqual([{ omitted: 1, truthy: 1, undefined: 0 }]);
 });
 
-test("a TypeError in a request handler is a caveat, since it fails only the client's request", async () => {
+test.each<[string, (body) => unknown, string | undefined]>([
+  ['reads a property of undefined', (body) => body.missing.field, 'TypeError: Cannot read properties'],
+  ['calls what is no function', (body) => body.trim(), 'TypeError: body.trim is not a function'],
+  ['uses an unknown name', () => new Function('return missing')(), 'ReferenceError'],
+  ['rejects its input', () => Promise.reject(new TypeError('cents must be a string')), undefined],
+])('a request handler that %s', async (_name, handler, seen) => {
   const scenario = simulation('expecting', async (sim) => {
-    sim.host('server', (host) => host.handle((body) => (body === 1 ? null : body.missing.field)));
-    await sim.host('client', (host) => host.request('server', 2).catch(() => host.request('server', 1))).finished;
+    sim.host('server', (host) => host.handle(handler as never));
+    await sim.host('client', (host) => host.request('server', 2).catch(() => undefined)).finished;
   });
-  const ids: string[] = [];
-  await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
-  expect(ids).toEqual(['handler/server']);
+  const failure = await checkSeeds(scenario, { seeds: 1 }, {});
+  expect(failure?.run.violations[0]?.seen).toEqual(seen && expect.stringContaining(`the request handler of 'server' threw ${seen}`));
 });
 
 test.each<[string[], (sim: Sim) => unknown]>([
   [['empty-array/assert'], (sim) => sim.assert([], 'has rows')],
-  [['empty-array/eventually'], (sim) => sim.eventually('has rows', (() => []) as never, WITHIN)],
   [[], (sim) => sim.assert([1], 'has rows')],
   [['host-not-awaited'], (sim) => sim.host('client', (host) => host.sleep(5))],
   [[], (sim) => sim.host('client', () => undefined).finished],

@@ -66,9 +66,9 @@ test('exhausts a bound without a failure of the correct runtime, equally with on
 
 test('reports that the search reached its bound on runs', { tags: 'full' }, () => {
   const { code, stdout } = kelpie('explore', '--scenario', 'kv-state-atomicity', '--runs', '3', '--workers', '1');
-  expect(code).toBe(0);
+  expect(code).toBe(3);
   expect(stdout).toMatch(
-    /not exhausted, no failure found: the search reached its bound on runs \(3 of \d+ known routes were run, among them all with fewer than 1 deviation from the default schedule\); --runs raises it/,
+    /not exhausted, so undecided: the search reached its bound on runs without a failure \(3 of \d+ known routes were run, among them all with fewer than 1 deviation from the default schedule\); raise --runs/,
   );
 });
 
@@ -108,7 +108,7 @@ test.each([
   const project = new UserProject({
     'slow.sim.js': `import { simulation } from 'kelpie-dst';
       export default simulation('slow', { timeoutMs: 1_000 }, async (sim) => {
-        void sim.eventually('forgotten', () => false, { withinMs: 9_000 });
+        void sim.eventually('forgotten', () => false, { withinMs: 9_000 }).catch(() => {});
         await sim.sleep(${ms});
       });`,
   });

@@ -15,11 +15,11 @@ function search(kind: string, env: Record<string, string>, more = {}) {
 
 test.each([
   ...fullOnly(
-    ['no listener', 'drop', 'warning', 'exit-on-a-lost-connection'],
+    ['no listener', 'drop', 'error', 'exit-on-a-lost-connection'],
     ['exit', 'drop', 'warning', 'exit-on-a-lost-connection'],
     ['listener', 'drop', 'error', 'no-recovery-from-a-lost-connection'],
     ['flag', 'drop', 'error', 'no-recovery-from-a-lost-connection'],
-    ['unhandled', 'drop', 'warning', 'exit-on-a-lost-connection'],
+    ['unhandled', 'drop', 'error', 'exit-on-a-lost-connection'],
     ['breaker', 'drop', 'error', 'no-recovery-from-a-lost-connection'],
   ),
   ['leak', 'drop', 'error', 'slot-lost-with-each-failure'],
@@ -37,6 +37,11 @@ test.each([
   const { findings, tried } = await search(kind, { SERVICE });
   expect(findings).toEqual([]);
   expect(tried.kinds[kind]).toBeGreaterThan(0);
+});
+
+test('with failsOnCrash: false, an uncaught error after a lost connection is a warning', { tags: 'full' }, async () => {
+  const { findings } = await search('drop', { SERVICE: 'no listener', BUG: '1' }, { failsOnCrash: false });
+  expect(findings).toMatchObject([{ id: 'exit-on-a-lost-connection/act', level: 'warning' }]);
 });
 
 test.each([

@@ -229,7 +229,7 @@ test('a rate limit may count a killed or rejected request, but must keep its TTL
   expect(findings.map(({ level, id }: Record<string, string>) => `${level} ${id}`)).toEqual([
     'error check-then-update/checks',
     'error partial-write/late',
-    'warning key-that-never-expires/ttl',
+    'error key-that-never-expires/ttl',
   ]);
   expect(notCompared).toContain('redis a:limit (after a rejection or interruption)');
 });

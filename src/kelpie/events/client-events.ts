@@ -58,7 +58,8 @@ export type OperationEvent =
       readonly flaw?: string;
     }
   /** It had no effect and never will. */
-  | { readonly type: 'op.fail'; readonly op: string; readonly code: string }
+  /** `isUnsent`: the client has rejected the call itself. */
+  | { readonly type: 'op.fail'; readonly op: string; readonly code: string; readonly isUnsent?: true }
   /** It may have taken effect, or may still. */
   | { readonly type: 'op.info'; readonly op: string; readonly code: string };
 

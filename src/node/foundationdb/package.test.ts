@@ -62,3 +62,8 @@ test('an exit with more undelivered results than the queue holds fails the run',
   expect(await exitsWith(16)).toEqual([]);
   await expect(exitsWith(17)).rejects.toMatchObject({ actual: ['crash', expect.stringContaining('would hang at exit'), []] });
 });
+
+test('a database does not open before setAPIVersion, as with the real package', async () => {
+  const main = "try { require('foundationdb').open(); } catch (error) { console.log(error.message); }";
+  expect(await printed({ 'main.cjs': main })).toEqual([expect.stringContaining('setAPIVersion')]);
+});

@@ -8,6 +8,8 @@ import { RejectionCatcher } from './rejections.js';
 /** Node's own function that drains ticks and microtasks, as the kernel uses it. */
 const drain = (process as unknown as { _tickCallback(): void })._tickCallback;
 
+const savedQueueMicrotask = queueMicrotask;
+
 let caught: { readonly reason: unknown; readonly promise: Promise<unknown> | undefined; readonly inside: boolean }[] = [];
 /** Whether the step under test is running. In a kernel, this decides to whom an error belongs. */
 let inside = false;
@@ -136,6 +138,7 @@ describe('an error from a callback that the platform calls', () => {
     'nextTick with arguments': () => process.nextTick((text: string) => fail(text), 'thrown'),
     'nextTick by its named import': () => nextTick(() => fail()),
     queueMicrotask: () => queueMicrotask(() => fail()),
+    'a queueMicrotask that was saved before': () => savedQueueMicrotask(() => fail()),
     'a microtask of a tick': () => process.nextTick(() => queueMicrotask(() => fail())),
     'a listener of an EventTarget': () => {
       const target = new EventTarget();

@@ -160,7 +160,7 @@ const STORES: { readonly [Name in GuaranteeName]: (bug: string) => WorkloadOpera
 const distinctIds = new Set<number>();
 
 const onStore = <Name extends GuaranteeName>(guarantee: Name, bug: string, options: Partial<WorkloadOptions> = {}): Simulation =>
-  workload('store', { faults: 'none', ...options, guarantee }, () => ({ nodes, ...STORES[guarantee](bug) }));
+  workload('store', { faults: 'none', mayThrow: true, ...options, guarantee }, () => ({ nodes, ...STORES[guarantee](bug) }));
 
 test.each(Object.keys(STORES) as GuaranteeName[])('a correct %s passes, with operations that are ok, failed and unknown', async (name) => {
   const runs = await runsOf(onStore(name, ''));
@@ -188,7 +188,7 @@ test.each<[GuaranteeName, string, Partial<WorkloadOptions>, object]>([
     { request: async (id: number) => distinctIds.add(id), read: async () => [...distinctIds] },
   ],
 ])('a %s passes with the caveat: %s', async (guarantee, reason, options, changes) => {
-  const scenario = workload('w', { faults: 'none', everyNode: false, ...options, guarantee }, () => {
+  const scenario = workload('w', { faults: 'none', mayThrow: true, everyNode: false, ...options, guarantee }, () => {
     distinctIds.clear();
     return { nodes, ...STORES[guarantee](''), ...changes };
   });
@@ -327,7 +327,10 @@ test('withinMs limits the final reads', async () => {
 });
 
 test.each(Object.keys(STORES))('a correct but unreliable %s is as good as before', async (guarantee) => {
-  const scenario = workload('w', { guarantee, faults: 'none', asGoodAsBefore: true }, () => ({ nodes, ...STORES[guarantee]('') }));
+  const scenario = workload('w', { guarantee, faults: 'none', mayThrow: true, asGoodAsBefore: true }, () => ({
+    nodes,
+    ...STORES[guarantee](''),
+  }));
   const runs = await runsOf(scenario, 3);
   expect(runs.flatMap(({ violations }) => violations)).toEqual([]);
   expect(runs.map(({ judgements }) => judgements['as-good-as-before'])).toEqual(['holds', 'holds', 'holds']);

@@ -1,0 +1,48 @@
+// @module-tag slow
+import { strictEqual } from 'node:assert';
+import { expect, test } from 'vitest';
+import { faults } from '../../faults/index.js';
+import { draw } from '../../runner/cases/draw.js';
+import { kelpieSimulation } from '../../runner/entries/kelpie-simulation.js';
+import { runHere } from '../../runner/testing/run-here.js';
+import { defineActor } from '../../src/kelpie/actor/define-actor.js';
+
+async function runWith(hooks) {
+  const Counter = defineActor({ name: 'counter', state: () => ({ count: 0 }), operations: { add: (ctx) => ++ctx.state.count } });
+  const operations = { start: (ctx) => ctx.reminders.set('mail', { afterMicros: 0 }), read: () => null };
+  const Order = defineActor({ name: 'order', state: () => ({}), idleMicros: 1_000_000, operations, onReminder() {}, ...hooks(Counter) });
+  const scenario = kelpieSimulation('orders', {
+    actors: [Order, Counter],
+    faults: 'none',
+    setUp: ({ actor }) => actor(Order, 'o').start(),
+    operations: { read: ({ actor }) => actor(Order, 'o').read() },
+    check: ({ sleep }) => sleep(30_000),
+  });
+  return (await runHere(draw(0, scenario, { faults }), { scenario, faults })).run;
+}
+
+test.each([
+  ['onReminder', (ctx) => ctx.state.price.cents, /^onReminder of order threw TypeError/],
+  ['onDeactivate', () => strictEqual(1, 2), /^onDeactivate of order threw AssertionError/],
+  ['onEnd', (nothing) => nothing(), /^onEnd of order threw TypeError/],
+])('a mistake in %s fails the run', async (hook, code, seen) => {
+  const { violations } = await runWith(() => ({ [hook]: code }));
+  expect(violations).toMatchObject([{ invariant: 'hooks-have-no-mistakes', seen: expect.stringMatching(seen) }]);
+});
+
+test.each([
+  ['has read its failures', (reminder) => reminder.failures >= 2, 'pass'],
+  ['has not', ({ name }, attempts) => attempts.push(name) > 2, 'violation'],
+])('a reminder that gives up after a call and %s', async (_name, givesUp, verdict) => {
+  const attempts = [];
+  const run = await runWith((Counter) => ({
+    async onReminder(ctx, reminder) {
+      if (givesUp(reminder, attempts)) return;
+      await ctx.actor(Counter, 'c').add();
+      throw new Error('the provider is busy');
+    },
+  }));
+  expect(run.verdict).toBe(verdict);
+  if (verdict === 'pass')
+    expect(run.caveats).toContainEqual({ id: 'call-mismatch/order/counter/skipped', text: expect.stringContaining('given up') });
+});
