@@ -2,7 +2,6 @@
 // @module-tag slow
 import { createServer } from 'node:http';
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
 import { faults } from '../../faults/index.js';
 import { plainLog } from '../../reports/plain-log.js';
 import { draw } from '../../runner/cases/draw.js';
@@ -122,10 +121,7 @@ describe('a simulation of actors', () => {
   });
 
   describe('has a caveat with the error', () => {
-    type Hooks = Pick<
-      Parameters<typeof defineActor<'alarm', { rings: unknown }, {}>>[0],
-      'onReminder' | 'onDeactivate' | 'onEnd' | 'stateSchema'
-    >;
+    type Hooks = Pick<Parameters<typeof defineActor<'alarm', { rings: unknown }, {}>>[0], 'onReminder' | 'onDeactivate' | 'onEnd'>;
     async function caveatsWith(hooks: Hooks): Promise<readonly string[]> {
       const Alarm = defineActor({
         name: 'alarm',
@@ -161,13 +157,6 @@ describe('a simulation of actors', () => {
     test('of a reminder whose state cannot be stored', { tags: 'full' }, async () => {
       expect(await caveatsWith({ onReminder: (ctx) => void (ctx.state.rings = 1n) })).toEqual([
         expect.stringContaining('state of alarm:ID'),
-      ]);
-    });
-
-    test('of a schema that strips a written field', { tags: 'full' }, async () => {
-      const stateSchema = z.object({ rings: z.union([z.number(), z.object({})]) });
-      expect(await caveatsWith({ stateSchema, onReminder: (ctx) => void (ctx.state.rings = { loud: true }) })).toEqual([
-        expect.stringContaining("stateSchema of alarm strips the field 'loud'"),
       ]);
     });
 

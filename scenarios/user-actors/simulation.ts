@@ -37,7 +37,7 @@ import { judgingMismatches } from './call-mismatches.js';
 import { recordedClient, type SharedRequest } from './recorded-client.js';
 import { UnfiredReminders } from './unfired-reminders.js';
 import { Days } from '../shared/days/days.js';
-import { failingOnMistakes, unseenErrors, watchedDelivery, watchedTracer } from './unseen-errors.js';
+import { failingOnMistakes, unseenErrors, watchedDelivery } from './unseen-errors.js';
 import { type ActorWatch, checkServed, watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
 import { checkShape, checkTestOptions, type OptionNames, switchesIn } from '../../src/core/options.js';
@@ -179,7 +179,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       const judge = failingOnMistakes(platform.tracer, this.environment);
       const watch: ActorWatch = { tracer: platform.tracer, report, judge, counting: new Set() };
       await serveKelpie(
-        { ...platform, tracer: watchedTracer(judgingMismatches(platform.tracer, stage, watch.counting), (caveat) => stage.caveat(caveat)) },
+        { ...platform, tracer: judgingMismatches(platform.tracer, stage, watch.counting) },
         { ...stage, parts: { ...kelpie, callForReminder: watchedDelivery(kelpie.callForReminder, report) } },
         {
           actors: watchedActors(served, [...actors, ...previousActors], watch),

@@ -2,8 +2,7 @@
  * Failures of a user's actors that reach no client: those of reminders, `onDeactivate` and `onEnd`. A programming error or a failed assertion fails the
  * run. Others are caveats, because throwing is how a reminder asks for another attempt.
  */
-import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
-import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import type { Tracer } from '../../src/core/ports.js';
 import type { Environment } from '../../src/core/environment.js';
 import { isProgrammingError } from '../../src/core/programming-errors.js';
 import { keepEvidence, placeEvidence } from '../../src/simulation-api/checks.js';
@@ -68,20 +67,3 @@ export const watchedDelivery =
     void delivery.then((answer) => answer.ok || report(call.actor, 'onReminder', answer.error));
     return delivery;
   };
-
-/** A simulated node has no log, so its warning about stripped fields becomes a caveat. */
-export const watchedTracer = (tracer: Tracer, caveat: (caveat: Caveat) => void): Tracer => ({
-  count: (...given) => tracer.count(...given),
-  emit(event: ProgramEvent, error) {
-    tracer.emit(event, error);
-    const body = event as KelpieEvent;
-    if (body.type !== 'state.stripped') return;
-    const namespace = body.actor.slice(0, body.actor.indexOf(':'));
-    // Without its path, which may contain ids.
-    const field = body.field.slice(body.field.lastIndexOf('.') + 1);
-    caveat({
-      id: `stripped-field/${namespace}/${field}`,
-      text: `stateSchema of ${namespace} strips the field '${field}', so each activation drops it. Add it to the schema.`,
-    });
-  },
-});

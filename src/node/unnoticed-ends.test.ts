@@ -40,11 +40,12 @@ test('an uncaught error fails the run in a worker of node:cluster, and not in an
   expect(await reasonOf("if (process.send) undefined.name; else require('child_process').fork(__filename);", ignores)).toBeUndefined();
 });
 
-const { queueMicrotask: savedMicrotask } = globalThis;
-
-test('an error in a microtask fails the run, even if its function was saved before the run', async () => {
+test.each([
+  ['queueMicrotask', queueMicrotask],
+  ['nextTick', Reflect.get(process, 'nextTick')],
+])('an error in a callback of %s fails the run, even if that function was saved before', async (_name, saved) => {
   const scenario = simulation('saved', async (sim) => {
-    savedMicrotask(() => expect.unreachable('boom'));
+    saved(() => expect.unreachable('boom'));
     await sim.sleep(10);
   });
   expect((await checkSeeds(scenario, { seeds: 2 }, {}))?.run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('boom') });

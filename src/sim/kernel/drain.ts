@@ -49,6 +49,24 @@ function chooseMacrotask(): (callback: () => void) => void {
   return (callback) => void setTimeout(callback, 0);
 }
 
+const { queueMicrotask } = globalThis;
+
+/**
+ * An error leaves the drain only if a `nextTick` was saved before the run. Node's stack of async contexts is unbalanced then, which would abort the
+ * process. Node repairs that stack when it reports an uncaught error, so the error is thrown again as one.
+ */
+const draining = (tick: () => void): InPlaceDrain =>
+  function drain(): void {
+    try {
+      tick();
+    } catch (error) {
+      queueMicrotask(() => {
+        throw error;
+      });
+      drain();
+    }
+  };
+
 /** V8 discards the code of the event loop whenever it gets another function. */
 let bound: { readonly tick: () => void; readonly drain: InPlaceDrain } | undefined;
 
@@ -57,7 +75,7 @@ export function inPlaceDrain(): InPlaceDrain | undefined {
   const host = (globalThis as { process?: NodeProcess }).process;
   const tick = host?._tickCallback;
   if (typeof tick !== 'function') return undefined;
-  if (bound?.tick !== tick) bound = { tick, drain: tick.bind(host) };
+  if (bound?.tick !== tick) bound = { tick, drain: draining(tick.bind(host)) };
   const { drain } = bound;
   let depth = 0;
   const chain = async (): Promise<void> => {

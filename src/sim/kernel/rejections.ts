@@ -8,8 +8,8 @@
  * - A handler attached in a later step comes too late, as in production, where Node ends the process by then. Node then emits
  *   `rejectionHandled` too, for a promise that the host does not know, so the host's listeners do not get that event either.
  * - An error from a `nextTick` callback leaves `_tickCallback()` with Node's stack of async contexts unbalanced, and Node aborts
- *   the whole process soon after ("async hook stack has become corrupted"); the drain cannot repair it. So the error must
- *   not leave the callback at all. Errors of `EventTarget` listeners take the same way.
+ *   the whole process soon after ("async hook stack has become corrupted"). So the error should
+ *   not leave the callback at all; `drain.ts` handles those that do. Errors of `EventTarget` listeners take the same way.
  * - An error from a `queueMicrotask` callback never reaches the drain: Node passes it to `uncaughtException` immediately. That event is all
  *   that shows of it if a package has saved the function before the run.
  * - With the flag `--unhandled-rejections=strict`, Node raises `uncaughtException` before `unhandledRejection`, so run without it.
